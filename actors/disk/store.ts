@@ -1,0 +1,71 @@
+/**
+ * What a node needs of a disk: one folder with its votes, and with a log file for each durable group. The store knows
+ * files, locks and checksums. It does not know what the records mean: see lib/durable/records.ts.
+ *
+ * Every failure is a `DiskFailed` that names the file and the remedy.
+ */
+
+/** The folder of one node in the directory of its domain. The node holds the folder's lock until `close`. */
+export interface Folder {
+  readonly path: string;
+  /** Moves the votes of all dead nodes of the directory into this folder, on disk, and then returns them (rule P6). */
+  inheritVotes(): InheritedVotes;
+  /**
+   * Replaces this node's votes and removes the inherited ones, which the new bytes include. Both are on disk when the
+   * call returns. A crash leaves the old votes or the new ones.
+   */
+  keepVotes(bytes: Uint8Array): void;
+  /** Moves the group's logs of all dead nodes into this folder, on disk. Returns all logs of the group that are here. */
+  inheritLogs(group: string): readonly LogFile[];
+  /** Begins a log for one life of this node. It does not count before `publish`. */
+  createLog(group: string, life: number): LogWriter;
+  /** Waits for the writers that are closing, closes the others, and gives up the lock. Never rejects. */
+  close(): Promise<void>;
+}
+
+/** The votes that a look at the directory has found. */
+export interface InheritedVotes {
+  /** The votes that no earlier call has returned. The first call also returns those that were in this folder. */
+  readonly taken: readonly Uint8Array[];
+  /** The votes in the folders of living nodes, as far as they can be read. */
+  readonly others: readonly Uint8Array[];
+  /** An error for each file of votes that cannot be read. Such a file stays as it is. */
+  readonly damaged: readonly Error[];
+}
+
+/** The log that one life of a node has kept of one group. */
+export interface LogFile {
+  readonly path: string;
+  /** The life's incarnation, from the file's name. */
+  readonly life: number;
+  /**
+   * Reads all records in order, a batch at a time. The caller may keep and change their bytes. A torn tail ends the
+   * records. Damage to anything that was synced throws, with its offset. Changes nothing.
+   */
+  read(): AsyncIterable<readonly Uint8Array[]>;
+  /** Goes on behind the last record that a complete `read` has found. `publish` makes it the log of this life. */
+  continueAs(life: number): LogWriter;
+  remove(): Promise<void>;
+  /** Moves the file to where no node reads or removes it, and returns its new path. */
+  setAside(): Promise<string>;
+}
+
+/** Appends records to a log. After its first failure it writes nothing more, and `sync` and `publish` reject. */
+export interface LogWriter {
+  readonly path: string;
+  /** Bytes that were appended and are not synced yet. */
+  readonly pendingBytes: number;
+  /** Appends one record that consists of both parts. Copies the bytes, and never throws. */
+  append(head: Uint8Array, body?: Uint8Array): void;
+  /** Resolves when all records so far are on disk. One sync serves all calls that came while the last one ran. */
+  sync(): Promise<void>;
+  /** Syncs, and then puts this log in the place of its life's log, in one step and on disk. Appending may go on. */
+  publish(): Promise<void>;
+  /**
+   * As {@link LogFile.read}, for at least the records that were on disk when the reading began. Once begun, it goes on
+   * even if the file is renamed, replaced or closed.
+   */
+  read(): AsyncIterable<readonly Uint8Array[]>;
+  /** Syncs what it can and closes the file. Removes a new log that was never published. Never rejects. */
+  close(): Promise<void>;
+}
