@@ -37,6 +37,7 @@ export {
   Unreachable,
   WouldDeadlock,
 } from './types/errors.js';
+export { DiskFailed } from './types/disk-failed.js';
 export { groupRef } from './messages/group-ref.js';
 export type { GroupRefOptions } from './messages/group-ref.js';
 export { inspector } from './inspector/inspector.js';

@@ -1,0 +1,74 @@
+/** Looks at the folders of a directory, without a lock and without changing anything. */
+import { dirname, join } from 'node:path';
+import { DiskFailed } from '../types/disk-failed.js';
+import { codeOf, failure, guarded, ifPossible } from './failures.js';
+import { bytesAt, withFile, type FileSystem } from './file-system.js';
+import { checkDomain, decodeHead, headBytesMax, type Head } from './format.js';
+import { folderLock, isData, isEscaped, isVotes } from './names.js';
+
+/** A node's folder and the names in it. */
+export interface Listing {
+  readonly path: string;
+  readonly names: readonly string[];
+}
+
+/** The folders of nodes in the directory. Throws if a folder that could be one cannot be read: it may hold the state. */
+export function nodeFolders(files: FileSystem, directory: string): Listing[] {
+  return guarded(directory, () => files.list(directory))
+    .filter(isEscaped)
+    .map((name) => join(directory, name))
+    .map((path) => ({ path, names: unlessGone(path, () => files.list(path)) ?? [] }))
+    .filter((folder) => isNodeFolder(files, folder));
+}
+
+/** True if a node has written this folder. A backup may have left out the lock. */
+export function isNodeFolder(files: FileSystem, { path, names }: Listing): boolean {
+  return (
+    names.includes(folderLock) ||
+    names.filter(isData).some((name) => {
+      const start = ifPossible(() => startOf(files, join(path, name)));
+      return start !== undefined && decodeHead(join(path, name), start) !== undefined;
+    })
+  );
+}
+
+/** Runs calls on a path that another node may remove at any time. Returns undefined if the path leads nowhere. */
+export function unlessGone<T>(path: string, run: () => T): T | undefined {
+  try {
+    return run();
+  } catch (error) {
+    if (['ENOENT', 'ENOTDIR', 'ELOOP'].includes(codeOf(error))) return undefined;
+    throw failure(path, error);
+  }
+}
+
+function startOf(files: FileSystem, path: string): Buffer {
+  return withFile(files, path, 'read', (file) => bytesAt(file, 0, headBytesMax));
+}
+
+/** The head of a file; undefined if it is damaged or the file has gone. Throws if it has a newer format. */
+export function headOf(files: FileSystem, path: string): Head | undefined {
+  return unlessGone(path, () => decodeHead(path, startOf(files, path)));
+}
+
+/** The paths of all files of votes in these folders. */
+export function votesIn(folders: readonly Listing[]): string[] {
+  return folders.flatMap(({ path, names }) => names.filter(isVotes).map((name) => join(path, name)));
+}
+
+/** Throws unless a node of this domain and release can use all that the directory holds. Damage is found later. */
+export function checkDirectory(files: FileSystem, directory: string, domain: string): void {
+  if (isNodeFolder(files, { path: directory, names: guarded(directory, () => files.list(directory)) })) {
+    const remedy = `name the directory above it, '${dirname(directory)}', or move its files into a folder within it`;
+    throw new DiskFailed(directory, `it is the folder of one node; ${remedy}`);
+  }
+  guarded(directory, () => files.checkRights(directory));
+  for (const folder of nodeFolders(files, directory)) {
+    const paths = folder.names.filter(isData).map((name) => join(folder.path, name));
+    for (const path of [folder.path, ...paths]) unlessGone(path, () => files.checkRights(path));
+    for (const path of paths) {
+      const head = headOf(files, path);
+      if (head) checkDomain(path, head, domain);
+    }
+  }
+}

@@ -1,0 +1,80 @@
+/**
+ * The calls that the store makes to the operating system. The test kit simulates them, so the same store runs on disks
+ * that fail. A call that fails throws an error with a `code`, as those of `node:fs` do.
+ */
+
+/** The files of a machine, as one process sees them. */
+export interface FileSystem {
+  /** A form of the path that does not depend on the working directory. */
+  resolve(path: string): string;
+  exists(path: string): boolean;
+  /** The names in a directory, sorted. */
+  list(directory: string): string[];
+  /** Throws unless this process may read and write the file or directory. */
+  checkRights(path: string): void;
+  makeDirectory(path: string): void;
+  /** Removes an empty directory. */
+  removeDirectory(path: string): void;
+  /** Puts the directory's names on disk, and blocks meanwhile. */
+  syncDirectoryNow(path: string): void;
+  syncDirectory(path: string): Promise<void>;
+  /** Opens a file. `write` allows reading too, and `create` fails if the file exists. */
+  open(path: string, mode: 'read' | 'write' | 'create'): OpenFile;
+  /** Moves a file in one step, and replaces the file at `to`. */
+  rename(from: string, to: string): void;
+  remove(path: string): void;
+  /** Locks a file, which it creates if need be. Blocks at most `patience` milliseconds; undefined if another holds it. */
+  lock(path: string, patience?: number): Lock | undefined;
+  /** A cheap look at a lock: true if somebody holds it, false if only `lock` can tell. */
+  seemsLocked(path: string): boolean;
+  sleep(millis: number): Promise<void>;
+  /** 32 random bits. */
+  salt(): number;
+}
+
+/** An open file. The calls that end in `Now` block. */
+export interface OpenFile {
+  size(): number;
+  /** Cuts the file, or extends it with zeros that take no space. */
+  resize(size: number): void;
+  /** Fills `into` and returns the number of bytes, which is smaller only at the end of the file. */
+  readNow(into: Uint8Array, offset: number): number;
+  read(into: Uint8Array, offset: number): Promise<number>;
+  /** Writes all of the bytes, or throws. */
+  writeNow(bytes: Uint8Array, offset: number): void;
+  write(bytes: Uint8Array, offset: number): Promise<void>;
+  /** Puts the file's bytes and size on disk. */
+  syncNow(): void;
+  sync(): Promise<void>;
+  /** Never throws. */
+  close(): void;
+}
+
+/** A lock that ends with its process at the latest. */
+export interface Lock {
+  /** False if somebody has removed or replaced the lock's file. */
+  isInPlace(): boolean;
+  /** Gives up the lock, and removes its file if asked. Never throws. */
+  release(file?: 'remove'): void;
+}
+
+/** Opens a file for the time of one call. */
+export function withFile<T>(
+  files: FileSystem,
+  path: string,
+  mode: 'read' | 'write' | 'create',
+  use: (file: OpenFile) => T,
+): T {
+  const file = files.open(path, mode);
+  try {
+    return use(file);
+  } finally {
+    file.close();
+  }
+}
+
+/** Reads `length` bytes, or fewer at the end of the file. */
+export function bytesAt(file: OpenFile, offset: number, length: number): Buffer {
+  const bytes = Buffer.alloc(length);
+  return bytes.subarray(0, file.readNow(bytes, offset));
+}

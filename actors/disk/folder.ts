@@ -1,0 +1,236 @@
+/** Opens the folder of a node, and keeps its votes and logs there. */
+import { dirname, join } from 'node:path';
+import { DiskFailed } from '../types/disk-failed.js';
+import { checkDirectory, nodeFolders, votesIn } from './directory.js';
+import { codeOf, failure, guarded, ifPossible, vanished } from './failures.js';
+import type { FileSystem, Lock } from './file-system.js';
+import { checkDomain } from './format.js';
+import { logFile } from './log-file.js';
+import { Writer, type Home } from './log-writer.js';
+import { directoryLock, escapeName, folderLock, freePath, isVotes, logName, parseLogName, votesName } from './names.js';
+import type { Folder, InheritedVotes, LogFile, LogWriter } from './store.js';
+import { Heir, releaseFolder, removeDrafts } from './taking-over.js';
+import { createVotes, readVotes, replaceVotes, secureVotes, type FoundVotes, type Votes } from './votes.js';
+
+/** How long a node waits for its folder: for a killed process to end, and for another node to finish taking over. */
+const patienceMillis = { ending: 1000, takingOver: 5000 };
+const pollMillis = 50;
+/** How often a node reads the votes of others again because they changed meanwhile. */
+const looksMax = 8;
+
+/** Whose folder to open. */
+export interface FolderOptions {
+  readonly directory: string;
+  readonly domain: string;
+  /** The node's name. */
+  readonly name: string;
+}
+
+/** Opens and locks the node's folder, which it makes if need be. Rejects with `DiskFailed`. */
+export async function openFolder(files: FileSystem, options: FolderOptions): Promise<Folder> {
+  const directory = files.resolve(options.directory);
+  guarded(directory, () => makeDirectories(files, directory));
+  checkDirectory(files, directory, options.domain);
+  const path = join(directory, escapeName(options.name));
+  const folder = new OpenFolder(files, path, options.domain, await lockFolder(files, path));
+  try {
+    folder.prepare();
+    // a node of another domain may have started at the same time
+    checkDirectory(files, directory, options.domain);
+  } catch (error) {
+    await folder.close();
+    throw failure(path, error);
+  }
+  return folder;
+}
+
+function makeDirectories(files: FileSystem, path: string): void {
+  if (files.exists(path) || dirname(path) === path) return;
+  makeDirectories(files, dirname(path));
+  try {
+    files.makeDirectory(path);
+  } catch (error) {
+    if (codeOf(error) !== 'EEXIST') throw error;
+  }
+}
+
+/** Puts the folder and the way to it on disk. The process that made them may have died before it did so. */
+function syncPath(files: FileSystem, folder: string): void {
+  files.syncDirectoryNow(folder);
+  files.syncDirectoryNow(dirname(folder));
+  for (let path = dirname(folder); dirname(path) !== path; path = dirname(path)) {
+    // directories further up may be closed to this user, or read-only
+    ifPossible(() => files.syncDirectoryNow(dirname(path)));
+  }
+}
+
+async function lockFolder(files: FileSystem, path: string): Promise<Lock> {
+  for (let waited = 0; ; waited += pollMillis) {
+    const isTakingOver = files.exists(join(dirname(path), directoryLock));
+    const isLast = waited >= (isTakingOver ? patienceMillis.takingOver : patienceMillis.ending);
+    try {
+      makeDirectories(files, path);
+      const lock = files.lock(join(path, folderLock));
+      if (lock) return lock;
+    } catch (error) {
+      // another node may just have removed the empty folder
+      if (isLast || codeOf(error) !== 'ENOENT') throw failure(path, error);
+    }
+    if (isLast)
+      throw new DiskFailed(
+        path,
+        'the folder is in use by a running node; stop that node, or give this one another name',
+      );
+    await files.sleep(pollMillis);
+  }
+}
+
+class OpenFolder implements Folder, Home {
+  readonly writers = new Set<LogWriter>();
+  readonly #heir: Heir;
+  /** The file that takes this node's votes. */
+  #own: Votes | undefined;
+  /** The paths of the votes in this folder that the node knows. */
+  readonly #known = new Set<string>();
+  #votesFailure: DiskFailed | undefined;
+  #closing: Promise<void> | undefined;
+
+  constructor(
+    readonly files: FileSystem,
+    readonly path: string,
+    private readonly domain: string,
+    private readonly lock: Lock,
+  ) {
+    this.#heir = new Heir(files, path);
+  }
+
+  /** Clears up after the last process, and reserves room for votes. */
+  prepare(): void {
+    removeDrafts(this.files, this.path);
+    syncPath(this.files, this.path);
+    if (this.#votesHere().length === 0) this.#own = this.#createVotes();
+  }
+
+  checkHeld(): void {
+    if (this.lock.isInPlace()) return;
+    throw this.#closing
+      ? new DiskFailed(this.path, 'the node has closed it; start the node again')
+      : vanished(this.path);
+  }
+
+  #votesHere(): string[] {
+    return votesIn([{ path: this.path, names: this.files.list(this.path) }]);
+  }
+
+  #createVotes(): Votes {
+    return createVotes(this.files, freePath(this.files, this.path, votesName), this.domain);
+  }
+
+  #read(path: string): FoundVotes | DiskFailed {
+    try {
+      const votes = readVotes(this.files, path);
+      checkDomain(path, votes.head, this.domain);
+      return votes;
+    } catch (error) {
+      return failure(path, error);
+    }
+  }
+
+  /** After one failure nobody knows which votes are on disk, so all later changes fail too. */
+  #changeVotes<T>(change: () => T): T {
+    if (this.#votesFailure) throw this.#votesFailure;
+    try {
+      this.checkHeld();
+      return change();
+    } catch (error) {
+      this.#votesFailure = failure(this.path, error);
+      throw this.#votesFailure;
+    }
+  }
+
+  inheritVotes(): InheritedVotes {
+    return this.#changeVotes(() => {
+      this.#heir.take({
+        wants: (folder, name) => isVotes(name) && isWhole(this.#read(join(folder, name))),
+        rename: (_, n) => votesName(n),
+      });
+      const [here, elsewhere] = [this.#learnVotes(), this.#votesOfOthers()];
+      const damaged = [...here, ...elsewhere].filter((found) => found instanceof DiskFailed);
+      return { taken: bytesOf(here), others: bytesOf(elsewhere), damaged };
+    });
+  }
+
+  /** Reads the votes in this folder that the node does not know yet, and makes sure that they are on disk. */
+  #learnVotes(): (FoundVotes | DiskFailed)[] {
+    const paths = this.#votesHere().filter((path) => !this.#known.has(path) && path !== this.#own?.path);
+    const found = paths.map((path) => this.#read(path));
+    for (const votes of found.filter(isWhole)) {
+      if (votes.serial === 0 && this.#own) {
+        this.files.remove(votes.path);
+        continue;
+      }
+      const secured = secureVotes(this.files, votes);
+      this.#own ??= secured;
+      this.#known.add(votes.path);
+    }
+    return found;
+  }
+
+  /** Living nodes move and write their votes meanwhile. So a look counts only if the files are the same after it. */
+  #votesOfOthers(): (FoundVotes | DiskFailed)[] {
+    const list = (): string[] =>
+      votesIn(nodeFolders(this.files, dirname(this.path)).filter(({ path }) => path !== this.path));
+    for (let looks = 1; ; looks += 1) {
+      const paths = list();
+      const found = paths.map((path) => this.#read(path));
+      if (found.every(isWhole) && list().join() === paths.join()) return found;
+      if (looks === looksMax) return found.filter((votes) => isWhole(votes) || codeOf(votes.cause) !== 'ENOENT');
+    }
+  }
+
+  keepVotes(bytes: Uint8Array): void {
+    this.#changeVotes(() => {
+      if (!this.#own) this.#learnVotes();
+      this.#own = replaceVotes(this.files, this.#own ?? this.#createVotes(), bytes);
+      this.#known.delete(this.#own.path);
+      if (this.#known.size === 0) return;
+      for (const path of this.#known) this.files.remove(path);
+      this.#known.clear();
+      this.files.syncDirectoryNow(this.path);
+    });
+  }
+
+  inheritLogs(group: string): readonly LogFile[] {
+    const escaped = escapeName(group);
+    const isWanted = (name: string): boolean => parseLogName(name)?.escaped === escaped;
+    const lifeOf = (name: string): number => parseLogName(name)?.life ?? 0;
+    this.checkHeld();
+    this.#heir.take({ wants: (_, name) => isWanted(name), rename: (name, n) => logName(group, lifeOf(name), n) });
+    return guarded(this.path, () => this.files.list(this.path))
+      .filter(isWanted)
+      .map((name) => logFile(this, join(this.path, name), { domain: this.domain, group, life: lifeOf(name) }));
+  }
+
+  createLog(group: string, life: number): LogWriter {
+    return new Writer(this, { domain: this.domain, group, life });
+  }
+
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close());
+  }
+
+  async #close(): Promise<void> {
+    while (this.writers.size > 0) await Promise.all([...this.writers].map((writer) => writer.close()));
+    const own = this.#own;
+    if (own?.serial === 0) ifPossible(() => this.#changeVotes(() => this.files.remove(own.path)));
+    releaseFolder(this.files, this.path, this.lock);
+  }
+}
+
+function isWhole(found: FoundVotes | DiskFailed): found is FoundVotes {
+  return !(found instanceof DiskFailed);
+}
+
+function bytesOf(found: readonly (FoundVotes | DiskFailed)[]): Uint8Array[] {
+  return found.filter(isWhole).flatMap(({ serial, bytes }) => (serial > 0 ? [bytes] : []));
+}

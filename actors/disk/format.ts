@@ -1,0 +1,126 @@
+/** The bytes of heads, records and marks. docs/disk-format.md describes them. */
+import { crc32 } from '../../transport/sealing/crc32.js';
+import { DiskFailed } from '../types/disk-failed.js';
+
+const magic = Buffer.from('nactdisk');
+const formatVersion = 1;
+/** Where the fields of a head begin. All versions keep the first three and the magic. */
+const field = { checksum: 8, length: 12, version: 14, kind: 16, salt: 18, domainLength: 22, domain: 24 };
+const kinds = { votes: 1, log: 2 };
+
+/** No head is longer. */
+export const headBytesMax = 3072;
+/** The offsets of a log's two marks, each in a sector of its own. */
+export const markOffsets = [3072, 3584] as const;
+/** The offset of a log's first record. */
+export const recordsOffset = 4096;
+/** The checksum and the length before each record. */
+export const frameBytes = 8;
+const markBytes = frameBytes + 24;
+
+/** What a file says about itself. */
+export interface Head {
+  readonly kind: 'votes' | 'log';
+  /** A random number that enters the checksum of each record. */
+  readonly salt: number;
+  readonly domain: string;
+  /** '' for votes. */
+  readonly group: string;
+}
+
+/** The bytes of a head. */
+export function encodeHead({ kind, salt, domain, group }: Head): Buffer {
+  const bytes = Buffer.concat([Buffer.alloc(field.domain), Buffer.from(domain), Buffer.from(group)]);
+  if (bytes.length > headBytesMax) throw new RangeError('the names of the domain and the group are too long');
+  bytes.set(magic);
+  bytes.writeUInt16LE(bytes.length, field.length);
+  bytes.writeUInt16LE(formatVersion, field.version);
+  bytes.writeUInt16LE(kinds[kind], field.kind);
+  bytes.writeUInt32LE(salt, field.salt);
+  bytes.writeUInt16LE(Buffer.byteLength(domain), field.domainLength);
+  bytes.writeUInt32LE(crc32(bytes.subarray(field.length)), field.checksum);
+  return bytes;
+}
+
+/** The head at the start of the bytes; undefined if it is damaged. Throws if it has a newer format. */
+export function decodeHead(path: string, bytes: Buffer): (Head & { readonly length: number }) | undefined {
+  if (bytes.length < field.kind || !magic.equals(bytes.subarray(0, magic.length))) return undefined;
+  const length = bytes.readUInt16LE(field.length);
+  if (length < field.kind || length > bytes.length) return undefined;
+  if (crc32(bytes.subarray(field.length, length)) !== bytes.readUInt32LE(field.checksum)) return undefined;
+  const version = bytes.readUInt16LE(field.version);
+  if (version > formatVersion) {
+    const why = `it has the newer format ${version}, and this release reads format ${formatVersion}`;
+    throw new DiskFailed(path, `${why}; upgrade nact-groups, or choose another directory`);
+  }
+  if (length < field.domain) return undefined;
+  const groupAt = field.domain + bytes.readUInt16LE(field.domainLength);
+  return {
+    length,
+    kind: bytes.readUInt16LE(field.kind) === kinds.votes ? 'votes' : 'log',
+    salt: bytes.readUInt32LE(field.salt),
+    domain: bytes.toString('utf8', field.domain, groupAt),
+    group: bytes.toString('utf8', groupAt, length),
+  };
+}
+
+/** True if a head would hold both names as the same bytes. */
+export function isSameName(a: string, b: string): boolean {
+  return Buffer.from(a).equals(Buffer.from(b));
+}
+
+/** Throws if the file belongs to another domain. */
+export function checkDomain(path: string, head: Head, domain: string): void {
+  if (isSameName(head.domain, domain)) return;
+  const why = `it belongs to the domain '${head.domain}', not to '${domain}'`;
+  throw new DiskFailed(path, `${why}; give each domain a directory of its own`);
+}
+
+/** The first value of a record's checksum. It binds the record to its file and its place. */
+export function seedOf(salt: number, offset: number): number {
+  return (salt + offset) >>> 0;
+}
+
+function checksumOf(bytes: Buffer, at: number, length: number, seed: number): number {
+  return crc32(new Uint8Array(bytes.buffer, bytes.byteOffset + at + 4, length - 4), seed);
+}
+
+/** Fills in the frame of the record at `at`. `length` includes the frame, so zeros are never a record. */
+export function seal(bytes: Buffer, at: number, length: number, seed: number): void {
+  bytes.writeUInt32LE(length, at + 4);
+  bytes.writeUInt32LE(checksumOf(bytes, at, length, seed), at);
+}
+
+/** The length that the record at `at` claims; that of a frame if the bytes end within the frame. */
+export function lengthAt(bytes: Buffer, at: number): number {
+  return at + frameBytes <= bytes.length ? bytes.readUInt32LE(at + 4) : frameBytes;
+}
+
+/** True if a whole record with the right checksum begins at `at`. */
+export function isSealed(bytes: Buffer, at: number, seed: number): boolean {
+  const length = lengthAt(bytes, at);
+  if (length < frameBytes || at + length > bytes.length) return false;
+  return checksumOf(bytes, at, length, seed) === bytes.readUInt32LE(at);
+}
+
+/** How far a log is on disk, and whose it is. */
+export interface Mark {
+  readonly synced: number;
+  /** The life in the file's name, and the life that writes. They differ while a log passes to a new life. */
+  readonly lives: readonly [number, number];
+}
+
+/** The bytes of the mark at this offset. */
+export function encodeMark({ synced, lives }: Mark, salt: number, offset: number): Buffer {
+  const bytes = Buffer.allocUnsafe(markBytes);
+  [synced, ...lives].forEach((value, i) => bytes.writeBigUInt64LE(BigInt(value), frameBytes + 8 * i));
+  seal(bytes, 0, markBytes, seedOf(salt, offset));
+  return bytes;
+}
+
+/** The mark at this offset of a log's first bytes; undefined if it is damaged. */
+export function decodeMark(bytes: Buffer, salt: number, offset: number): Mark | undefined {
+  if (lengthAt(bytes, offset) !== markBytes || !isSealed(bytes, offset, seedOf(salt, offset))) return undefined;
+  const number = (i: number): number => Number(bytes.readBigUInt64LE(offset + frameBytes + 8 * i));
+  return { synced: number(0), lives: [number(1), number(2)] };
+}

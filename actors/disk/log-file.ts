@@ -1,0 +1,47 @@
+/** A log that a node has found in its folder. */
+import { basename } from 'node:path';
+import { failure, ifPossible } from './failures.js';
+import { readLog, type LogExtent, type LogIdentity } from './log-reader.js';
+import { Writer, type Home } from './log-writer.js';
+import { freePath } from './names.js';
+import type { LogFile } from './store.js';
+
+/** The log at this path of the folder. */
+export function logFile(home: Home, path: string, identity: LogIdentity): LogFile {
+  const { files } = home;
+  let extent: LogExtent | undefined;
+
+  async function changeFolder<T>(change: () => T): Promise<T> {
+    try {
+      home.checkHeld();
+      const result = change();
+      await files.syncDirectory(home.path);
+      return result;
+    } catch (error) {
+      throw failure(path, error);
+    }
+  }
+
+  return {
+    path,
+    life: identity.life,
+    async *read() {
+      extent = yield* readLog(files, path, identity);
+    },
+    continueAs(life) {
+      if (!extent) throw new Error(`the log '${path}' must be read to its end before it goes on`);
+      return new Writer(home, { ...identity, life }, { ...extent, path, life: identity.life });
+    },
+    remove() {
+      // while the file is open, removing it does not wait until its blocks are free
+      const file = ifPossible(() => files.open(path, 'read'));
+      return changeFolder(() => (files.exists(path) ? files.remove(path) : undefined)).finally(() => file?.close());
+    },
+    setAside: () =>
+      changeFolder(() => {
+        const aside = freePath(files, home.path, (n) => `${basename(path)}.${n}.aside`);
+        files.rename(path, aside);
+        return aside;
+      }),
+  };
+}

@@ -1,0 +1,137 @@
+/** Reads a log. Below its mark every record must be whole; beyond it, the first record that is not ends the log. */
+import { damage, failure, guarded } from './failures.js';
+import { bytesAt, type FileSystem, type OpenFile } from './file-system.js';
+import {
+  checkDomain,
+  decodeHead,
+  decodeMark,
+  frameBytes,
+  isSameName,
+  isSealed,
+  lengthAt,
+  markOffsets,
+  recordsOffset,
+  seedOf,
+  type Head,
+} from './format.js';
+
+const batchBytes = 1024 * 1024;
+
+/** Whose log a file is. */
+export interface LogIdentity {
+  readonly domain: string;
+  readonly group: string;
+  readonly life: number;
+}
+
+/** What the bytes before a log's records say. */
+export interface LogStart extends Head {
+  /** The file was on disk up to this offset. */
+  readonly synced: number;
+  /** The mark to write next: the older one. */
+  readonly slot: 0 | 1;
+}
+
+/** What a complete reading has found. */
+export interface LogExtent extends LogStart {
+  /** The offset behind the last whole record. */
+  readonly end: number;
+}
+
+/** Whole records that follow each other. */
+export interface Batch {
+  readonly offset: number;
+  /** The records with their frames. */
+  readonly bytes: Uint8Array;
+  readonly records: readonly Uint8Array[];
+}
+
+/** Reads the head and the marks. Throws if they are damaged, or those of another log. */
+export function readStart(file: OpenFile, path: string, { domain, group, life }: LogIdentity): LogStart {
+  const bytes = bytesAt(file, 0, recordsOffset);
+  const head = decodeHead(path, bytes);
+  if (head?.kind !== 'log') throw damage(path, 0, 'it does not begin with the head of a log');
+  checkDomain(path, head, domain);
+  if (!isSameName(head.group, group)) throw damage(path, 0, `it holds the group '${head.group}', not '${group}'`);
+  if (bytes.length < recordsOffset) throw damage(path, bytes.length, 'it ends before its first record');
+  const marks = markOffsets.map((offset) => decodeMark(bytes, head.salt, offset));
+  if (!marks.some((mark) => mark?.lives.includes(life))) {
+    const what = marks.some(Boolean) ? 'it holds the log of another life than its name says' : 'neither mark is whole';
+    throw damage(path, markOffsets[0], what);
+  }
+  const [first = 0, second = 0] = marks.map((mark) => mark?.synced);
+  return { ...head, synced: Math.max(first, second), slot: first <= second ? 0 : 1 };
+}
+
+/** Reads the records between two offsets. Throws unless they are whole up to `synced`. */
+export async function* readBatches(
+  file: OpenFile,
+  path: string,
+  { salt, from, synced, to }: Readonly<Record<'salt' | 'from' | 'synced' | 'to', number>>,
+): AsyncGenerator<Batch> {
+  let offset = from;
+  let needed = frameBytes;
+  while (offset + needed <= (offset < synced ? Math.min(synced, to) : to)) {
+    // records that are large get a read each, with the frame of the next, so that little is read twice
+    const wanted = needed > batchBytes / 4 ? needed + frameBytes : batchBytes;
+    const bytes = await readAt(file, path, offset, Math.min(wanted, to - offset));
+    const batch = wholeRecords(bytes, salt, offset);
+    const next = lengthAt(bytes, batch.bytes.length);
+    if (batch.records.length > 0) yield batch;
+    else if (next <= bytes.length || bytes.length < needed) break;
+    offset += batch.bytes.length;
+    needed = next;
+    if (needed < frameBytes) break;
+  }
+  if (offset >= synced) return;
+  throw damage(
+    path,
+    offset,
+    to < synced ? `it has ${to} bytes, and had ${synced} on disk` : 'a record fails its checksum',
+  );
+}
+
+async function readAt(file: OpenFile, path: string, offset: number, length: number): Promise<Buffer> {
+  try {
+    const bytes = Buffer.allocUnsafeSlow(length);
+    let done = 0;
+    for (let more = 1; more > 0 && done < length; done += more) {
+      more = await file.read(bytes.subarray(done, done + 64 * batchBytes), offset + done);
+    }
+    return bytes.subarray(0, done);
+  } catch (error) {
+    throw failure(path, error);
+  }
+}
+
+function wholeRecords(bytes: Buffer, salt: number, offset: number): Batch {
+  const records: Uint8Array[] = [];
+  const { buffer, byteOffset } = bytes;
+  let at = 0;
+  while (isSealed(bytes, at, seedOf(salt, offset + at))) {
+    const length = lengthAt(bytes, at);
+    records.push(new Uint8Array(buffer, byteOffset + at + frameBytes, length - frameBytes));
+    at += length;
+  }
+  return { offset, bytes: bytes.subarray(0, at), records };
+}
+
+/** Yields all records of a log, a batch at a time, and returns where they end. Takes no lock and changes nothing. */
+export async function* readLog(
+  files: FileSystem,
+  path: string,
+  identity: LogIdentity,
+): AsyncGenerator<readonly Uint8Array[], LogExtent> {
+  const file = guarded(path, () => files.open(path, 'read'));
+  try {
+    const start = guarded(path, () => readStart(file, path, identity));
+    let end = recordsOffset;
+    for await (const batch of readBatches(file, path, { ...start, from: end, to: guarded(path, () => file.size()) })) {
+      end += batch.bytes.length;
+      yield batch.records;
+    }
+    return { ...start, end };
+  } finally {
+    file.close();
+  }
+}

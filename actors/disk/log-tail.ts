@@ -1,0 +1,98 @@
+/** The end of a log: the records that wait in memory, and the room in the file that they go to. */
+import { ifPossible } from './failures.js';
+import type { OpenFile } from './file-system.js';
+import { frameBytes, seal, seedOf } from './format.js';
+
+const chunkBytes = 256 * 1024;
+/** Up to this size, a copy into the system's cache costs less than a trip to the thread pool. */
+const blockingBytesMax = 2 * chunkBytes;
+/** Zeros are written ahead of writes up to this size. For larger ones they cost more than they save. */
+const smallBytes = 32 * 1024;
+const pageBytes = 4096;
+const zerosBytesMax = 256 * 1024;
+const headroomBytes = { min: 256 * 1024, max: 16 * 1024 * 1024 };
+
+/** Frames records, and writes them behind each other. */
+export class LogTail {
+  /** The offset behind the last record that was appended. */
+  end: number;
+  /** The offset behind the last record that was handed to the file. */
+  written: number;
+  #full: Buffer[] = [];
+  #chunk = Buffer.alloc(0);
+  /** The part of the chunk that waits. */
+  #from = 0;
+  #to = 0;
+  #size = 0;
+  #zeroed = 0;
+
+  constructor(
+    private readonly salt: number,
+    offset: number,
+  ) {
+    this.end = this.written = offset;
+  }
+
+  /** Copies both parts into one record. */
+  append(head: Uint8Array, body: Uint8Array | undefined): void {
+    const length = frameBytes + head.length + (body?.length ?? 0);
+    if (this.#to + length > this.#chunk.length) {
+      this.#cut();
+      this.#chunk = Buffer.allocUnsafeSlow(Math.max(length, Math.min(chunkBytes, this.end)));
+      this.#from = this.#to = 0;
+    }
+    this.#chunk.set(head, this.#to + frameBytes);
+    if (body) this.#chunk.set(body, this.#to + frameBytes + head.length);
+    seal(this.#chunk, this.#to, length, seedOf(this.salt, this.end));
+    this.#to += length;
+    this.end += length;
+  }
+
+  #cut(): void {
+    if (this.#to > this.#from) this.#full.push(this.#chunk.subarray(this.#from, this.#to));
+    this.#from = this.#to;
+  }
+
+  /** Removes the records that wait, and returns them. */
+  take(): Buffer[] {
+    this.#cut();
+    if (this.#chunk.length > chunkBytes) this.#chunk = Buffer.alloc(0);
+    return this.#full.splice(0);
+  }
+
+  /** Writes the records that wait. One call runs at a time. */
+  async writeTo(file: OpenFile): Promise<void> {
+    let offset = this.written;
+    const bytes = this.end - offset;
+    if (bytes === 0) return;
+    this.written = this.end;
+    for (const chunk of this.take()) {
+      if (bytes <= blockingBytesMax) file.writeNow(chunk, offset);
+      else await file.write(chunk, offset);
+      offset += chunk.length;
+    }
+    if (bytes <= smallBytes && offset >= this.#zeroed) this.#writeZeros(file);
+    this.#keepHeadroom(file, bytes);
+  }
+
+  /** A sync is faster if the file has its blocks already. A disk that has no room for them gets them back. */
+  #writeZeros(file: OpenFile): void {
+    const zeros = new Uint8Array(pageBytes);
+    this.#zeroed = this.written + Math.min(zerosBytesMax, 4 * this.written);
+    try {
+      // one large write would get large pages in the cache, and each sync would write a whole one
+      for (let at = this.written; at < this.#zeroed; at += pageBytes) file.writeNow(zeros, at);
+    } catch {
+      file.resize(this.written);
+      this.#size = this.written;
+    }
+  }
+
+  /** Programs like tar ask for a file's size before they read its mark. So the size stays well ahead of the mark. */
+  #keepHeadroom(file: OpenFile, bytes: number): void {
+    const headroom = Math.min(headroomBytes.max, Math.max(headroomBytes.min, 32 * bytes));
+    if (this.#size >= this.written + headroom) return;
+    this.#size = this.written + 2 * headroom;
+    ifPossible(() => file.resize(this.#size));
+  }
+}

@@ -1,0 +1,239 @@
+/**
+ * Writes a log. All work on the file runs in one queue, and the first failure ends it: after a failed sync the system
+ * may have dropped the bytes, and a second sync would report success without them.
+ */
+import { join } from 'node:path';
+import { DiskFailed } from '../types/disk-failed.js';
+import { failure, ifPossible, vanished } from './failures.js';
+import type { FileSystem, OpenFile } from './file-system.js';
+import { encodeHead, encodeMark, markOffsets, recordsOffset } from './format.js';
+import { readBatches, readLog, readStart, type LogExtent, type LogIdentity } from './log-reader.js';
+import { LogTail } from './log-tail.js';
+import { draftOf, freePath, logName } from './names.js';
+import type { LogWriter } from './store.js';
+
+/** So many bytes go to the file without waiting for a sync. */
+const waitingBytesMax = 1024 * 1024;
+
+/** What a log needs of its folder. */
+export interface Home {
+  readonly files: FileSystem;
+  readonly path: string;
+  /** The writers that are open. */
+  readonly writers: Set<LogWriter>;
+  /** Throws unless this node still holds the folder. */
+  checkHeld(): void;
+}
+
+/** The log of an earlier life that a writer goes on with. */
+export interface Former extends LogExtent {
+  readonly path: string;
+  readonly life: number;
+}
+
+/** A new log, or one that goes on behind the records of a former one. */
+export class Writer implements LogWriter {
+  path: string;
+  readonly #salt: number;
+  readonly #tail: LogTail;
+  #file: OpenFile | undefined;
+  /** This writer and its readers. The last of them closes the file. */
+  #users = 1;
+  #isDraft = false;
+  #lifeInName: number;
+  #synced: number;
+  #slot: 0 | 1;
+  #failure: DiskFailed | undefined;
+  #queue: Promise<void> = Promise.resolve();
+  /** The last sync that was asked for, and the offset that it reaches: all records, as long as it has not begun. */
+  #lastSync: { readonly done: Promise<void>; reaches: number } | undefined;
+  #isWriteQueued = false;
+  #closing: Promise<void> | undefined;
+
+  constructor(
+    private readonly home: Home,
+    private readonly identity: LogIdentity,
+    former?: Former,
+  ) {
+    this.path = former?.path ?? this.#publicPath();
+    this.#salt = former?.salt ?? home.files.salt();
+    this.#lifeInName = former?.life ?? identity.life;
+    this.#synced = former?.end ?? recordsOffset;
+    this.#slot = former?.slot ?? 0;
+    this.#tail = new LogTail(this.#salt, this.#synced);
+    home.writers.add(this);
+    try {
+      home.checkHeld();
+      if (former) this.#reopen(former);
+      else this.#create();
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #publicPath(): string {
+    return join(this.home.path, logName(this.identity.group, this.identity.life));
+  }
+
+  #create(): void {
+    const { files, path } = this.home;
+    this.path = freePath(files, path, (n) => draftOf(logName(this.identity.group, this.identity.life, n)));
+    this.#file = files.open(this.path, 'create');
+    this.#isDraft = true;
+    const head = encodeHead({ ...this.identity, kind: 'log', salt: this.#salt });
+    this.#file.writeNow(Buffer.concat([head], recordsOffset), 0);
+  }
+
+  /**
+   * The records beyond the mark may be only in the cache, so they are written again. The torn tail must be gone from
+   * the disk before anything is appended: a whole record in it could otherwise follow a new one.
+   */
+  #reopen(former: Former): void {
+    this.#file = this.home.files.open(this.path, 'write');
+    const { salt, synced } = readStart(this.#file, this.path, { ...this.identity, life: former.life });
+    const { end } = former;
+    if (salt !== former.salt || synced > end) throw vanished(this.path);
+    void this.#enqueue(async (file) => {
+      for await (const { bytes, offset } of readBatches(file, this.path, {
+        salt,
+        from: synced,
+        synced: end,
+        to: end,
+      })) {
+        await file.write(bytes, offset);
+      }
+      file.resize(end);
+      await file.sync();
+      this.#mark(file);
+    });
+  }
+
+  #fail(error: unknown): DiskFailed {
+    this.#tail.take();
+    return (this.#failure ??= failure(this.path, error));
+  }
+
+  #enqueue(work: (file: OpenFile) => Promise<void>): Promise<void> {
+    const isLate = this.#closing !== undefined;
+    const done = this.#queue.then(async () => {
+      if (this.#failure) throw this.#failure;
+      if (isLate || !this.#file) throw new DiskFailed(this.path, 'the log is closed; spawn the member again');
+      try {
+        await work(this.#file);
+      } catch (error) {
+        throw this.#fail(error);
+      }
+    });
+    this.#queue = done.catch(() => undefined);
+    return done;
+  }
+
+  #mark(file: OpenFile): void {
+    const offset = markOffsets[this.#slot];
+    const lives = [this.#lifeInName, this.identity.life] as const;
+    file.writeNow(encodeMark({ synced: this.#synced, lives }, this.#salt, offset), offset);
+    this.#slot = this.#slot === 0 ? 1 : 0;
+  }
+
+  get pendingBytes(): number {
+    return this.#tail.end - this.#synced;
+  }
+
+  append(head: Uint8Array, body?: Uint8Array): void {
+    if (this.#failure || this.#closing) {
+      // no earlier sync covers this record
+      this.#lastSync = undefined;
+      return;
+    }
+    try {
+      this.#tail.append(head, body);
+    } catch (error) {
+      this.#fail(error);
+    }
+    if (this.#isWriteQueued || this.#tail.end - this.#tail.written < waitingBytesMax) return;
+    this.#isWriteQueued = true;
+    void this.#enqueue((file) => {
+      this.#isWriteQueued = false;
+      return this.#tail.writeTo(file);
+    });
+  }
+
+  sync(): Promise<void> {
+    if (!this.#failure && this.#lastSync && this.#lastSync.reaches >= this.#tail.end) return this.#lastSync.done;
+    const next = {
+      reaches: Infinity,
+      done: this.#enqueue((file): Promise<void> => {
+        next.reaches = this.#tail.end;
+        return this.#flush(file);
+      }),
+    };
+    this.#lastSync = next;
+    return next.done;
+  }
+
+  async #flush(file: OpenFile): Promise<void> {
+    await this.#tail.writeTo(file);
+    await file.sync();
+    // the system syncs a removed file without complaint
+    this.home.checkHeld();
+    if (!this.home.files.exists(this.path)) throw vanished(this.path);
+    this.#synced = this.#tail.written;
+    this.#mark(file);
+  }
+
+  publish(): Promise<void> {
+    return this.#enqueue(async (file) => {
+      await this.#flush(file);
+      // both marks are on disk before the name is, so that damage to a snapshot never passes for a torn tail
+      if (this.#isDraft) this.#mark(file);
+      await this.#flush(file);
+      const path = this.#publicPath();
+      if (path !== this.path) this.home.files.rename(this.path, path);
+      this.path = path;
+      this.#isDraft = false;
+      await this.home.files.syncDirectory(this.home.path);
+      this.#lifeInName = this.identity.life;
+    });
+  }
+
+  async *read(): AsyncGenerator<readonly Uint8Array[]> {
+    if (!this.#file) {
+      yield* readLog(this.home.files, this.path, { ...this.identity, life: this.#lifeInName });
+      return;
+    }
+    this.#users += 1;
+    try {
+      const range = { salt: this.#salt, from: recordsOffset, synced: this.#synced, to: this.#synced };
+      for await (const { records } of readBatches(this.#file, this.path, range)) yield records;
+    } finally {
+      this.#letGo();
+    }
+  }
+
+  #letGo(): void {
+    this.#users -= 1;
+    if (this.#users > 0) return;
+    this.#file?.close();
+    this.#file = undefined;
+  }
+
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close());
+  }
+
+  async #close(): Promise<void> {
+    void this.#enqueue(async (file) => {
+      if (this.#isDraft) return;
+      if (this.pendingBytes > 0) await this.#flush(file);
+      file.resize(this.#synced);
+      await file.sync();
+    });
+    await this.#queue;
+    ifPossible(() => {
+      this.home.checkHeld();
+      if (this.#isDraft) this.home.files.remove(this.path);
+    });
+    this.#letGo();
+    this.home.writers.delete(this);
+  }
+}

@@ -1,0 +1,71 @@
+/** The names of the folders and files in a directory. */
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import type { FileSystem } from './file-system.js';
+
+/** The lock in each node's folder. */
+export const folderLock = 'nact-groups.lock';
+/** The lock in the directory that a node holds while it takes over. No node's folder begins with a dot. */
+export const directoryLock = '.nact-groups.lock';
+
+const lengthMax = 120;
+const hashLength = 32;
+/** Also the first letter of the names that Windows keeps for devices. */
+const unsafe = /[^a-z0-9_.-]|^[.-]|\.$|^(?=(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$))./gu;
+
+/** A file name for any text. Different texts get different names, also where the file system ignores case. */
+export function escapeName(text: string): string {
+  const name = text.replace(unsafe, (letter) => Buffer.from(letter).toString('hex').replace(/../g, '%$&'));
+  if (name.length > 0 && name.length <= lengthMax && !/\p{Surrogate}/u.test(text)) return name;
+  const hash = createHash('sha256').update(text, 'utf16le').digest('hex').slice(0, hashLength);
+  return `${name.slice(0, lengthMax - hashLength - 1)}~${hash}`;
+}
+
+/** True if the name looks like a result of `escapeName`. */
+export function isEscaped(name: string): boolean {
+  return /^[a-z0-9_%~][a-z0-9_.%~-]*$/.test(name);
+}
+
+/** The name of a life's log. `copy` tells apart files that would have the same name. */
+export function logName(group: string, life: number, copy = 1): string {
+  return `${escapeName(group)}.${life}${copy === 1 ? '' : `-${copy}`}.log`;
+}
+
+/** The escaped group and the life in a log's name; undefined for other names. */
+export function parseLogName(name: string): { readonly escaped: string; readonly life: number } | undefined {
+  const [, escaped = '', life] = /^(.+)\.(\d{1,16})(?:-\d+)?\.log$/.exec(name) ?? [];
+  return isEscaped(escaped) ? { escaped, life: Number(life) } : undefined;
+}
+
+/** The name of a folder's n-th file of votes. */
+export function votesName(n: number): string {
+  return `${n}.votes`;
+}
+
+/** True for the name of a file of votes. */
+export function isVotes(name: string): boolean {
+  return /^\d+\.votes$/.test(name);
+}
+
+/** True for the name of a log or of a file of votes. */
+export function isData(name: string): boolean {
+  return isVotes(name) || parseLogName(name) !== undefined;
+}
+
+/** The name or path of a file while it is being written and does not count. */
+export function draftOf(name: string): string {
+  return `${name}.draft`;
+}
+
+/** True for a result of `draftOf`. */
+export function isDraft(name: string): boolean {
+  return name.endsWith('.draft') && isData(name.slice(0, -'.draft'.length));
+}
+
+/** The path of the first of the names 1, 2, ... that the folder does not have. The caller holds the folder's lock. */
+export function freePath(files: FileSystem, folder: string, nameOf: (n: number) => string): string {
+  const names = new Set(files.list(folder));
+  let n = 1;
+  while (names.has(nameOf(n))) n += 1;
+  return join(folder, nameOf(n));
+}

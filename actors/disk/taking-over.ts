@@ -1,0 +1,73 @@
+/**
+ * Moves files out of the folders of dead nodes. The lock of each folder makes that safe. The lock of the directory only
+ * keeps nodes that start together from getting a part each, so a node goes on without it if its holder stands still.
+ */
+import { dirname, join } from 'node:path';
+import { nodeFolders, unlessGone } from './directory.js';
+import { guarded, ifPossible } from './failures.js';
+import type { FileSystem, Lock } from './file-system.js';
+import { directoryLock, folderLock, freePath, isData, isDraft } from './names.js';
+
+const patienceMillis = 500;
+
+/** Which files to take, and what to call them. */
+export interface Wish {
+  wants(folder: string, name: string): boolean;
+  /** The n-th choice for the file's new name. */
+  rename(name: string, n: number): string;
+}
+
+/** Takes files over into one folder. */
+export class Heir {
+  #patience = patienceMillis;
+
+  constructor(
+    private readonly files: FileSystem,
+    private readonly home: string,
+  ) {}
+
+  /** Moves the wanted files of all dead nodes here, on disk, and removes the folders that hold nothing more. */
+  take(wish: Wish): void {
+    const { files, home } = this;
+    const candidates = nodeFolders(files, dirname(home))
+      .filter(({ path }) => path !== home && !files.seemsLocked(join(path, folderLock)))
+      .filter(({ path, names }) => !names.some(isData) || names.some((name) => wish.wants(path, name)));
+    if (candidates.length === 0) return;
+    const turn = ifPossible(() => files.lock(join(dirname(home), directoryLock), this.#patience));
+    this.#patience = turn ? patienceMillis : 0;
+    try {
+      for (const { path } of candidates) guarded(path, () => this.#takeFrom(path, wish));
+    } finally {
+      turn?.release('remove');
+    }
+  }
+
+  #takeFrom(folder: string, wish: Wish): void {
+    const { files, home } = this;
+    const lock = unlessGone(folder, () => files.lock(join(folder, folderLock)));
+    if (!lock) return;
+    try {
+      removeDrafts(files, folder);
+      for (const name of files.list(folder).filter((each) => wish.wants(folder, each))) {
+        const to = freePath(files, home, (n) => wish.rename(name, n));
+        files.rename(join(folder, name), to);
+      }
+      files.syncDirectoryNow(home);
+      files.syncDirectoryNow(folder);
+    } finally {
+      releaseFolder(files, folder, lock);
+    }
+  }
+}
+
+/** Removes the files that a dead node did not finish. The caller holds the folder's lock. */
+export function removeDrafts(files: FileSystem, folder: string): void {
+  for (const name of files.list(folder).filter(isDraft)) files.remove(join(folder, name));
+}
+
+/** Gives up a folder's lock, and removes the folder if it holds nothing else. Never throws. */
+export function releaseFolder(files: FileSystem, folder: string, lock: Lock): void {
+  const isEmpty = ifPossible(() => lock.isInPlace() && !files.list(folder).some(isData));
+  lock.release(isEmpty ? 'remove' : undefined);
+  if (isEmpty) ifPossible(() => files.removeDirectory(folder));
+}

@@ -1,0 +1,137 @@
+/**
+ * A file of votes. Each of its halves holds the same votes, and a half is on disk before the other is touched. So a
+ * crash leaves one half whole, and one damaged half loses nothing. Writing in place needs no room on the disk.
+ */
+import { dirname } from 'node:path';
+import { damage, guarded, ifPossible } from './failures.js';
+import { bytesAt, withFile, type FileSystem, type OpenFile } from './file-system.js';
+import {
+  decodeHead,
+  encodeHead,
+  frameBytes,
+  headBytesMax,
+  isSealed,
+  lengthAt,
+  seal,
+  seedOf,
+  type Head,
+} from './format.js';
+import { draftOf } from './names.js';
+
+/** The size of a half is a multiple of this. */
+const halfBytesMin = 64 * 1024;
+/** Where the fields of the record begin. */
+const field = { serial: frameBytes, halfBytes: frameBytes + 8, votes: frameBytes + 12 };
+
+/** What a file of votes holds. */
+export interface Votes {
+  readonly path: string;
+  readonly head: Head;
+  /** How often votes were written to the file. With 0 it has none yet. */
+  readonly serial: number;
+  readonly halfBytes: number;
+  readonly bytes: Uint8Array;
+}
+
+/** Votes as they were read. */
+export interface FoundVotes extends Votes {
+  /** The offset of the half that they come from. */
+  readonly offset: number;
+  /** The offset of the other half, if that is torn or damaged. */
+  readonly flaw: number | undefined;
+}
+
+/** Reads the newer of the whole halves. Throws if there is none. */
+export function readVotes(files: FileSystem, path: string): FoundVotes {
+  return guarded(path, () =>
+    withFile(files, path, 'read', (file) => {
+      const first = readHalf(file, path, 0);
+      const middle = first?.halfBytes ?? Math.floor(file.size() / 2);
+      const second = readHalf(file, path, middle);
+      if (first && first.serial >= (second?.serial ?? 0))
+        return { ...first, offset: 0, flaw: second ? undefined : middle };
+      if (second) return { ...second, offset: middle, flaw: first ? undefined : 0 };
+      throw damage(path, 0, 'neither copy of the votes is whole');
+    }),
+  );
+}
+
+function readHalf(file: OpenFile, path: string, offset: number): Votes | undefined {
+  const start = bytesAt(file, offset, headBytesMax + frameBytes);
+  const head = decodeHead(path, start);
+  if (head?.kind !== 'votes') return undefined;
+  const [at, length] = [offset + head.length, lengthAt(start, head.length)];
+  if (length < field.votes || at + length > file.size()) return undefined;
+  const record = bytesAt(file, at, length);
+  if (lengthAt(record, 0) !== length || !isSealed(record, 0, seedOf(head.salt, at))) return undefined;
+  const serial = Number(record.readBigUInt64LE(field.serial));
+  const bytes = new Uint8Array(record.subarray(field.votes));
+  return { path, head, serial, halfBytes: record.readUInt32LE(field.halfBytes), bytes };
+}
+
+function encodeHalf({ head, serial, halfBytes, bytes }: Votes, offset: number): Buffer {
+  const start = encodeHead(head);
+  const half = Buffer.concat([start, Buffer.alloc(field.votes), bytes]);
+  half.writeBigUInt64LE(BigInt(serial), start.length + field.serial);
+  half.writeUInt32LE(halfBytes, start.length + field.halfBytes);
+  seal(half, start.length, half.length - start.length, seedOf(head.salt, offset + start.length));
+  return half;
+}
+
+function writeHalves(files: FileSystem, votes: Votes, first: number): Votes {
+  guarded(votes.path, () =>
+    withFile(files, votes.path, 'write', (file) => {
+      if (file.size() !== 2 * votes.halfBytes) file.resize(2 * votes.halfBytes);
+      for (const offset of [first, votes.halfBytes - first]) {
+        file.writeNow(encodeHalf(votes, offset), offset);
+        file.syncNow();
+      }
+    }),
+  );
+  return votes;
+}
+
+/**
+ * Puts votes that a dead process wrote on disk twice: it may have left them in one half, or only in the cache. Their own
+ * half comes first, because a crash cannot tear bytes that do not change.
+ */
+export function secureVotes(files: FileSystem, votes: FoundVotes): Votes {
+  return writeHalves(files, votes, votes.offset);
+}
+
+/** Replaces votes that are on disk twice. */
+export function replaceVotes(files: FileSystem, old: Votes, bytes: Uint8Array): Votes {
+  const votes = { ...old, serial: old.serial + 1, bytes };
+  return roomFor(bytes) <= old.halfBytes ? writeHalves(files, votes, 0) : writeFile(files, votes);
+}
+
+/** Makes a file that has room for votes, and none yet. */
+export function createVotes(files: FileSystem, path: string, domain: string): Votes {
+  const head: Head = { kind: 'votes', salt: files.salt(), domain, group: '' };
+  return writeFile(files, { path, head, serial: 0, bytes: new Uint8Array() });
+}
+
+function roomFor(bytes: Uint8Array): number {
+  return headBytesMax + field.votes + bytes.length;
+}
+
+function writeFile(files: FileSystem, contents: Omit<Votes, 'halfBytes'>): Votes {
+  const votes = { ...contents, halfBytes: Math.ceil((2 * roomFor(contents.bytes)) / halfBytesMin) * halfBytesMin };
+  const bytes = Buffer.alloc(2 * votes.halfBytes);
+  for (const offset of [0, votes.halfBytes]) bytes.set(encodeHalf(votes, offset), offset);
+  const draft = draftOf(votes.path);
+  try {
+    guarded(votes.path, () => {
+      withFile(files, draft, 'create', (file) => {
+        file.writeNow(bytes, 0);
+        file.syncNow();
+      });
+      files.rename(draft, votes.path);
+      files.syncDirectoryNow(dirname(votes.path));
+    });
+  } catch (error) {
+    ifPossible(() => files.remove(draft));
+    throw error;
+  }
+  return votes;
+}
