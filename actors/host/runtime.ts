@@ -1,11 +1,13 @@
 /**
- * The clocks, timers and random numbers of a node. They normally come from the system. In the test kit they come from a virtual clock and a
+ * The clocks, timers, random numbers and files of a node. They normally come from the system. In the test kit they come from a virtual clock and a
  * seed.
  *
  * All code of a node uses this interface, with two exceptions: the limits of its log, and nact's own timers (for `shutdownAfter`, and for a
  * `query` within one system).
  */
 import { randomInt } from 'node:crypto';
+import type { FileSystem } from '../disk/file-system.js';
+import { systemFiles } from '../disk/system-files.js';
 import { createIncarnations } from './incarnations.js';
 import { isDead, ownProcess } from './process-identity.js';
 
@@ -31,6 +33,8 @@ export interface Runtime {
   readonly process: string;
   /** True if the process with this identity is certainly dead. */
   isDead(process: string): boolean;
+  /** The files of the node's machine. */
+  readonly files: FileSystem;
 }
 
 /** All nodes of the process share this, so that their numbers differ. */
@@ -56,5 +60,6 @@ export function systemRuntime(): Runtime {
     incarnation: newIncarnation,
     process: ownProcess(),
     isDead,
+    files: systemFiles,
   };
 }

@@ -1,7 +1,7 @@
 /**
  * A domain of whole nodes in one process, with a simulated network and a virtual clock, in which users test their own
- * replicated actors. The nodes run the real library and its protocol; only network, clocks and random numbers are
- * simulated.
+ * replicated actors. The nodes run the real library and its protocol; only network, disks, clocks and random numbers
+ * are simulated.
  */
 import { inspect } from 'node:util';
 import { start, stop as stopNact, type Ref } from 'nact';
@@ -19,7 +19,9 @@ import type { NactActor, NactParent } from '../host/nact-internals.js';
 import { groupsIn } from '../node/plugin.js';
 import type { GroupsOptions } from '../types/options.js';
 import { differing, missing, stopped } from './convergence.js';
+import type { TestDisk } from './disk.js';
 import { GuaranteeViolated, MembersStopped, Misused, NotInTime, ReplicasDiffer, show } from './errors.js';
+import { Machines } from './machines.js';
 import { seedOf } from './seeds.js';
 import { Simulation, type NetworkConditions } from './simulation.js';
 import { begin, createProcess, end, goOn, runtimeOf, transportOf, type Process } from './station.js';
@@ -48,6 +50,8 @@ export interface TestDomainOptions<Actors> {
    */
   readonly seed?: number | undefined;
   readonly network?: Partial<NetworkConditions> | undefined;
+  /** Names the machine of a node. The nodes of a machine share its disk. By default each node has its own. */
+  readonly machine?: ((node: string) => string) | undefined;
   /** Further options for the nodes. */
   readonly groups?:
     | Omit<GroupsOptions, 'domain' | 'name' | 'transport' | 'key' | 'insecure' | 'rekey' | 'logger' | 'trace'>
@@ -93,7 +97,7 @@ let systems = 0;
  * await domain.expectConverged();
  */
 export async function testDomain<Actors>(options: TestDomainOptions<Actors>): Promise<TestDomain<Actors>> {
-  const fault = optionsFault('testDomain', options, ['nodes', 'spawn', 'seed', 'network', 'groups']);
+  const fault = optionsFault('testDomain', options, ['nodes', 'spawn', 'seed', 'network', 'groups', 'machine']);
   if (fault !== null) throw new Misused(fault);
   if (typeof options.spawn !== 'function') {
     throw new Misused(`spawn must be a function that spawns a node's actors, not ${typeof options.spawn}`);
@@ -110,6 +114,10 @@ function namesOf(nodes: number | readonly string[]): readonly string[] {
     throw new Misused(`nodes must be a number from 1 to ${nodesMax}, or an array of names, not ${nodes}`);
   }
   return Array.from({ length: nodes }, (_, i) => String.fromCharCode('a'.charCodeAt(0) + i));
+}
+
+function nameOf(node: string | TestNode<unknown>): string {
+  return typeof node === 'string' ? node : node.name;
 }
 
 class Living<Actors> implements TestNode<Actors> {
@@ -156,6 +164,7 @@ export class TestDomain<Actors> {
   readonly network: NetworkConditions;
   readonly #options: TestDomainOptions<Actors>;
   readonly #simulation: Simulation;
+  readonly #machines: Machines;
   readonly #living = new Map<string, Living<Actors>>();
   readonly #trace: Traced[] = [];
   readonly #log: string[] = [];
@@ -165,6 +174,7 @@ export class TestDomain<Actors> {
   constructor(options: TestDomainOptions<Actors>) {
     this.#options = options;
     this.seed = seedOf(options.seed);
+    this.#machines = new Machines(this.seed, options.machine);
     this.network = { ...conditionsDefault, ...options.network };
     this.#simulation = new Simulation(this.seed, this.network, () =>
       [...this.#living.values()].some(({ host, process }) => !process.paused && isBusy(host)),
@@ -197,7 +207,7 @@ export class TestDomain<Actors> {
   }
 
   #find(node: string | TestNode<Actors>): Living<Actors> {
-    const name = typeof node === 'string' ? node : node.name;
+    const name = nameOf(node);
     const found = this.#living.get(name);
     if (!found)
       throw new Misused(
@@ -227,7 +237,8 @@ export class TestDomain<Actors> {
     }
     begin(process);
     systems += 1;
-    const runtime = runtimeOf(simulation, process, fork(simulation.random), () => (this.#incarnations += 1));
+    const files = this.#machines.mount(simulation, process);
+    const runtime = runtimeOf(simulation, process, fork(simulation.random), () => (this.#incarnations += 1), files);
     const plugin = groupsIn(
       {
         quorum: 'majority',
@@ -269,6 +280,7 @@ export class TestDomain<Actors> {
     const { name, process, host, system } = this.#find(node);
     this.#living.delete(name);
     end(this.#simulation, process);
+    this.#machines.kill(name);
     forEachActor(host.system, (actor) => {
       (actor as { afterStop?: unknown }).afterStop = () => undefined;
     });
@@ -277,6 +289,19 @@ export class TestDomain<Actors> {
       if (!actor.stopped) actor.stop();
     });
     stopNact(system);
+  }
+
+  /**
+   * Cuts the power of these nodes' machines; without a node, of all machines. Their nodes crash, and their disks lose
+   * any part of what was not synced.
+   */
+  losePower(...nodes: readonly (string | TestNode<Actors>)[]): void {
+    this.#machines.losePower(nodes.map(nameOf), [...this.#living.keys()], (name) => this.crash(name));
+  }
+
+  /** The disk of a node, also before its start and after its end. */
+  disk(node: string | TestNode<Actors>): TestDisk {
+    return this.#machines.diskOf(nameOf(node));
   }
 
   /** Lets a node leave its groups and the domain. Resolves when it has left. */

@@ -6,6 +6,7 @@
  */
 export { expectDeterministic } from './determinism.js';
 export type { DeterminismCheck } from './determinism.js';
+export type { TestDisk } from './disk.js';
 export { testDomain } from './domain.js';
 export type { TestDomain, TestDomainOptions, TestNode } from './domain.js';
 export { GuaranteeViolated, MembersStopped, Misused, NotDeterministic, NotInTime, ReplicasDiffer } from './errors.js';

@@ -18,6 +18,7 @@ import {
   type Station,
 } from '../../transport/simulation/medium.js';
 import { integer, type Random } from '../../transport/simulation/random.js';
+import type { FileSystem } from '../disk/file-system.js';
 import type { Runtime, Timer } from '../host/runtime.js';
 
 /** A process with all its mutable state. */
@@ -163,6 +164,7 @@ export function runtimeOf(
   process: Process,
   random: Random,
   incarnation: () => number,
+  files: FileSystem,
 ): Runtime {
   const { life } = process;
   return {
@@ -184,6 +186,7 @@ export function runtimeOf(
     },
     random: (limit) => integer(random, 0, limit - 1),
     incarnation,
+    files,
     process: identityOf(process),
     isDead: (identity) => !medium.processes.some((other) => other.node !== null && identityOf(other) === identity),
   };
