@@ -71,6 +71,7 @@ export type { DomainGroup, DomainNode, DomainView, Explanation } from './types/d
 export type { GroupRef } from './types/group-ref.js';
 export type { MulticastOptions, Receipt } from './types/multicasts.js';
 export type { ReadContext, ReadOptions } from './types/reading.js';
+export type { ShownTable, SummaryTable } from './types/summary.js';
 export type { GroupStatus } from '../lib/events.js';
 export type { GroupOrder, LeaveCause, Order } from '../lib/membership/state.js';
 export type { Traced, TraceRecord } from '../lib/trace/format.js';

@@ -8,6 +8,7 @@ import { guard } from './host/calls.js';
 import { type Member, tell, type Waiter } from './host/host.js';
 import { checkKeys } from './host/options.js';
 import { memberOf } from './host/registry.js';
+import { summaryOf } from './host/summaries.js';
 import { lend } from './member/custody.js';
 import { beginLeave } from './member/leave.js';
 import { answerReads } from './member/reads.js';
@@ -218,5 +219,6 @@ export function explain(ref: GroupRef<never>): Explanation {
     unstable,
     mailbox,
     waiting,
+    ...(member.behavior.summary && { summary: summaryOf(member) }),
   };
 }

@@ -256,6 +256,8 @@ export const joiningToldAfter = 5000;
 export const membersShownMax = 256;
 export const waitsShownMax = 16;
 export const departuresShownMax = 64;
+/** The most bytes of summaries of states that a node shows to an onlooker. */
+export const summariesBytesMax = 32 * 1024;
 /** How often an onlooker asks, and how long it relies on what a node has shown, in milliseconds. */
 export const lookEvery = 500;
 export const shownKeptFor = 3000;

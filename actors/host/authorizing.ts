@@ -5,6 +5,7 @@
  * itself to some groups when it joined, the others keep it out of all other groups.
  */
 import type { Authorize } from '../../lib/membership/authorizing.js';
+import type { Looker } from '../../lib/state/options.js';
 import type { AuthorizeRequest } from '../types/options.js';
 import { claimsFrom } from './claims.js';
 import type { Host } from './host.js';
@@ -32,6 +33,17 @@ export function objectionTo(host: Host, group: string, client: string): string |
   const { name, id, address } = found;
   const claims = claimsFrom(found.metadata) ?? { metadata: {}, groups: undefined };
   return decide(host, { kind: 'request', node: { name, id, address, ...claims }, group });
+}
+
+/** True if an onlooker would be let into a group. A refusal is not logged, since the onlooker has not tried to enter. */
+export function mayEnter({ options: { authorize } }: Host, { metadata, ...looker }: Looker, group: string): boolean {
+  const claims = claimsFrom(metadata);
+  if (claims === null || claims.groups?.includes(group) === false) return false;
+  try {
+    return authorize === undefined || authorize({ kind: 'group', node: { ...looker, ...claims }, group }) === true;
+  } catch {
+    return false;
+  }
 }
 
 /** Asks the user's `authorize`. Returns the reason for a refusal, or null. */

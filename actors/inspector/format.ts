@@ -7,6 +7,7 @@
 import type { GroupStatus } from '../../lib/events.js';
 import type { GroupOrder } from '../../lib/membership/state.js';
 import type { Traced } from '../../lib/trace/format.js';
+import type { ShownTable } from '../types/summary.js';
 
 /**
  * The row of member `p`, heard here at `t`, says that `p` has received a multicast. Only `p` itself knows when it
@@ -96,6 +97,8 @@ export interface GroupSeen {
   readonly own: OwnMember | null;
   /** The latest views that were seen here, newest first. */
   readonly views: readonly ViewSeen[];
+  /** The tables of the group's prop `summary`, if any are known here. */
+  readonly summary?: readonly ShownTable[];
 }
 
 /** The stability matrix of a group. */

@@ -27,7 +27,7 @@ export interface InspectorOptions {
   readonly port?: number | undefined;
   /**
    * Address to listen on; default 127.0.0.1. The page has no password. Whoever reaches it sees the names of nodes and
-   * groups, their metadata and who waits for whom, but no messages.
+   * groups, their metadata and summaries, and who waits for whom, but no messages.
    */
   readonly host?: string | undefined;
   /** Names by which browsers may call the server, besides `localhost` and addresses; needed behind a proxy. */

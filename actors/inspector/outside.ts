@@ -14,11 +14,13 @@ import {
   createOnlooker,
   overhearPacket,
   shownBy,
+  summariesBy,
 } from '../../lib/looking/onlooker.js';
 import type { Transport } from '../../transport/transport.js';
 import { type HeldKeys, holdKeys } from '../host/keys.js';
 import { resolveOptions } from '../host/options.js';
 import { systemRuntime } from '../host/runtime.js';
+import { readSummaries } from '../host/summaries.js';
 import { openTransport } from '../node/transport-opening.js';
 import type { GroupsOptions } from '../types/options.js';
 import type { MemberWaits } from './format.js';
@@ -140,6 +142,10 @@ function vantageOn(onlooker: Onlooker, { id, phase, now, look }: Place): Vantage
       return waitsIn(onlooker, now());
     },
     own: () => null,
+    summaries(groups) {
+      const byNode = summariesBy(onlooker, now()).map(readSummaries);
+      return groups.map((group) => byNode.find((each) => each.has(group))?.get(group) ?? []);
+    },
     matrix: () => null,
     look,
   };

@@ -1,6 +1,7 @@
 /** Snapshots: the present state of a domain, as an observer knows it. */
 import type { GroupState } from '../../lib/membership/state.js';
 import { claimsFrom } from '../host/claims.js';
+import type { ShownTable } from '../types/summary.js';
 import { heardView } from './ear.js';
 import type { GroupSeen, MatrixSeen, NodeSeen, Snapshot } from './format.js';
 import { groupsMax, type Observer } from './observer.js';
@@ -11,6 +12,7 @@ export function snapshotOf(observer: Observer, observers: readonly Observer[], g
   const groups = [...(domain?.groups.values() ?? [])];
   const shown = groups.slice(0, groupsMax);
   const looked = groups.find(({ name }) => name === group) ?? shown[0];
+  const summaries = from.summaries(shown.map(({ name }) => name));
   return {
     domain: from.domain,
     self: from.id,
@@ -21,7 +23,7 @@ export function snapshotOf(observer: Observer, observers: readonly Observer[], g
     lack: from.lack,
     nodes: nodesOf(observer),
     waits: from.waits.filter(({ waiting }) => waiting.length > 0),
-    groups: shown.map((each) => groupOf(observer, each)),
+    groups: shown.map((each, i) => groupOf(observer, each, summaries[i])),
     groupsOmitted: groups.length - shown.length,
     matrix: looked ? matrixSeen(observer, looked.name) : null,
   };
@@ -39,7 +41,11 @@ function nodesOf({ from, domain }: Observer): NodeSeen[] {
   });
 }
 
-function groupOf({ from, views }: Observer, { name, settings, view, members }: GroupState): GroupSeen {
+function groupOf(
+  { from, views }: Observer,
+  { name, settings, view, members }: GroupState,
+  summary: readonly ShownTable[] = [],
+): GroupSeen {
   return {
     name,
     kind: settings.kind,
@@ -48,6 +54,7 @@ function groupOf({ from, views }: Observer, { name, settings, view, members }: G
     members: members.map(({ node }) => node),
     own: from.own(name),
     views: views.get(name) ?? [],
+    ...(summary.length > 0 && { summary }),
   };
 }
 

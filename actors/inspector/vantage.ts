@@ -8,6 +8,8 @@ import { type Hearing, type Matrix, departures, gauge, hearing, lack, matrixOf }
 import type { DomainState, LeaveCause } from '../../lib/membership/state.js';
 import { InvalidOption } from '../types/errors.js';
 import type { Host, Watcher } from '../host/host.js';
+import { summaryOf } from '../host/summaries.js';
+import type { ShownTable } from '../types/summary.js';
 import type { MemberWaits, OwnMember, Snapshot } from './format.js';
 
 /** Callbacks for events at that place. */
@@ -46,6 +48,8 @@ export interface Vantage {
   readonly waits: readonly MemberWaits[];
   /** The local member of a group, or null. */
   own(group: string): OwnMember | null;
+  /** The tables that describe the states of these groups, in the same order. */
+  summaries(groups: readonly string[]): readonly (readonly ShownTable[])[];
   /** The stability matrix of a group, or null. */
   matrix(group: string): Matrix | null;
   /**
@@ -93,6 +97,7 @@ export function vantageOf(host: Host): Vantage {
       return inCore((core) => [...host.members.keys()].map((group) => waitsOf(host, core, group)), nobodyWaits);
     },
     own: (group) => ownMember(host, group),
+    summaries: (groups) => groups.map((group) => host.members.get(group)).map((own) => (own ? summaryOf(own) : [])),
     matrix: (group) => inCore((core) => matrixOf(core, group), null),
     look: (told) => lookFrom(host, told),
   };

@@ -79,7 +79,7 @@ export function spawnMember<State, Msg, Answer = unknown>(
 }
 
 type AnyProps = CommonProps<unknown, unknown> &
-  Pick<ReplicatedProps<unknown, unknown>, 'snapshot' | 'onTransfer' | 'immutable' | 'digests' | 'digest'> &
+  Pick<ReplicatedProps<unknown, unknown>, 'snapshot' | 'summary' | 'onTransfer' | 'immutable' | 'digests' | 'digest'> &
   Loose;
 /** Props that differ between the two kinds of members, or whose types only the user knows. */
 interface Loose {
@@ -104,6 +104,7 @@ const propNames = Object.keys({
   onDirect: 1,
   immutable: 1,
   snapshot: 1,
+  summary: 1,
   restore: 1,
   onTransfer: 1,
   digests: 1,
@@ -133,6 +134,8 @@ function spawnGroup(
   }
   if (typeof group !== 'string' || group === '')
     throw new InvalidOption("a member of a group needs a name: the group's");
+  if (props.summary !== undefined && typeof props.summary !== 'function')
+    throw new InvalidOption(`summary must be a function that returns tables, not ${inspect(props.summary)}`);
   const claimed = host.options.groups;
   if (claimed?.includes(group) === false)
     throw new InvalidOption(`groups({ groups }) says that this node enters only ${claimed.join(', ')}: add '${group}'`);
@@ -190,6 +193,7 @@ function createMember(
     onDirect: props.onDirect,
     snapshot: props.snapshot,
     restore: props.restore,
+    summary: props.summary,
     accept: props.accept,
     onTransfer: props.onTransfer,
     immutable: props.immutable,

@@ -7,6 +7,7 @@ import { Rekeying, rekeyingBytes } from '../../transport/sealing/rekeying.js';
 import type { Transport } from '../../transport/transport.js';
 import { noteAllocated } from '../codec/scavenging.js';
 import { authorizeFor } from '../host/authorizing.js';
+import { writeSummaries } from '../host/summaries.js';
 import type { Host } from '../host/host.js';
 import type { Life } from '../host/life.js';
 import { noticesStalls } from '../host/options.js';
@@ -70,6 +71,7 @@ export function startCore(host: Host): void {
       publicKey: rekeying?.keyPair.publicKey ?? '',
       versions: defaults.versions,
       authorize: authorizeFor(host),
+      summaries: (looker) => writeSummaries(host, looker),
       // no challenge where nobody can forge an address, or where no outsider can send
       challenge: transport.isLocal || transport.isProtected ? null : () => 1 + runtime.random(challengeLimit),
       quorum: quorumOf(host, transport),

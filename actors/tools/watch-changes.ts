@@ -1,5 +1,7 @@
 /** Differences between two snapshots of a domain: one change a line, for logs and programs. */
+import { isDeepStrictEqual } from 'node:util';
 import type { Snapshot } from '../inspector/format.js';
+import type { ShownTable } from '../types/summary.js';
 
 /** One change of a domain. */
 export type Change =
@@ -11,6 +13,7 @@ export type Change =
       readonly members: readonly string[];
       readonly cause: string;
     }
+  | { readonly event: 'summary'; readonly group: string; readonly tables: readonly ShownTable[] }
   | { readonly event: 'group-ended'; readonly group: string }
   | { readonly event: 'quorum'; readonly lack: string | null }
   | { readonly event: 'phase'; readonly phase: Snapshot['phase'] };
@@ -23,7 +26,7 @@ export function changesBetween(before: Snapshot | null, after: Snapshot): Change
   const changes: Change[] = [];
   if (before?.phase !== after.phase) changes.push({ event: 'phase', phase: after.phase });
   if ((before?.lack ?? null) !== after.lack) changes.push({ event: 'quorum', lack: after.lack });
-  changes.push(...nodeChanges(before, after), ...groupChanges(before, after));
+  changes.push(...nodeChanges(before, after), ...groupChanges(before, after), ...summaryChanges(before, after));
   return changes;
 }
 
@@ -40,6 +43,13 @@ function nodeChanges(before: Snapshot | null, after: Snapshot): Change[] {
   }
   for (const id of old.keys()) changes.push({ event: 'node', node: id, change: 'gone' });
   return changes;
+}
+
+function summaryChanges(before: Snapshot | null, after: Snapshot): Change[] {
+  const old = new Map((before?.groups ?? []).map(({ name, summary }) => [name, summary]));
+  return after.groups
+    .filter(({ name, summary }) => !isDeepStrictEqual(summary, old.get(name)))
+    .map(({ name, summary = [] }) => ({ event: 'summary', group: name, tables: summary }));
 }
 
 function groupChanges(before: Snapshot | null, after: Snapshot): Change[] {

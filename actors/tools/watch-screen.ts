@@ -1,5 +1,6 @@
 /** The screen of `nact-groups watch`, as lines of text. */
 import type { GroupSeen, NodeSeen, Rates, Snapshot } from '../inspector/format.js';
+import type { ShownTable } from '../types/summary.js';
 import type { Change } from './watch-changes.js';
 import { columns, cutTo, plain, printable, wrapped, type Paint } from './terminal.js';
 
@@ -49,6 +50,7 @@ export function watchScreen({ snapshot, rates, sending, said }: Picture, screen:
     // before the first answer of a node the groups are unknown
     ...(state === 0 ? [] : groupLines(groups, rates, width)),
     ...(groupsOmitted > 0 ? [{ tone: 'soft' as const, text: `and ${groupsOmitted} more groups` }] : []),
+    ...groups.flatMap(({ name, summary = [] }) => summary.flatMap((table) => summaryLines(name, table, width))),
   ];
   const room = Math.max(0, rows - top.length);
   const scrolledMax = Math.max(0, tables.length - room);
@@ -177,6 +179,27 @@ function groupLines(groups: readonly GroupSeen[], rates: Rates | null, width: nu
   return tableOf(columns([heads, ...rows], layout), () => false);
 }
 
+/** One table of a group's summary, below its title. */
+function summaryLines(group: string, { title, columns: heads, rows, total }: ShownTable, width: number): Line[] {
+  const places = [...heads.keys()];
+  const right = new Set(places.filter((i) => rows.some((row) => typeof row[i] === 'number')));
+  const elastic = new Set(places.filter((i) => !right.has(i)));
+  const cells = [heads.map((head) => head.toUpperCase()), ...rows].map((row) => row.map(String).map(printable));
+  return [
+    { text: '' },
+    { tone: 'strong', text: printable(`${title} · ${group}`) },
+    ...tableOf(columns(cells, { right, elastic, names: elastic, width }), () => false),
+    ...(total > rows.length ? [{ tone: 'soft' as const, text: `${number.format(total - rows.length)} more` }] : []),
+  ];
+}
+
+/** One table of a group's summary, within a line. */
+function summaryText({ title, columns: heads, rows, total }: ShownTable): string {
+  const texts = rows.map((row) => heads.map((head, i) => `${head}: ${row[i] ?? ''}`).join(', '));
+  if (total > rows.length) texts.push(`${total - rows.length} more`);
+  return `${title} (${texts.join('; ') || 'none'})`;
+}
+
 /** A narrower screen omits the kind of a group, which never changes. */
 const kindWidthMin = 100;
 /** Sorts group-10 after group-9. */
@@ -205,6 +228,8 @@ export function changeLine(change: Change, paint: Paint = plain): string {
       const cause = change.cause === '' ? '' : ` (${change.cause})`;
       return printable(`view ${change.id} of ${change.group}: ${members}${cause}`);
     }
+    case 'summary':
+      return printable(`summary of ${change.group}: ${change.tables.map(summaryText).join(' ') || 'none'}`);
     case 'group-ended':
       return printable(`group ${change.group} has ended`);
     case 'quorum':

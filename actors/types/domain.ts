@@ -1,6 +1,7 @@
 /** The domain as users see it: its nodes and groups, and the reasons why something waits. */
 import type { GroupStatus } from '../../lib/events.js';
 import type { Order } from '../../lib/membership/state.js';
+import type { ShownTable } from './summary.js';
 
 /**
  * A node of the domain.
@@ -86,4 +87,6 @@ export interface Explanation {
    * that is a second or more.
    */
   readonly waiting: readonly string[];
+  /** The tables of the prop `summary`, if the member has that prop. */
+  readonly summary?: readonly ShownTable[];
 }

@@ -1,6 +1,7 @@
 /** The props with which users spawn a member of a group. */
 import type { Ref } from 'nact';
 import type { GroupOrder } from '../../lib/membership/state.js';
+import type { SummaryTable } from './summary.js';
 import type { View } from './views.js';
 import type { Client, Context, SupervisionContext } from './context.js';
 
@@ -242,6 +243,11 @@ export interface ReplicatedProps<State, Msg> extends CommonProps<State, Msg> {
    * the transfer goes on.
    */
   readonly onTransfer?: ((progress: TransferProgress) => void) | undefined;
+  /**
+   * Describes the state in a few small tables, which `explain`, `watch` and the inspector show. The library calls it a
+   * few times a second while somebody looks. It must not change the state. Leave secrets out.
+   */
+  readonly summary?: ((state: State) => readonly SummaryTable[]) | undefined;
   /**
    * The replicas compare digests of their states at every position that is a multiple of this number. A replica that
    * differs from most others emits `diverged` ({@link GroupEvent}) and fetches the state anew.

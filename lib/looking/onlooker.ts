@@ -49,6 +49,8 @@ export interface HeardNode {
   /** What the node has shown last, and when. */
   shown: Shown | null;
   shownAt: Millis;
+  /** What the node's members have last said of their states, and when. */
+  summaries?: { readonly text: string; readonly at: Millis };
 }
 
 /** What an onlooker knows. */
@@ -202,6 +204,10 @@ function take(onlooker: Onlooker, node: HeardNode, said: ReturnType<typeof answe
     onlooker.refusal = said.why;
     return;
   }
+  if (said.kind === 'summaries') {
+    node.summaries = { text: said.text, at: now };
+    return;
+  }
   onlooker.refusal = null;
   node.shown = said;
   node.shownAt = now;
@@ -231,6 +237,16 @@ export function shownBy({ state, nodes }: Onlooker, now: Millis): readonly Shown
     const node = nodes.get(incarnationOf(id));
     return node?.shown && now - node.shownAt < shownKeptFor ? [node.shown] : [];
   });
+}
+
+/** The summaries that the nodes of the domain have sent lately. Nodes with a quorum come first, then older nodes. */
+export function summariesBy(onlooker: Onlooker, now: Millis): readonly string[] {
+  return shownBy(onlooker, now)
+    .toSorted((one, other) => Number(one.lack !== '') - Number(other.lack !== ''))
+    .flatMap(({ id }) => {
+      const summaries = onlooker.nodes.get(incarnationOf(id))?.summaries;
+      return summaries && now - summaries.at < shownKeptFor ? [summaries.text] : [];
+    });
 }
 
 /** The addresses of the nodes of the domain. */

@@ -21,6 +21,7 @@ import {
   onlookersMax,
   reasonBytesMax,
   showEvery,
+  summariesBytesMax,
   waitsShownMax,
 } from '../limits.js';
 import { reasonOf } from '../membership/authorizing.js';
@@ -74,6 +75,8 @@ export const answer = union({
     departed: list(departure, departuresShownMax),
     members: list(member, membersShownMax),
   }),
+  /** What the members say of their states. It comes last, since an onlooker of release 0.1.0 stops reading here. */
+  summaries: struct({ text: text(summariesBytesMax) }),
 });
 
 /** What a node shows of itself. */
@@ -97,10 +100,13 @@ export function show(node: Node, { source }: PacketHeader, from: string, r: Read
   if (now < onlooker.answerFrom) return;
   onlooker.answerFrom = now + showEvery;
   const { name, metadata } = asked;
-  const denial = authorize({ kind: 'join', id: nodeId(name, source), name, address: from, metadata });
+  const looker = { id: nodeId(name, source), name, address: from, metadata };
+  const denial = authorize({ kind: 'join', ...looker });
   const isKnown = asked.founding === domainTag(state.id) && asked.number >= state.number;
   if (denial !== null) reply(node, source, from, { kind: 'refused', why: reasonOf(denial) });
   else reply(node, source, from, shownOf(node, isKnown ? null : state));
+  const summaries = denial === null ? (node.options.summaries?.(looker) ?? '') : '';
+  if (summaries !== '') reply(node, source, from, { kind: 'summaries', text: summaries });
 }
 
 function note(onlookers: Map<Incarnation, Onlooker>, source: Incarnation, onlooker: Onlooker): void {

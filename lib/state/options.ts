@@ -8,6 +8,9 @@ import { type Authorize, letIn } from '../membership/authorizing.js';
 import { type Versions, versions } from '../membership/protocol.js';
 import type { Rules } from '../membership/state.js';
 
+/** What an onlooker says of itself, and its address. */
+export type Looker = Readonly<Record<'id' | 'name' | 'address' | 'metadata', string>>;
+
 /** Names, times and limits of a node. */
 export interface NodeOptions {
   /** The domain's name. The node ignores domains of other names. */
@@ -43,6 +46,8 @@ export interface NodeOptions {
   readonly versions: Versions;
   /** Decides which nodes may join. */
   readonly authorize: Authorize;
+  /** Describes the states of this node's members to an onlooker, in `summariesBytesMax` at most; '' for nothing. */
+  readonly summaries?: (looker: Looker) => string;
   /**
    * Draws a number above zero that nobody can guess. A node that wants to join has to repeat the number, and so shows
    * that it is at the address that it gives.

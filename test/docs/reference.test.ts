@@ -26,7 +26,7 @@ declare const key: Key;
 /** What the code of each guide has around it, where the text says so or a reader can guess it. */
 const aroundGuides: Readonly<Record<string, string>> = {
   'errors.md': 'declare const stock: GroupRef<{ readonly sku: string; readonly n: number }>;',
-  'inspector.md': '',
+  'inspector.md': around,
   'metrics.md': 'declare const system: Ref<unknown>;',
   'moving.md': '',
   'operating.md': 'declare const system: Ref<unknown>;',

@@ -11,6 +11,7 @@ import { parseSend } from '../../actors/tools/member-send.js';
 import { contextBytes, contextIfFits, messageAt } from '../../actors/codec/trace-context.js';
 import { decodeWith, encodeValue, encodeWith } from '../../actors/codec/values.js';
 import { noRefs } from '../../actors/codec/wire-format.js';
+import { readSummaries } from '../../actors/host/summaries.js';
 import { flushMessage } from '../../lib/wire/flush-messages.js';
 import { linkContext, linkMessage } from '../../lib/links/messages.js';
 import { nodeId, type DomainId } from '../../lib/ids.js';
@@ -506,6 +507,19 @@ const lines: Target = {
   },
 };
 
+/** The tables that a node sends to an onlooker. */
+const summaries: Target = {
+  name: 'summaries',
+  shows: 'summaries of states: what is read is well formed, so it is read again as the same',
+  bytesMax: 2048,
+  words: wordsOf('null', '[]', '{}', '1e999', '"__proto__"', '"toString":', '-1', '""'),
+  seeds: () => [text.encode('[["g",[{"title":"T","columns":["a","b"],"rows":[["x",1]],"total":3}]]]')],
+  run(input) {
+    const written = JSON.stringify([...readSummaries(untext.decode(input))]);
+    deepStrictEqual(JSON.stringify([...readSummaries(written)]), written);
+  },
+};
+
 /** All of them. */
 export const targets: readonly Target[] = [
   datagrams,
@@ -518,4 +532,5 @@ export const targets: readonly Target[] = [
   snapshots,
   traces,
   lines,
+  summaries,
 ];

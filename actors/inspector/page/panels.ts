@@ -5,6 +5,7 @@ import { byId, el, fill, setText } from './dom.js';
 import { heat, type Cell } from './heat.js';
 import { type History, nameOf, type View } from './history.js';
 import { spellTime } from './layout.js';
+import { showSummaries } from './summaries.js';
 
 /** Number of groups from which the table has a filter. */
 const groupsToFilter = 9;
@@ -28,6 +29,7 @@ export function showSnapshot(snapshot: Snapshot, group: string, rates: Rates | n
   for (const each of document.querySelectorAll('.group-name')) setText(each, group);
   fill(byId('views'), viewRows(chosen));
   fill(byId('waits'), waitRows(snapshot));
+  showSummaries(groups);
   showMatrix(matrix);
 }
 

@@ -1,0 +1,93 @@
+/**
+ * Calls the prop `summary`, and carries its tables to onlookers.
+ *
+ * A summary is a part of the state. So an onlooker gets it only if it could get the state by joining the group. No
+ * summary harms its member, whatever the user's function does.
+ */
+import { inspect } from 'node:util';
+import { summariesBytesMax } from '../../lib/limits.js';
+import type { Looker } from '../../lib/state/options.js';
+import type { ShownTable, SummaryTable } from '../types/summary.js';
+import { mayEnter } from './authorizing.js';
+import { isPromise } from './calls.js';
+import type { Host, Member } from './host.js';
+import { textOf } from './logging.js';
+
+const tablesMax = 4;
+const columnsMax = 8;
+const rowsMax = 20;
+const lettersMax = 80;
+
+/** The tables of a member; none while it has no state. If the user's function fails, one table says why. */
+export function summaryOf({ behavior, membership }: Member): readonly ShownTable[] {
+  if (behavior.summary === undefined || !membership.hasState) return [];
+  try {
+    const tables = behavior.summary(membership.state);
+    // a promise is refused below, and its rejection must not end the process
+    if (isPromise(tables)) tables.then(undefined, () => undefined);
+    return cutTables(tables);
+  } catch (error) {
+    const why = error instanceof Error ? error.message : textOf(error);
+    return [{ title: 'The summary failed', columns: ['error'], rows: [[cutText(why)]], total: 1 }];
+  }
+}
+
+/**
+ * The summaries that an onlooker may see, as JSON; '' if there are none. When the room runs short, tables lose their
+ * rows. With `rekey` there are none, since an onlooker has no group key.
+ */
+export function writeSummaries(host: Host, looker: Looker): string {
+  if (host.options.rekey) return '';
+  const entries: string[] = [];
+  let room = summariesBytesMax - '[]'.length;
+  for (const [group, member] of host.members) {
+    if (member.behavior.summary === undefined || !mayEnter(host, looker, group)) continue;
+    const tables = summaryOf(member);
+    if (tables.length === 0) continue;
+    const entry = [tables, tables.map((table) => ({ ...table, rows: [] }))]
+      .map((each) => JSON.stringify([group, each]))
+      .find((text) => Buffer.byteLength(text) < room);
+    if (entry === undefined) break;
+    entries.push(entry);
+    room -= Buffer.byteLength(entry) + ','.length;
+  }
+  return entries.length === 0 ? '' : `[${entries.join()}]`;
+}
+
+/** Reads what another node's {@link writeSummaries} wrote: tables by group. Malformed text gives none. */
+export function readSummaries(text: string): ReadonlyMap<string, readonly ShownTable[]> {
+  try {
+    const entries = JSON.parse(text) as readonly (readonly [unknown, unknown])[];
+    return new Map(entries.map(([group, tables]) => [String(group), cutTables(tables)]));
+  } catch {
+    return new Map();
+  }
+}
+
+function cutTables(tables: unknown): ShownTable[] {
+  return arrayOf(tables, 'the result').slice(0, tablesMax).map(cutTable);
+}
+
+function cutTable(table: unknown): ShownTable {
+  const { title, columns, rows, total = Array.isArray(rows) ? rows.length : 0 } = table as SummaryTable;
+  const heads = arrayOf(columns, 'columns').slice(0, columnsMax).map(cutText);
+  const shown: (string | number)[][] = [];
+  for (const row of rows) {
+    const cells = arrayOf(row, 'a row');
+    shown.push(heads.map((_, i) => (Number.isFinite(cells[i]) ? (cells[i] as number) : cutText(cells[i] ?? ''))));
+    if (shown.length === rowsMax) break;
+  }
+  const all = Math.max(Number.isSafeInteger(total) ? total : 0, shown.length);
+  return { title: cutText(title), columns: heads, rows: shown, total: all };
+}
+
+function arrayOf(value: unknown, what: string): readonly unknown[] {
+  if (Array.isArray(value)) return value;
+  throw new TypeError(`${what} must be an array, not ${inspect(value, { depth: -1 })}`);
+}
+
+function cutText(value: unknown): string {
+  // a character takes two code units at most
+  const letters = Array.from(String(value).slice(0, 2 * lettersMax + 1));
+  return letters.length > lettersMax ? `${letters.slice(0, lettersMax - 1).join('')}…` : letters.join('');
+}
