@@ -31,10 +31,10 @@ const within = (folder, room) => (room === '.' ? `^${folder}/[^/]+$` : `^${folde
 
 module.exports = {
   forbidden: [
-    ...upwards('actors', ['types', 'codec', 'queues', 'host', 'messages', 'member', 'node', 'inspector', '.']),
+    ...upwards('actors', ['types', 'disk', 'codec', 'queues', 'host', 'messages', 'member', 'node', 'inspector', '.']),
     ...upwards('lib', [
       ...['wire', 'membership', 'keying', 'trace', 'links', 'multicasts'],
-      ...['state', 'letters', 'requests', 'group', 'looking', 'node'],
+      ...['state', 'letters', 'requests', 'durable', 'group', 'looking', 'node'],
     ]),
     {
       name: 'lib-words-below-rooms',

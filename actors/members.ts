@@ -4,7 +4,7 @@
  */
 import { explain as explainCore } from '../lib/looking/explain.js';
 import { wedgedFor } from '../lib/looking/inspect.js';
-import { guard } from './host/calls.js';
+import { guard, isRepeating } from './host/calls.js';
 import { type Member, tell, type Waiter } from './host/host.js';
 import { checkKeys } from './host/options.js';
 import { memberOf } from './host/registry.js';
@@ -41,11 +41,22 @@ export function multicast<Msg>(ref: GroupRef<Msg>, message: NoInfer<Msg>, option
   const outside = outsideOf(ref);
   if (outside) return multicastFromOutside(outside, message, options ?? {});
   const member = memberOf(ref);
+  if (isRepeating(member)) return repeatedReceipt;
   const number = send(member, message, options?.order ?? member.order, options?.uniform ?? false);
   const receipt = new OwnReceipt(member.outbox, number);
   member.outbox.receipts.add(number, receipt);
   return receipt;
 }
+
+const resolved = Promise.resolve();
+/** The receipt of a multicast that a function makes once more while it recovers. Nothing is sent. */
+const repeatedReceipt: Receipt = {
+  id: '',
+  accepted: resolved,
+  delivered: Promise.resolve(0),
+  stable: resolved,
+  durable: resolved,
+};
 
 /**
  * Throws {@link InvalidOption} if there is an unknown option. Nearly all calls are valid, so this function makes the
@@ -132,7 +143,7 @@ function readContext({ host, group, stream, membership }: Member): ReadContext {
 
 /**
  * Resolves when everything that this member has sent and delivered so far is stable: every member that goes on has it,
- * whichever nodes die. Await it before you act on the world outside the group.
+ * whichever nodes die. In a durable group it is on all disks, too. Await it before you act on the world outside.
  *
  * Rejects with {@link NotAMember} if the member leaves or is excluded first, and with {@link WouldDeadlock} inside the
  * group's own function.

@@ -5,10 +5,22 @@
  * bytes of an effect belong to whoever carries it out.
  */
 import type { Found } from './membership/found.js';
-import type { DomainId, GroupId, MessageNumber, Millis, NodeId, Position, Rank, ViewId, WallTime } from './ids.js';
+import type {
+  DomainId,
+  GroupId,
+  MessageNumber,
+  Millis,
+  NodeId,
+  Position,
+  Rank,
+  ViewId,
+  WallTime,
+  Incarnation,
+} from './ids.js';
 import type { Forced } from './membership/control.js';
 import type { DomainState, GroupSettings, LeaveCause, Order } from './membership/state.js';
 import type { TraceRecord } from './trace/format.js';
+import type { Copy, DurableInstall, History } from './wire/durable-messages.js';
 
 /** A member as users see it. */
 export interface MemberInfo {
@@ -96,14 +108,52 @@ export interface TransferToken {
   readonly donor: NodeId;
 }
 
+/** The requests of one client that a durable group has served: all below `floor`, and these numbers. */
+export interface ServedRequests {
+  readonly client: NodeId;
+  readonly floor: number;
+  readonly numbers: readonly number[];
+}
+
+/** A log of a durable group in this node's folder. */
+export interface FoundLog {
+  /** The life to which the log belongs. */
+  readonly life: Incarnation;
+  readonly isDamaged: boolean;
+  /** The founding of the domain in which that life was; null if the damage hides it. */
+  readonly domain: DomainId | null;
+  /** Null if the log holds no state. */
+  readonly copy: Omit<Copy, 'hasTravelled'> | null;
+  readonly served: readonly ServedRequests[];
+}
+
+/** What only the member of a durable group gets. */
+export type DurableItem =
+  /** Look at the group's logs, and begin one for this life. A `logs` event is the answer. */
+  | { readonly kind: 'survey'; readonly domain: DomainId; readonly isFirst: boolean }
+  /** The logs of these lives are damaged, and no other log has their state. */
+  | { readonly kind: 'irreplaceable'; readonly lives: readonly Incarnation[] }
+  /** In place of `found`: the group goes on from the end of this log of the member. */
+  | { readonly kind: 'resume'; readonly copy: Copy }
+  /** Comes before the first chunk of a state: the group's history, and the requests that the state contains. */
+  | { readonly kind: 'incoming'; readonly history: History; readonly served: readonly ServedRequests[] }
+  /** All members have everything up to this position on disk. */
+  | { readonly kind: 'durable'; readonly position: Position };
+
 /** What a member's actor gets, strictly in this order. */
 export type GroupItem =
   /**
    * A new view. For each token in `snapshots`, the actor has to give its state as of this point. At a joiner, the first
    * view comes after the state.
    */
-  | { readonly kind: 'view'; readonly view: ViewInfo; readonly snapshots: readonly TransferToken[] }
+  | {
+      readonly kind: 'view';
+      readonly view: ViewInfo;
+      readonly snapshots: readonly TransferToken[];
+      readonly durable?: DurableInstall;
+    }
   | Deliveries
+  | DurableItem
   /** A message from one member to this one. */
   | { readonly kind: 'direct'; readonly from: MemberInfo; readonly payload: Uint8Array }
   /**
@@ -303,6 +353,21 @@ export type NodeEvent =
       readonly chunk: Uint8Array;
       readonly last: boolean;
     }
+  /**
+   * The node has a folder, and has taken over these votes of dead lives. `others` are the votes of living processes in
+   * the same directory. The first such event comes before all others, and none comes once the node is in its domain.
+   */
+  | { readonly kind: 'inherited'; readonly taken: readonly Uint8Array[]; readonly others: readonly Uint8Array[] }
+  /** The answer to a `survey`. */
+  | { readonly kind: 'logs'; readonly group: string; readonly logs: readonly FoundLog[] }
+  /** The member's disk has a whole state, this view, and all up to this position: `bytes` of payloads more than before. */
+  | {
+      readonly kind: 'synced';
+      readonly group: string;
+      readonly view: ViewId;
+      readonly position: Position;
+      readonly bytes: number;
+    }
   /** The wall clock was set. `wall` is what it shows when the core's time is zero. */
   | { readonly kind: 'clock'; readonly wall: WallTime }
   /** The joiner's actor has taken in a chunk of the state. */
@@ -318,6 +383,8 @@ export type NodeEvent =
 
 /** What the runner has to do, in order. */
 export type Effect =
+  /** Put these votes on disk before anything else, or stop. It is the first effect of its batch. */
+  | { readonly kind: 'votes'; readonly bytes: Uint8Array }
   | { readonly kind: 'multicast'; readonly bytes: Uint8Array }
   | { readonly kind: 'unicast'; readonly to: string; readonly bytes: Uint8Array }
   | { readonly kind: 'stream'; readonly to: string; readonly bytes: Uint8Array }
@@ -365,6 +432,8 @@ export type Effect =
    * itself.
    */
   | { readonly kind: 'confirm'; readonly who: NodeId; readonly process: string }
+  /** A `force` has ended the wait of durable groups. */
+  | { readonly kind: 'forced' }
   /** A `force` has failed. The domain goes on or waits as before. */
   | { readonly kind: 'force-refused'; readonly why: string }
   /**

@@ -461,3 +461,21 @@ export const strangerCallsMax = 1024;
 export const departedMax = 1024;
 /** Targets for which dead letters are counted. */
 export const deadLetterTargetsMax = 1024;
+
+/** A ledger remembers at most so many former members of one durable group. With many groups it remembers fewer. */
+export const formerMembersMax = 256;
+export const formerMembersMin = 4;
+/** Former members of all durable groups together, so that a ledger fits into one message. */
+export const ledgerEntriesMax = 8192;
+/** Earlier foundings of a domain that a ledger remembers. */
+export const endedDomainsMax = 64;
+/** Dead lives for which a folder votes, besides those of its state: a later state may still have them. */
+export const inheritedLivesMax = 256;
+/** Logs of one group of which a member tells its coordinator. */
+export const logsShownMax = 1024;
+/** A node that waits for the folders of others says so in the log this often, in milliseconds. */
+export const restartToldEvery = 30_000;
+/** A node gives up after so many timeouts without a word from a living process that shares its directory. */
+export const timeoutsToHearNeighbour = 8;
+/** A node that waits looks this often for folders of processes that have died, in milliseconds. */
+export const inheritEvery = 300;

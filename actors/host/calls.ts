@@ -105,3 +105,10 @@ export function guard(
   const open = calls.getStore();
   return open?.open && open.host === host && open.group === group ? new WouldDeadlock(group, what) : undefined;
 }
+
+/** True if the caller is the member's function, which applies a logged message again. It has sent its messages before. */
+export function isRepeating(member: Member): boolean {
+  if (!member.membership.isRecovering) return false;
+  const inside = calls.getStore();
+  return trusted === member || (inside?.host === member.host && inside.group === member.group);
+}

@@ -10,6 +10,7 @@ import type { NodeId } from '../../lib/ids.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import { metadataBytesMax } from '../../lib/limits.js';
 import { InvalidOption } from '../types/errors.js';
+import { folderMark, laterMark } from '../../lib/membership/restart/marks.js';
 
 /** The claims of a node. */
 export interface Claims {
@@ -50,13 +51,22 @@ function isGroups(value: unknown): value is readonly string[] {
  *
  * The mark matters where replicas have to behave alike and release 0.1.0 behaves differently. The new behaviour then waits until all
  * members of a group run a later release.
+ *
+ * This adds the mark to claims. If there is no room for it, the node counts as one of release 0.1.0.
  */
-const laterMark = ' ';
-
-/** Adds the mark of a later release to claims. If there is no room for it, the node counts as one of release 0.1.0. */
 export function asLater(claims: string): string {
   const text = (claims === '' ? '{}' : claims) + laterMark;
   return Buffer.byteLength(text) <= metadataBytesMax ? text : claims;
+}
+
+/** Adds the mark of a node with a directory to claims. Throws {@link InvalidOption} if there is no room for it. */
+export function withFolder(claims: string): string {
+  const text = (claims === '' ? '{}' : claims) + folderMark;
+  if (Buffer.byteLength(text) <= metadataBytesMax) return text;
+  const most = metadataBytesMax - folderMark.length;
+  throw new InvalidOption(
+    `with a directory, metadata and groups must have at most ${most} bytes as JSON: shorten them`,
+  );
 }
 
 /**

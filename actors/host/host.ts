@@ -27,6 +27,7 @@ import type { NactActor, NactParent, NactRef, NactSystem } from './nact-internal
 import type { GroupStream } from './observables.js';
 import type { ResolvedOptions } from './options.js';
 import type { Runtime, Timer } from './runtime.js';
+import type { Disk } from './journal.js';
 
 /** A `query` to an actor of another node that waits for its answer. */
 export interface RemoteQuery {
@@ -85,6 +86,8 @@ export interface Host {
   life: Life;
   /** The keys of the domain, read when the transport opens; undefined before, or if there are none. */
   keys: HeldKeys | undefined;
+  /** Set once the node has opened its folder, if it has a directory. */
+  disk: Disk | undefined;
   transport: Transport | undefined;
   /**
    * The transport at a new address of this node. Set after the old address has gone, until the node knows that the others go on without its
@@ -250,6 +253,9 @@ export interface Member {
   readonly order: Order;
   readonly codec: Codec;
   readonly digests: Digests;
+  /** True if the member keeps the state on disk: see member/durable/. */
+  readonly isDurable: boolean;
+  readonly snapshotEvery: number | undefined;
   membership: Membership;
   /** The member's state before the node's present life. Set until the member has a state again. */
   former: Former | undefined;

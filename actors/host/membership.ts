@@ -20,6 +20,8 @@ export interface Membership {
   founder: boolean;
   /** True if the member drops all deliveries, because its state can no longer be used. */
   discarding: boolean;
+  /** True while the actor applies its log again. */
+  isRecovering: boolean;
   /** The position of the last delivery. */
   position: number;
   /** The latest time among the deliveries. */
@@ -103,6 +105,7 @@ export function firstMembership(hasCodec: boolean): Membership {
     hasState: false,
     founder: false,
     discarding: false,
+    isRecovering: false,
     position: 0,
     time: 0,
     view: undefined,

@@ -13,7 +13,7 @@ import type { Traced } from '../../lib/trace/format.js';
 import { optionMillisMax, optionsFault } from '../../transport/options.js';
 import type { TransportFactory } from '../../transport/transport.js';
 import { udpMulticast } from '../../transport/udp/udp-multicast.js';
-import { asLater, claimsOption } from './claims.js';
+import { asLater, claimsOption, withFolder } from './claims.js';
 import { InvalidOption } from '../types/errors.js';
 import { keySource, type KeySource } from './keys.js';
 import { consoleLogger, literalLogger } from './logging.js';
@@ -49,6 +49,7 @@ export interface ResolvedOptions {
   readonly discovery: number;
   readonly discoveryMax: number;
   readonly rejoin: boolean;
+  readonly directory: string | undefined;
 }
 
 let systems = 0;
@@ -82,6 +83,7 @@ const known = [
   'limits',
   'detector',
   'rejoin',
+  'directory',
 ] as const satisfies readonly (keyof GroupsOptions)[];
 
 const knownLimits = [
@@ -114,7 +116,8 @@ export function resolveOptions(options: GroupsOptions): ResolvedOptions {
     rekey: flag('rekey', options.rekey ?? false),
     authorize: authorizeOption(options.authorize),
     groups: options.groups,
-    metadata: asLater(claimsOption(options.metadata, options.groups)),
+    metadata: (options.directory === undefined ? asLater : withFolder)(claimsOption(options.metadata, options.groups)),
+    directory: directoryOption(options.directory),
     minimumNodes: count('minimumNodes', options.minimumNodes ?? defaults.minimumNodes, 1, nodesMax),
     weight: weightOption(options.weights, name),
     minimumWeight: halves('minimumWeight', options.minimumWeight ?? defaults.minimumWeight),
@@ -190,6 +193,13 @@ function loggerOption(value: GroupsOptions['logger']): Logger {
   if (lacks.length === 0) return value;
   throw new InvalidOption(
     `logger must be a winston logger, and ${inspect(value, { depth: 0 })} has no ${lacks.join(', ')}; leave it out to log to the console`,
+  );
+}
+
+function directoryOption(value: unknown): string | undefined {
+  if (value === undefined || (typeof value === 'string' && value.trim() !== '' && !value.includes('\0'))) return value;
+  throw new InvalidOption(
+    `directory must be the path of a folder, such as './data', not ${inspect(value, { depth: 0 })}`,
   );
 }
 

@@ -89,6 +89,10 @@ class CallContext implements Context {
     return this.#member.log;
   }
 
+  get recovering(): boolean {
+    return this.#member.membership.isRecovering;
+  }
+
   get rank(): number {
     return this.view.rank;
   }

@@ -20,6 +20,7 @@ import { forget, handOver, takeBack } from './custody.js';
 import { apply, attempt } from './items.js';
 import { answerReads } from './reads.js';
 import { continueSnapshot, endSnapshot } from './transfer.js';
+import { logAndPut } from './durable/logging.js';
 
 /**
  * A batch ends after this time, in milliseconds, because the transport has to send acknowledgements and signs of life.
@@ -42,7 +43,8 @@ export function enqueue(member: Member, items: readonly GroupItem[]): void {
       // noted at once, because the limit of the queue depends on it, even while the actor is busy
       if (item.kind === 'progress') noteAccepted(member.outbox, item.accepted);
       else if (item.kind === 'failed') noteAccepted(member.outbox, item.first - 1 + item.maybeDelivered);
-      member.mailbox.put(item);
+      if (member.isDurable) logAndPut(member, item, schedule);
+      else member.mailbox.put(item);
     }
   }
   if (member.mailbox.isEmpty || isScheduled(member)) return;

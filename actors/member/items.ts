@@ -14,7 +14,7 @@ import { noteOf } from '../host/registry.js';
 import { decodePayload, isInternal, takeInternal, waitingMessages } from '../messages/payload.js';
 import { excuse, querierOf } from '../messages/unanswered.js';
 import type { Taken, Undelivered } from '../queues/mailbox.js';
-import { noteStable } from '../queues/receipts.js';
+import { noteStable, noteDurable } from '../queues/receipts.js';
 import { NotAMember } from '../types/errors.js';
 import { noteEnd, sendDispatched } from './carrying.js';
 import { endDigestsOf, takeDigest } from './comparing/digests.js';
@@ -27,7 +27,7 @@ import { beginLeave, finish } from './leave.js';
 import { takeState } from './restore.js';
 import { faulted } from './supervision.js';
 import { takeView, viewTaken } from './taking-views.js';
-import { startSnapshots } from './transfer.js';
+import { giveStates } from './durable/catching-up.js';
 
 /**
  * Handles one item. An error goes to the supervisor, and the returned promise resolves when the supervisor has decided.
@@ -155,7 +155,7 @@ export function apply(
       if (member.membership.discarding) return undefined;
       // nobody waits for a state from a life that is over
       if (member.membership.hasState && member.rebirths === 0 && item.snapshots.length > 0) {
-        const copied = startSnapshots(member, item.snapshots);
+        const copied = giveStates(member, item);
         if (copied) return copied.then(() => takeView(member, item.view));
       }
       return takeView(member, item.view);
@@ -200,6 +200,15 @@ export function apply(
     case 'over':
       finish(member, item.why, item.status);
       return undefined;
+    case 'task':
+      return item.run();
+    case 'durable':
+      noteDurable(member.outbox, item.position);
+      return undefined;
+    case 'survey':
+    case 'irreplaceable':
+    case 'resume':
+    case 'incoming':
     case 'snapshot-continue':
     case 'snapshot-end':
     case 'request':

@@ -2,7 +2,7 @@
 import { type Member, tell } from '../host/host.js';
 import { firstMembership } from '../host/membership.js';
 import { emitStatus } from '../host/observables.js';
-import { closeUnsent } from '../queues/receipts.js';
+import { closeUnsent, failUnconfirmed } from '../queues/receipts.js';
 import { NotAMember } from '../types/errors.js';
 import { takeHeld } from './carrying.js';
 import { endToldFlushes } from './flushes.js';
@@ -70,6 +70,7 @@ export function endMembership(member: Member, why: string): void {
   const { membership, stream, group } = member;
   membership.view = membership.viewInfo = stream.view = undefined;
   abandonState(member, why);
+  failUnconfirmed(member.outbox, why);
   endToldFlushes(member, new NotAMember(group, why));
 }
 

@@ -17,6 +17,7 @@ import { giveUp } from './carrying.js';
 import { endFlushes } from './flushes.js';
 import { join } from './joining.js';
 import { endTransfers, forgoState } from './restore.js';
+import { failUnconfirmed } from '../queues/receipts.js';
 
 /**
  * Begins to leave. `fault` says why the member cannot go on with its state. If it is given, the member throws away what
@@ -84,6 +85,8 @@ export function finish(member: Member, why: Error, status: 'left' | 'excluded' =
     return;
   }
   host.members.delete(group);
+  failUnconfirmed(member.outbox, why.message);
+  void host.disk?.journals.get(group)?.close();
   const next = host.successors.get(group);
   if (next) {
     host.successors.delete(group);

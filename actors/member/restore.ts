@@ -19,14 +19,15 @@ type StateItem = Extract<GroupItem, { kind: 'state' }>;
 
 /** Takes a chunk of the state. Throws or rejects if the bytes are not a state, or if the user's `restore` does. */
 export function takeState(member: Member, item: StateItem): Promise<void> | undefined {
-  const pending = take(member, item);
+  const pending = restoreChunk(member, item);
   const taken = () => tell(member.host, { kind: 'state-taken', group: member.group, token: item.token });
   if (pending) return pending.then(taken);
   taken();
   return undefined;
 }
 
-function take(member: Member, item: StateItem): Promise<void> | undefined {
+/** As {@link takeState}, without a word to the donor. */
+export function restoreChunk(member: Member, item: StateItem): Promise<void> | undefined {
   const { first, last, token } = item;
   const chunk = first ? takeHead(member, item.chunk) : item.chunk;
   if (member.settings.kind === 'plain') return undefined;
@@ -54,7 +55,7 @@ function takeChunk(member: Member, chunk: Uint8Array, last: boolean): Promise<vo
   try {
     const values = decoder.push(chunk);
     if (last) decoder.finish();
-    reportProgress(member, incoming.token, decoder.bytes, last);
+    if (!member.membership.isRecovering) reportProgress(member, incoming.token, decoder.bytes, last);
     if (decoder.iterable) return feed(member, incoming, values, last);
     incoming.values.push(...values);
   } catch (error) {

@@ -4,7 +4,7 @@ import { Nobody, type Ref, spawn } from 'nact';
 import type { GroupOrder, GroupSettings } from '../../lib/membership/state.js';
 import { defaultCodec } from '../codec/codec.js';
 import type { Behavior } from '../host/behavior.js';
-import { isPromise } from '../host/calls.js';
+import { isPromise, isRepeating } from '../host/calls.js';
 import type { Host, Member } from '../host/host.js';
 import { actorLogger } from '../host/logging.js';
 import { firstMembership } from '../host/membership.js';
@@ -27,6 +27,7 @@ import { beginLeave, wrapAncestors } from './leave.js';
 import { watchPace } from './pace.js';
 import { beginsUndefined } from './returned.js';
 import { keepingState, resetMember } from './supervision.js';
+import { durableMark } from '../../lib/membership/restart/marks.js';
 
 const groupOrders: readonly GroupOrder[] = ['fifo', 'causal', 'total'];
 
@@ -79,7 +80,10 @@ export function spawnMember<State, Msg, Answer = unknown>(
 }
 
 type AnyProps = CommonProps<unknown, unknown> &
-  Pick<ReplicatedProps<unknown, unknown>, 'snapshot' | 'summary' | 'onTransfer' | 'immutable' | 'digests' | 'digest'> &
+  Pick<
+    ReplicatedProps<unknown, unknown>,
+    'snapshot' | 'summary' | 'onTransfer' | 'immutable' | 'durable' | 'snapshotEvery' | 'digests' | 'digest'
+  > &
   Loose;
 /** Props that differ between the two kinds of members, or whose types only the user knows. */
 interface Loose {
@@ -108,6 +112,8 @@ const propNames = Object.keys({
   restore: 1,
   onTransfer: 1,
   digests: 1,
+  durable: 1,
+  snapshotEvery: 1,
   digest: 1,
 } satisfies Record<keyof ReplicatedProps<unknown, unknown> | keyof MemberProps<unknown, unknown>, 1>);
 
@@ -142,6 +148,7 @@ function spawnGroup(
   if (host.phase === 'leaving' || host.phase === 'left' || host.phase === 'refused') {
     throw new NotAMember(group, 'the system has left its domain');
   }
+  checkDurable(host, kind, group, props);
   const queueLengthMax = queueLengthMaxOf(host, props);
   const earlier = host.members.get(group);
   const living = host.successors.get(group) ?? (earlier?.phase === 'leaving' ? undefined : earlier);
@@ -167,6 +174,23 @@ function spawnGroup(
   if (earlier) host.successors.set(group, member);
   else join(member);
   return outside(ref);
+}
+
+/** Throws {@link InvalidOption} unless the props about the disk can be followed. */
+function checkDurable({ options }: Host, kind: GroupSettings['kind'], group: string, props: AnyProps): void {
+  const { durable = false, snapshotEvery, order = 'total' } = props;
+  if (typeof durable !== 'boolean') throw new InvalidOption(`durable must be true or false, not ${inspect(durable)}`);
+  if (snapshotEvery !== undefined && !(Number.isSafeInteger(snapshotEvery) && snapshotEvery > 0))
+    throw new InvalidOption(`snapshotEvery must be a whole number of messages from 1, not ${inspect(snapshotEvery)}`);
+  if (snapshotEvery !== undefined && props.durable === undefined)
+    throw new InvalidOption(`snapshotEvery needs durable: true; without it '${group}' keeps nothing on disk`);
+  if (!durable) return;
+  if (kind !== 'replicated') throw new InvalidOption(`'${group}' can be durable only with spawnReplicated`);
+  if (order !== 'total') throw new InvalidOption(`a durable group needs the order 'total', not '${order}'`);
+  if (options.directory === undefined)
+    throw new InvalidOption(
+      `'${group}' is durable, so its node needs a directory: groups({ domain, directory: './data' })`,
+    );
 }
 
 /** How many multicasts of the member may wait to be sent. */
@@ -203,7 +227,8 @@ function createMember(
     initialState: props.initialState,
     initialStateFunc: props.initialStateFunc as Behavior['initialStateFunc'],
   };
-  const settings = { kind, order, codec: codec.name };
+  const isDurable = props.durable === true;
+  const settings = { kind, order, codec: isDurable ? codec.name + durableMark : codec.name };
   const state = kind === 'plain' ? initialState({ behavior, settings, actor }) : undefined;
   // the member reports the error when it takes its first view; this only avoids an unhandled rejection
   if (isPromise(state)) void state.then(undefined, () => undefined);
@@ -219,6 +244,8 @@ function createMember(
       state,
       hasState: kind === 'plain' && !isPromise(state),
     },
+    isDurable,
+    snapshotEvery: props.snapshotEvery,
     former: undefined,
     rebirths: 0,
     behavior,
@@ -234,7 +261,7 @@ function createMember(
     phase: 'waiting',
     gone: undefined,
     left: unwatched(),
-    outbox: outboxOf(host, group),
+    outbox: outboxOf(host, group, isDurable),
     held: [],
     mailbox: new Mailbox(),
     tokened: false,
@@ -277,6 +304,7 @@ function patchActor(member: Member): void {
  * full or the member is wedged. The log reports it instead.
  */
 function dispatchTo(member: Member, message: unknown, sender: unknown): void {
+  if (isRepeating(member)) return;
   try {
     const number = send(member, message, member.order, false);
     if (sender !== undefined && !(sender instanceof Nobody)) member.outbox.senders.set(number, sender);

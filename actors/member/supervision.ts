@@ -123,7 +123,8 @@ export async function resetMember(member: Member): Promise<void> {
   for (const child of children(member.actor)) child.stop();
   const { view } = member.membership;
   const alone = member.settings.kind === 'plain' || (view ? view.members.length === 1 : member.membership.founder);
-  if (!alone) {
+  // a durable actor that is alone gets the state from its log
+  if (!alone || member.isDurable) {
     beginRejoin(member);
     return;
   }

@@ -172,6 +172,13 @@ function start(member: Member, token: TransferToken, encoder: SnapshotEncoder, a
   continueSnapshot(member, token);
 }
 
+/** Sends a joiner other bytes in place of the state: see durable/catching-up.ts. */
+export function startInstead(member: Member, token: TransferToken, head: Uint8Array, encoder: SnapshotEncoder): void {
+  if (!isWanted(member, token)) return;
+  member.outgoing.set(keyOf(token), { encoder, ahead: [], taken: 0, head, bytes: 0 });
+  continueSnapshot(member, token);
+}
+
 /** Sends the next chunk. */
 export function continueSnapshot(member: Member, token: TransferToken): void {
   const outgoing = member.outgoing.get(keyOf(token));

@@ -22,12 +22,13 @@ import {
 import { tell, type Host, type Sending } from '../host/host.js';
 import { guarded } from '../codec/internal.js';
 import { renewedRequest } from './payload.js';
-import { printedReceipt } from '../queues/receipts.js';
+import { printedReceipt, notDurable } from '../queues/receipts.js';
 import { endRequest, openRequest, type Ended, type Pending, type RequestEvent } from '../queues/requests.js';
 import { contextIfFits } from '../codec/trace-context.js';
 import type { Codec } from '../types/props.js';
 import type { MulticastOptions, Receipt } from '../types/multicasts.js';
 import { codecName } from '../codec/values.js';
+import { codecOf } from '../../lib/membership/restart/marks.js';
 
 /** The greatest number of groups that an error message names. */
 const namedMax = 10;
@@ -61,7 +62,8 @@ export function checkRoom({ host, group }: Target, bytes: number): void {
  * {@link MessageTooLarge}, {@link NotEncodable}, and whatever the codec throws.
  */
 export function payloadFor({ host, group, codec }: Target, message: unknown, context?: Uint8Array): Uint8Array {
-  const spoken = host.domain.value?.groups.get(group)?.settings.codec;
+  const settings = host.domain.value?.groups.get(group)?.settings;
+  const spoken = settings && codecOf(settings);
   if (spoken !== undefined && spoken !== codec.name) {
     throw new InvalidOption(
       `'${group}' uses codec '${spoken}', not '${codec.name}': pass its codec to groupRef(system, '${group}', { codec })`,
@@ -219,6 +221,7 @@ class RequestReceipt implements Receipt, Pending {
   phase: Pending['phase'] = 'waiting';
   number = 0;
   private node: string;
+  private isOnDisk = false;
   private failure: Error | undefined = undefined;
   private letIn: Deferred<void> | undefined = undefined;
   private done: Deferred<number> | undefined = undefined;
@@ -268,6 +271,14 @@ class RequestReceipt implements Receipt, Pending {
     return this.delivered.then(() => undefined);
   }
 
+  /** A durable group confirms a request only when it is on all disks. */
+  get durable(): Promise<void> {
+    const { group } = this.outside;
+    return this.delivered.then(() => {
+      if (!this.isOnDisk) throw notDurable(group);
+    });
+  }
+
   move(node: NodeId, number: number): void {
     this.node = node;
     this.number = number;
@@ -282,6 +293,8 @@ class RequestReceipt implements Receipt, Pending {
   end(ended: Ended): void {
     const { outcome, maybeDone } = ended;
     const why = whyNot(this.outside, ended);
+    const { host, group } = this.outside;
+    this.isOnDisk = host.life.core?.membership.ledger.rolls.has(group) ?? false;
     if (outcome === 'refused') this.failure = new RequestRefused(this.outside.group, why);
     else if (outcome !== 'ok') this.failure = new MulticastFailed(this.id, maybeDone, why);
     if (this.failure) {

@@ -12,6 +12,7 @@ import { encodePayload } from './payload.js';
 import { classOf, createOutbox, nextNumber, queuedBytes, type Outbox } from '../queues/receipts.js';
 import { contextIfFits } from '../codec/trace-context.js';
 import { definition, takeWanted, type StructureTable } from '../codec/structures.js';
+import { Queue } from '../../lib/queue.js';
 
 const orders: readonly Order[] = ['fifo', 'causal', 'total', 'barrier'];
 
@@ -169,12 +170,13 @@ function checkFloor(member: Member, order: Order): void {
 }
 
 /** Returns the outbox of a group in this life of the node. Creates it on first use. */
-export function outboxOf(host: Host, group: string): Outbox {
+export function outboxOf(host: Host, group: string, isDurable = false): Outbox {
   let outbox = host.life.outboxes.get(group);
   if (!outbox) {
     const { queueLengthMax } = host.options;
     outbox = createOutbox(host.life.id, group, queueLengthMax, (what, refuse) => guard(host, group, what, refuse));
     host.life.outboxes.set(group, outbox);
   }
+  if (isDurable) outbox.unconfirmed ??= new Queue();
   return outbox;
 }

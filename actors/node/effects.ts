@@ -13,12 +13,16 @@ import { CannotForce, DomainRefused, GroupRefused } from '../types/errors.js';
 import { endForcing } from './forcing.js';
 import { noteEncrypted } from './input.js';
 import { endHost } from './leave-domain.js';
-import { conclude, restart } from './lives.js';
+import { conclude, restart, stopForDisk } from './lives.js';
+import { keepVotes } from './folder.js';
 
 /**
  * Carries out the effects. Stops early if one of them ends this life of the node, because the rest belong to that life.
  */
 export function perform(host: Host, effects: readonly Effect[]): void {
+  const [first] = effects;
+  const failure = first?.kind === 'votes' && host.disk ? keepVotes(host.disk, first.bytes) : undefined;
+  if (failure) return stopForDisk(host, failure);
   const { trace } = host.life;
   if (trace) {
     // writes all records of the batch at once, before any effect is carried out
@@ -62,6 +66,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         enqueue(member, effect.items);
         break;
       }
+      case 'votes':
       case 'trace':
         break;
       case 'log':
@@ -100,6 +105,9 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         break;
       case 'confirm':
         if (host.runtime.isDead(effect.process)) tell(host, { kind: 'death', who: effect.who });
+        break;
+      case 'forced':
+        endForcing(host, undefined);
         break;
       case 'force-refused':
         host.log.error(`${host.life.id} does not go on without a quorum: ${effect.why}`);

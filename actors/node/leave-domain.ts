@@ -7,6 +7,7 @@ import { CannotForce, NotAMember } from '../types/errors.js';
 import { hosts } from '../host/registry.js';
 import { wake, type Host } from '../host/host.js';
 import { endForcing } from './forcing.js';
+import { closeDisk } from './folder.js';
 
 /**
  * After this time a leaving node goes without the consent of the others, in milliseconds. Without a limit it could wait
@@ -68,7 +69,7 @@ export function endHost(host: Host, error: Error | undefined): void {
   host.ready.reject(error ?? new NotAMember(host.options.domain, why));
   host.domain.complete();
   host.notes.close();
-  const closed = Promise.all([host.transport?.close(), host.next?.close()]);
+  const closed = Promise.all([host.transport?.close(), host.next?.close(), host.disk && closeDisk(host.disk)]);
   host.transport = undefined;
   host.keys?.close();
   closed.then(

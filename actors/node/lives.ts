@@ -21,6 +21,7 @@ import { DomainRefused, GroupRefused, NotAMember } from '../types/errors.js';
 import { endMembers } from './ending.js';
 import { endHost } from './leave-domain.js';
 import { newLife, startCore } from './starting.js';
+import { inheritVotes } from './folder.js';
 
 /** A node gives up after this many bugs within a minute, because another new life would not help. */
 const bugsMax = 5;
@@ -83,13 +84,14 @@ export function restart(host: Host, why: string, forced?: Forced): void {
   for (const outbox of old.outboxes.values()) failRest(outbox, why);
   askAnew(host, old, core?.asks);
   endRequests(old.requests, why);
+  startVoting(host);
   wake(host);
 }
 
 /** Gives the member an outbox for the new life and makes it join its group again. `node`: the id of the former life. */
 function beginAgain(member: Member, node: NodeId): void {
   const { host, group, settings, outbox: former } = member;
-  member.outbox = outboxOf(host, group);
+  member.outbox = outboxOf(host, group, member.isDurable);
   const carried = carryOver(member, former, node);
   if (member.phase !== 'member') member.held = carried;
   else for (const event of [{ kind: 'join-group', group, settings } as const, ...carried]) host.inbox.push(event);
@@ -137,4 +139,16 @@ export function restartAfterBug(host: Host, error: unknown): void {
   // nobody knows what the core did with these requests
   endRequests(host.life.requests, 'a bug in the protocol');
   restart(host, 'a bug in the protocol');
+}
+
+/** Gives a new core what the node's folder knows, before the core takes any other step. */
+export function startVoting(host: Host): void {
+  const { disk, life } = host;
+  if (disk && life.core) inheritVotes(host, disk, life.core, (error) => stopForDisk(host, error));
+}
+
+/** Ends a node that cannot keep its votes. To the others it looks like a crash. */
+export function stopForDisk(host: Host, error: Error): void {
+  host.log.error(`${host.life.id} stops, because it cannot keep its votes: ${error.message}`);
+  endHost(host, error);
 }

@@ -8,14 +8,16 @@ import { holdKeys } from '../host/keys.js';
 import { InvalidOption } from '../types/errors.js';
 import { noteEncrypted, streamDown, take } from './input.js';
 import { endHost } from './leave-domain.js';
-import { restart } from './lives.js';
+import { restart, startVoting } from './lives.js';
 import { startCore } from './starting.js';
 import { openTransport } from './transport-opening.js';
+import { openDisk } from './folder.js';
 
 /** Opens the transport and starts the core. If that fails, the host ends and `ready` rejects with the error. */
 export async function openHost(host: Host): Promise<void> {
   try {
-    const { keys } = host.options;
+    const { keys, directory } = host.options;
+    if (directory !== undefined) await openDisk(host, directory);
     if (keys !== undefined) {
       const { ring } = (host.keys = await holdKeys(keys, (why) => host.log.warn(why)));
       const told = (): void =>
@@ -46,6 +48,7 @@ export async function openHost(host: Host): Promise<void> {
     host.phase = 'running';
     host.log.info(`${host.life.id} opens domain '${host.options.domain}': ${transport.description}`);
     startCore(host);
+    startVoting(host);
     wake(host);
   } catch (error) {
     const failure = error instanceof Error ? error : new Error(String(error));

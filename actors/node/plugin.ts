@@ -65,6 +65,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       actor: undefined,
       life: newLife({ options, runtime }),
       keys: undefined,
+      disk: undefined,
       transport: undefined,
       next: undefined,
       isMoving: false,

@@ -12,6 +12,8 @@ import type { Earlier } from '../types/props.js';
  */
 export type Item =
   | GroupItem
+  /** Work of a durable member that has to happen at this point of the order. */
+  | { readonly kind: 'task'; readonly run: () => Promise<void> | undefined }
   | ({ readonly kind: 'reborn' } & Undelivered)
   | { readonly kind: 'over'; readonly status: 'left' | 'excluded'; readonly why: Error };
 

@@ -9,7 +9,7 @@ import { inspect } from 'node:util';
 import type { Order } from '../../lib/membership/state.js';
 import { Queue } from '../../lib/queue.js';
 import { deferred, type Deferred } from './deferred.js';
-import { MulticastFailed } from '../types/errors.js';
+import { MulticastFailed, InvalidOption } from '../types/errors.js';
 import { NumberRing } from './number-ring.js';
 import type { Receipt } from '../types/multicasts.js';
 import { WaitingRoom } from './waiting.js';
@@ -60,6 +60,8 @@ export interface Outbox {
   readonly sizes: Float64Array;
   /** Receipts that are still in use, oldest first. */
   readonly receipts: NumberRing<OwnReceipt>;
+  /** Receipts that are delivered and not durable yet, by position. Undefined unless the group is durable. */
+  unconfirmed: Queue<OwnReceipt> | undefined;
   /** nact's senders of own messages, to whom replies go, by number. */
   readonly senders: Map<number, unknown>;
   /** The user's multicasts that flow control holds back; a new life may still send them. */
@@ -87,6 +89,7 @@ export function createOutbox(node: string, group: string, queueLengthMax: number
     deliveredByClass: new Array<number>(classes).fill(0),
     sizes: new Float64Array(queueLengthMax + 1),
     receipts: new NumberRing(),
+    unconfirmed: undefined,
     senders: new Map(),
     waiting: new WaitingRoom(),
     kept: new Queue(),
@@ -127,6 +130,7 @@ export function noteDelivered(outbox: Outbox, number: number, kind: number, posi
   const receipt = outbox.receipts.get(number);
   if (!receipt) return;
   receipt.settleDelivered(position);
+  outbox.unconfirmed?.push(receipt);
   if (number <= outbox.stable) outbox.receipts.delete(number);
 }
 
@@ -159,6 +163,22 @@ export function noteFailed(outbox: Outbox, first: number, last: number, maybeDel
   }
   outbox.waiting.drop(first, last);
   for (const number of outbox.senders.keys()) if (number >= first && number <= last) outbox.senders.delete(number);
+}
+
+/** Notes that all members have the multicasts up to this position on disk. */
+export function noteDurable({ unconfirmed }: Outbox, position: number): void {
+  while ((unconfirmed?.first?.position ?? Infinity) <= position) unconfirmed?.shift()?.settleDurable();
+}
+
+/** Notes that this node will never hear whether its delivered multicasts have become durable. */
+export function failUnconfirmed({ unconfirmed }: Outbox, why: string): void {
+  for (let receipt = unconfirmed?.shift(); receipt; receipt = unconfirmed?.shift())
+    receipt.settleDurable(new MulticastFailed(receipt.id, true, why));
+}
+
+/** The error for a caller who waits for the disk in a group that has none. */
+export function notDurable(group: string): InvalidOption {
+  return new InvalidOption(`'${group}' is not durable: spawn its members with durable: true, or await 'stable'`);
 }
 
 /** Notes that an own multicast was numbered but never sent, because its member had ended. */
@@ -222,6 +242,7 @@ export type ReadMark = readonly number[];
 
 /** Fails the multicasts that are stable but not delivered here, because this node's actor applies nothing more. */
 export function failUndelivered(outbox: Outbox, why: string): void {
+  failUnconfirmed(outbox, why);
   for (const receipt of outbox.receipts.between(1, outbox.stable)) {
     receipt.fail(new MulticastFailed(receipt.id, true, why));
     outbox.receipts.delete(receipt.number);
@@ -247,6 +268,7 @@ interface Promises {
   accepted?: Deferred<void>;
   delivered?: Deferred<number>;
   stable?: Deferred<void>;
+  durable?: Deferred<void>;
 }
 
 /** A receipt as text. It tells a user who awaits the receipt itself that the promises are in its fields. */
@@ -259,6 +281,8 @@ export class OwnReceipt implements Receipt {
   /** Undefined until the multicast is delivered here. */
   position: number | undefined = undefined;
   private isStable = false;
+  /** True once the multicast is durable, or the reason why nobody will say so. */
+  private onDisk: true | Error | undefined = undefined;
   private failure: Error | undefined = undefined;
   private promises: Promises | undefined = undefined;
   private outbox: Outbox;
@@ -309,18 +333,27 @@ export class OwnReceipt implements Receipt {
   }
 
   get stable(): Promise<void> {
-    if (this.isStable) return Promise.resolve();
+    return this.isStable ? Promise.resolve() : this.promiseOf('stable', 'the stability', this.failure);
+  }
+
+  get durable(): Promise<void> {
+    if (this.onDisk === true) return Promise.resolve();
+    if (!this.outbox.unconfirmed) return Promise.reject(notDurable(this.outbox.group));
+    return this.promiseOf('durable', 'the disk', this.onDisk);
+  }
+
+  private promiseOf(name: 'stable' | 'durable', what: string, failure: Error | undefined): Promise<void> {
     const promises = (this.promises ??= {});
-    if (promises.stable) return promises.stable.promise;
+    if (promises[name]) return promises[name].promise;
     const asked = deferred<void>();
-    const refused = this.outbox.guard('the stability', (error) => {
+    const refused = this.outbox.guard(what, (error) => {
       // a later request from outside the function gets a new promise
-      if (promises.stable === asked) delete promises.stable;
+      if (promises[name] === asked) delete promises[name];
       asked.reject(error);
     });
     if (refused) return Promise.reject(refused);
-    promises.stable = asked;
-    if (this.failure) asked.reject(this.failure);
+    promises[name] = asked;
+    if (failure) asked.reject(failure);
     return asked.promise;
   }
 
@@ -339,7 +372,14 @@ export class OwnReceipt implements Receipt {
     this.promises?.stable?.resolve();
   }
 
+  settleDurable(error?: Error): void {
+    this.onDisk ??= error ?? true;
+    if (error) this.promises?.durable?.reject(error);
+    else this.promises?.durable?.resolve();
+  }
+
   fail(error: Error): void {
+    this.settleDurable(error);
     if (this.isStable && this.position !== undefined) return;
     this.failure = error;
     this.promises?.accepted?.reject(error);

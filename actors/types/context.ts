@@ -97,6 +97,11 @@ export interface Context<Msg = never, Answer = unknown> {
    */
   readonly mine: boolean;
   /**
+   * True while a durable actor applies the messages and views of its log again, after a restart. Cause no effects then.
+   * `mine` is false, and replies and messages to the actor's own group are dropped.
+   */
+  readonly recovering?: boolean;
+  /**
    * Replies to an `ask`, now or later. Only the first reply of a member counts. For a nact `query`, the reply of the
    * replica on the node that asked goes to the asker. If nobody asked, this does nothing, so a function may reply to
    * every message.

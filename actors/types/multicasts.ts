@@ -59,4 +59,9 @@ export interface Receipt {
    * {@link MulticastFailed}.
    */
   readonly stable: Promise<void>;
+  /**
+   * Resolves when all members have the multicast on disk: no number of crashes takes it back. Rejects with
+   * {@link MulticastFailed}, and with {@link InvalidOption} if the group is not durable.
+   */
+  readonly durable: Promise<void>;
 }

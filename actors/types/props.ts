@@ -257,6 +257,17 @@ export interface ReplicatedProps<State, Msg> extends CommonProps<State, Msg> {
    */
   readonly digests?: number | undefined;
   /**
+   * Keeps the state on disk, so that it outlives all processes. It needs the option `directory` and total order, and all
+   * members have to say the same. {@link Receipt.durable} tells when a message is safe. Default false.
+   */
+  readonly durable?: boolean | undefined;
+  /**
+   * Messages between two snapshots of a durable actor. After a crash the actor applies the messages since its last
+   * snapshot again. Default 100,000, or more while these have fewer bytes than the state. A log that has outgrown both
+   * the state and 64 MiB gets a snapshot in any case.
+   */
+  readonly snapshotEvery?: number | undefined;
+  /**
    * Returns the digest of a state: text of up to 128 characters that is the same for equal states and different for
    * others. Default: a SHA-256 of the whole state, for states of up to 1 MiB. That takes some milliseconds, during
    * which the node does nothing else.

@@ -12,11 +12,12 @@ import { addBesides, addSection } from '../links/outbox.js';
 import { incarnationOf } from '../ids.js';
 import type { Node } from '../state/node.js';
 import { Section } from '../wire/packet.js';
-import { inVainFlag, isPaused, noteRowSent, pausedFlag } from './rows.js';
+import { inVainFlag, isPaused, noteRowSent, writeFlags } from './rows.js';
 import type { Group, ViewState } from '../state/group.js';
 import { acknowledgeWithData } from './transmit.js';
 import { acknowledgedAfter } from './window.js';
 import { Writer } from '../wire/bytes.js';
+import { hasSyncedLess } from '../durable/confirming.js';
 
 const scratch = new Writer();
 
@@ -45,7 +46,7 @@ function rowOf(node: Node, group: Group, state: ViewState, lagging: readonly Ran
   scratch.clear();
   scratch.varint(group.id);
   scratch.varint(state.view.id);
-  scratch.u8((isPaused(node, group) ? pausedFlag : 0) | flags);
+  writeFlags(scratch, node, group, state, flags);
   for (let rank = 0; rank < state.size; rank++) scratch.varint(state.stability.received(state.rank, rank));
   scratch.varint(lagging.length);
   for (const rank of lagging) scratch.varint(rank);
@@ -93,7 +94,7 @@ function lagging(group: Group, state: ViewState): Rank[] {
     for (let sender = 0; sender < state.size && !lacks; sender++) {
       lacks = state.stability.received(observer, sender) < state.stability.received(state.rank, sender);
     }
-    if (lacks) behind.push(observer);
+    if (lacks || hasSyncedLess(group, state, observer)) behind.push(observer);
   }
 
   return behind;

@@ -6,7 +6,7 @@ import { addEveryWay, addSection, overStream, toNode } from '../links/outbox.js'
 import { incarnationOf } from '../ids.js';
 import { Writer } from '../wire/bytes.js';
 import { Section } from '../wire/packet.js';
-import { type FlushMessage, flushMessage } from '../wire/flush-messages.js';
+import { type FlushMessage, flushFormOf } from '../wire/flush-messages.js';
 import type { Group } from '../state/group.js';
 
 /**
@@ -36,6 +36,6 @@ export function sendToAll(node: Node, group: Group, message: FlushMessage): void
 function encode(group: Group, message: FlushMessage): Uint8Array {
   const w = new Writer();
   w.varint(group.id);
-  flushMessage.write(w, message);
+  flushFormOf(group.keeping !== null).write(w, message);
   return w.take();
 }

@@ -33,6 +33,7 @@ import { type Coordination, type Flush, type Group, selfIn } from '../state/grou
 import { freeze } from '../multicasts/stream.js';
 import { assignTransfers } from './transfer.js';
 import { type View, rankIn } from '../state/view.js';
+import { durableInstall, holdingsOf, noteObstacle } from '../durable/resuming.js';
 
 /** A decree has made a new view of the group: it is the target from now on. */
 export function addTarget(node: Node, group: Group, view: View): void {
@@ -88,12 +89,12 @@ export function continueFlush(node: Node, group: Group): void {
   if (flush.cut && !holdsCut(group)) fetch(node, group);
   else if (flush.cut) sayHaveAll(node, group);
   if (flush.coordination) {
-    onReport(node, group, node.self, report(group, flush));
+    onReport(node, group, node.self, report(node, group, flush));
     repeatCut(node, group, flush.coordination);
-  } else sendToCoordinator(node, group, { kind: 'report', ...report(group, flush) });
+  } else sendToCoordinator(node, group, { kind: 'report', ...report(node, group, flush) });
 }
 
-function report(group: Group, { target, repeatDelay }: Flush): Report {
+function report(node: Node, group: Group, { target, repeatDelay }: Flush): Report {
   const { current, replica } = group;
   return {
     target: target.id,
@@ -103,6 +104,7 @@ function report(group: Group, { target, repeatDelay }: Flush): Report {
     hasState: replica.kind === 'present',
     waitsFor: replica.kind === 'transferring' ? { donor: replica.token.donor, view: replica.token.view } : null,
     inVain: repeatDelay >= flushRepeatEveryWay,
+    ...(group.keeping ? { holdings: holdingsOf(node, group, group.keeping) } : {}),
   };
 }
 
@@ -119,6 +121,9 @@ export function receiveFlush(node: Node, group: Group, source: NodeId, message: 
       return onInstall(node, group, source, message.record);
     case 'finish':
       return onFinish(node, group, source, message);
+    case 'waiting':
+      if (message.target === group.flush?.target.id) noteObstacle(node, group, message.obstacle);
+      return;
     default:
       return assertNever(message);
   }
@@ -140,6 +145,8 @@ function onReport(node: Node, group: Group, source: NodeId, message: Report): vo
 function coordinate(node: Node, group: Group): void {
   const flush = must(group.flush, 'flush');
   const coordination = must(flush.coordination, 'coordination');
+  // the logs of the newest joiners count too
+  if (group.keeping && coordination.reports.size < flush.target.members.length) return;
   const heard: [NodeId, Report][] = [];
   for (const id of participants(flush.target)) {
     const report = coordination.reports.get(id);
@@ -314,8 +321,12 @@ function installFrom(
 }
 
 /** Installs the target here first, which shows at which position the cut ends, and then everywhere. */
-function sendInstall(node: Node, group: Group, target: View, record: InstallRecord): void {
-  const isFounding = record.base === 0;
+function sendInstall(node: Node, group: Group, target: View, planned: InstallRecord): void {
+  const { reports } = must(group.flush?.coordination, 'coordination');
+  const record = group.keeping ? durableInstall(node, group, target, planned, reports) : planned;
+  if (record === null)
+    return sendToAll(node, group, { kind: 'waiting', target: target.id, obstacle: group.keeping?.obstacle ?? null });
+  const isFounding = record.base === 0 && !group.keeping;
   install(node, group, target, record, isFounding ? 0 : null);
   sendToAll(node, group, { kind: 'install', record: must(group.lastInstall, 'install record') });
   startFlush(node, group);

@@ -24,7 +24,7 @@ export function followDecree(
   nodes: ReadonlySet<NodeId>,
   after: DecreeNumber,
 ): void {
-  if (group.ended) return;
+  if (group.ended || group.keeping?.logs === null) return;
   const me = state?.members.find((member) => member.node === node.self);
   if (group.id !== 0 && (!state || state.id !== group.id || me?.joined !== group.joined)) {
     endGroup(node, group, 'left', 'left the group');

@@ -15,16 +15,20 @@ import { deliverReady } from './delivery.js';
 import { checkCut, continueFlush } from './flush.js';
 import { noteStable } from './install.js';
 import { askForGaps, repairDue } from './repair.js';
-import { pass } from './replica.js';
+import { pass, updateStatus } from './replica.js';
 import { endView } from '../membership/requesting.js';
 import { beginAsk } from '../requests/answers.js';
 import { withHead } from '../multicasts/request-head.js';
 import { admitRequest } from '../requests/serving.js';
 import { endSettling } from './settled.js';
 import type { Group, ViewState } from '../state/group.js';
-import { continueGiving } from './transfer.js';
+import { continueGiving, giveChunk } from './transfer.js';
 import { traceQueued } from '../state/tracing.js';
 import { transmit } from './transmit.js';
+import { isDurable } from '../membership/restart/marks.js';
+import { createKeeping, type Keeping } from '../state/keeping.js';
+import { confirm } from '../durable/confirming.js';
+import { askForLogs } from '../durable/resuming.js';
 
 /** A group that this node wants to be in; `lastMessage` continues the numbers of an earlier membership. */
 export function createGroup(name: string, settings: GroupSettings, lastMessage: number): Group {
@@ -42,6 +46,7 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     time: 0,
     unorderedTime: 0,
     replica: { kind: 'absent' },
+    keeping: isDurable(settings) ? createKeeping(lastMessage) : null,
     giving: new Map(),
     served: new Map(),
     repliesBytes: 0,
@@ -104,6 +109,7 @@ export function serveGroup(node: Node, group: Group): void {
   checkCut(node, group);
   continueFlush(node, group);
   const state = group.current;
+  if (group.keeping) serveKeeping(node, group, group.keeping);
   if (state) serveView(node, group, state);
   if (node.options.trace) traceQueued(node, group);
   continueGiving(node, group);
@@ -114,6 +120,13 @@ export function serveGroup(node: Node, group: Group): void {
   }
   tellProgress(node, group);
   endSettling(node, group);
+}
+
+function serveKeeping(node: Node, group: Group, keeping: Keeping): void {
+  askForLogs(node, group, keeping);
+  if (group.current) confirm(node, group, keeping, group.current);
+  for (const { token, chunk } of keeping.lastChunks.splice(0)) giveChunk(node, group, token, chunk, true);
+  updateStatus(node, group);
 }
 
 function tellProgress(node: Node, group: Group): void {

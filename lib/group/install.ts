@@ -21,6 +21,8 @@ import { beginTransfers, replayEarly } from './transfer.js';
 import { createViewState } from './view-state.js';
 import { openWindow } from './window.js';
 import { type View, rankIn } from '../state/view.js';
+import { openKeeping } from '../durable/confirming.js';
+import { infoOf } from '../durable/records.js';
 
 /**
  * Installs a target as its install record says. `position` is the position at which the cut must end; null where nobody
@@ -43,6 +45,11 @@ export function install(
     group.position = record.position;
     group.time = record.time;
   }
+  const { durable } = record;
+  if (durable && record.founder !== null) {
+    group.position = durable.resumed?.end.position ?? 0;
+    group.time = durable.resumed?.time ?? 0;
+  }
   const isSame = group.position === position && group.time === record.time;
   assert(position === null || isSame, 'members that go on together have delivered the same');
   const { nodes } = target;
@@ -59,7 +66,8 @@ export function install(
   forgetDepartures(group, target);
   group.flush = null;
   group.wedged = false;
-  emit(node, group, { kind: 'view', view, snapshots });
+  if (group.keeping) openKeeping(group.keeping, target);
+  emit(node, group, { kind: 'view', view, snapshots, ...(durable ? { durable } : {}) });
   log(node, 'info', 'view', {
     group: group.name,
     view: target.id,
@@ -104,6 +112,8 @@ function describe(
   before: ViewState | null,
 ): ViewInfo {
   const members = target.members.map(infoOf);
+  // when a group resumes, all members of the log's last view have failed, and all members of this view are new
+  const causes = record.durable?.resumed ? null : group.departed;
   return {
     id: target.id,
     group: group.name,
@@ -111,19 +121,15 @@ function describe(
     domain: node.domain?.id ?? ('' as DomainId),
     members,
     rank,
-    joined: members.filter(({ joined }) => joined > record.base),
-    left: (before?.view.members ?? [])
+    joined: members.filter(({ joined }) => joined > record.base || causes === null),
+    left: (record.durable?.resumed?.members ?? before?.view.members ?? [])
       .filter((member) => rankIn(target, member) === undefined)
-      .map((member) => ({ member: infoOf(member), cause: group.departed.get(memberKey(member)) ?? 'failed' })),
+      .map((member) => ({ member: infoOf(member), cause: causes?.get(memberKey(member)) ?? 'failed' })),
     primary: true,
     previous: before ? before.view.id : null,
     position: group.position,
     time: group.time,
   };
-}
-
-function infoOf(member: GroupMember): MemberInfo {
-  return { id: member.node, name: nameOf(member.node), joined: member.joined };
 }
 
 /** Names a member uniquely among all that a group ever had. */

@@ -12,6 +12,8 @@ import { endAsksOf } from '../requests/answers.js';
 import { heartbeatsToHearOfHeirs, timeoutsToHandOver } from '../limits.js';
 import type { Group } from '../state/group.js';
 import { openWindow } from './window.js';
+import { hasHandedOver } from '../durable/confirming.js';
+import { restartWait } from '../membership/restart/presence.js';
 
 /**
  * The user leaves the group. The member leaves once everything that it has taken in is sent and stable. With `abort` it
@@ -27,6 +29,7 @@ export function leaveGroup(node: Node, group: Group, abort: boolean): void {
 
 /** True if a leaving member has sent everything and no joiner waits for its state. */
 function isDrained(node: Node, group: Group): boolean {
+  if (group.keeping?.obstacle || restartWait(node.membership)) return true;
   if (!group.current) return group.queue.length === 0 || group.leaving === 'aborting' || !mayGetIn(node);
   // this member has sent nothing, and takes in no state any more with which it could send
   if (group.leaving === 'aborting' && group.replica.kind !== 'present') return !group.wedged;
@@ -41,6 +44,7 @@ function isDrained(node: Node, group: Group): boolean {
 export function mayGo(node: Node, group: Group): boolean {
   const { leaving, settings, current, replica } = group;
   if ((leaving !== 'draining' && leaving !== 'aborting') || !isDrained(node, group)) return false;
+  if (!hasHandedOver(group)) return false;
   const isLast = settings.kind === 'replicated' && replica.kind === 'present' && current?.size === 1;
   return leaving === 'aborting' || !isLast || !mayBequeath(node, group);
 }

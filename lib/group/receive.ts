@@ -12,9 +12,10 @@ import { Malformed, Reader, countMalformed, owned } from '../wire/bytes.js';
 import { type Chunk, checkRecords, slice } from '../multicasts/record.js';
 import { scan } from './arriving.js';
 import { deliverReady } from './delivery.js';
-import { inVainFlag, mustBeSent, notePaused, noteWindow, raise } from './rows.js';
+import { inVainFlag, mustBeSent, notePaused, noteWindow, raise, readSynced } from './rows.js';
 import type { Group, ViewState } from '../state/group.js';
 import { takeIn } from '../multicasts/stream.js';
+import { raiseSynced } from '../durable/confirming.js';
 
 /** No record has this number or a higher one. */
 const seqnoMax = Number.MAX_SAFE_INTEGER;
@@ -33,6 +34,7 @@ export function receiveData(node: Node, group: Group, source: NodeId, view: View
   const first = r.varint();
   const firstMessage = r.varint();
   const flags = r.u8();
+  const synced = readSynced(r, flags);
   const entries = r.u8();
   const entriesAt = r.at;
   for (let i = 0; i < entries; i++) {
@@ -48,6 +50,7 @@ export function receiveData(node: Node, group: Group, source: NodeId, view: View
   checkRecords(bytes, count, state.size);
   // all of it is well formed
   notePaused(state, observer, flags);
+  raiseSynced(node, group, observer, synced);
   noteWindow(state, observer, flags);
   r.at = entriesAt;
   for (let i = 0; i < entries; i++) raise(node, group, state, observer, r.varint(), r.varint());
@@ -119,6 +122,7 @@ export function receiveRow(node: Node, group: Group, source: NodeId, view: ViewI
   const observer = state.view.ranks.get(source);
   if (observer === undefined || observer === state.rank) return;
   const flags = r.u8();
+  const synced = readSynced(r, flags);
   const rowAt = r.at;
   for (let rank = 0; rank < state.size; rank++) mustBeSent(state, rank, r.varint());
   const lagging = r.varint();
@@ -128,6 +132,7 @@ export function receiveRow(node: Node, group: Group, source: NodeId, view: ViewI
   r.mustEnd();
   // all of it is well formed
   notePaused(state, observer, flags);
+  raiseSynced(node, group, observer, synced);
   r.at = rowAt;
   for (let rank = 0; rank < state.size; rank++) raise(node, group, state, observer, rank, r.varint());
   state.rowAsked ||= isAsked;

@@ -12,6 +12,9 @@ import { digest } from '../wire/digest.js';
 import { hand } from '../multicasts/backlog.js';
 import { serve } from '../requests/serving.js';
 import type { Group } from '../state/group.js';
+import { noteUnsynced } from '../durable/confirming.js';
+import { resumeWait, spellWait } from '../durable/resuming.js';
+import { restartWait } from '../membership/restart/presence.js';
 
 /** Hands an item to the actor, after everything before it. */
 export function emit(node: Node, group: Group, item: GroupItem): void {
@@ -31,6 +34,7 @@ export function emit(node: Node, group: Group, item: GroupItem): void {
 export function pass(node: Node, group: Group, item: GroupItem): void {
   if (item.kind === 'deliveries') {
     hand(group.backlog, item.payloadBytes);
+    if (group.keeping) noteUnsynced(group.keeping, item);
     if (item.request) serve(node, group, item);
     if (node.options.trace) traceDeliveries(node, group, item);
   } else if (item.kind === 'view' && node.options.trace) traceView(node, item.view);
@@ -72,7 +76,7 @@ function traceDeliveries(node: Node, group: Group, deliveries: Deliveries): void
 
 /** Tells the actor its member's status if that has changed, or if other nodes than before are missing. */
 export function setStatus(node: Node, group: Group, status: GroupStatus, why: string): void {
-  const isNews = group.status !== status || (status === 'wedged' && group.why !== why);
+  const isNews = group.status !== status || ((status === 'wedged' || status === 'joining') && group.why !== why);
   if (!isNews || group.ended) return;
   group.status = status;
   group.why = why;
@@ -82,7 +86,9 @@ export function setStatus(node: Node, group: Group, status: GroupStatus, why: st
 /** Works out the member's status and tells the actor of a change. */
 export function updateStatus(node: Node, group: Group): void {
   if (group.ended) return;
-  if (!group.current) setStatus(node, group, 'joining', 'waits for its first view');
+  const wait = group.keeping?.obstacle ? resumeWait(node, group.keeping.obstacle) : restartWait(node.membership);
+  if (wait) setStatus(node, group, 'joining', `waits for ${spellWait(wait)}`);
+  else if (!group.current) setStatus(node, group, 'joining', 'waits for its first view');
   else if (!node.quorate) setStatus(node, group, 'wedged', lackOf(node.membership));
   else if (group.replica.kind === 'transferring') {
     setStatus(node, group, 'transferring', 'the state is on its way');

@@ -3,7 +3,7 @@ import type { Node } from '../state/node.js';
 import type { Rank, Seqno } from '../ids.js';
 import { must } from '../assert.js';
 import { heldBytesMax, repeatDelay } from '../limits.js';
-import { Malformed } from '../wire/bytes.js';
+import { Malformed, type Reader, type Writer } from '../wire/bytes.js';
 import type { Group, ViewState } from '../state/group.js';
 import { type Stream, release } from '../multicasts/stream.js';
 import { openWindow } from './window.js';
@@ -30,6 +30,7 @@ export const inVainFlag = 2;
 export function isPaused(node: Node, group: Group): boolean {
   const { replica } = group;
   if (replica.kind === 'transferring' && replica.heldBytes > heldBytesMax) return true;
+  if (group.keeping && group.keeping.unsyncedBytes > node.options.backlogBytesMax) return true;
   return group.backlog.bytes > node.options.backlogBytesMax;
 }
 
@@ -81,4 +82,19 @@ export function raise(node: Node, group: Group, state: ViewState, observer: Rank
   release(stream, state.stability.stable(sender));
   if (sender === state.rank) openWindow(node, before - stream.unstableBytes);
   node.dirty.add(group);
+}
+
+/** Set in a frame's or a row's flags if a number follows them: how far the sender has synced, see `Keeping`. */
+const syncedFlag = 4;
+
+/** Writes the flags of a frame or a row, with what this member has to say of its actor and its disk. */
+export function writeFlags(w: Writer, node: Node, group: Group, state: ViewState, flags: number): void {
+  const synced = group.keeping?.synced[state.rank] ?? 0;
+  w.u8((isPaused(node, group) ? pausedFlag : 0) | (synced > 0 ? syncedFlag : 0) | flags);
+  if (synced > 0) w.varint(synced);
+}
+
+/** Reads how far the sender has synced, right after these flags; 0 if it does not say. */
+export function readSynced(r: Reader, flags: number): number {
+  return (flags & syncedFlag) === 0 ? 0 : r.varint();
 }

@@ -5,6 +5,7 @@
 import type { Node } from '../state/node.js';
 import { pass } from './replica.js';
 import type { Group, Settling } from '../state/group.js';
+import { onAllDisks } from '../durable/confirming.js';
 
 /** The user calls `flush`. */
 export function beginSettling(node: Node, group: Group, token: number): void {
@@ -17,7 +18,7 @@ export function beginSettling(node: Node, group: Group, token: number): void {
 /** Tells the user of each flush that has come to its end. */
 export function endSettling(node: Node, group: Group): void {
   if (group.settling.length === 0) return;
-  const done = group.settling.filter((each) => isSettled(group, each));
+  const done = group.settling.filter((each) => isOnDisks(group, each) && isSettled(group, each));
   if (done.length === 0) return;
   group.settling = group.settling.filter((each) => !done.includes(each));
   for (const { token } of done) pass(node, group, { kind: 'settled', token });
@@ -26,4 +27,12 @@ export function endSettling(node: Node, group: Group): void {
 function isSettled({ current, stableMessage }: Group, { message, view, row }: Settling): boolean {
   if (!current || stableMessage < message) return false;
   return current.view.id !== view || row.every((seqno, rank) => current.stability.stable(rank) >= seqno);
+}
+
+/** True unless the group is durable and some member's disk lacks what the flush waits for. */
+function isOnDisks({ keeping, position, replica }: Group, settling: Settling): boolean {
+  if (keeping === null) return true;
+  if (replica.kind !== 'present' || keeping.ownDelivered < settling.message) return false;
+  settling.position ??= position;
+  return onAllDisks(keeping) >= settling.position;
 }

@@ -21,9 +21,10 @@ import { earlyBytesMax, earlyOverheadBytes, stateChunksMax, stateChunksTold } fr
 import { type Digest, createDigest, spellDigest, update } from '../wire/digest.js';
 import type { InstallRecord, Report } from '../wire/flush-messages.js';
 import { pass, updateStatus } from './replica.js';
-import { forgetGone, forgetServed, servedMessages, servedNow, takeServed } from '../requests/serving.js';
+import { forgetGone, forgetServed, servedMessages, servedNow, takeServed, servedNumbers } from '../requests/serving.js';
 import type { Giving, Group, Held } from '../state/group.js';
 import type { View } from '../state/view.js';
+import { founding } from '../durable/founding.js';
 
 /**
  * At the coordinator: decides who gives the state to whom. A transfer goes on if its donor does. New donors are spread
@@ -77,7 +78,7 @@ export function beginTransfers(
   else if (group.replica.kind !== 'present') {
     group.replica = { kind: 'present' };
     forgetServed(group);
-    if (record.founder === rank) pass(node, group, { kind: 'found', loud: record.loud });
+    if (record.founder === rank) pass(node, group, founding(node, group, target, record));
   }
   for (const { token } of [...group.giving.values()]) {
     if (tokens.some(({ joiner, view }) => joiner === token.joiner && view === token.view)) continue;
@@ -117,6 +118,11 @@ const nothing = new Uint8Array(0);
 export function giveChunk(node: Node, group: Group, token: TransferToken, chunk: Uint8Array, last: boolean): void {
   const giving = group.giving.get(token.joiner);
   if (giving?.token.view !== token.view || giving.complete) return;
+  // a state leaves only when this member's disk says who gets it (P9)
+  if (last && group.keeping && group.keeping.syncedView < token.view) {
+    group.keeping.lastChunks.push({ token, chunk });
+    return;
+  }
   const { first } = giving;
   const to = { group: group.name, view: token.view };
   // not earlier: by now the actor has replied to all requests that it was delivered before
@@ -207,11 +213,15 @@ export function receiveState(
     return true;
   // with the state this member would send what waits in its queue, and it may be out of the group before that is stable
   if (group.leaving === 'aborted') return true;
+  // this member has reported that it lacks the state, and the group may resume from a log on the strength of that
+  if (group.keeping && group.targets.some(({ ranks }) => !ranks.has(from))) return true;
   if (message.kind === 'served') {
     takeServed(group, message.pieces);
     return true;
   }
   const { first, last } = message;
+  const history = group.lastInstall?.durable?.history;
+  if (first && history) pass(node, group, { kind: 'incoming', history, served: servedNumbers(group) });
   pass(node, group, { kind: 'state', token: replica.token, chunk: payload, first, last });
   if (node.options.trace) {
     update(replica.digest, payload);

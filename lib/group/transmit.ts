@@ -34,7 +34,7 @@ import {
 } from '../multicasts/record.js';
 import { scan } from './arriving.js';
 import { deliverReady } from './delivery.js';
-import { isPaused, noteRowSent, pausedFlag, raise, windowFlags } from './rows.js';
+import { isPaused, noteRowSent, writeFlags, raise, windowFlags } from './rows.js';
 import { makeVoid } from '../multicasts/request-head.js';
 import type { Group, QueuedMulticast, ViewState } from '../state/group.js';
 import { append } from '../multicasts/stream.js';
@@ -42,7 +42,7 @@ import { fillWindow, hasRest, hasWindow, ownWindow, updateWindow } from './windo
 
 const countBytes = 2;
 const countMax = 0xffff;
-/** A frame's header without its row entries; each varint may have 8 bytes. */
+/** A frame's header without its row entries; each varint may have 8 bytes, but tag and rank have 8 together. */
 const frameHeaderBytesMax = 6 * 8 + 1 + countBytes;
 /** A rank and a seqno, the latter below 2^42. */
 const pairBytesMax = 2 + 6;
@@ -256,7 +256,7 @@ function writeFrameHeader(
   w.varint(rank);
   w.varint(first);
   w.varint(firstMessage);
-  w.u8((isPaused(node, group) ? pausedFlag : 0) | flags);
+  writeFlags(w, node, group, state, flags);
 }
 
 /** Writes the entries of this member's row that have changed since it last told all, so that the frame acknowledges as well. */

@@ -10,6 +10,9 @@ import { missedBy } from '../membership/membership.js';
 import { weightOf } from '../membership/quorum.js';
 import type { DomainState } from '../membership/state.js';
 import { type Node, log } from '../state/node.js';
+import { onAllDisks } from '../durable/confirming.js';
+import { resumeWait } from '../durable/resuming.js';
+import { restartWait } from '../membership/restart/presence.js';
 
 /**
  * One thing for which this node waits, and the nodes on which that depends. Nodes for which it has waited equally long
@@ -73,7 +76,8 @@ export function busyGroups(node: Node): readonly Group[] {
   return [...node.groups.values()].filter((group) => !isIdle(group) || asking.has(group.name));
 }
 
-function isIdle({ status, current, flush, queue, backlog }: Group): boolean {
+function isIdle({ status, current, flush, queue, backlog, keeping, position }: Group): boolean {
+  if (keeping && onAllDisks(keeping) < position) return false;
   const isStill = current?.streams.every(({ chunks, ahead }) => chunks.length === 0 && ahead.length === 0) ?? false;
   const keepsUp = backlog.bytes === 0 && !backlog.isTold;
   return status === 'active' && flush === null && queue.length === 0 && isStill && keepsUp;
@@ -87,6 +91,7 @@ function waitsOf(node: Node, name: string): readonly Wait[] {
     const keys = who.map((id) => `${name} ${id} ${typeof mark === 'string' ? mark : mark(id)}`);
     if (who.length > 0) waits.push({ what, who, keys });
   };
+  explainDisks(node, group, add);
   explainDomain(node, group, add);
   explainFlush(group, add);
   explainView(group, add);
@@ -114,11 +119,25 @@ function waitsOf(node: Node, name: string): readonly Wait[] {
   return waits;
 }
 
+/** The folders that a restart waits for, and the disks that a durable group waits for. */
+function explainDisks(node: Node, { keeping, current, position }: Group, add: Add): void {
+  const wait = keeping?.obstacle ? resumeWait(node, keeping.obstacle) : restartWait(node.membership);
+  if (wait) return add(wait.what, wait.who, 'folder');
+  if (!keeping) return;
+  if (keeping.logs === null && node.domain) add('its own logs to be read', [node.self]);
+  const behind = current?.view.members.filter((_, rank) => (keeping.synced[rank] as number) <= position) ?? [];
+  add(
+    'the disks of these members',
+    behind.map((member) => member.node),
+    `disk ${keeping.durable}`,
+  );
+}
+
 /** What the control plane waits for: a domain, a quorum, votes, enough nodes. */
 function explainDomain(node: Node, group: Group, add: Add): void {
   const m = node.membership;
   const { state, phase } = m;
-  if (phase.kind === 'seeking') add('a domain to answer, or the time to found one', [node.self]);
+  if (phase.kind === 'seeking' && !restartWait(m)) add('a domain to answer, or the time to found one', [node.self]);
   if (phase.kind === 'joining')
     add(`domain ${phase.domain} to let this node in`, contactsOf(m.sightings.get(phase.domain)));
   if (state === null || phase.kind !== 'member') return;

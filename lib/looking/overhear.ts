@@ -7,7 +7,7 @@
 import type { GroupId, Incarnation, MessageNumber, Rank, Seqno, ViewId } from '../ids.js';
 import { speaks, versions } from '../membership/protocol.js';
 import type { Order } from '../membership/state.js';
-import { pausedFlag } from '../group/rows.js';
+import { pausedFlag, readSynced } from '../group/rows.js';
 import { Malformed, Reader } from '../wire/bytes.js';
 import { Section, readHeader, readSection } from '../wire/packet.js';
 import { type RankCount, endsMulticast, kindOf, orderOfKind, uniformFlag } from '../multicasts/record.js';
@@ -82,9 +82,16 @@ function readGroupSection(
   if (kind === Section.data) return { source, group, view, ...readData(r) };
   const size = sizeOf(group, view);
   if (size === undefined) return null;
-  const paused = (r.u8() & pausedFlag) !== 0;
+  const paused = readPaused(r);
   const received = Array.from({ length: size }, (_, rank) => ({ rank, count: r.varint() }));
   return { source, group, view, received, paused, records: null };
+}
+
+/** Reads the flags of a frame or a row. True if its sender is behind. */
+function readPaused(r: Reader): boolean {
+  const flags = r.u8();
+  readSynced(r, flags);
+  return (flags & pausedFlag) !== 0;
 }
 
 /** Reads a data frame. See `group/transmit.ts` for its form. */
@@ -94,7 +101,7 @@ function readData(r: Reader): Pick<Overheard, 'received' | 'paused' | 'records'>
   const rank = r.varint();
   const first = r.varint();
   const firstMessage = r.varint();
-  const paused = (r.u8() & pausedFlag) !== 0;
+  const paused = readPaused(r);
   const entries = r.u8();
   const received = Array.from({ length: entries }, () => ({ rank: r.varint(), count: r.varint() }));
   const count = r.u8() | (r.u8() << 8);

@@ -6,7 +6,7 @@ import { nodeId } from '../ids.js';
 import type { Incarnation, Millis } from '../ids.js';
 import { reasonOf } from './authorizing.js';
 import { isNew } from './batch.js';
-import { log, unicast } from './control.js';
+import { log, unicast, type Sender } from './control.js';
 import type { Membership, Outputs } from './control.js';
 import { noteClaim } from './discovery.js';
 import { isWithdrawal } from './joining.js';
@@ -102,11 +102,7 @@ function isBeingLetIn({ instance }: Membership, { incarnation }: ControlMessageO
 }
 
 /** The number that a joiner at this address has to repeat. */
-function numberFor(
-  { challenges }: Membership,
-  draw: () => number,
-  { incarnation, address }: ControlMessageOf<'offer'>,
-): number {
+export function numberFor({ challenges }: Membership, draw: () => number, { incarnation, address }: Sender): number {
   const known = challenges.get(incarnation);
   if (known?.address === address) return known.number;
   if (challenges.size >= challengesMax) {

@@ -17,6 +17,7 @@ import { answersPerHeartbeat, datagramsInVain } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
 import { nodeByIncarnation } from './state.js';
 import type { Decree, DomainState } from './state.js';
+import { laterMark } from './restart/marks.js';
 
 /** Notes which state a packet shows its sender to be in. */
 export function noteNumber(
@@ -111,7 +112,7 @@ function supply(m: Membership, state: DomainState, to: Sender, peer: Peer, out: 
   const member = nodeByIncarnation(state, to.incarnation) !== undefined;
   peer.pushes += 1;
   const isAgain = peer.pushes > datagramsInVain;
-  if (peer.tag === 0 && member) unicast(replyTo(m, to), welcomeOf(m, state), out, isAgain);
+  if (peer.tag === 0 && member) unicast(replyTo(m, to), welcomeOf(m, state, to), out, isAgain);
   else answer(m, state, to, peer.number, out, isAgain);
 }
 
@@ -148,8 +149,11 @@ function answer(
   else unicast(replyTo(m, to), { kind: 'forgotten', domain: state.id, number: state.number, member }, out, isAgain);
 }
 
-/** The state for nodes that were just let in, with the decrees that led to it. */
-export function welcomeOf(m: Membership, state: DomainState): ControlMessageOf<'welcome'> {
+/** The state for a node that was just let in, with the decrees that led to it, and the ledger if the node can read it. */
+export function welcomeOf(m: Membership, state: DomainState, to: Sender): ControlMessageOf<'welcome' | 'legacy'> {
+  const { ledger } = m;
+  const isLater = nodeByIncarnation(state, to.incarnation)?.metadata.endsWith(laterMark);
+  if (isLater && ledger.rolls.size > 0) return { kind: 'legacy', state, decrees: tail(m.log), ledger };
   return { kind: 'welcome', state, decrees: tail(m.log) };
 }
 

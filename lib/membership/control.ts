@@ -28,6 +28,8 @@ import { createRandom, draw } from './random.js';
 import type { Random } from './random.js';
 import { nodeByIncarnation } from './state.js';
 import type { Change, Decree, DomainState, GroupSettings, NodeInfo, Rules } from './state.js';
+import { createLedger, type Ledger } from './restart/ledger.js';
+import type { Estate } from './restart/estate.js';
 
 /** The identity of a node, and how long it waits for others. */
 export interface MembershipOptions {
@@ -235,6 +237,8 @@ export interface Sighting {
   heardAt: Millis;
   /** True if the domain has lasted for a while. Null if its nodes do not say. */
   isSeasoned: boolean | null;
+  /** True if the domain has durable groups. */
+  isKeeping: boolean;
   /** Since when that domain is stronger than this node's own; null if it is not. */
   strongerSince: Millis | null;
 }
@@ -294,6 +298,10 @@ export interface Membership {
   /** The domain as this node knows it. For a departing node, the first state without it. */
   state: DomainState | null;
   readonly log: DecreeLog;
+  /** The past of the domain's durable groups. The groups' own part of the node reads and shortens it. */
+  ledger: Ledger;
+  /** What this node has inherited; null if it has no folder. */
+  estate: Estate | null;
   /** The agreement on the next decree. */
   instance: Instance;
   /** This node starts no new ballot before this time, since another node is proposing or was faster. */
@@ -398,6 +406,8 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
     },
     state: null,
     log: [],
+    ledger: createLedger(),
+    estate: null,
     instance: createInstance(0),
     quietUntil: now,
     attempts: 0,

@@ -9,15 +9,16 @@
  */
 import { nodeId } from '../ids.js';
 import type { DomainId, Incarnation, Millis } from '../ids.js';
-import { end, log, multicast, unicast, wake } from './control.js';
+import { end, log, multicast, unicast, wake, founderOf } from './control.js';
 import type { Membership, Outputs, Sender, Sighting } from './control.js';
 import { believedProposer } from './judging.js';
 import { helloPaddingBytes, nodesMax, sightingsMax } from '../limits.js';
 import { messageBytes } from './messages.js';
 import type { ControlMessageOf } from './messages.js';
-import { isStronger, readSeasoning, strengthOf, winsOver } from './strength.js';
+import { isStronger, readSeasoning, strengthOf, winsOver, readKeeping } from './strength.js';
 import type { DomainState } from './state.js';
 import { draw } from './random.js';
+import { voidVotes } from './restart/giving-up.js';
 
 const nothing = new Uint8Array(0);
 const padding = new Uint8Array(helloPaddingBytes);
@@ -32,7 +33,7 @@ export function sayHello(m: Membership, now: Millis, out: Outputs): void {
 export function bestSighting(m: Membership): { id: DomainId; sighting: Sighting } | null {
   let best: { id: DomainId; sighting: Sighting } | null = null;
   for (const [id, sighting] of m.sightings) {
-    if (sighting.contact === null) continue;
+    if (sighting.contact === null || id !== (m.estate?.state?.id ?? id)) continue;
     if (best === null || isStronger(id, sighting.size, best.id, best.sighting.size)) best = { id, sighting };
   }
   return best;
@@ -106,7 +107,15 @@ export function sight(
   let sighting = m.sightings.get(domain);
   if (sighting === undefined) {
     if (m.sightings.size >= sightingsMax) return null;
-    sighting = { size: 0, number, contact: null, heardAt: now, strongerSince: null, isSeasoned: null };
+    sighting = {
+      size: 0,
+      number,
+      contact: null,
+      heardAt: now,
+      strongerSince: null,
+      isSeasoned: null,
+      isKeeping: false,
+    };
     m.sightings.set(domain, sighting);
   }
   sighting.heardAt = now;
@@ -114,6 +123,9 @@ export function sight(
   // nodes that are cut off from the rest of their domain say 0, which tells nothing of the rest
   if (size > 0) sighting.size = size;
   sighting.isSeasoned = readSeasoning(strangers, sighting.isSeasoned);
+  sighting.isKeeping ||= readKeeping(strangers);
+  // a domain with a quorum needs no roll call
+  if (m.state === null && size > 0 && domain === m.estate?.state?.id) m.quietUntil = now + m.options.timeout;
   if (m.state === null) return sighting;
   const stronger = size > 0 && winsOver(m, m.state.id, domain, sighting, now);
   if (!stronger && size > 0) sighting.strongerSince = null;
@@ -135,6 +147,7 @@ export function yieldToStronger(m: Membership, now: Millis, out: Outputs): void 
     }
     const why = `the domain ${id} of the same name, with ${size} nodes, goes on instead of ${m.state.id}`;
     log(out, 'warn', `${why}; of a group that both have, the state of ${m.state.id} is dropped`);
+    voidVotes(m, m.state, founderOf(id) < founderOf(m.state.id) ? 'ended' : 'yielded');
     out.push({ kind: 'excluded', why, state: m.state });
     end(m, m.leavingSince === null ? { kind: 'restart', why } : { kind: 'left' }, out);
     return;

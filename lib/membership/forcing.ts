@@ -20,9 +20,14 @@ import type { Membership, Outputs, Sender } from './control.js';
 import { isQuorate } from './judging.js';
 import type { ControlMessageOf } from './messages.js';
 import type { DomainState, NodeInfo } from './state.js';
+import type { Estate } from './restart/estate.js';
+import { giveUpFounding, voidVotes } from './restart/giving-up.js';
+import { absentFrom, allPresent } from './restart/presence.js';
+import { isOutside } from './restart/votes.js';
 
 /** An operator says that these nodes, by name, go on by themselves. */
 export function force(m: Membership, nodes: readonly string[], now: Millis, out: Outputs): void {
+  if (m.estate?.state && isOutside(m)) return forceRestart(m, m.estate, m.estate.state, nodes, out);
   const why = whyNot(m, nodes);
   if (why !== null || m.state === null) {
     out.push({ kind: 'force-refused', why: why ?? '' });
@@ -35,11 +40,34 @@ export function force(m: Membership, nodes: readonly string[], now: Millis, out:
   else wake(m, now);
 }
 
+/** Ends a restart's wait for missing folders. This node founds the domain anew, and the other callers follow it. */
+function forceRestart(m: Membership, estate: Estate, state: DomainState, nodes: readonly string[], out: Outputs): void {
+  const answers = allPresent(m, estate, state);
+  const why =
+    m.phase.kind === 'joining'
+      ? 'a node of the domain still runs: force it on there'
+      : misnamed(
+          nodes,
+          answers.map(({ who }) => who.name),
+        );
+  if (why !== null) {
+    out.push({ kind: 'force-refused', why });
+    return;
+  }
+  const absent = absentFrom(state, answers).map(({ id }) => id);
+  giveUpFounding(m, state, `an operator has forced ${nodes.join(', ')} on, without ${absent.join(', ')}`, out, 'found');
+}
+
 /** Why the domain cannot be forced on with these nodes, or null if it can. */
 function whyNot(m: Membership, nodes: readonly string[]): string | null {
   if (m.phase.kind !== 'member' || m.state === null) return 'this node is in no domain';
   if (isQuorate(m)) return 'the domain goes on by itself: there is nothing to force';
   const heard = m.state.nodes.filter(({ id }) => !m.suspects.has(id)).map(({ name }) => name);
+  return misnamed(nodes, heard);
+}
+
+/** What is wrong with the names that an operator gives; null if they are exactly those of the nodes that are heard. */
+export function misnamed(nodes: readonly string[], heard: readonly string[]): string | null {
   const strangers = nodes.filter((name) => !heard.includes(name));
   const spoken = `those who can be heard are ${heard.join(', ')}: name these, and no others`;
   if (strangers.length > 0) return `${strangers.join(', ')} cannot be heard here; ${spoken}`;
@@ -63,6 +91,7 @@ function begin(m: Membership, state: DomainState, nodes: readonly string[], out:
   for (const node of state.nodes) if (node.id !== m.id && nodes.includes(node.name)) tell(m, state, nodes, node, out);
   const why = `an operator has forced ${nodes.join(', ')} on, without ${missingOf(state, nodes).join(', ')}`;
   log(out, 'error', why, { founding: state.id, number: state.number });
+  voidVotes(m, state, 'forced');
   out.push({ kind: 'excluded', why, state });
   end(m, { kind: 'restart', why, forced: 'found' }, out);
 }
@@ -112,6 +141,7 @@ export function onForce(m: Membership, from: Sender, message: ControlMessageOf<'
   if (!isFounder || !nodes.includes(m.options.name)) return;
   const why = `an operator has forced ${nodes.join(', ')} on, without ${missingOf(m.state, nodes).join(', ')}`;
   log(out, 'error', why, { founding: m.state.id, number: m.state.number });
+  voidVotes(m, m.state, 'forced');
   out.push({ kind: 'excluded', why, state: m.state });
   end(m, { kind: 'restart', why, forced: 'join' }, out);
 }

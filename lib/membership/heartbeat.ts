@@ -23,7 +23,7 @@ export function heartbeatOf(m: Membership, now: Millis): ControlMessageOf<'heart
     .filter(({ id }) => m.suspects.has(id) && !isNeeded(m, state, id))
     .map((node) => node.incarnation);
   const lag = Math.min(lagMax, lagOf(m.detector, now));
-  const strangers = [seasoningOf(m, now), ...strangersHeard(m, now)].slice(0, nodesMax);
+  const strangers = [...seasoningOf(m, now), ...strangersHeard(m, now)].slice(0, nodesMax);
   return { kind: 'heartbeat', domain: state.id, number: state.number, size: strengthOf(m), suspected, lag, strangers };
 }
 

@@ -10,12 +10,13 @@ import { end, jittered, log, unicast, wake } from './control.js';
 import type { Membership, Outputs, Phase, Sighting } from './control.js';
 import { sayHello } from './discovery.js';
 import { rulesOf } from './founding.js';
-import { enter } from './learning.js';
+import { createLedger } from './restart/ledger.js';
 import { datagramsInVain, heartbeatsHeardFor, joiningToldAfter } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
 import { membersHeard } from './probation.js';
 import { versionMax } from './protocol.js';
 import { nodeOf } from './state.js';
+import { takeLegacy } from './restart/legacy.js';
 
 type Joining = Phase & { readonly kind: 'joining' };
 
@@ -154,5 +155,5 @@ export function onExpired(m: Membership, message: ControlMessageOf<'expired'>, o
 /** The domain has let this node in. A state without this node is an old one, and means nothing. */
 export function onWelcome(m: Membership, message: ControlMessageOf<'welcome'>, now: Millis, out: Outputs): void {
   if (m.phase.kind !== 'joining' || message.state.id !== m.phase.domain) return;
-  if (nodeOf(message.state, m.id) !== undefined) enter(m, message.state, message.decrees, now, out);
+  if (nodeOf(message.state, m.id) !== undefined) takeLegacy(m, { ...message, ledger: createLedger() }, now, out);
 }

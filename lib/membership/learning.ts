@@ -17,6 +17,7 @@ import { seasonedFrom } from './strength.js';
 import { nodeOf } from './state.js';
 import type { Decree, DomainState, NodeInfo } from './state.js';
 import { tether } from './tether.js';
+import { followInLedger } from './restart/ledger.js';
 
 /** Takes up a first state: that of a domain that this node has just founded, or of one that has let it in. */
 export function enter(m: Membership, state: DomainState, decrees: readonly Decree[], now: Millis, out: Outputs): void {
@@ -25,7 +26,12 @@ export function enter(m: Membership, state: DomainState, decrees: readonly Decre
   m.log.push(...decrees);
   m.seasonedFrom = seasonedFrom(m, m.sightings.get(state.id), now);
   m.sightings.delete(state.id);
+  const { instance, estate } = m;
   moveTo(m, state, state.nodes, now);
+  // what the folder has promised in this state still holds
+  if (estate?.state?.number === state.number) m.instance = instance;
+  followInLedger(m.ledger, state, state);
+  m.ledger.ended = m.ledger.ended.filter((id) => id !== state.id);
   out.push({ kind: 'installed', state, decree: null }, { kind: 'joined' });
   log(out, 'info', 'in the domain', { founding: state.id, number: state.number, size: state.nodes.length });
   tether(m, out);
@@ -38,6 +44,7 @@ export function learn(m: Membership, decree: Decree, now: Millis, out: Outputs):
   const before = m.state;
   const state = applyDecree(before, decree);
   append(m.log, decree);
+  followInLedger(m.ledger, before, state);
   const joiners = joinersOf(state);
   noteJoins(m, joiners.length, now);
   moveTo(m, state, joiners, now);

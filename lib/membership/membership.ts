@@ -25,7 +25,7 @@ import { beat } from './heartbeat.js';
 import { join, noteContact, onChallenge, onExpired, onRefusal, onWelcome } from './joining.js';
 import { doubtOneself, judge, takeReport, unsuspect } from './judging.js';
 import { addressBytesMax, nameBytesMax } from '../limits.js';
-import { isInward } from './messages.js';
+import { isInward, isRestart } from './messages.js';
 import type { ControlMessage, ControlMessageOf, InwardMessage, OutwardMessage } from './messages.js';
 import { onAccept, onAccepted, onPrepare, onPromise, onRejected, propose } from './proposing.js';
 import { request, onGroupRefusal, takeRequest } from './requesting.js';
@@ -33,6 +33,8 @@ import { onlyStrangers } from './strength.js';
 import { seek } from './seeking.js';
 import { nodeByIncarnation } from './state.js';
 import { isGone, noteReach, probeDue } from './tether.js';
+import { receiveRestart } from './restart/answering.js';
+import { callRoll } from './restart/roll-call.js';
 
 export { domainTag } from './control.js';
 export type { Destination, Membership, MembershipOptions, MembershipOutput, Outputs, Sender } from './control.js';
@@ -89,7 +91,8 @@ export function heard(m: Membership, from: Sender, { tag, number, isToAll }: Sho
 export function receive(m: Membership, from: Sender, message: ControlMessage, now: Millis, out: Outputs): void {
   if (m.phase.kind === 'over' || from.incarnation === m.options.incarnation) return;
   awaken(m, now, out);
-  if (!isInward(message)) receiveOutward(m, from, message, now, out);
+  if (isRestart(message)) receiveRestart(m, from, message, now, out);
+  else if (!isInward(message)) receiveOutward(m, from, message, now, out);
   else if (message.domain === m.state?.id) receiveInward(m, from, message, now, out);
 }
 
@@ -185,6 +188,7 @@ export function tick(m: Membership, now: Millis, out: Outputs, behind = false): 
     wake(m, m.detector.judgeFrom);
   } else if (m.phase.kind === 'seeking') seek(m, m.phase, now, out);
   else if (m.phase.kind === 'joining') join(m, m.phase, now, out);
+  if (!behind) callRoll(m, now, out);
   probeDue(m, now, out);
   judge(m, now, out);
   askForDeaths(m, now, out);

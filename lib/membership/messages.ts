@@ -25,9 +25,12 @@ import {
   publicKeyBytesMax,
   reasonBytesMax,
   weightMax,
+  endedDomainsMax,
+  formerMembersMax,
 } from '../limits.js';
 import { versionMax } from './protocol.js';
 import type { Change, Decree, DomainState, GroupMember, GroupSettings, GroupState, NodeInfo, Rules } from './state.js';
+import type { Ledger } from './restart/ledger.js';
 
 const name = text(nameBytesMax);
 const address = text(addressBytesMax);
@@ -136,10 +139,39 @@ function readGroup(spelled: Of<typeof group>, nodes: readonly NodeInfo[]): Group
   return { ...spelled, members };
 }
 
-export { id as idForm, state as stateForm };
-
 const ballot = struct({ round: uint(0x7fffffff), rank: uint(nodesMax - 1) });
 const vote = struct({ ballot, decree });
+
+const spelledLedger = struct({
+  rolls: list(
+    struct({
+      name: groupName,
+      former: list(struct({ node: id, joined: number, last: uint<ViewId>() }), formerMembersMax),
+      isWhole: bool,
+      forcedAt: number,
+    }),
+    groupsMax,
+  ),
+  ended: list(domain, endedDomainsMax),
+});
+
+const ledger: Codec<Ledger> = {
+  write: (w, { rolls, ended }) =>
+    spelledLedger.write(w, { rolls: [...rolls].map(([name, roll]) => ({ name, ...roll })), ended }),
+  read: (r) => {
+    const { rolls, ended } = spelledLedger.read(r);
+    return { rolls: new Map(rolls.map(({ name, ...roll }) => [name, roll])), ended };
+  },
+};
+
+export {
+  ballot as ballotForm,
+  decree as decreeForm,
+  id as idForm,
+  ledger as ledgerForm,
+  state as stateForm,
+  vote as voteForm,
+};
 
 /**
  * The messages that nodes of all versions can read. Their form and their numbers never change, and no number of another
@@ -232,6 +264,32 @@ const inward = {
   forgotten: struct({ domain, number, member: oneOf('in', 'out') }),
 } as const;
 
+const who = struct({ name, incarnation, address, weight, process, metadata, publicKey, version, rules });
+
+/** The messages of domains in which nodes have folders: see `restart/`. Release 0.1.0 drops them. */
+const restart = {
+  /** To all: I have restarted with this state; who is there? With an `attempt`, to one node: promise, or vote. */
+  call: struct({ domain, number, who, attempt: nullable(struct({ ballot, decree: nullable(decree) })) }),
+  /** The answer to a call: my state, the lives for which I vote, and my votes. */
+  present: struct({
+    domain,
+    number,
+    who,
+    isOutside: bool,
+    lives: list(incarnation, nodesMax),
+    promised: ballot,
+    accepted: nullable(vote),
+  }),
+  /** Send me your state. */
+  fetch: struct({ domain, who, proof: uint() }),
+  /** Fetch it again with this number. */
+  prove: struct({ domain, proof: uint() }),
+  /** A state with its ledger. It also takes the place of a `welcome` where the ledger is not empty. */
+  legacy: struct({ state, decrees: list(decree, decreesPerMessageMax), ledger }),
+  /** To a caller: nobody will bring this founding back. */
+  ended: struct({ domain }),
+} as const;
+
 type Spoken<T extends Readonly<Record<string, Codec<unknown>>>> = {
   [K in keyof T]: { readonly kind: K } & Of<T[K]>;
 }[keyof T];
@@ -241,7 +299,10 @@ export type OutwardMessage = Exclude<Spoken<typeof lasting> | Spoken<typeof entr
 /** A message to the nodes of one domain. */
 export type InwardMessage = Spoken<typeof inward> | ControlMessageOf<'offer'>;
 /** A message from one control plane to another, or to all. */
-export type ControlMessage = Spoken<typeof lasting> | Spoken<typeof entry> | Spoken<typeof inward>;
+export type ControlMessage = Spoken<typeof lasting> | Spoken<typeof entry> | Spoken<typeof inward> | RestartMessage;
+
+/** A message of a roll call. */
+export type RestartMessage = Spoken<typeof restart>;
 /** The variant of this kind. */
 export type ControlMessageOf<K extends ControlMessage['kind']> = Extract<ControlMessage, { kind: K }>;
 
@@ -250,8 +311,13 @@ export function isInward(message: ControlMessage): message is InwardMessage {
   return message.kind in inward || message.kind === 'offer';
 }
 
+/** True if a message belongs to a roll call. */
+export function isRestart(message: ControlMessage): message is RestartMessage {
+  return message.kind in restart;
+}
+
 /** How a control message is written, read and bounded. */
-export const controlMessage: Codec<ControlMessage> = union({ ...lasting, ...entry, ...inward });
+export const controlMessage: Codec<ControlMessage> = union({ ...lasting, ...entry, ...inward, ...restart });
 
 /** True if a node can read the next message whatever the version of its packet. */
 export function isLasting(r: Reader): boolean {

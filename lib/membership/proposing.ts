@@ -233,10 +233,10 @@ function countVotes(m: Membership, state: DomainState, now: Millis, out: Outputs
 function welcomeJoiners(m: Membership, now: Millis, out: Outputs): void {
   const state = must(m.state, 'the state that was decided');
   const joiners = joinersOf(state);
-  if (joiners.length === 0) return;
-  const welcome = welcomeOf(m, state);
-  if (joiners.length > 1 && roughBytes(state) < messageBytesMax) multicast(m, welcome, now, out);
-  else for (const joiner of joiners) unicast(joiner, welcome, out);
+  const [, second] = joiners;
+  const isOneForAll = second !== undefined && m.ledger.rolls.size === 0 && roughBytes(state) < messageBytesMax;
+  if (isOneForAll) multicast(m, welcomeOf(m, state, second), now, out);
+  else for (const joiner of joiners) unicast(joiner, welcomeOf(m, state, joiner), out);
 }
 
 function roughBytes(state: DomainState): number {

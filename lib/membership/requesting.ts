@@ -19,6 +19,7 @@ import { membershipIn, nodeByIncarnation, sameSettings } from './state.js';
 import type { Change, DomainState, GroupSettings, NodeInfo } from './state.js';
 import { reasonOf } from './authorizing.js';
 import { encodeUtf8 } from '../wire/utf8.js';
+import { codecOf, durableMark } from './restart/marks.js';
 
 /**
  * Wants to be in a group. If this node is still in the group from a previous life, that life ends first. So does a life
@@ -97,7 +98,11 @@ export function reconsider(m: Membership, now: Millis, out: Outputs): void {
 
 function refuseDifferentSettings(m: Membership, state: DomainState, out: Outputs): void {
   for (const [group, { settings }] of m.wanted) {
-    const agreed = state.groups.get(group)?.settings;
+    // a durable group is still there when all its members are gone
+    const kept = m.ledger.rolls.has(group)
+      ? ({ kind: 'replicated', order: 'total', codec: codecOf(settings) + durableMark } as const)
+      : undefined;
+    const agreed = state.groups.get(group)?.settings ?? kept;
     if (agreed === undefined || sameSettings(agreed, settings)) continue;
     m.wanted.delete(group);
     out.push({

@@ -6,6 +6,9 @@
  * lasted for a while is *seasoned*, and wins over one that is not. Of two domains that are alike in that, the larger
  * wins, then the one that was founded first.
  *
+ * Durable groups count before all that: a domain that has some wins over one that has none, and of two that have some
+ * the older wins. A node that has lost its folder may found a domain before the others have brought theirs back.
+ *
  * A node tells in its heartbeats whether its domain is seasoned. It does so by a number that no node ever has, among
  * the strangers that it hears. Releases that do not know these numbers compare the sizes alone. So does every node that
  * meets them.
@@ -19,6 +22,9 @@ import { isQuorate } from './judging.js';
 const seasoned = (Number.MAX_SAFE_INTEGER - 1) as Incarnation;
 /** The number in the heartbeats of a domain that is not seasoned. */
 const unseasoned = Number.MAX_SAFE_INTEGER as Incarnation;
+
+/** The number in the heartbeats of a domain that has durable groups. */
+const keeping = (Number.MAX_SAFE_INTEGER - 2) as Incarnation;
 
 /** The size of this node's domain while the node is in touch with a quorum, else 0. */
 export function strengthOf(m: Membership): number {
@@ -38,14 +44,19 @@ export function seasonedFrom(m: Membership, sighting: Sighting | undefined, now:
   return sighting?.isSeasoned === true ? -Infinity : now + lastResort(m);
 }
 
-/** The number by which a heartbeat tells whether its domain is seasoned. */
-export function seasoningOf(m: Membership, now: Millis): Incarnation {
-  return isSeasoned(m, now) ? seasoned : unseasoned;
+/** The numbers by which a heartbeat tells whether its domain is seasoned, and whether it has durable groups. */
+export function seasoningOf(m: Membership, now: Millis): readonly Incarnation[] {
+  return [isSeasoned(m, now) ? seasoned : unseasoned, ...(m.ledger.rolls.size > 0 ? [keeping] : [])];
 }
 
-/** The strangers that a heartbeat names, without the number that tells whether its domain is seasoned. */
+/** True if the strangers in a heartbeat say that its domain has durable groups. */
+export function readKeeping(strangers: readonly Incarnation[]): boolean {
+  return strangers.includes(keeping);
+}
+
+/** The strangers that a heartbeat names, without the numbers that tell of its domain. */
 export function onlyStrangers(strangers: readonly Incarnation[]): readonly Incarnation[] {
-  return strangers.filter((incarnation) => incarnation !== seasoned && incarnation !== unseasoned);
+  return strangers.filter((incarnation) => incarnation < keeping);
 }
 
 /**
@@ -62,6 +73,9 @@ export function winsOver(m: Membership, own: DomainId, id: DomainId, other: Sigh
   const strength = strengthOf(m);
   // a domain without a quorum does not go on, however old it is
   const isKnown = strength > 0 && other.isSeasoned !== null;
+  const isKeeping = m.ledger.rolls.size > 0;
+  if (isKnown && (isKeeping || other.isKeeping))
+    return other.isKeeping && (!isKeeping || founderOf(id) < founderOf(own));
   if (isKnown && other.isSeasoned !== isSeasoned(m, now)) return other.isSeasoned === true;
   return isStronger(id, other.size, own, strength);
 }

@@ -1,6 +1,6 @@
 /** Takes in what the user of a group, or the actor of this node's member, does. */
 import { assertNever } from '../assert.js';
-import type { NodeEvent } from '../events.js';
+import type { NodeEvent, FoundLog } from '../events.js';
 import { sendDirect } from '../group/direct.js';
 import { createGroup, takeMulticast } from '../group/group.js';
 import { leaveGroup } from '../group/leaving.js';
@@ -12,6 +12,7 @@ import { joinGroup as askToJoin } from '../membership/membership.js';
 import { refuseRequest, staySilent, takeReply } from '../requests/serving.js';
 import { carryOut } from './outputs.js';
 import type { Node } from '../state/node.js';
+import { takeSynced } from '../durable/confirming.js';
 
 /** The user wants this node to have a member in a group. */
 export function joinGroup(node: Node, event: NodeEvent & { kind: 'join-group' }): void {
@@ -24,10 +25,15 @@ export function joinGroup(node: Node, event: NodeEvent & { kind: 'join-group' })
   const group = createGroup(event.group, event.settings, last);
   node.groups.set(event.group, group);
   updateStatus(node, group);
+  if (group.keeping === null) requestJoin(node, group);
+}
+
+/** Asks the domain to let a member in. */
+function requestJoin(node: Node, { name, settings }: Group): void {
   // an earlier member left before the decree that let it in, and the state that came by that decree is lost
-  const lost = node.lostStates.get(event.group) ?? 0;
-  node.lostStates.delete(event.group);
-  askToJoin(node.membership, event.group, event.settings, node.now, node.outputs, lost);
+  const lost = node.lostStates.get(name) ?? 0;
+  node.lostStates.delete(name);
+  askToJoin(node.membership, name, settings, node.now, node.outputs, lost);
   carryOut(node);
 }
 
@@ -42,7 +48,9 @@ type GroupEvent = NodeEvent & {
     | 'reply'
     | 'silent'
     | 'snapshot'
-    | 'state-taken';
+    | 'state-taken'
+    | 'logs'
+    | 'synced';
 };
 
 /** Takes in an event of a member's user or actor. */
@@ -70,7 +78,19 @@ export function stepGroup(node: Node, group: Group, event: GroupEvent): void {
       return giveChunk(node, group, event.token, event.chunk, event.last);
     case 'state-taken':
       return takeChunk(node, group, event.token);
+    case 'logs':
+      return takeLogs(node, group, event.logs);
+    case 'synced':
+      return takeSynced(node, group, event);
     default:
       return assertNever(event);
   }
+}
+
+/** The runner has looked at the logs. The folder now speaks for this life, so the member may ask to join (P4). */
+function takeLogs(node: Node, group: Group, logs: readonly FoundLog[]): void {
+  if (group.keeping === null) return;
+  const isFirst = group.keeping.logs === null;
+  group.keeping.logs = logs;
+  if (isFirst) requestJoin(node, group);
 }

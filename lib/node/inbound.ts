@@ -5,7 +5,7 @@
 import type { Millis, NodeId } from '../ids.js';
 import { carryOut } from './outputs.js';
 import { checkCut, receiveFlush } from '../group/flush.js';
-import { flushMessage } from '../wire/flush-messages.js';
+import { flushFormOf } from '../wire/flush-messages.js';
 import { receiveData, receiveRow } from '../group/receive.js';
 import { receiveNak } from '../group/repair.js';
 import { linkTo } from '../letters/sending.js';
@@ -114,7 +114,7 @@ function receiveForGroup(node: Node, source: NodeId, kind: number, r: Reader): v
     case Section.nak:
       return receiveNak(node, group, source, r.varint(), r);
     case Section.flush: {
-      const message = flushMessage.read(r);
+      const message = flushFormOf(group.keeping !== null).read(r);
       r.mustEnd();
       receiveFlush(node, group, source, message);
       node.dirty.add(group);

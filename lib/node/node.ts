@@ -41,6 +41,9 @@ import type { NodeOptions } from '../state/options.js';
 import { carryOut } from './outputs.js';
 import { serveGroups } from './serving.js';
 import { type Node, log, trace } from '../state/node.js';
+import { forceGroups } from '../durable/resuming.js';
+import { updateStatus } from '../group/replica.js';
+import { inherit, readVotes, votesToKeep } from '../membership/restart/votes.js';
 
 export { turnAway } from './inbound.js';
 export type { Node } from '../state/node.js';
@@ -125,7 +128,10 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
       noteDeath(node.membership, event.who, now, node.outputs);
       return carryOut(node);
     case 'force':
-      force(node.membership, event.nodes, now, node.outputs);
+      if (!forceGroups(node, event.nodes)) force(node.membership, event.nodes, now, node.outputs);
+      return carryOut(node);
+    case 'inherited':
+      inherit(node.membership, event.taken.map(readVotes), event.others.map(readVotes), now, node.outputs);
       return carryOut(node);
     case 'leave-domain':
       if (node.leavingDomain === 'no') node.leavingDomain = 'groups';
@@ -141,6 +147,8 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
     case 'reply':
     case 'silent':
     case 'snapshot':
+    case 'logs':
+    case 'synced':
     case 'state-taken': {
       const group = node.groups.get(event.group);
       if (group && !group.ended) stepGroup(node, group, event);
@@ -172,6 +180,8 @@ function tick(node: Node, behind: boolean, now: Millis): void {
   // there may be an heir on this machine that is still busy with its start
   if (node.bequeathing.size > 0) node.effects.push({ kind: 'look' });
   for (const group of node.timed) if (groupDue(group) <= now) node.dirty.add(group);
+  // the status says for whom a restart waits
+  if (node.membership.estate && !node.domain) for (const group of node.groups.values()) updateStatus(node, group);
   tickAsks(node);
   noteWaits(node, now);
 }
@@ -190,6 +200,8 @@ export function ready(node: Node, now: Millis): readonly Effect[] {
   for (const packet of packets) if ('bytes' in packet) node.bytesOut += packet.bytes.length;
   node.packetsOut += packets.length;
   const effects = [...node.effects, ...packets, ...deliveries, ...node.lastEffects];
+  const votes = votesToKeep(node.membership);
+  if (votes !== null) effects.unshift({ kind: 'votes', bytes: votes });
   node.effects = [];
   node.lastEffects = [];
   return effects;

@@ -17,7 +17,7 @@
  * a view was made lacks a client, the client's requests take no effect after that view: a contact that sends one in
  * such a view marks it void.
  */
-import type { Deliveries, RequestId } from '../events.js';
+import type { Deliveries, RequestId, ServedRequests } from '../events.js';
 import type { Group, Served } from '../state/group.js';
 import type { NodeId } from '../ids.js';
 import { pieceBytesMax, repliesBytesMax, requestsMax, servedBytesMax, servedPerMessageMax } from '../limits.js';
@@ -66,9 +66,23 @@ function refuse(node: Node, client: NodeId, number: number, why: string, again: 
 const nothing = new Uint8Array(0);
 
 /** Tells a client something. If the client is this node itself, it hears that at once. */
-function tellClient(node: Node, client: NodeId, answer: Answer, payload: Uint8Array): void {
+export function tellClient(node: Node, client: NodeId, answer: Answer, payload: Uint8Array): void {
   if (client === node.self) receiveAnswer(node, client, answer, payload);
   else postLetter(node, client, answer, payload);
+}
+
+/** Tells a client what became of its request. A durable group does so once all members have the request on disk. */
+function answerClient(
+  node: Node,
+  { keeping, position }: Group,
+  client: NodeId,
+  answer: Answer & { kind: 'shown' | 'reply' },
+  payload: Uint8Array,
+): void {
+  const isDurable =
+    keeping === null || (position <= keeping.durable && keeping.durableView > 0 && keeping.answers.length === 0);
+  if (isDurable) tellClient(node, client, answer, payload);
+  else keeping.answers.push({ position, client, answer, payload });
 }
 
 /** The contact's actor has let a request in. Returns the bytes as the contact multicasts them. */
@@ -98,9 +112,9 @@ export function serve(node: Node, group: Group, item: Deliveries): void {
   raiseFloor(group, served, Math.max(lowest, number - requestsMax + 1));
   // a void request has taken no effect here: the client hears of the delivery that did, or is told to ask again
   if (item.fromRank === item.view.rank && !isVoid) {
-    tellClient(node, client, { kind: 'shown', number, members: membersOf(item.view) }, nothing);
+    answerClient(node, group, client, { kind: 'shown', number, members: membersOf(item.view) }, nothing);
   }
-  if (isRepeated && wantsReply) replyAgain(node, client, number, served);
+  if (isRepeated && wantsReply) replyAgain(node, group, client, number, served);
   request.repeated = isRepeated;
 }
 
@@ -129,12 +143,13 @@ function forget(group: Group, served: Served, number: number): void {
  * Sends the client the earlier reply again, if this member has it. If the actor is still at work on it, the reply
  * follows later.
  */
-function replyAgain(node: Node, client: NodeId, number: number, served: Served): void {
+function replyAgain(node: Node, group: Group, client: NodeId, number: number, served: Served): void {
   const reply = served.requests.get(number);
-  if (reply instanceof Uint8Array) tellClient(node, client, { kind: 'reply', number, silent: null }, reply);
+  if (reply instanceof Uint8Array) answerClient(node, group, client, { kind: 'reply', number, silent: null }, reply);
   else if (reply !== 'open') {
-    tellClient(
+    answerClient(
       node,
+      group,
       client,
       { kind: 'reply', number, silent: 'it was served before, and the reply is not known here' },
       nothing,
@@ -149,7 +164,7 @@ export function takeReply(node: Node, group: Group, { client, number }: RequestI
   if (known !== undefined && known !== 'open') return;
   if (served && known === 'open') keepReply(group, served, number, reply);
   trace(node, { e: 'answered', g: group.name, r: `${client}:${number}` });
-  tellClient(node, client, { kind: 'reply', number, silent: null }, reply);
+  answerClient(node, group, client, { kind: 'reply', number, silent: null }, reply);
 }
 
 /** The actor will not reply to a delivered request. */
@@ -157,7 +172,7 @@ export function staySilent(node: Node, group: Group, { client, number }: Request
   const known = group.served.get(client)?.requests.get(number);
   if (known !== undefined && known !== 'open') return;
   trace(node, { e: 'answered', g: group.name, r: `${client}:${number}`, silent: true });
-  tellClient(node, client, { kind: 'reply', number, silent: why }, nothing);
+  answerClient(node, group, client, { kind: 'reply', number, silent: why }, nothing);
 }
 
 function keepReply(group: Group, served: Served, number: number, reply: Uint8Array): void {
@@ -230,4 +245,9 @@ export function takeServed(group: Group, pieces: readonly ServedPiece[]): void {
 export function forgetServed(group: Group): void {
   group.served.clear();
   group.repliesBytes = 0;
+}
+
+/** The numbers of the requests that are served as of now, for a log. */
+export function servedNumbers({ served }: Group): readonly ServedRequests[] {
+  return [...served].map(([client, { floor, requests }]) => ({ client, floor, numbers: [...requests.keys()] }));
 }

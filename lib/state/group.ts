@@ -27,6 +27,7 @@ import type { InstallRecord, Report } from '../wire/flush-messages.js';
 import type { Stability } from '../multicasts/stability.js';
 import type { Stream } from '../multicasts/stream.js';
 import type { View } from './view.js';
+import type { Keeping } from './keeping.js';
 
 /**
  * How much this node has under way and may have under way, over all its groups. Each frame counts the kernel's overhead
@@ -225,6 +226,8 @@ export interface Settling {
    */
   readonly view: ViewId;
   readonly row: readonly Seqno[];
+  /** In a durable group: the position that has to be on all disks, once the member has delivered `message`. */
+  position?: Position;
 }
 
 /** What a member remembers of one client's requests. */
@@ -264,6 +267,8 @@ export interface Group {
   /** The latest time of a multicast that was delivered without a position. */
   unorderedTime: WallTime;
   replica: ReplicaState;
+  /** Null unless the group is durable. */
+  readonly keeping: Keeping | null;
   /** Transfers of state from this member, by joiner. */
   readonly giving: Map<NodeId, Giving>;
   /**

@@ -72,6 +72,24 @@ export type TraceRecord =
       readonly repeated?: boolean;
     }
   | { readonly e: 'stable'; readonly g: string; readonly id: string }
+  /** All members of the view have everything up to this position on disk. */
+  | { readonly e: 'durable'; readonly g: string; readonly v: string; readonly pos: number }
+  /**
+   * No member of a durable group had the state, and this one founds view `v` of the founding `dom`. It goes on from the
+   * log that the node `from` wrote, which ends at `pos` in view `fromView` of the founding `fromDom`. With the initial
+   * state these three are null. `forced`: an operator has given up other logs.
+   */
+  | {
+      readonly e: 'resumed';
+      readonly g: string;
+      readonly v: string;
+      readonly dom: string;
+      readonly pos: number;
+      readonly from: string | null;
+      readonly fromView: string | null;
+      readonly fromDom: string | null;
+      readonly forced: boolean;
+    }
   | { readonly e: 'hash'; readonly g: string; readonly v: string; readonly pos: number; readonly h: string }
   /** This replica's state differed from that of the others at a position, so the replica fetches the state anew. */
   | { readonly e: 'diverged'; readonly g: string; readonly v: string; readonly pos: number }

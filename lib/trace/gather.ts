@@ -67,6 +67,8 @@ function take(history: History, process: Process, record: Traced, at: number): v
     case 'xmit':
       return takeXmit(history, trackOf(history, process, record.g), record);
     case 'stable':
+    case 'durable':
+    case 'resumed':
       return void stillThere(history, trackOf(history, process, record.g), record);
     case 'view':
       return takeView(history, trackOf(history, process, record.g), record, at);

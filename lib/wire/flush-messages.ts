@@ -3,14 +3,21 @@
  */
 import type { NodeId, Position, Rank, Seqno, ViewId, WallTime } from '../ids.js';
 import { membersMax } from '../limits.js';
-import { type Of, bool, list, nullable, struct, text, uint, union } from './schema.js';
+import { type Of, bool, list, nullable, struct, text, uint, union, type Codec } from './schema.js';
+import {
+  durableInstallForm,
+  holdingsForm,
+  obstacleForm,
+  type DurableInstall,
+  type Holdings,
+} from './durable-messages.js';
 
 const viewId = uint<ViewId>();
 const seqnos = list(uint<Seqno>(), membersMax);
 const rank = uint<Rank>(membersMax);
 
 /** How a view was installed, or has to be; the same at every member. */
-export const installRecord = struct({
+const installFields = {
   target: viewId,
   /** The view that the members come from. 0: nobody had installed a view, and rank 0 founds the group. */
   base: viewId,
@@ -26,12 +33,13 @@ export const installRecord = struct({
   loud: bool,
   /** Who gets the state from whom, and as of which view. Ranks are those in the target. */
   transfers: list(struct({ joiner: rank, donor: rank, view: viewId }), membersMax),
-});
+};
+export const installRecord = struct(installFields);
 /** See {@link installRecord}. */
-export type InstallRecord = Of<typeof installRecord>;
+export type InstallRecord = Of<typeof installRecord> & { readonly durable?: DurableInstall };
 
 /** What one member tells a target's coordinator. */
-const report = struct({
+const reportFields = {
   target: viewId,
   /** The view that the member has installed, 0 for none. */
   installed: viewId,
@@ -44,12 +52,13 @@ const report = struct({
   waitsFor: nullable(struct({ donor: text<NodeId>(512), view: viewId })),
   /** True if the member has repeated its report often: it wants the answer by every way. */
   inVain: bool,
-});
+};
+const report = struct(reportFields);
 /** See {@link report}. */
-export type Report = Of<typeof report>;
+export type Report = Of<typeof report> & { readonly holdings?: Holdings | null };
 
 /** The messages between the members of a target. */
-export const flushMessage = union({
+const messages = {
   report,
   /**
    * What every member must hold before the target may be installed, and who holds each stream up to there (ranks in the
@@ -60,6 +69,27 @@ export const flushMessage = union({
   install: struct({ record: installRecord }),
   /** An earlier target that some member has installed. The others finish it first, in the context of `target`. */
   finish: struct({ target: viewId, record: installRecord }),
-});
+};
+
+const durableRecord = struct({ ...installFields, durable: durableInstallForm });
+
+/** In a durable group, reports and installs say more, and the coordinator tells why the group cannot resume. */
+const durableMessages = {
+  ...messages,
+  report: struct({ ...reportFields, install: nullable(durableRecord), holdings: nullable(holdingsForm) }),
+  install: struct({ record: durableRecord }),
+  finish: struct({ target: viewId, record: durableRecord }),
+  waiting: struct({ target: viewId, obstacle: nullable(obstacleForm) }),
+};
+
+const plainMessage = union(messages);
+/** The form of the messages in a group that is not durable. */
+export const flushMessage: Codec<FlushMessage> = plainMessage;
+const durableFlushMessage = union(durableMessages);
 /** See {@link flushMessage}. */
-export type FlushMessage = Of<typeof flushMessage>;
+export type FlushMessage = Of<typeof plainMessage> | Extract<Of<typeof durableFlushMessage>, { kind: 'waiting' }>;
+
+/** The form of a group's flush messages. */
+export function flushFormOf(isDurable: boolean): Codec<FlushMessage> {
+  return isDurable ? durableFlushMessage : flushMessage;
+}

@@ -172,6 +172,8 @@ function carryOut(process: Process, effect: Effect, inbox: NodeEvent[], outcome:
     case 'group-refused':
       outcome.failure = { property: 'REFUSED', detail: `${process.node.self}: ${effect.why}` };
       return;
+    case 'votes':
+    case 'forced':
     case 'force-refused':
     case 'confirm':
     case 'log':

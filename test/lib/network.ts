@@ -347,6 +347,8 @@ function carryOut(net: Network, member: Member, effect: Effect, answers: NodeEve
     case 'joined':
     case 'refused':
     case 'group-refused':
+    case 'votes':
+    case 'forced':
     case 'force-refused':
     case 'confirm':
     case 'left':
@@ -427,6 +429,11 @@ function take(net: Network, actor: Actor, group: string, item: GroupItem, answer
       actor.stable = item.stable;
       return;
     case 'direct':
+    case 'survey':
+    case 'irreplaceable':
+    case 'resume':
+    case 'incoming':
+    case 'durable':
     case 'settled':
     case 'failed':
       return;

@@ -183,6 +183,8 @@ function goldenLine(stage: Stage, record: Traced): string | undefined {
     case 'excluded':
       return `is excluded${record.g === undefined ? '' : ` from ${record.g}`}`;
     case 'start':
+    case 'durable':
+    case 'resumed':
     case 'stable':
     case 'hash':
     case 'diverged':

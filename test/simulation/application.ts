@@ -318,6 +318,12 @@ function handle(replica: Replica, item: Taken, around: Surroundings): void {
       replica.accepted = Math.max(replica.accepted, item.accepted);
       replica.stable = Math.max(replica.stable, item.stable);
       return;
+    case 'survey':
+    case 'irreplaceable':
+    case 'resume':
+    case 'incoming':
+    case 'durable':
+      throw new Error(`a group in memory has got the item '${item.kind}'`);
     case 'settled':
       return handleSettled(replica, item.token, around);
     case 'failed':

@@ -187,6 +187,7 @@ function onFlush(marks: Marks, world: World, process: Process, groupId: number, 
       return hit(marks, isCut ? 'a view is installed after a cut round' : 'a view is installed by the shortcut');
     }
     case 'have-all':
+    case 'waiting':
       return;
   }
 }

@@ -514,6 +514,8 @@ function carryOut(world: World, process: Process, effect: Effect): void {
       return dropStreams(world, process);
     case 'confirm':
       return confirmDeath(world, process, effect.who);
+    case 'votes':
+    case 'forced':
     case 'force-refused':
       return;
     case 'restart':

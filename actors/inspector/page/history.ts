@@ -144,6 +144,8 @@ export function take(history: History, record: Seen, every = 1): void {
     case 'ask':
     case 'asked':
     case 'gauge':
+    case 'durable':
+    case 'resumed':
     case 'hash':
     case 'leave':
     case 'start':

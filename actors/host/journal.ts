@@ -1,0 +1,174 @@
+/**
+ * The journal: the log files of a durable member during one stay in its group.
+ *
+ * One log counts. Beside it there may be a draft, which takes its place once it holds a whole state. Views and messages
+ * go into both, so the disk has a whole log at every moment.
+ */
+import { advance, createCursor, type Cursor } from '../../lib/durable/cursor.js';
+import { fieldsOf, type LogRecord } from '../../lib/durable/records.js';
+import type { FoundLog, NodeEvent } from '../../lib/events.js';
+import type { SnapshotDecoder } from '../codec/snapshot.js';
+import type { Folder, LogFile, LogWriter } from '../disk/store.js';
+import type { Life } from './life.js';
+
+/** What a node with the option `directory` holds of its disk. */
+export interface Disk {
+  readonly folder: Folder;
+  /** The votes that the node wrote last. Its next life inherits them. */
+  votes: Uint8Array | undefined;
+  /** The latest journal of each group. The next one waits until it is closed. */
+  readonly journals: Map<string, Journal>;
+}
+
+/** A log that a member has found in its folder, and has read to its end or to the damage. */
+export interface OldLog {
+  readonly file: LogFile;
+  readonly found: FoundLog;
+  readonly cursor: Cursor;
+  readonly damage: Error | undefined;
+}
+
+/** A log that is being written. */
+export interface OpenLog {
+  readonly writer: LogWriter;
+  readonly cursor: Cursor;
+}
+
+/** Whom a journal tells of its disk. */
+export interface JournalListener {
+  synced(progress: Pick<NodeEvent & { kind: 'synced' }, 'view' | 'position' | 'bytes'>): void;
+  /** Called once. The journal writes nothing more. */
+  failed(error: unknown): void;
+}
+
+/** Appends a record to one log. */
+export function append({ writer, cursor }: OpenLog, record: LogRecord): void {
+  advance(cursor, record);
+  writer.append(fieldsOf(record), record.body);
+}
+
+/** The log files of one stay. */
+export class Journal {
+  /** The logs of earlier stays, by path. */
+  readonly old = new Map<string, OldLog>();
+  /** The log that counts; undefined until the first draft is published. */
+  current: OpenLog | undefined;
+  draft: OpenLog | undefined;
+  /** Set while a donor sends what an old log lacks. */
+  suffix: { readonly decoder: SnapshotDecoder; readonly values: unknown[] } | undefined;
+  /** What this stay has to do with its first view: take the first snapshot, or publish a log that it continues. */
+  atFirstView: 'snapshot' | 'publish' | undefined;
+  /** The log takes no snapshot before it has this many messages, because the last snapshot has failed. */
+  snapshotFrom = 0;
+  isSurveying = false;
+  isOver = false;
+  #isDraftWhole = false;
+  #isDirty = false;
+  #isSyncing = false;
+  #hasFailed = false;
+  #bytes = 0;
+  /** Everything that still uses the files. */
+  #work: Promise<unknown>;
+  #syncing: Promise<void> = Promise.resolve();
+
+  constructor(
+    readonly folder: Folder,
+    readonly group: string,
+    readonly life: Life,
+    private readonly listener: JournalListener,
+    earlier: Journal | undefined,
+  ) {
+    this.#work = earlier?.close() ?? Promise.resolve();
+  }
+
+  /** Runs work on the files after all earlier work. The journal fails if the work does. */
+  later(work: () => Promise<void>): void {
+    this.#work = this.#work.then(work).catch((error: unknown) => this.fail(error));
+  }
+
+  /** Begins a draft, in a new file or at the end of an old log. Drops an earlier draft. */
+  begin(old?: OldLog): OpenLog {
+    this.dropDraft();
+    const { incarnation } = this.life;
+    if (old) this.old.delete(old.file.path);
+    const writer = old ? old.file.continueAs(incarnation) : this.folder.createLog(this.group, incarnation);
+    return (this.draft = { writer, cursor: old?.cursor ?? createCursor() });
+  }
+
+  dropDraft(): void {
+    this.#retire(this.draft);
+    this.draft = undefined;
+    this.#isDraftWhole = false;
+  }
+
+  /** The draft holds a whole state and a view of this stay: it counts from the next sync on. */
+  publish(draft: OpenLog | undefined): void {
+    if (this.isOver || draft !== this.draft) return;
+    this.#isDraftWhole = true;
+    this.#syncSoon();
+  }
+
+  /** Appends a view or messages. The core counts `bytes` as not synced until the listener hears of them. */
+  write(record: LogRecord, bytes = 0): void {
+    if (this.current) append(this.current, record);
+    if (this.draft) append(this.draft, record);
+    this.#bytes += bytes;
+    this.#syncSoon();
+  }
+
+  fail(error: unknown): void {
+    const { isOver } = this;
+    this.#hasFailed = true;
+    void this.close();
+    if (!isOver) this.listener.failed(error);
+  }
+
+  /** Syncs what was written and closes the files. Never rejects. */
+  async close(): Promise<void> {
+    this.isOver = true;
+    await this.#syncing;
+    this.dropDraft();
+    this.#retire(this.current);
+    this.current = undefined;
+    await this.#work;
+  }
+
+  #retire(log: OpenLog | undefined): void {
+    if (!log) return;
+    const closed = log.writer.close();
+    this.later(() => closed);
+  }
+
+  #syncSoon(): void {
+    this.#isDirty = true;
+    if (this.#isSyncing) return;
+    this.#isSyncing = true;
+    // begins after this turn, so that one sync covers all its deliveries
+    this.#syncing = Promise.resolve()
+      .then(() => this.#sync())
+      .catch((error: unknown) => this.fail(error));
+  }
+
+  async #sync(): Promise<void> {
+    while (this.#isDirty && !this.#hasFailed) {
+      const log = this.#isDraftWhole ? this.draft : this.current;
+      if (!log?.cursor.view) break;
+      const progress = { view: log.cursor.view.id, position: log.cursor.position, bytes: this.#bytes };
+      this.#bytes = 0;
+      this.#isDirty = false;
+      if (log === this.current) await log.writer.sync();
+      else await this.#replaceBy(log);
+      if (!this.isOver) this.listener.synced(progress);
+    }
+    this.#isSyncing = false;
+  }
+
+  async #replaceBy(draft: OpenLog): Promise<void> {
+    await draft.writer.publish();
+    this.#retire(this.current);
+    this.current = draft;
+    this.draft = undefined;
+    this.#isDraftWhole = false;
+    this.snapshotFrom = 0;
+  }
+}

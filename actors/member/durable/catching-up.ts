@@ -1,0 +1,100 @@
+/**
+ * Catching up: a joiner that has an older log fetches only the records that it lacks, if the donor's log still has them
+ * (rule P5). They travel as a state does, with a head that no state has.
+ */
+import { fieldsOf, readRecord } from '../../../lib/durable/records.js';
+import { createSuffix, seekSuffix } from '../../../lib/durable/suffix.js';
+import type { GroupItem, TransferToken } from '../../../lib/events.js';
+import type { Copy } from '../../../lib/wire/durable-messages.js';
+import { sizeOf, snapshotDecoder, stateEncoder } from '../../codec/snapshot.js';
+import { tell, type Member } from '../../host/host.js';
+import { append, type Journal } from '../../host/journal.js';
+import { noOmissions } from '../../host/membership.js';
+import { reportProgress } from '../restore.js';
+import { withHead } from '../state-head.js';
+import { startInstead, startSnapshots } from '../transfer.js';
+import { oldLogOf } from './old-logs.js';
+import { recoverFrom } from './recovering.js';
+
+type ViewItem = Extract<GroupItem, { kind: 'view' }>;
+type StateItem = Extract<GroupItem, { kind: 'state' }>;
+
+/** The joiner's log, and the records that follow its end. */
+interface Missed extends Pick<Copy, 'life' | 'end'> {
+  readonly records: readonly Uint8Array[];
+}
+
+const head = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
+/** A smaller state is sent whole: that costs less than the search in the log. */
+const stateBytesMin = 64 * 1024;
+/** Both sides hold the records in memory. */
+const missedBytesMax = 64 * 1024 * 1024;
+
+/** At the donor: gives each joiner of a view the state, or what it lacks. The actor waits for a returned promise. */
+export function giveStates(member: Member, item: ViewItem): Promise<void> | undefined {
+  return item.durable?.older.length ? giveEither(member, item) : startSnapshots(member, item.snapshots);
+}
+
+async function giveEither(member: Member, item: ViewItem): Promise<void> {
+  const whole: TransferToken[] = [];
+  for (const token of item.snapshots) {
+    const missed = await missedBy(member, item, token);
+    if (missed) startInstead(member, token, head, stateEncoder(missed, member.host.refs));
+    else whole.push(token);
+  }
+  await startSnapshots(member, whole);
+}
+
+/** What a joiner lacks; undefined if this member's log does not have it, or if the state is smaller. */
+async function missedBy(
+  member: Member,
+  { durable, view }: ViewItem,
+  { joiner }: TransferToken,
+): Promise<Missed | undefined> {
+  const older = durable?.older.find(({ node }) => node === joiner);
+  const journal = member.host.disk?.journals.get(member.group);
+  const log = journal?.current ?? journal?.draft;
+  if (!older || !log) return undefined;
+  const isStateAbove = (bytes: number) =>
+    (member.behavior.snapshot ? log.cursor.snapshotBytes : sizeOf(member.membership.state, bytes)) > bytes;
+  const suffix = createSuffix(older.end, { domain: view.domain, view: view.id });
+  try {
+    if (!isStateAbove(stateBytesMin)) return undefined;
+    await log.writer.sync();
+    for await (const batch of log.writer.read()) {
+      for (const bytes of batch) seekSuffix(suffix, readRecord(bytes));
+      if (suffix.phase === 'found' || suffix.phase === 'absent' || suffix.bytes > missedBytesMax) break;
+    }
+    if (suffix.phase !== 'found' || !isStateAbove(suffix.bytes)) return undefined;
+  } catch (error) {
+    member.log.warn(`${joiner} gets the whole state of '${member.group}', as the log cannot be read: ${String(error)}`);
+    return undefined;
+  }
+  const records = suffix.records.map((record) => withHead(fieldsOf(record), record.body ?? new Uint8Array(0)));
+  return { life: older.life, end: older.end, records };
+}
+
+/** At the joiner: takes a chunk of the records that it lacks. False if the chunk is part of a state. */
+export function takeMissed(member: Member, journal: Journal, { token, chunk, first, last }: StateItem): boolean {
+  const { host, group } = member;
+  if (first)
+    journal.suffix = head.every((byte, i) => chunk[i] === byte)
+      ? { decoder: snapshotDecoder(host.refs), values: [] }
+      : undefined;
+  if (!journal.suffix) return false;
+  const { decoder, values } = journal.suffix;
+  values.push(...decoder.push(first ? chunk.subarray(head.length) : chunk));
+  tell(host, { kind: 'state-taken', group, token });
+  reportProgress(member, token, decoder.bytes, last);
+  if (!last) return true;
+  decoder.finish();
+  const { records, ...older } = values[0] as Missed;
+  journal.suffix = undefined;
+  const log = journal.begin(oldLogOf(journal, older));
+  for (const bytes of records) append(log, readRecord(bytes));
+  journal.atFirstView = 'publish';
+  const run = () => void (member.membership.comparing.omissions = noOmissions(token.view));
+  member.mailbox.put({ kind: 'task', run });
+  recoverFrom(member, journal, log);
+  return true;
+}

@@ -1,0 +1,29 @@
+/** What a member does when its disk fails. It never goes on with a log after a failed write or sync. */
+import { tell, type Member } from '../../host/host.js';
+import { failRest } from '../../queues/receipts.js';
+import { beginRejoin } from '../joining.js';
+import { beginLeave, finish } from '../leave.js';
+
+/** Leaves the group, so that the others can confirm again, and fetches the state anew. A lone member stops its node. */
+export function giveUpLog(member: Member, failure: unknown): void {
+  const { host, group, log } = member;
+  const error = failure instanceof Error ? failure : new Error(String(failure));
+  const others = host.domain.value?.groups.get(group)?.members.filter(({ node }) => node !== host.life.id) ?? [];
+  if (others.length === 0) return stopNode(member, error);
+  log.error(`this member of '${group}' gives up its log, and the others go on: ${error.message}`);
+  if (member.phase === 'leaving') beginLeave(member, error.message);
+  else beginRejoin(member);
+}
+
+/** Ends the member with this error, and makes its node leave the domain. The logs stay as they are. */
+export function stopNode(member: Member, error: Error): void {
+  const { host, group, log, outbox } = member;
+  if (member.phase === 'gone') return;
+  log.error(`${host.life.id} stops, because it cannot keep '${group}' on disk: ${error.message}`);
+  member.fault = error.message;
+  member.membership.discarding = true;
+  tell(host, { kind: 'leave-group', group, abort: true });
+  finish(member, error);
+  failRest(outbox, error.message);
+  host.actor?.stop();
+}

@@ -1,0 +1,120 @@
+/**
+ * Logging: what the core delivers to a durable member goes into its journal on the way to the mailbox. So the disk does
+ * not wait for the actor, and the actor does not wait for the disk.
+ */
+import { loggedView, messagesOf } from '../../../lib/durable/records.js';
+import type { GroupItem } from '../../../lib/events.js';
+import { must } from '../../../lib/assert.js';
+import { tell, type Member } from '../../host/host.js';
+import { append, Journal, type Disk } from '../../host/journal.js';
+import { takeMissed } from './catching-up.js';
+import { giveUpLog, stopNode } from './failing.js';
+import { oldLogOf, refuseOtherHistory, removeOldLogs, survey } from './old-logs.js';
+import { recoverFrom } from './recovering.js';
+import { beginSnapshot, snapshotAtEnd, snapshotIfDue } from './snapshots.js';
+
+/** A state that comes in is synced after this many bytes, so that it does not fill the memory. */
+const incomingBytesMax = 32 * 1024 * 1024;
+
+/** Logs an item and puts it into the mailbox. `schedule` wakes the actor for what comes into its mailbox later. */
+export function logAndPut(member: Member, item: GroupItem, schedule: (member: Member) => void): void {
+  const disk = must(member.host.disk, 'the disk of a durable member');
+  let journal = disk.journals.get(member.group);
+  if (member.phase === 'gone') return;
+  if (item.kind === 'survey' && item.isFirst) journal = openJournal(member, disk, schedule);
+  if (!journal || journal.isOver || journal.life !== member.host.life) return member.mailbox.put(item);
+  try {
+    take(member, journal, item);
+  } catch (error) {
+    journal.fail(error);
+    member.mailbox.put(item);
+  }
+}
+
+function openJournal(member: Member, { folder, journals }: Disk, schedule: (member: Member) => void): Journal {
+  const { host, group, mailbox } = member;
+  const { life } = host;
+  const journal = new Journal(
+    folder,
+    group,
+    life,
+    {
+      synced(progress) {
+        if (host.life === life) tell(host, { kind: 'synced', group, ...progress });
+      },
+      failed(error) {
+        if (host.life !== life) return;
+        // in the mailbox, because the actor may still be busy with an earlier stay
+        mailbox.put({ kind: 'task', run: () => void giveUpLog(member, error) });
+        schedule(member);
+      },
+    },
+    journals.get(group),
+  );
+  journals.set(group, journal);
+  return journal;
+}
+
+function take(member: Member, journal: Journal, item: GroupItem): void {
+  if (item.kind === 'view') return takeView(member, journal, item);
+  if (item.kind === 'state') return takeState(member, journal, item);
+  if (item.kind === 'deliveries') {
+    journal.write(messagesOf(item), item.payloadBytes);
+    member.mailbox.put(item);
+    return snapshotIfDue(member, journal);
+  }
+  if (item.kind === 'durable') removeOldLogs(member, journal);
+  else if (item.kind === 'survey') survey(member, journal, item.domain);
+  else if (item.kind === 'status') takeStatus(member, journal, item);
+  else takeBeginning(member, journal, item);
+  if (member.phase !== 'gone') member.mailbox.put(item);
+}
+
+/** Takes the items that say where the state of this stay comes from. */
+function takeBeginning(member: Member, journal: Journal, item: GroupItem): void {
+  if (item.kind === 'found') journal.atFirstView = 'snapshot';
+  else if (item.kind === 'resume') {
+    journal.atFirstView = 'publish';
+    recoverFrom(member, journal, journal.begin(oldLogOf(journal, item.copy)));
+  } else if (item.kind === 'incoming' && !refuseOtherHistory(member, journal, item.history)) {
+    append(journal.begin(), { kind: 'start', codec: member.codec.name, served: item.served, within: null });
+  } else if (item.kind === 'irreplaceable') {
+    const lost = [...journal.old.values()].find(({ file, damage }) => damage && item.lives.includes(file.life));
+    if (lost?.damage) stopNode(member, lost.damage);
+  }
+}
+
+function takeView(member: Member, journal: Journal, item: GroupItem & { kind: 'view' }): void {
+  const view = loggedView(item.view, must(item.durable, 'the history of a durable group').history);
+  const { atFirstView } = journal;
+  journal.atFirstView = undefined;
+  if (atFirstView !== 'snapshot') journal.write({ kind: 'view', view, isOwn: true });
+  member.mailbox.put(item);
+  if (atFirstView === 'publish') journal.publish(journal.draft);
+  else if (atFirstView === 'snapshot') {
+    beginSnapshot(member, journal, {
+      served: [],
+      within: { view, position: view.position, time: view.time, order: 0 },
+    });
+  }
+}
+
+/** Writes a state as it comes. It counts only when the actor has accepted it: the donor may have sent a refusal. */
+function takeState(member: Member, journal: Journal, item: GroupItem & { kind: 'state' }): void {
+  if (takeMissed(member, journal, item)) return;
+  const draft = must(journal.draft, 'the log of an incoming state');
+  append(draft, { kind: 'chunk', last: item.last, body: item.chunk });
+  const run = () => {
+    const { hasState, discarding } = member.membership;
+    if (item.last && hasState && !discarding) journal.publish(draft);
+    if (item.last || journal.draft !== draft || draft.writer.pendingBytes < incomingBytesMax) return undefined;
+    return draft.writer.sync().catch((error: unknown) => void (journal.draft === draft && journal.fail(error)));
+  };
+  member.mailbox.put(item);
+  member.mailbox.put({ kind: 'task', run });
+}
+
+/** Closes the journal when the stay is over. After a last snapshot, the end of the member closes it. */
+function takeStatus(member: Member, journal: Journal, { status }: GroupItem & { kind: 'status' }): void {
+  if (status === 'excluded' || (status === 'left' && !snapshotAtEnd(member, journal))) void journal.close();
+}

@@ -1,0 +1,114 @@
+/** The logs of earlier stays: a member reads them before it joins, and removes them once they are useless (rule P6). */
+import { compareOrigins } from '../../../lib/durable/choosing.js';
+import { advance, createCursor, foundAt } from '../../../lib/durable/cursor.js';
+import { isSameLog } from '../../../lib/durable/founding.js';
+import { fieldsOf, readRecord } from '../../../lib/durable/records.js';
+import type { DomainId } from '../../../lib/ids.js';
+import { must } from '../../../lib/assert.js';
+import { Malformed } from '../../../lib/wire/bytes.js';
+import type { Copy, History } from '../../../lib/wire/durable-messages.js';
+import type { LogFile } from '../../disk/store.js';
+import { tell, type Member } from '../../host/host.js';
+import type { Journal, OldLog } from '../../host/journal.js';
+import { DiskFailed } from '../../types/disk-failed.js';
+import { stopNode } from './failing.js';
+
+/** Takes over the logs of dead nodes, reads those that are new, and tells the core what the folder holds. */
+export function survey(member: Member, journal: Journal, domain: DomainId): void {
+  if (journal.isSurveying) return;
+  journal.isSurveying = true;
+  journal.later(async () => {
+    const { folder, group, life, old } = journal;
+    if (journal.isOver || journal.draft || journal.current) return;
+    let files = folder.inheritLogs(group);
+    if (!files.some((file) => file.life === life.incarnation)) {
+      await writeBlank(journal, domain);
+      files = folder.inheritLogs(group);
+    }
+    for (const file of files.filter(({ path }) => !old.has(path))) old.set(file.path, await readOld(member, file));
+    journal.isSurveying = false;
+    if (journal.isOver || member.host.life !== life || refuseOtherCodec(member, journal)) return;
+    tell(member.host, { kind: 'logs', group, logs: [...old.values()].map(({ found }) => found) });
+  });
+}
+
+/** Writes down that this life has no state yet. Without that, nobody could tell it from a life whose log is lost. */
+async function writeBlank({ folder, group, life }: Journal, domain: DomainId): Promise<void> {
+  const writer = folder.createLog(group, life.incarnation);
+  writer.append(fieldsOf({ kind: 'blank', domain }));
+  try {
+    await writer.publish();
+  } finally {
+    await writer.close();
+  }
+}
+
+async function readOld({ log, group }: Member, file: LogFile): Promise<OldLog> {
+  const cursor = createCursor();
+  try {
+    for await (const batch of file.read()) for (const bytes of batch) advance(cursor, readRecord(bytes));
+    return { file, cursor, found: foundAt(cursor, file.life), damage: undefined };
+  } catch (error) {
+    const damage =
+      error instanceof Malformed
+        ? new DiskFailed(
+            file.path,
+            `record ${cursor.records} is wrong: ${error.message}; restore the directory from a backup`,
+          )
+        : (error as Error);
+    log.error(`a log of '${group}' cannot be used, so the state has to come from another: ${damage.message}`);
+    return {
+      file,
+      cursor,
+      found: { life: file.life, isDamaged: true, domain: cursor.domain, copy: null, served: [] },
+      damage,
+    };
+  }
+}
+
+/** Stops the node if its codec could not read the logged messages. True if it has. */
+function refuseOtherCodec(member: Member, { old }: Journal): boolean {
+  const { name } = member.codec;
+  const other = [...old.values()].find(({ found, cursor }) => found.copy !== null && cursor.codec !== name);
+  if (!other) return false;
+  const why = `its messages use the codec '${other.cursor.codec}', not '${name}': give the actor that codec, or another name`;
+  stopNode(member, new DiskFailed(other.file.path, why));
+  return true;
+}
+
+/** Stops the node if its group has begun from nothing, although this folder has an older state of it. True if it has. */
+export function refuseOtherHistory(member: Member, { old }: Journal, history: History): boolean {
+  const older = [...old.values()].find(({ found }) => found.copy && compareOrigins(found.copy.history, history) < 0);
+  if (!older || history.forced > 0) return false;
+  const why =
+    `the running members have begun '${member.group}' anew, without the state in this file. To keep this state, stop ` +
+    'them, empty their directories, start this node and call forceOn. To keep theirs, move this file away';
+  stopNode(member, new DiskFailed(older.file.path, why));
+  return true;
+}
+
+/** The old log that the group or a donor has chosen. */
+export function oldLogOf({ old }: Journal, copy: Pick<Copy, 'life' | 'end'>): OldLog {
+  return must(
+    [...old.values()].find(({ found }) => isSameLog(found.copy, copy)),
+    'the log that the member has reported',
+  );
+}
+
+/** Called when all members have the state on disk. Sets a log aside if it may hold what that state lacks. */
+export function removeOldLogs({ log, group }: Member, journal: Journal): void {
+  const history = journal.current?.cursor.view?.history;
+  if (journal.old.size === 0 || !history) return;
+  const useless = [...journal.old.values()].filter(({ file }) => file.life !== journal.life.incarnation);
+  journal.old.clear();
+  journal.later(async () => {
+    for (const { file, found } of useless) {
+      if (!found.isDamaged && (!found.copy || leadsTo(found.copy.history, history))) await file.remove();
+      else log.warn(`'${group}' goes on without a log, which is now ${await file.setAside()}; you can delete it`);
+    }
+  });
+}
+
+function leadsTo(old: History, present: History): boolean {
+  return compareOrigins(old, present) === 0 && present.forced <= old.generation && old.generation <= present.generation;
+}

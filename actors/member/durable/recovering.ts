@@ -1,0 +1,175 @@
+/**
+ * Recovering: the actor gets its state from a log. It restores the snapshot, and applies the views and messages after
+ * it again, each with the context that it had. Nobody else sees that: there are no events, replies or receipts.
+ */
+import { deliveriesOf, readRecord, viewInfoOf, type LogRecord, type LoggedView } from '../../../lib/durable/records.js';
+import type { Delivery, TransferToken, ViewInfo } from '../../../lib/events.js';
+import { must } from '../../../lib/assert.js';
+import { takeOne } from '../../../lib/multicasts/deliveries.js';
+import { call, isPromise } from '../../host/calls.js';
+import type { Member } from '../../host/host.js';
+import type { Journal, OpenLog } from '../../host/journal.js';
+import { emitStatus } from '../../host/observables.js';
+import { decodePayload, isInternal, takeInternal } from '../../messages/payload.js';
+import { memberMaker } from '../../messages/references.js';
+import { DiskFailed } from '../../types/disk-failed.js';
+import { contextOf } from '../context.js';
+import { abandonState, reportProgress, restoreChunk } from '../restore.js';
+import { stateWithout } from '../returned.js';
+import { viewOf } from '../views.js';
+
+/** The actor gives the event loop a turn after this time, in milliseconds. */
+const sliceMillis = 10;
+/** While messages are quick, it looks at the clock only once for this many. */
+const stride = 32;
+
+interface Recovery {
+  readonly member: Member;
+  readonly journal: Journal;
+  /** For `onTransfer`: the state goes from this node to this node. */
+  readonly token: TransferToken;
+  /** Views and messages that stand before the snapshot's last chunk; undefined after that chunk. */
+  early: LogRecord[] | undefined;
+  chunks: number;
+  bytes: number;
+  turnAt: number;
+  lookIn: number;
+}
+
+/** Has the actor recover what this log holds now, when it comes to this point of its mailbox. */
+export function recoverFrom(member: Member, journal: Journal, log: OpenLog): void {
+  const { records, snapshotBytes, messages } = log.cursor;
+  const what = `${snapshotBytes} bytes of state and ${messages} messages`;
+  const run = async () => {
+    const { membership, stream, group } = member;
+    const token = { view: 0, donor: journal.life.id, joiner: journal.life.id };
+    const recovery: Recovery = { member, journal, token, early: [], chunks: 0, bytes: 0, turnAt: 0, lookIn: 1 };
+    emitStatus(stream, 'transferring', `reads ${what} from its disk`);
+    membership.isRecovering = membership.isLater = true;
+    try {
+      await readLog(recovery, log, records);
+    } catch (error) {
+      if (!(error instanceof DiskFailed)) throw error;
+      journal.fail(error);
+    } finally {
+      membership.isRecovering = membership.hasState = false;
+      membership.view = membership.viewInfo = undefined;
+    }
+    membership.discarding = isOver(recovery);
+    if (membership.discarding) return abandonState(member, 'the member is out of its group');
+    membership.hasState = true;
+    reportProgress(member, token, recovery.bytes, true);
+    member.log.info(`'${group}' has read ${what} from its disk`);
+  };
+  member.mailbox.put({ kind: 'task', run });
+}
+
+function isOver({ member, journal }: Recovery): boolean {
+  return journal.isOver || member.membership.discarding;
+}
+
+async function readLog(recovery: Recovery, { writer }: OpenLog, records: number): Promise<void> {
+  if (!isOver(recovery)) await writer.sync();
+  if (isOver(recovery)) return;
+  let left = records;
+  for await (const batch of writer.read()) {
+    for (const bytes of batch) {
+      recovery.bytes += bytes.length;
+      await takeRecord(recovery, readRecord(bytes));
+      if (--left === 0 || isOver(recovery)) return;
+    }
+    reportProgress(recovery.member, recovery.token, recovery.bytes, false);
+  }
+  throw new DiskFailed(writer.path, `${left} records have vanished from it: let nothing else write to the directory`);
+}
+
+async function takeRecord(recovery: Recovery, record: LogRecord): Promise<void> {
+  const { member, token, early } = recovery;
+  if (record.kind === 'chunk') {
+    const { last, body } = record;
+    await restoreChunk(member, {
+      kind: 'state',
+      token,
+      chunk: must(body, 'a chunk'),
+      first: recovery.chunks++ === 0,
+      last,
+    });
+    // reads must not see the state before it has all messages
+    member.membership.hasState = false;
+    if (!last) return breathe(recovery);
+    recovery.early = undefined;
+    for (const next of early ?? []) if (!isOver(recovery)) await takeRecord(recovery, next);
+  } else if (early) early.push(record);
+  else if (record.kind === 'start' && record.within) enterView(member, record.within.view);
+  else if (record.kind === 'view') await skippingFaults(member, applyView, enterView(member, record.view));
+  else if (record.kind === 'messages') {
+    const deliveries = deliveriesOf(record, must(member.membership.viewInfo, 'the view of logged messages'));
+    while (deliveries.count > 0) {
+      const pending = skippingFaults(member, applyMessage, takeOne(deliveries));
+      if (pending) await pending;
+      if (--recovery.lookIn === 0) await breathe(recovery);
+    }
+  }
+}
+
+/** Gives the event loop a turn if it is time, so that the node stays in touch. */
+async function breathe(recovery: Recovery): Promise<void> {
+  const { runtime } = recovery.member.host;
+  const late = runtime.now() - recovery.turnAt;
+  recovery.lookIn = late > sliceMillis ? 1 : stride;
+  if (late < 0) return;
+  await new Promise(setImmediate);
+  recovery.turnAt = runtime.now() + sliceMillis;
+}
+
+function enterView({ membership, host, group }: Member, logged: LoggedView): ViewInfo {
+  const info = (membership.viewInfo = viewInfoOf(group, logged));
+  membership.view = viewOf(info, memberMaker(host, group));
+  return info;
+}
+
+/** Leaves out what the function throws at, as the replicas did. A supervisor that stopped here would do so at every start. */
+function skippingFaults<Item extends { readonly position: number }>(
+  member: Member,
+  apply: (member: Member, item: Item) => Promise<void> | undefined,
+  item: Item,
+): Promise<void> | undefined {
+  const note = (error: unknown): undefined => {
+    const line = `'${member.group}' leaves out position ${item.position} of its log, as its function threw: ${String(error)}`;
+    member.host.notes.note('error', `recovering ${member.group}`, line, { group: member.group });
+  };
+  try {
+    return apply(member, item)?.catch(note);
+  } catch (error) {
+    return note(error);
+  }
+}
+
+function applyView(member: Member, info: ViewInfo): Promise<void> | undefined {
+  const { behavior, membership } = member;
+  const { view, state } = membership;
+  if (!behavior.onView || !view) return undefined;
+  const result = call(
+    member,
+    behavior.onView,
+    state,
+    view,
+    contextOf(member, info, view.coordinator, false, undefined),
+  );
+  return adopt(member, result, () => state);
+}
+
+function applyMessage(member: Member, item: Delivery): Promise<void> | undefined {
+  if (item.request?.repeated) return undefined;
+  if (isInternal(item)) return void takeInternal(member, item);
+  const { view, state } = member.membership;
+  const message = decodePayload(member, item);
+  const ctx = contextOf(member, item, must(view?.members[item.fromRank], 'the sender'), false, undefined);
+  return adopt(member, call(member, member.behavior.f, state, message, ctx), () => stateWithout(member, item, message));
+}
+
+function adopt(member: Member, result: unknown, otherwise: () => unknown): Promise<void> | undefined {
+  if (isPromise(result)) return result.then((state) => adopt(member, state, otherwise));
+  member.membership.state = result === undefined ? otherwise() : result;
+  return undefined;
+}

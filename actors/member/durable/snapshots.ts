@@ -1,0 +1,101 @@
+/**
+ * Snapshots on disk. A snapshot begins a new log at some point of the order. The actor encodes its state when it
+ * reaches that point, as it does for a joiner. Meanwhile the old log goes on, and confirms the traffic.
+ */
+import { servedAt, type Cursor } from '../../../lib/durable/cursor.js';
+import type { LogRecordOf } from '../../../lib/durable/records.js';
+import { snapshotEncoder, stateEncoder } from '../../codec/snapshot.js';
+import type { Member } from '../../host/host.js';
+import { append, type Journal, type OpenLog } from '../../host/journal.js';
+import { headOf, withHead } from '../state-head.js';
+
+/** Messages between two snapshots by default. */
+const snapshotEveryDefault = 100_000;
+/** A log is replaced when its messages have this many bytes, and more than its snapshot. */
+const messageBytesMax = 64 * 1024 * 1024;
+/** Encoding waits for the disk after this many bytes, which also gives the event loop a turn. */
+const sliceBytes = 2 * 1024 * 1024;
+/** A member that leaves has the time for a last snapshot of about this many bytes. */
+const lastSnapshotBytesMax = 128 * 1024 * 1024;
+
+/** Begins a snapshot if the log has grown enough. By default, snapshots never cost more bytes than the messages do. */
+export function snapshotIfDue(member: Member, journal: Journal): void {
+  const cursor = journal.current?.cursor;
+  if (!cursor || journal.draft || cursor.messages < journal.snapshotFrom) return;
+  const { snapshotEvery } = member;
+  const isWorthIt = cursor.messageBytes >= cursor.snapshotBytes;
+  const isLong =
+    snapshotEvery === undefined
+      ? isWorthIt && cursor.messages >= snapshotEveryDefault
+      : cursor.messages >= snapshotEvery;
+  if (isLong || (isWorthIt && cursor.messageBytes >= messageBytesMax)) snapshotAt(member, journal, cursor);
+}
+
+/**
+ * Begins the last snapshot of a member that has left in good order; false if it takes none. The next start then applies
+ * no message again, and so may bring another version of the function.
+ */
+export function snapshotAtEnd(member: Member, journal: Journal): boolean {
+  const cursor = journal.current?.cursor;
+  if (!cursor || journal.draft || member.phase !== 'leaving' || cursor.messages === 0) return false;
+  if (cursor.snapshotBytes + cursor.messageBytes > lastSnapshotBytesMax) return false;
+  snapshotAt(member, journal, cursor);
+  return true;
+}
+
+function snapshotAt(member: Member, journal: Journal, cursor: Cursor): void {
+  const { view, position, time, order } = cursor;
+  // a client that is out of the domain never asks again
+  const served = servedAt(cursor).filter(({ client }) => journal.life.core?.addresses.has(client) ?? true);
+  beginSnapshot(member, journal, { served, within: view && { view, position, time, order } });
+}
+
+/** Begins a new log here, and has the actor add its state once it has applied all that is in its mailbox now. */
+export function beginSnapshot(
+  member: Member,
+  journal: Journal,
+  at: Pick<LogRecordOf<'start'>, 'served' | 'within'>,
+): void {
+  const draft = journal.begin();
+  append(draft, { kind: 'start', codec: member.codec.name, ...at });
+  const run = () => {
+    const { membership, behavior, phase } = member;
+    if (journal.isOver || membership.discarding || !membership.hasState) return undefined;
+    const written = encode(member, journal, draft)
+      .then((isWhole) => void (isWhole && journal.publish(draft)))
+      .catch((error: unknown) => drop(member, journal, error));
+    const cannotChange = behavior.snapshot !== undefined || behavior.immutable === true;
+    return cannotChange && phase !== 'leaving' ? undefined : written;
+  };
+  member.mailbox.put({ kind: 'task', run });
+}
+
+/** Writes the state into the draft. False if the stay ends first. */
+async function encode(member: Member, journal: Journal, draft: OpenLog): Promise<boolean> {
+  const { behavior, membership, host } = member;
+  const { state } = membership;
+  const encoder = behavior.snapshot
+    ? snapshotEncoder(behavior.snapshot(state), host.refs)
+    : stateEncoder(state, host.refs);
+  let head: Uint8Array | undefined = headOf(member);
+  try {
+    for (;;) {
+      const { chunk, last } = await encoder.next();
+      if (journal.isOver) return false;
+      append(draft, { kind: 'chunk', last, body: head ? withHead(head, chunk) : chunk });
+      head = undefined;
+      if (last || draft.writer.pendingBytes >= sliceBytes) await draft.writer.sync();
+      if (last) return true;
+    }
+  } finally {
+    encoder.cancel();
+  }
+}
+
+/** A snapshot has failed. The old log goes on if there is one. */
+function drop({ log, group }: Member, journal: Journal, error: unknown): void {
+  if (!journal.current || journal.isOver) return journal.fail(error);
+  journal.dropDraft();
+  journal.snapshotFrom = 2 * journal.current.cursor.messages;
+  log.error(`'${group}' cannot write a snapshot, so its log grows: ${String(error)}`);
+}

@@ -1,0 +1,58 @@
+/** The node's folder: opens and closes it, writes the votes, and brings the votes of dead nodes to the core. */
+import { inheritEvery } from '../../lib/limits.js';
+import { isOutside } from '../../lib/membership/restart/votes.js';
+import { step, type Node } from '../../lib/node/node.js';
+import { openFolder } from '../disk/folder.js';
+import { wake, type Host } from '../host/host.js';
+import type { Disk } from '../host/journal.js';
+
+/** Opens the node's folder in the directory. Throws {@link DiskFailed}. */
+export async function openDisk(host: Host, directory: string): Promise<void> {
+  const { domain, name } = host.options;
+  const folder = await openFolder(host.runtime.files, { directory, domain, name });
+  host.disk = { folder, votes: undefined, journals: new Map() };
+  if (host.phase !== 'opening') await folder.close();
+}
+
+/**
+ * Gives a new core the votes of the node's last life and those of dead nodes. Looks again and again until the core is in
+ * its domain, because more processes may die. Calls `fail` if the disk does.
+ */
+export function inheritVotes(host: Host, disk: Disk, core: Node, fail: (error: Error) => void): void {
+  const { runtime, log } = host;
+  const told = new Set<string>();
+  const look = (own: readonly Uint8Array[]): void => {
+    if (host.life.core !== core || !isOutside(core.membership)) return;
+    try {
+      const { taken, others, damaged } = disk.folder.inheritVotes();
+      for (const { message } of damaged) {
+        if (!told.has(message)) log.error(`the node goes on without some votes: ${message}`);
+        told.add(message);
+      }
+      // at once, because the next votes that the core writes replace these
+      step(core, { kind: 'inherited', taken: [...own, ...taken], others }, runtime.now());
+    } catch (error) {
+      return fail(error as Error);
+    }
+    wake(host);
+    runtime.after(inheritEvery, () => look([]), 'background');
+  };
+  look(disk.votes ? [disk.votes] : []);
+}
+
+/** Writes the votes and waits for the disk. Returns the error if that fails: the node must not say another word then. */
+export function keepVotes(disk: Disk, bytes: Uint8Array): Error | undefined {
+  try {
+    disk.folder.keepVotes(bytes);
+    disk.votes = bytes;
+    return undefined;
+  } catch (error) {
+    return error as Error;
+  }
+}
+
+/** Syncs and closes all logs, and then gives up the folder. */
+export async function closeDisk({ journals, folder }: Disk): Promise<void> {
+  await Promise.all([...journals.values()].map((journal) => journal.close()));
+  await folder.close();
+}

@@ -1,0 +1,135 @@
+/** Follows the records of a log, and knows what the log holds up to there. Writers and readers both use it. */
+import type { FoundLog, ServedRequests } from '../events.js';
+import type { DomainId, Incarnation, NodeId, Position, WallTime } from '../ids.js';
+import { assertNever } from '../assert.js';
+import type { GroupMember } from '../membership/state.js';
+import { Malformed } from '../wire/bytes.js';
+import type { Point } from '../wire/durable-messages.js';
+import type { LoggedView, LogRecord, LogRecordOf } from './records.js';
+
+/** What a log holds up to some record. */
+export interface Cursor {
+  /** The founding in which the log's writer was last. */
+  domain: DomainId | null;
+  codec: string;
+  owner: GroupMember | null;
+  view: LoggedView | null;
+  position: Position;
+  time: WallTime;
+  /** See `Point`. */
+  order: number;
+  /** True once the snapshot's last chunk has come. */
+  hasSnapshot: boolean;
+  records: number;
+  snapshotBytes: number;
+  /** The messages after the snapshot, and their bytes. */
+  messages: number;
+  messageBytes: number;
+  /** The requests that were served, by client. */
+  readonly served: Map<NodeId, { floor: number; readonly numbers: Set<number> }>;
+}
+
+/** The cursor before the first record. */
+export function createCursor(): Cursor {
+  const counts = { records: 0, snapshotBytes: 0, messages: 0, messageBytes: 0 };
+  const place = { view: null, position: 0, time: 0, order: 0 };
+  return { domain: null, codec: '', owner: null, hasSnapshot: false, served: new Map(), ...place, ...counts };
+}
+
+/** Moves over the next record. Throws {@link Malformed} if it cannot follow the records before it. */
+export function advance(cursor: Cursor, record: LogRecord): void {
+  cursor.records += 1;
+  switch (record.kind) {
+    case 'blank':
+      cursor.domain = record.domain;
+      return;
+    case 'start':
+      return start(cursor, record);
+    case 'chunk':
+      cursor.snapshotBytes += record.body?.length ?? 0;
+      cursor.hasSnapshot = record.last;
+      return;
+    case 'view':
+      if (cursor.view !== null) mustFollow(cursor, record.view.position);
+      return enterView(cursor, record.view, record.isOwn);
+    case 'messages':
+      return passMessages(cursor, record);
+    default:
+      return assertNever(record);
+  }
+}
+
+function mustFollow({ position }: Cursor, before: Position): void {
+  if (before !== position) throw new Malformed(`a record goes on from position ${before}, not from ${position}`);
+}
+
+function start(cursor: Cursor, { codec, served, within }: LogRecordOf<'start'>): void {
+  cursor.codec = codec;
+  for (const { client, floor, numbers } of served) cursor.served.set(client, { floor, numbers: new Set(numbers) });
+  if (within === null) return;
+  enterView(cursor, within.view, true);
+  Object.assign(cursor, within);
+}
+
+function enterView(cursor: Cursor, view: LoggedView, isOwn: boolean): void {
+  Object.assign(cursor, { view, position: view.position, time: view.time, order: 0 });
+  if (!isOwn) return;
+  cursor.domain = view.domain;
+  cursor.owner = view.members[view.rank] ?? null;
+}
+
+function passMessages(cursor: Cursor, { rank, position, count, time, request, body }: LogRecordOf<'messages'>): void {
+  mustFollow(cursor, position - 1);
+  cursor.position += count;
+  cursor.time = time;
+  cursor.order = orderAfter(cursor.order, rank, count);
+  cursor.messages += count;
+  cursor.messageBytes += body?.length ?? 0;
+  // nobody remembers the question of a member
+  if (request === null || request.lowest === 0) return;
+  const served = cursor.served.get(request.client) ?? { floor: 0, numbers: new Set() };
+  cursor.served.set(request.client, served);
+  if (!request.repeated) served.numbers.add(request.number);
+  served.floor = Math.max(served.floor, request.lowest);
+  for (const number of served.numbers) {
+    if (number >= served.floor) break;
+    served.numbers.delete(number);
+  }
+}
+
+const lane = 2 ** 32;
+
+/**
+ * The digest of an order after `count` more multicasts of one sender; it has 53 bits. Each sender's multicasts keep
+ * their order, so the sequence of ranks says everything.
+ */
+export function orderAfter(order: number, rank: number, count: number): number {
+  let low = order | 0;
+  let high = Math.floor(order / lane);
+  for (let i = 0; i < count; i++) {
+    low = Math.imul(low + high + rank + 1, 0x9e3779b1);
+    low ^= low >>> 15;
+    high = (high + (Math.imul(low, 0x85ebca6b) >>> 11)) & 0x1fffff;
+  }
+  return high * lane + (low >>> 0);
+}
+
+/** The point at the cursor; null before the first view. */
+export function pointOf({ view, position, order }: Cursor): Point | null {
+  return view && { domain: view.domain, view: view.id, position, order };
+}
+
+/** The requests that were served up to the cursor. */
+export function servedAt({ served }: Cursor): readonly ServedRequests[] {
+  return [...served].map(([client, { floor, numbers }]) => ({ client, floor, numbers: [...numbers] }));
+}
+
+/** What the core has to know of a log that ends at the cursor. Throws {@link Malformed} if it holds half a state. */
+export function foundAt(cursor: Cursor, life: Incarnation): FoundLog {
+  const { domain, owner, view, time, hasSnapshot, records } = cursor;
+  const end = pointOf(cursor);
+  const found = { life, domain, isDamaged: false, served: servedAt(cursor) };
+  if (records === 1 && domain !== null && view === null) return { ...found, copy: null };
+  if (!hasSnapshot || !owner || !view || !end) throw new Malformed('it ends before its state is whole');
+  return { ...found, copy: { life, owner, history: view.history, end, time, members: view.members } };
+}

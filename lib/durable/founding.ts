@@ -1,0 +1,37 @@
+/** What the founder of a group begins with: the initial state or, in a durable group, one of its logs. */
+import type { GroupItem } from '../events.js';
+import { forgetGone, takeServed } from '../requests/serving.js';
+import type { Group } from '../state/group.js';
+import { trace, type Node } from '../state/node.js';
+import type { View } from '../state/view.js';
+import type { Copy } from '../wire/durable-messages.js';
+import type { InstallRecord } from '../wire/flush-messages.js';
+
+/** The item that gives the founder's actor its state. A founder that resumes remembers the requests in its log again. */
+export function founding(node: Node, group: Group, target: View, { durable, loud }: InstallRecord): GroupItem {
+  if (durable === undefined) return { kind: 'found', loud };
+  const { resumed: copy, history } = durable;
+  trace(node, {
+    e: 'resumed',
+    g: group.name,
+    v: String(target.id),
+    dom: node.domain?.id ?? '',
+    pos: group.position,
+    from: copy?.owner.node ?? null,
+    fromView: copy && String(copy.end.view),
+    fromDom: copy?.end.domain ?? null,
+    forced: history.forced === history.generation,
+  });
+  if (copy === null) return { kind: 'found', loud };
+  const served = group.keeping?.logs?.find((found) => isSameLog(found.copy, copy))?.served ?? [];
+  for (const { client, floor, numbers } of served) {
+    takeServed(group, [{ client, floor, requests: numbers.map((number) => ({ number, reply: null })) }]);
+  }
+  forgetGone(group, target.nodes);
+  return { kind: 'resume', copy };
+}
+
+/** True if both describe the same log. A restored backup may put two logs of one life into a directory. */
+export function isSameLog(a: Pick<Copy, 'life' | 'end'> | null, b: Pick<Copy, 'life' | 'end'>): boolean {
+  return a?.life === b.life && a.end.view === b.end.view && a.end.position === b.end.position;
+}

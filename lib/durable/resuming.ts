@@ -1,0 +1,146 @@
+/**
+ * Resuming: a durable group in which no member has the state installs no view until the right log is here.
+ *
+ * A member looks at its logs before it asks to join, and tells the coordinator of them in its report. The coordinator
+ * makes the holder of the chosen log the founder. The other members get the state from the founder as joiners do.
+ */
+import { must } from '../assert.js';
+import { incarnationOf, type DomainId, type NodeId } from '../ids.js';
+import { inheritEvery, logsShownMax } from '../limits.js';
+import { lastResort } from '../membership/control.js';
+import { misnamed } from '../membership/forcing.js';
+import { emptyRoll, type Roll } from '../membership/restart/ledger.js';
+import { hasFolder } from '../membership/restart/marks.js';
+import type { Group } from '../state/group.js';
+import type { Keeping } from '../state/keeping.js';
+import { log, type Node } from '../state/node.js';
+import type { View } from '../state/view.js';
+import type { Copy, DurableInstall, Holdings, Obstacle } from '../wire/durable-messages.js';
+import type { InstallRecord, Report } from '../wire/flush-messages.js';
+import { bestOf, choose, type Choice } from './choosing.js';
+
+function rollOf(node: Node, group: Group): Roll {
+  return node.membership.ledger.rolls.get(group.name) ?? emptyRoll;
+}
+
+function domainOf(node: Node): DomainId {
+  return must(node.domain, 'the domain of a member').id;
+}
+
+/** Asks the runner to look at the logs: once when the node is in its domain, and again while the group cannot resume. */
+export function askForLogs(node: Node, group: Group, keeping: Keeping): void {
+  const { askedAt, obstacle } = keeping;
+  if (node.domain === null) return;
+  if (askedAt !== null && (obstacle === null || node.now < askedAt + inheritEvery)) return;
+  keeping.askedAt = node.now;
+  group.items.push({ kind: 'survey', domain: node.domain.id, isFirst: askedAt === null });
+}
+
+/** What this member has on disk, for its report. Null once it has the state. */
+export function holdingsOf(node: Node, group: Group, { logs }: Keeping): Holdings | null {
+  if (logs === null || group.replica.kind === 'present') return null;
+  const roll = rollOf(node, group);
+  const domain = domainOf(node);
+  const hasTravelled = logs.some((found) => found.domain !== null && found.domain !== domain);
+  const copies = logs.flatMap(({ copy }) => (copy === null ? [] : [{ ...copy, hasTravelled }]));
+  const livesOf = (isDamaged: boolean) =>
+    logs
+      .filter((found) => found.isDamaged === isDamaged)
+      .map(({ life }) => life)
+      .sort((a, b) => a - b)
+      .slice(-logsShownMax);
+  return { lives: livesOf(false), damaged: livesOf(true), best: bestOf(copies, roll, domain), forcedAt: roll.forcedAt };
+}
+
+/**
+ * At the coordinator: the install of a durable group, made from the one that a group in memory would get. Null if the
+ * group has to wait; `keeping.obstacle` then says why, unless it waits only for a moment.
+ */
+export function durableInstall(
+  node: Node,
+  group: Group,
+  target: View,
+  record: InstallRecord,
+  reports: ReadonlyMap<NodeId, Report>,
+): InstallRecord | null {
+  const keeping = must(group.keeping, 'a durable group');
+  const held = target.members.map((member) => reports.get(member.node)?.holdings ?? null);
+  const older = olderOf(target, held);
+  if (record.founder === null) {
+    const { history } = must(group.lastInstall?.durable, 'the history of the base view');
+    return { ...record, durable: { history, resumed: null, older } };
+  }
+  const choice = choose(
+    held.flatMap((one) => one ?? []),
+    rollOf(node, group),
+    domainOf(node),
+  );
+  noteObstacle(node, group, choice.kind === 'wait' ? choice : null);
+  if (choice.kind === 'wait' || isTooSoon(node, keeping, target, choice)) return null;
+  const { copy, isForced } = choice;
+  const founder = copy === null ? 0 : held.findIndex((one) => one?.best === copy);
+  const transfers = target.members.flatMap((_, joiner) =>
+    joiner === founder ? [] : [{ joiner, donor: founder, view: target.id }],
+  );
+  const before = copy?.history ?? { domain: domainOf(node), view: target.id, generation: 0, forced: 0 };
+  const generation = before.generation + 1;
+  const history = { ...before, generation, forced: isForced ? generation : before.forced };
+  return { ...record, founder, loud: isForced && copy === null, transfers, durable: { history, resumed: copy, older } };
+}
+
+/** The members that may go on from a log of theirs. One that has left to fetch the state anew does not trust its own. */
+function olderOf(target: View, held: readonly (Holdings | null)[]): DurableInstall['older'] {
+  return target.members.flatMap(({ node }, rank) => {
+    const copy: Copy | null = held[rank]?.best ?? null;
+    return copy === null || copy.life === incarnationOf(node) ? [] : [{ node, life: copy.life, end: copy.end }];
+  });
+}
+
+/** True while nodes that were started together may still bring a longer log. */
+function isTooSoon(node: Node, keeping: Keeping, target: View, choice: Choice & { kind: 'begin' }): boolean {
+  if (!choice.isForced && !choice.mayBeBetter) return false;
+  keeping.readySince ??= node.now;
+  const mayJoin = node.domain?.nodes.some((other) => hasFolder(other) && !target.ranks.has(other.id));
+  return node.now - keeping.readySince < (mayJoin ? lastResort(node.membership) : node.options.timeout);
+}
+
+/** Notes why the group cannot resume, or that it can. Tells the runner if a damaged log cannot be replaced. */
+export function noteObstacle(node: Node, group: Group, obstacle: Obstacle | null): void {
+  const keeping = must(group.keeping, 'a durable group');
+  const isNews = obstacle?.missing.join() !== keeping.obstacle?.missing.join();
+  keeping.obstacle = obstacle;
+  if (obstacle === null) return;
+  keeping.readySince = null;
+  if (obstacle.lost.length > 0) group.items.push({ kind: 'irreplaceable', lives: obstacle.lost });
+  else if (isNews) log(node, 'info', `waits for ${spellWait(resumeWait(node, obstacle))}`, { group: group.name });
+}
+
+/** What a group waits for that cannot resume, and what an operator would give up. */
+export function resumeWait(node: Node, { missing, position }: Obstacle): { what: string; who: readonly NodeId[] } {
+  const names = (node.domain?.nodes ?? []).map(({ name }) => `'${name}'`).join(', ');
+  const loss = position === null ? 'the whole state' : `every message after position ${position}`;
+  const cost = `forceOn([${names}]) would give up ${loss}`;
+  if (missing.length === 0) return { what: `a log with the group's state; ${cost}; none is at`, who: [node.self] };
+  return { what: `the logs of the group's last members; ${cost}; missing`, who: missing };
+}
+
+/** A wait in words. */
+export function spellWait({ what, who }: { what: string; who: readonly NodeId[] }): string {
+  return `${what}: ${who.join(', ')}`;
+}
+
+/** An operator gives up the logs for which this node's groups wait. False if no group waits in a domain with a quorum. */
+export function forceGroups(node: Node, nodes: readonly string[]): boolean {
+  const waiting = [...node.groups.values()].filter(({ keeping }) => keeping?.obstacle);
+  if (waiting.length === 0 || !node.quorate || node.domain === null) return false;
+  const why = misnamed(
+    nodes,
+    node.domain.nodes.map(({ name }) => name),
+  );
+  node.lastEffects.push(why === null ? { kind: 'forced' } : { kind: 'force-refused', why });
+  for (const group of why === null ? waiting : []) {
+    node.membership.ledger.rolls.set(group.name, { ...rollOf(node, group), forcedAt: node.domain.number });
+    log(node, 'error', 'an operator gives up the logs that are missing', { group: group.name });
+  }
+  return true;
+}

@@ -1,0 +1,96 @@
+/** What nodes do with the messages of a roll call. A node that is in touch with a quorum takes no part in one. */
+import { assertNever } from '../../assert.js';
+import type { DecreeNumber, DomainId, Millis } from '../../ids.js';
+import { answersPerHeartbeat, nodesMax } from '../../limits.js';
+import { numberFor } from '../admitting.js';
+import { accept, promise } from '../consensus.js';
+import { jittered, peerOf, replyTo, unicast, wake, type Membership, type Outputs, type Sender } from '../control.js';
+import { isQuorate } from '../judging.js';
+import type { ControlMessageOf, RestartMessage } from '../messages.js';
+import type { Caller } from './estate.js';
+import { giveUpFounding } from './giving-up.js';
+import { takeLegacy } from './legacy.js';
+import { callerOf, presenceOf, wayTo } from './presence.js';
+import { isOutside, knownDecrees, knownState } from './votes.js';
+
+/** Takes in a message of a roll call. */
+export function receiveRestart(m: Membership, from: Sender, message: RestartMessage, now: Millis, out: Outputs): void {
+  if ('who' in message && !isAllowed(m, from, message.who)) return;
+  switch (message.kind) {
+    case 'call':
+      return onCall(m, message, now, out);
+    case 'present':
+      return onPresent(m, message, now, out);
+    case 'fetch':
+      return onFetch(m, message, now, out);
+    case 'prove':
+      if (!isQuorate(m)) unicast(replyTo(m, from), { ...message, kind: 'fetch', who: callerOf(m) }, out);
+      return;
+    case 'legacy':
+      return takeLegacy(m, message, now, out);
+    case 'ended':
+      if (m.phase.kind !== 'seeking' || m.estate?.state?.id !== message.domain) return;
+      return giveUpFounding(m, m.estate.state, 'other nodes have founded the domain anew', out);
+    default:
+      return assertNever(message);
+  }
+}
+
+function isAllowed(m: Membership, from: Sender, who: Caller): boolean {
+  const { name, metadata, incarnation } = who;
+  return (
+    incarnation === from.incarnation && m.options.authorize({ kind: 'join', ...wayTo(who), name, metadata }) === null
+  );
+}
+
+function onCall(m: Membership, message: ControlMessageOf<'call'>, now: Millis, out: Outputs): void {
+  const { domain, number, who, attempt } = message;
+  const state = knownState(m);
+  if (state?.id !== domain && m.ledger.ended.includes(domain))
+    return unicast(wayTo(who), { kind: 'ended', domain }, out);
+  // a domain is about to come back, so this node founds no other
+  if (m.phase.kind === 'seeking') m.domainHeardAt = now;
+  if (isQuorate(m) || fetchIfBehind(m, message, out) || state?.id !== domain) return;
+  if (attempt !== null && number === state.number) {
+    const { ballot, decree } = attempt;
+    const isGranted =
+      decree?.number === number + 1 ? accept(m.instance, { ballot, decree }) : promise(m.instance, ballot);
+    if (isGranted) m.quietUntil = Math.max(m.quietUntil, now + jittered(m, 2 * m.options.heartbeat));
+  }
+  unicast(wayTo(who), { kind: 'present', domain, number: state.number, ...presenceOf(m, state) }, out);
+}
+
+/** Asks for the state of a node that knows a later one. True if it has asked. */
+function fetchIfBehind(
+  m: Membership,
+  { domain, number, who }: { domain: DomainId; number: DecreeNumber; who: Caller },
+  out: Outputs,
+): boolean {
+  const state = knownState(m);
+  const isBehind = state === null ? m.estate !== null : state.id === domain && state.number < number;
+  if (isBehind) unicast(wayTo(who), { kind: 'fetch', domain, who: callerOf(m), proof: 0 }, out);
+  return isBehind;
+}
+
+function onPresent(m: Membership, message: ControlMessageOf<'present'>, now: Millis, out: Outputs): void {
+  const { estate } = m;
+  if (estate?.state?.id !== message.domain || !isOutside(m) || fetchIfBehind(m, message, out)) return;
+  if (message.number !== estate.state.number || estate.present.size > nodesMax) return;
+  if (message.accepted !== null && message.accepted.decree.number !== message.number + 1) return;
+  estate.present.set(wayTo(message.who).id, { ...message, at: now });
+  m.instance.round = Math.max(m.instance.round, message.promised.round);
+  wake(m, now);
+}
+
+/** Sends the state. It is much larger than the request, so the asker may first have to prove its address (D19). */
+function onFetch(m: Membership, { domain, who, proof }: ControlMessageOf<'fetch'>, now: Millis, out: Outputs): void {
+  const state = knownState(m);
+  if (state?.id !== domain) return;
+  const { challenge, heartbeat } = m.options;
+  const number = challenge === null ? proof : numberFor(m, challenge, who);
+  if (number !== proof) return unicast(wayTo(who), { kind: 'prove', domain, proof: number }, out);
+  const peer = peerOf(m, who, now);
+  if (now < peer.answerFrom) return;
+  peer.answerFrom = now + heartbeat / answersPerHeartbeat;
+  unicast(wayTo(who), { kind: 'legacy', state, decrees: knownDecrees(m), ledger: m.ledger }, out);
+}

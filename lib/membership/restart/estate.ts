@@ -1,0 +1,65 @@
+/**
+ * The estate: what a node with a folder has inherited from dead lives, and how far it is with bringing their domain back.
+ *
+ * A folder is one acceptor. It speaks for all lives that have held it, and for those whose votes it has taken over
+ * (rule P6). The acceptor itself is that of the control plane's instance, before and after the node is in the domain.
+ */
+import type { Incarnation, Millis, NodeId } from '../../ids.js';
+import type { Acceptor, Ballot, Vote } from '../consensus.js';
+import type { Decree, DomainState, NodeInfo, Rules } from '../state.js';
+
+/** What a node says of itself in a roll call. It is also an offer to join. */
+export interface Caller extends Omit<NodeInfo, 'id' | 'joined'> {
+  readonly rules: Rules;
+}
+
+/** A node's answer to a roll call. */
+export interface Presence {
+  readonly who: Caller;
+  /** True if the node is in no domain, and wants to join this one. */
+  readonly isOutside: boolean;
+  /** The lives of the state for which the node votes, its own included. */
+  readonly lives: readonly Incarnation[];
+  readonly promised: Ballot;
+  readonly accepted: Vote | null;
+}
+
+/** The part of the control plane that only nodes with a folder have. */
+export interface Estate {
+  /** The dead lives for which this node votes, oldest first. */
+  lives: readonly Incarnation[];
+  /** The newest state that this node knows while it is in no domain, and the decrees that led to it. */
+  state: DomainState | null;
+  decrees: readonly Decree[];
+  /** The nodes that have lately answered in that state, and when. */
+  readonly present: Map<NodeId, Presence & { readonly at: Millis }>;
+  /** This node's ballot. It has no decree during the first phase. */
+  attempt: { readonly ballot: Ballot; readonly decree: Decree | null } | null;
+  /** When this node began to wait, when it calls next, and when it next says in the log for whom it waits. */
+  readonly since: Millis;
+  callAt: Millis;
+  tellAt: Millis;
+  /** Since when a living process of the same directory is known to hold a state; null if none does. */
+  heldElsewhereSince: Millis | null;
+  /** True once this node has given its domain up. Its votes are void then. */
+  isGivenUp: boolean;
+  /** What the disk holds; null if the votes have to be written in any case. */
+  kept: (Acceptor & { readonly state: DomainState | null }) | null;
+}
+
+/** The estate of a node that has inherited nothing yet. */
+export function createEstate(now: Millis): Estate {
+  return {
+    lives: [],
+    state: null,
+    decrees: [],
+    present: new Map(),
+    attempt: null,
+    since: now,
+    callAt: now,
+    tellAt: now,
+    heldElsewhereSince: null,
+    isGivenUp: false,
+    kept: null,
+  };
+}

@@ -1,0 +1,95 @@
+/**
+ * The ledger: who has been a member of each durable group, and up to which view. A domain's state forgets a member that
+ * is gone, but that member's disk may hold the only copy of a confirmed message (rule P4).
+ *
+ * Every node reads its ledger off the decrees, gives it to joiners, and keeps it with its votes. A ledger forgets its
+ * oldest entries first. So if it knows a member, it knows all members of later views.
+ */
+import type { DecreeNumber, DomainId, ViewId } from '../../ids.js';
+import { endedDomainsMax, formerMembersMax, formerMembersMin, groupsMax, ledgerEntriesMax } from '../../limits.js';
+import { membershipIn, type DomainState, type GroupMember } from '../state.js';
+import { isDurable } from './marks.js';
+
+/** A member that is out of its group. */
+export interface FormerMember extends GroupMember {
+  /** The last view that had this member; 0 if that view was in another founding of the domain. */
+  readonly last: ViewId;
+}
+
+/** The past of one durable group. */
+export interface Roll {
+  /** In the order in which they went. */
+  readonly former: readonly FormerMember[];
+  /** True if `former` goes back to the group's first member. */
+  readonly isWhole: boolean;
+  /** The state in which an operator gave up the disks of all members that had gone; 0 if none has. */
+  readonly forcedAt: DecreeNumber;
+}
+
+/** What a node knows of the past of its domain. */
+export interface Ledger {
+  /** By the group's name. */
+  readonly rolls: Map<string, Roll>;
+  /** Earlier foundings of the domain that nobody will bring back, oldest first. */
+  ended: readonly DomainId[];
+}
+
+/** The past of a group that has none. */
+export const emptyRoll: Roll = { former: [], isWhole: true, forcedAt: 0 };
+
+/** A ledger that knows nothing. */
+export function createLedger(): Ledger {
+  return { rolls: new Map(), ended: [] };
+}
+
+/** Notes the durable groups of the next state, and the members that they have lost. */
+export function followInLedger({ rolls }: Ledger, before: DomainState, state: DomainState): void {
+  for (const [name, roll] of rolls) {
+    const group = before.groups.get(name);
+    const next = state.groups.get(name);
+    if (group === undefined || group === next || !isDurable(group.settings)) continue;
+    const gone = group.members.filter(({ node, joined }) => membershipIn(next, node)?.joined !== joined);
+    const former = [...roll.former, ...gone.map((member) => ({ ...member, last: group.view }))];
+    rolls.set(name, bounded({ ...roll, former }, rolls.size));
+  }
+  for (const [name, { settings }] of state.groups) {
+    if (isDurable(settings) && !rolls.has(name) && rolls.size < groupsMax) rolls.set(name, emptyRoll);
+  }
+}
+
+function bounded(roll: Roll, groups: number): Roll {
+  const most = Math.max(formerMembersMin, Math.min(formerMembersMax, Math.floor(ledgerEntriesMax / groups)));
+  return roll.former.length <= most ? roll : { ...roll, former: roll.former.slice(-most), isWhole: false };
+}
+
+/** All members of this view have the state on disk. So no member that went before it is ever needed again. */
+export function forgetBefore({ rolls }: Ledger, group: string, view: ViewId): void {
+  const former = rolls.get(group)?.former.filter(({ last }) => last >= view) ?? [];
+  rolls.set(group, { former, isWhole: false, forcedAt: 0 });
+}
+
+/** Prepares a ledger for another founding, in which the numbers of this state's views mean nothing. */
+export function closeLedger(ledger: Ledger, state: DomainState, isForced: boolean): void {
+  followInLedger(ledger, state, { ...state, groups: new Map() });
+  for (const [name, { former, isWhole }] of ledger.rolls) {
+    ledger.rolls.set(name, { former: former.map((one) => ({ ...one, last: 0 })), isWhole, forcedAt: isForced ? 1 : 0 });
+  }
+}
+
+/** Notes foundings that nobody will bring back. */
+export function noteEnded(ledger: Ledger, ended: readonly DomainId[]): void {
+  ledger.ended = [...new Set([...ledger.ended, ...ended])].slice(-endedDomainsMax);
+}
+
+/**
+ * Adds the groups that only the other ledger knows; true if there are any. That ledger may have missed views, so its
+ * members count as those of another founding.
+ */
+export function addUnknown(ledger: Ledger, other: Ledger): boolean {
+  noteEnded(ledger, other.ended);
+  const unknown = [...other.rolls].filter(([name]) => !ledger.rolls.has(name)).slice(0, groupsMax - ledger.rolls.size);
+  for (const [name, roll] of unknown) {
+    ledger.rolls.set(name, { ...roll, former: roll.former.map((one) => ({ ...one, last: 0 })) });
+  }
+  return unknown.length > 0;
+}

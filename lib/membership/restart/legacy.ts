@@ -1,0 +1,52 @@
+/** A node gets a state together with the ledger: as a joiner, as a restarted node that knew less, or as a survivor. */
+import type { Millis } from '../../ids.js';
+import { onDecrees, onForgotten } from '../catching-up.js';
+import { end, unicast, type Membership, type Outputs } from '../control.js';
+import { changedSince } from '../decree-log.js';
+import { enter } from '../learning.js';
+import { nodeOf, type Change } from '../state.js';
+import { addUnknown, type Ledger } from './ledger.js';
+import { laterMark } from './marks.js';
+import { isOutside, moveOn, type Legacy } from './votes.js';
+
+/** Takes in a state. It lets this node in if it contains the node. */
+export function takeLegacy(m: Membership, legacy: Legacy, now: Millis, out: Outputs): void {
+  if (!isOutside(m)) return takeAsMember(m, legacy, now, out);
+  const { state, decrees } = legacy;
+  const known = m.estate?.state ?? null;
+  const offeredTo = m.phase.kind === 'joining' ? m.phase.domain : known?.id;
+  if ((offeredTo ?? state.id) !== state.id || state.number < (known?.number ?? 0)) return;
+  if (nodeOf(state, m.id) !== undefined) {
+    if (offeredTo !== undefined) enterWith(m, legacy, now, out);
+  } else if (m.estate !== null && state.number !== known?.number && !m.ledger.ended.includes(state.id)) {
+    moveOn(m, m.estate, legacy, now);
+    const isOwn = (change: Change) => change.kind === 'join' && change.incarnation === m.options.incarnation;
+    if (changedSince([...decrees], 0, isOwn))
+      end(m, { kind: 'restart', why: 'this life was in the domain already' }, out);
+  }
+}
+
+/** Enters the domain. If this node brings durable groups from another founding, it tells the other nodes of them. */
+function enterWith(m: Membership, { state, decrees, ledger }: Legacy, now: Millis, out: Outputs): void {
+  const isNews = addUnknown(ledger, m.ledger);
+  m.ledger = ledger;
+  enter(m, state, decrees, now, out);
+  if (isNews) spread(m, ledger, out);
+}
+
+function spread({ state, id }: Membership, ledger: Ledger, out: Outputs): void {
+  if (state === null) return;
+  for (const node of state.nodes) {
+    if (node.id !== id && node.metadata.endsWith(laterMark))
+      unicast(node, { kind: 'legacy', state, decrees: [], ledger }, out, true);
+  }
+}
+
+/** A member learns the decrees that it lacks. If they do not reach back to its state, it can only start anew. */
+function takeAsMember(m: Membership, { state, decrees, ledger }: Legacy, now: Millis, out: Outputs): void {
+  if (m.state?.id !== state.id) return;
+  if (decrees.length === 0) addUnknown(m.ledger, ledger);
+  onDecrees(m, decrees, now, out);
+  if (decrees.length > 0 && !m.quorate)
+    onForgotten(m, { kind: 'forgotten', domain: state.id, number: state.number, member: 'out' }, out);
+}

@@ -1,0 +1,78 @@
+/** Who is present at a restart, in person or by a folder, and for whom the restart still waits. */
+import { nodeId, type Incarnation, type NodeId } from '../../ids.js';
+import type { Membership } from '../control.js';
+import { rulesOf } from '../founding.js';
+import { isQuorum } from '../quorum.js';
+import { hasPublicKeys, nodeByIncarnation, type DomainState, type NodeInfo } from '../state.js';
+import type { Caller, Estate, Presence } from './estate.js';
+import { isOutside } from './votes.js';
+
+/** What this node says of itself. */
+export function callerOf(m: Membership): Caller {
+  const { name, incarnation, address, weight, process, metadata, publicKey, versions } = m.options;
+  return {
+    name,
+    incarnation,
+    address,
+    weight,
+    process,
+    metadata,
+    publicKey,
+    version: versions.most,
+    rules: rulesOf(m),
+  };
+}
+
+/** The way to a caller. */
+export function wayTo({ name, incarnation, address }: Caller): { id: NodeId; address: string } {
+  return { id: nodeId(name, incarnation), address };
+}
+
+/** This node's own answer to a roll call in this state. */
+export function presenceOf(m: Membership, state: DomainState): Presence {
+  const isIn = (life: Incarnation) => nodeByIncarnation(state, life) !== undefined;
+  const lives = [...(m.estate?.lives ?? []), m.options.incarnation].filter(isIn);
+  return { who: callerOf(m), isOutside: isOutside(m) && m.leavingSince === null, lives, ...m.instance.acceptor };
+}
+
+/** All answers, this node's own first. */
+export function allPresent(m: Membership, estate: Estate, state: DomainState): readonly Presence[] {
+  return [presenceOf(m, state), ...estate.present.values()];
+}
+
+/** The nodes of the state for which none of these answers speaks. */
+export function absentFrom(state: DomainState, answers: readonly Presence[]): readonly NodeInfo[] {
+  const lives = new Set(answers.flatMap((answer) => answer.lives));
+  return state.nodes.filter(({ incarnation }) => !lives.has(incarnation));
+}
+
+/**
+ * True if these answers can decide for the state. Where deaths are confirmed, any one node may have gone on alone, so
+ * every node has to be accounted for (P7).
+ */
+export function areEnough(state: DomainState, answers: readonly Presence[]): boolean {
+  const absent = new Set(absentFrom(state, answers).map(({ id }) => id));
+  if (state.rules.quorum === 'verified-deaths') return absent.size === 0;
+  return isQuorum(state.nodes, (id) => !absent.has(id));
+}
+
+/** True if the caller's options allow it to be a node of this founding. */
+export function fits(state: DomainState, { rules, publicKey }: Caller): boolean {
+  const names = ['quorum', 'minimumWeight', 'heartbeat', 'timeout'] as const;
+  return names.every((name) => rules[name] === state.rules[name]) && hasPublicKeys(state) === (publicKey !== '');
+}
+
+/** What a node waits for that cannot bring its domain back yet; null if that is not its situation. */
+export function restartWait(m: Membership): { readonly what: string; readonly who: readonly NodeId[] } | null {
+  const { estate } = m;
+  if (!estate?.state || !isOutside(m)) return null;
+  const answers = allPresent(m, estate, estate.state);
+  const who = absentFrom(estate.state, answers).map(({ id }) => id);
+  if (who.length === 0) return null;
+  const names = answers.map((answer) => `'${answer.who.name}'`).join(', ');
+  const needed = estate.state.rules.quorum === 'majority' ? 'a majority' : 'all';
+  const what =
+    `the folders of ${needed} of the domain's last nodes; forceOn([${names}]) would give up every message that only ` +
+    'the missing folders hold; missing';
+  return { what, who };
+}

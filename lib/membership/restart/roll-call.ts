@@ -1,0 +1,158 @@
+/**
+ * The roll call: how restarted nodes bring back a domain that has lost its quorum (rule P5).
+ *
+ * A node that has inherited a state calls all others. Restarted nodes answer for the dead lives of their folders, and
+ * survivors for themselves. Once the answers are enough, the node proposes the next decree with both phases of Paxos,
+ * in the rank of a dead life. That decree takes the dead lives out and lets the new ones in. If the node finds an
+ * earlier vote, it carries that on, and calls again in the state that follows.
+ */
+import { incarnationOf, type Millis } from '../../ids.js';
+import { heartbeatsHeardFor, restartToldEvery, timeoutsToHearNeighbour } from '../../limits.js';
+import { accept, compareBallots, nextBallot, promise, valueToCarry, type Ballot } from '../consensus.js';
+import { end, jittered, log, multicast, unicast, wake, type Membership, type Outputs } from '../control.js';
+import { applyChange, applyDecree, draftOf } from '../decree.js';
+import { changedSince, tail } from '../decree-log.js';
+import { keepsWeight } from '../quorum.js';
+import { nodeOf, type Change, type Decree, type DomainState, type NodeInfo } from '../state.js';
+import type { Estate, Presence } from './estate.js';
+import { giveUpFounding } from './giving-up.js';
+import { followInLedger } from './ledger.js';
+import { takeLegacy } from './legacy.js';
+import { hasFolder } from './marks.js';
+import { absentFrom, allPresent, areEnough, callerOf, fits, presenceOf, restartWait, wayTo } from './presence.js';
+import { isOutside } from './votes.js';
+
+/** A turn of a node with a folder that is in no domain yet. */
+export function callRoll(m: Membership, now: Millis, out: Outputs): void {
+  const { estate } = m;
+  if (estate === null || !isOutside(m) || m.leavingSince !== null) return;
+  const { state } = estate;
+  if (state === null) return refuseUnheardNeighbour(m, estate, now, out);
+  // the node has inherited the news that it was let in
+  if (nodeOf(state, m.id)) return takeLegacy(m, { state, decrees: estate.decrees, ledger: m.ledger }, now, out);
+  for (const [id, { at }] of estate.present) if (now - at > m.options.timeout) estate.present.delete(id);
+  if (now >= m.quietUntil) advance(m, estate, state, now, out);
+  else wake(m, m.quietUntil);
+  if (estate.state !== state || !isOutside(m)) return;
+  if (now >= estate.callAt) call(m, estate, state, now, out);
+  wake(m, estate.callAt);
+}
+
+/** Ends a node whose directory belongs to a running domain that it cannot hear. It must not found a second one. */
+function refuseUnheardNeighbour(m: Membership, { heldElsewhereSince }: Estate, now: Millis, out: Outputs): void {
+  if (heldElsewhereSince === null || m.phase.kind !== 'seeking' || m.phase.sight.found === 'somebody') return;
+  if (now - Math.max(heldElsewhereSince, m.domainHeardAt) < timeoutsToHearNeighbour * m.options.timeout) return;
+  const why =
+    'its directory is in use by a process that it cannot hear: give both the same transport and key, or a directory each';
+  end(m, { kind: 'refused', why }, out);
+}
+
+function call(m: Membership, estate: Estate, state: DomainState, now: Millis, out: Outputs): void {
+  const message = { kind: 'call', domain: state.id, number: state.number, who: callerOf(m), attempt: null } as const;
+  multicast(m, message, now, out);
+  const { attempt } = estate;
+  if (attempt) for (const { who } of estate.present.values()) unicast(wayTo(who), { ...message, attempt }, out);
+  estate.callAt = now + m.options.heartbeat;
+}
+
+/** Takes the next steps that the answers allow. */
+function advance(m: Membership, estate: Estate, state: DomainState, now: Millis, out: Outputs): void {
+  const answers = () => allPresent(m, estate, state);
+  if (!areEnough(state, answers()) || !fits(state, callerOf(m))) return wait(m, estate, state, now, out);
+  const ballot = estate.attempt?.ballot ?? prepare(m, estate, state, now);
+  if (ballot === null) return;
+  if (answers().some(({ promised }) => compareBallots(promised, ballot) > 0)) return pause(m, estate, now);
+  let decree = estate.attempt?.decree ?? null;
+  if (decree === null) {
+    const promises = answers().filter(({ promised }) => compareBallots(promised, ballot) === 0);
+    if (!areEnough(state, promises)) return;
+    const carried = valueToCarry(new Map(promises.map(({ who, accepted }) => [wayTo(who).id, accepted])));
+    decree = carried ?? replacing(m, estate, state, now);
+    if (decree === null) return wait(m, estate, state, now, out);
+    accept(m.instance, { ballot, decree });
+    estate.attempt = { ballot, decree };
+    estate.callAt = now;
+  }
+  const votes = answers().filter(({ accepted }) => accepted !== null && compareBallots(accepted.ballot, ballot) === 0);
+  if (areEnough(state, votes)) announce(m, estate, state, decree, now, out);
+}
+
+/** Begins a ballot in the rank of a dead life. Null if this node has no life in the state. */
+function prepare(m: Membership, estate: Estate, state: DomainState, now: Millis): Ballot | null {
+  const { lives } = presenceOf(m, state);
+  const rank = state.nodes.findIndex(({ incarnation }) => lives.includes(incarnation));
+  // one backup may have been restored on several machines: then only one of the nodes may use its ranks
+  const isTwin = (other: Presence) =>
+    other.who.incarnation < m.options.incarnation && other.lives.some((life) => lives.includes(life));
+  if (rank < 0 || [...estate.present.values()].some(isTwin)) return null;
+  const ballot = nextBallot(m.instance, rank);
+  promise(m.instance, ballot);
+  estate.attempt = { ballot, decree: null };
+  estate.callAt = now;
+  return ballot;
+}
+
+/** Gives the ballot up, and leaves another proposer the time to finish. */
+function pause(m: Membership, estate: Estate, now: Millis): void {
+  estate.attempt = null;
+  m.quietUntil = now + jittered(m, 2 * m.options.heartbeat);
+}
+
+/** The decree that keeps the survivors, and replaces all other nodes by the restarted ones. Null if those are too few. */
+function replacing(m: Membership, estate: Estate, state: DomainState, now: Millis): Decree | null {
+  const answers = allPresent(m, estate, state);
+  const dead = new Set(answers.flatMap(({ who, lives }) => lives.filter((life) => life !== who.incarnation)));
+  const lately = now - heartbeatsHeardFor * m.options.heartbeat;
+  const exclusions = state.nodes
+    .filter((node) => dead.has(node.incarnation) || !isHeard(m, node, now))
+    .map(({ id }): Change => ({ kind: 'exclude', node: id, cause: 'failed', dead: dead.has(incarnationOf(id)) }));
+  const wasIn = ({ who }: Presence) =>
+    changedSince([...estate.decrees], 0, (change) => change.kind === 'join' && change.incarnation === who.incarnation);
+  const joins = answers
+    .filter((answer) => answer.isOutside && fits(state, answer.who) && !wasIn(answer))
+    .filter(({ who }) => (estate.present.get(wayTo(who).id)?.at ?? now) >= lately)
+    .map(({ who: { rules, ...joiner } }): Change => ({ kind: 'join', ...joiner }));
+  const draft = draftOf(state);
+  const decree = { number: draft.number, changes: [...exclusions, ...joins].filter((one) => applyChange(draft, one)) };
+  return draft.nodes.length > 0 && keepsWeight(state, decree) ? decree : null;
+}
+
+function isHeard(m: Membership, { incarnation }: NodeInfo, now: Millis): boolean {
+  return now - (m.peers.get(incarnation)?.heardAt ?? -Infinity) <= m.options.timeout;
+}
+
+/** Learns a decided decree, and tells all nodes that have answered. */
+function announce(m: Membership, estate: Estate, before: DomainState, decree: Decree, now: Millis, out: Outputs): void {
+  const state = applyDecree(before, decree);
+  followInLedger(m.ledger, before, state);
+  const legacy = { state, decrees: tail([...estate.decrees, decree]), ledger: m.ledger };
+  for (const { who } of estate.present.values()) unicast(wayTo(who), { kind: 'legacy', ...legacy }, out);
+  takeLegacy(m, legacy, now, out);
+}
+
+/**
+ * The founding cannot come back now. If all its folders are here and no node of it is heard, waiting would not help:
+ * the missing nodes had no folders, or the options have changed. Otherwise the log says for whom this node waits.
+ */
+function wait(m: Membership, estate: Estate, state: DomainState, now: Millis, out: Outputs): void {
+  if (now - estate.since < Math.max(m.options.discoveryMax, m.options.timeout)) return;
+  const answers = allPresent(m, estate, state);
+  const isHopeless = !areEnough(state, answers) || !answers.some(({ who }) => fits(state, who));
+  if (
+    isHopeless &&
+    m.phase.kind === 'seeking' &&
+    !absentFrom(state, answers).some(hasFolder) &&
+    !state.nodes.some((node) => isHeard(m, node, now))
+  ) {
+    const why = 'the domain is founded anew from its folders: some of its nodes had none, or its options have changed';
+    return giveUpFounding(m, state, why, out);
+  }
+  if (now < estate.tellAt) return;
+  estate.tellAt = now + restartToldEvery;
+  const { what, who } = restartWait(m) ?? {
+    what: "more nodes with the domain's options and weight; here",
+    who: [m.id],
+  };
+  const remedy = 'Start these nodes without waiting for this one (in a StatefulSet: podManagementPolicy: Parallel)';
+  log(out, 'warn', `the restart waits for ${what}: ${who.join(', ')}. ${remedy}`, { founding: state.id });
+}

@@ -1,0 +1,89 @@
+/** What the members of a durable group tell each other about their logs. */
+import type { DecreeNumber, DomainId, Incarnation, NodeId, Position, ViewId, WallTime } from '../ids.js';
+import { formerMembersMax, logsShownMax, membersMax } from '../limits.js';
+import { bool, list, nullable, struct, text, uint, type Of } from './schema.js';
+
+const node = text<NodeId>(512);
+const domain = text<DomainId>(512);
+const life = uint<Incarnation>();
+const lives = list(life, logsShownMax);
+
+/** A member: a node, and the decree by which it joined. */
+export const memberForm = struct({ node, joined: uint<DecreeNumber>() });
+const members = list(memberForm, membersMax);
+
+/** Names the history of a group, from its initial state on. */
+export const historyForm = struct({
+  /** The founding of the domain, and the view, in which the group began with its initial state. */
+  domain,
+  view: uint<ViewId>(),
+  /** How often the group has resumed from a log since. */
+  generation: uint(),
+  /** The last generation that an operator has forced; 0 if there is none. */
+  forced: uint(),
+});
+/** See {@link historyForm}. */
+export type History = Of<typeof historyForm>;
+
+/** A point in a log. Two logs with the same point hold the same state there. */
+const point = struct({
+  domain,
+  view: uint<ViewId>(),
+  position: uint<Position>(),
+  /** A digest of the order within the view. A member that dies may have delivered in another order than the rest. */
+  order: uint(),
+});
+/** See {@link point}. */
+export type Point = Of<typeof point>;
+
+/** A log that holds a whole state. */
+const copy = struct({
+  /** The life that has given the file its name. */
+  life,
+  /** The member that wrote the log last. */
+  owner: memberForm,
+  history: historyForm,
+  end: point,
+  time: uint<WallTime>(),
+  /** The members of the log's last view. */
+  members,
+  /** True if the log's holder has meanwhile offered it to another founding of the domain. */
+  hasTravelled: bool,
+});
+/** See {@link copy}. */
+export type Copy = Of<typeof copy>;
+
+/** What a member without the state has on disk. */
+export const holdingsForm = struct({
+  /** The lives whose logs it can read, and those whose logs are damaged. */
+  lives,
+  damaged: lives,
+  best: nullable(copy),
+  /** See `Roll`. */
+  forcedAt: uint<DecreeNumber>(),
+});
+/** See {@link holdingsForm}. */
+export type Holdings = Of<typeof holdingsForm>;
+
+/** What an install says in a durable group besides. */
+export const durableInstallForm = struct({
+  history: historyForm,
+  /** The founder's log from which the group resumes with this view, if it does. */
+  resumed: nullable(copy),
+  /** The joiners that have an older state on disk, and where their logs end. */
+  older: list(struct({ node, life, end: point }), membersMax),
+});
+/** See {@link durableInstallForm}. */
+export type DurableInstall = Of<typeof durableInstallForm>;
+
+/** Why a group cannot resume yet. */
+export const obstacleForm = struct({
+  /** The former members whose logs may hold more than those that are here. */
+  missing: list(node, membersMax + formerMembersMax),
+  /** The position of the best log that is here. */
+  position: nullable(uint<Position>()),
+  /** The lives whose damaged logs nobody can replace. */
+  lost: lives,
+});
+/** See {@link obstacleForm}. */
+export type Obstacle = Of<typeof obstacleForm>;
