@@ -104,7 +104,8 @@ async function readAt(file: OpenFile, path: string, offset: number, length: numb
   }
 }
 
-function wholeRecords(bytes: Buffer, salt: number, offset: number): Batch {
+/** The whole records at the start of bytes that come from this offset of a log. */
+export function wholeRecords(bytes: Buffer, salt: number, offset: number): Batch {
   const records: Uint8Array[] = [];
   const { buffer, byteOffset } = bytes;
   let at = 0;

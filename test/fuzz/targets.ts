@@ -35,6 +35,7 @@ import { RecordReader, RecordWriter } from '../../transport/sealing/records.js';
 import { Rekeying } from '../../transport/sealing/rekeying.js';
 import { SealedDatagrams } from '../../transport/sealing/sealed-datagrams.js';
 import { AcceptingHandshake, ConnectingHandshake } from '../../transport/connections/sealed-greeting.js';
+import { diskFiles } from '../disk/fuzz-target.js';
 import { goodTrace } from '../trace/good.js';
 import { packet } from '../lib/packets.js';
 import { ringOf } from '../transport/keyed.js';
@@ -533,4 +534,5 @@ export const targets: readonly Target[] = [
   traces,
   lines,
   summaries,
+  diskFiles,
 ];
