@@ -12,6 +12,8 @@ export { deliveries, events, status, views } from './streams.js';
 export type { DomainKeys } from './node/domain-keys.js';
 export { ask } from './messages/asking.js';
 export { digestOf } from './digest-of.js';
+export { environment } from './environment.js';
+export type { Environment } from './environment.js';
 export { logFormat } from './host/logging.js';
 export {
   AskFailed,

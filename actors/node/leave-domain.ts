@@ -5,6 +5,7 @@ import { failRest } from '../queues/receipts.js';
 import { endRequests } from '../queues/requests.js';
 import { CannotForce, NotAMember } from '../types/errors.js';
 import { hosts } from '../host/registry.js';
+import { announceStop } from '../host/stop-listeners.js';
 import { wake, type Host } from '../host/host.js';
 import { endForcing } from './forcing.js';
 import { closeDisk } from './folder.js';
@@ -34,6 +35,7 @@ export function wrapSystem(host: Host): void {
 /** Leaves every group and then the domain. */
 export function beginLeaveDomain(host: Host): void {
   if (host.phase === 'leaving' || host.phase === 'left' || host.phase === 'refused') return;
+  announceStop(host.system);
   const opening = host.phase === 'opening';
   host.phase = 'leaving';
   for (const member of [...host.successors.values()]) beginLeave(member);
@@ -52,6 +54,7 @@ export function beginLeaveDomain(host: Host): void {
 /** Ends the host once it is out of its domain. `error` is the reason if it did not leave gracefully. */
 export function endHost(host: Host, error: Error | undefined): void {
   if (host.phase === 'left' || host.phase === 'refused') return;
+  announceStop(host.system);
   host.phase = error ? 'refused' : 'left';
   host.runtime.cancel(host.timer);
   const why = error?.message ?? 'the node left its domain';

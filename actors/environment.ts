@@ -1,0 +1,95 @@
+/** What code on top of groups needs from its node: clocks, timers, the codec, the log, and word of the end. */
+import type { Ref } from 'nact';
+import { defaultCodec } from './codec/codec.js';
+import type { Host } from './host/host.js';
+import { inside, type NactParent, outside } from './host/nact-internals.js';
+import { hostOf } from './host/registry.js';
+import { stopListenersOf } from './host/stop-listeners.js';
+import type { Codec } from './types/props.js';
+
+/**
+ * The surroundings of an actor or a system. In the test kit, the clock and the timers are the simulated ones.
+ *
+ * @example
+ * ```ts
+ * const { now, codec }: Environment = environment(system);
+ * console.log(new Date(now()), `${codec.encode(change).length} bytes`);
+ * ```
+ */
+export interface Environment {
+  /** The actor's system. */
+  readonly system: Ref<unknown>;
+  /** The library's own codec. */
+  readonly codec: Codec;
+  /** The node's option `limits.messageBytesMax`. */
+  readonly messageBytesMax: number;
+  /** This node's time, in milliseconds since 1970. A replicated function uses `ctx.time` instead. */
+  readonly now: () => number;
+  /** Calls `run` after so many milliseconds, without keeping the process alive. The result cancels the call. */
+  readonly after: (millis: number, run: () => void) => () => void;
+  /** Writes a warning to the node's log. Warnings of one `kind` are limited to one a second. */
+  readonly warn: (kind: string, message: string) => void;
+  /** True if the actor or one above it has stopped, or if the node leaves its domain or has left it. */
+  readonly isStopped: () => boolean;
+  /** Calls `run` just before `isStopped` becomes true, while members can still send. The result cancels the call. */
+  readonly onStop: (run: () => void) => () => void;
+}
+
+/** The longest delay of a timer in Node.js, in milliseconds. */
+const delayMax = 2 ** 31 - 1;
+
+const known = new WeakMap<object, Environment>();
+
+/**
+ * Returns the surroundings of an actor or a system. Code that takes its time from here also runs in the test kit.
+ * Throws {@link NotInDomain}.
+ *
+ * @example
+ * ```ts
+ * const { after, onStop } = environment(system);
+ * onStop(after(60_000, () => dispatch(stock, change))); // in a minute, unless the system stops first
+ * ```
+ */
+export function environment(ref: Ref<never>): Environment {
+  const found = known.get(ref) ?? create(hostOf(ref), ref);
+  known.set(ref, found);
+  return found;
+}
+
+function create(host: Host, ref: Ref<never>): Environment {
+  const line: NactParent[] = [];
+  for (let at = host.system.find(inside(ref)) as NactParent | undefined; at; at = at.parent) line.push(at);
+  const isRooted = line.at(-1) === host.system;
+  return {
+    system: outside(host.system.reference),
+    codec: defaultCodec(host.refs),
+    messageBytesMax: host.options.messageBytesMax,
+    now: () => host.runtime.wall(),
+    after: (millis, run) => after(host, millis, run),
+    warn: (kind, message) => host.notes.note('warn', kind, message, {}),
+    isStopped: () =>
+      !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),
+    onStop: (run) => onStop(host, line, run),
+  };
+}
+
+function after({ runtime }: Host, millis: number, run: () => void): () => void {
+  const set = (left: number): object =>
+    runtime.after(Math.min(left, delayMax), left > delayMax ? () => (timer = set(left - delayMax)) : run, 'background');
+  let timer = set(millis);
+  return () => runtime.cancel(timer);
+}
+
+function onStop({ log }: Host, line: readonly NactParent[], run: () => void): () => void {
+  const cancel = () => line.forEach((actor) => stopListenersOf(actor).delete(listener));
+  const listener = () => {
+    cancel();
+    try {
+      run();
+    } catch (error) {
+      log.error(`a function that was given to onStop threw: ${String(error)}`);
+    }
+  };
+  for (const actor of line) stopListenersOf(actor).add(listener);
+  return cancel;
+}
