@@ -1,0 +1,58 @@
+/** Checks of what users pass to the tools. Each throws {@link InvalidOption} with the value and what is wanted. */
+import { inspect } from 'node:util';
+import { InvalidOption } from '../../index.js';
+
+/** The error for a value that is not what `name` takes. */
+export function invalid(name: string, wanted: string, value: unknown): InvalidOption {
+  const shown = inspect(value, { depth: 0, maxStringLength: 60, maxArrayLength: 5 });
+  return new InvalidOption(`${name} must be ${wanted}, not ${shown}`);
+}
+
+/** Checks that `options` is an object without unknown keys. */
+export function checkOptions(owner: string, options: unknown, known: readonly string[]): void {
+  if (typeof options !== 'object' || options === null || Array.isArray(options)) {
+    throw invalid(`the options of ${owner}`, `an object with ${known.join(', ')}`, options);
+  }
+  for (const key in options) {
+    if (!known.includes(key)) throw new InvalidOption(`${owner} has no option '${key}'; it has ${known.join(', ')}`);
+  }
+}
+
+/** False for text with half a surrogate pair, which no message can hold. */
+export function isWellFormed(text: string): boolean {
+  // Node.js 20 has this method, but the types of ES2023 do not
+  return (text as string & { isWellFormed(): boolean }).isWellFormed();
+}
+
+/** Checks a key, which may be any text. */
+export function checkKey(key: unknown): void {
+  if (typeof key !== 'string' || !isWellFormed(key)) throw invalid('a key', 'a well-formed string', key);
+}
+
+/** Checks a name or an id. */
+export function checkName(what: string, name: unknown): void {
+  if (typeof name === 'string' && name.length > 0 && name.length <= 1024 && isWellFormed(name)) return;
+  throw invalid(what, 'a well-formed string of 1 to 1024 characters', name);
+}
+
+/** Checks a count, which may be `Infinity`. */
+export function checkCount(name: string, value: unknown, least = 1): void {
+  if (value === Infinity || (Number.isSafeInteger(value) && (value as number) >= least)) return;
+  throw invalid(name, `a whole number of ${least} or more`, value);
+}
+
+/** Checks a finite time. */
+export function checkMillis(name: string, value: unknown, least = 1): void {
+  if (Number.isFinite(value) && (value as number) >= least) return;
+  throw invalid(name, `a number of milliseconds, ${least} or more`, value);
+}
+
+/** Checks that a value is one of a few. */
+export function checkChoice(name: string, value: unknown, choices: readonly unknown[] = [true, false]): void {
+  if (!choices.includes(value)) throw invalid(name, choices.map((choice) => inspect(choice)).join(' or '), value);
+}
+
+/** Checks that a value is a function. */
+export function checkFunction(name: string, value: unknown): void {
+  if (typeof value !== 'function') throw invalid(name, 'a function', value);
+}

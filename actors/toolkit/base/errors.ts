@@ -1,0 +1,83 @@
+/** The errors that only the tools have. They also throw the errors of `nact-groups`. */
+import { inspect } from 'node:util';
+
+/**
+ * A map, a queue of jobs or a rate limit holds as much as its options allow. The call has changed nothing.
+ *
+ * @example
+ * ```ts
+ * const seats = sharedMap<string>(system, 'seats', { maxEntries: 100 });
+ * await seats.set('ann', '12a').catch((error: unknown) => {
+ *   if (error instanceof ToolFull) console.log(`${error.option} is ${error.limit}`);
+ * });
+ * ```
+ */
+export class ToolFull extends Error {
+  override readonly name = 'ToolFull';
+  constructor(
+    /** Such as `map 'carts'`. */
+    readonly tool: string,
+    /** The option that sets the limit. */
+    readonly option: string,
+    readonly limit: number,
+  ) {
+    super(`${tool} is full: ${option} is ${limit}; try again when it holds less, or raise ${option}`);
+  }
+}
+
+/**
+ * A call has waited for as long as its `timeout` allows.
+ *
+ * @example
+ * ```ts
+ * await lock(system, 'till').run(() => console.log('mine'), { timeout: 500 }).catch((error: unknown) => {
+ *   if (error instanceof WaitTimedOut) console.log('the till is busy');
+ * });
+ * ```
+ */
+export class WaitTimedOut extends Error {
+  override readonly name = 'WaitTimedOut';
+  constructor(
+    /** Such as `lock 'till'`. */
+    readonly tool: string,
+    /** In milliseconds. */
+    readonly timeout: number,
+    /** False if the call has changed nothing, and never will. */
+    readonly mayHaveTakenEffect: boolean,
+  ) {
+    super(
+      `waited ${timeout} ms for ${tool}; ` +
+        (mayHaveTakenEffect
+          ? 'the call may still take effect: look before you repeat it'
+          : 'the call has taken no effect: repeat it, or raise its timeout'),
+    );
+  }
+}
+
+/**
+ * A job has no result: its last attempt threw, somebody removed it, or the queue does not know it.
+ *
+ * @example
+ * ```ts
+ * await jobs<string>(system, 'mails').add('ann@example.org').done.catch((error: unknown) => {
+ *   if (error instanceof JobFailed) console.log(error.id, error.outcome, error.why);
+ * });
+ * ```
+ */
+export class JobFailed extends Error {
+  override readonly name = 'JobFailed';
+  constructor(
+    readonly id: string,
+    readonly outcome: 'failed' | 'removed' | 'unknown',
+    /** For a job that has failed: what its function threw, as text. */
+    readonly why: string,
+  ) {
+    super(`job '${id}' has no result: ${why}`);
+  }
+}
+
+/** What a user's function threw, as short text that a message can hold. */
+export function thrownText(error: unknown): string {
+  const text = error instanceof Error ? `${error.name}: ${error.message}` : inspect(error);
+  return Buffer.from(text.slice(0, 1000)).toString();
+}

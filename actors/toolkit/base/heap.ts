@@ -1,0 +1,78 @@
+/** A priority queue from which any item can be removed quickly. */
+
+/** The key under which an item keeps its place in a heap. Digests skip symbols, so replicas may differ in it. */
+export const place = Symbol('place');
+
+/**
+ * A binary heap. `isBefore` must order any two items, so that replicas take them in the same order however they built
+ * their heaps. An item that is in no heap has the place -1.
+ */
+export class Heap<Item extends Record<Key, number>, Key extends symbol = typeof place> {
+  readonly #items: Item[] = [];
+
+  constructor(
+    private readonly key: Key,
+    private readonly isBefore: (one: Item, other: Item) => boolean,
+  ) {}
+
+  get first(): Item | undefined {
+    return this.#items[0];
+  }
+
+  get size(): number {
+    return this.#items.length;
+  }
+
+  add(item: Item): void {
+    this.#rise(item, this.#items.length);
+  }
+
+  /** Does nothing if the item is in no heap. */
+  remove(item: Item): void {
+    const at = item[this.key];
+    if (at < 0) return;
+    (item as Record<Key, number>)[this.key] = -1;
+    const last = this.#items.pop() as Item;
+    if (last !== item) this.#rise(last, this.#sinkHole(at));
+  }
+
+  /** The first `count` items, in order. */
+  firsts(count: number): Item[] {
+    type Candidate = { readonly item: Item; [place]: number };
+    const next = new Heap<Candidate>(place, (one, other) => this.isBefore(one.item, other.item));
+    const found: Item[] = [];
+    if (this.first) next.add({ item: this.first, [place]: -1 });
+    for (let best = next.first; best && found.length < count; best = next.first) {
+      next.remove(best);
+      found.push(best.item);
+      const left = 2 * best.item[this.key] + 1;
+      for (const item of this.#items.slice(left, left + 2)) next.add({ item, [place]: -1 });
+    }
+    return found;
+  }
+
+  /** Moves an empty place down to a leaf, and returns that leaf. */
+  #sinkHole(at: number): number {
+    const items = this.#items;
+    for (let child = 2 * at + 1; child < items.length; child = 2 * at + 1) {
+      if (child + 1 < items.length && this.isBefore(items[child + 1] as Item, items[child] as Item)) child += 1;
+      this.#put(items[child] as Item, at);
+      at = child;
+    }
+    return at;
+  }
+
+  #rise(item: Item, at: number): void {
+    for (; at > 0; at = (at - 1) >> 1) {
+      const parent = this.#items[(at - 1) >> 1] as Item;
+      if (!this.isBefore(item, parent)) break;
+      this.#put(parent, at);
+    }
+    this.#put(item, at);
+  }
+
+  #put(item: Item, at: number): void {
+    this.#items[at] = item;
+    (item as Record<Key, number>)[this.key] = at;
+  }
+}

@@ -1,0 +1,40 @@
+/**
+ * Users' values as the tools send and keep them. A value is encoded at the call, so a bad value fails only its own call,
+ * and later changes of the object reach no replica. Only a process that reads a value decodes it.
+ */
+import type { Codec } from '../../index.js';
+import { isWellFormed } from './checks.js';
+
+/** A number or text as it is, or an encoded value. Few bytes are kept as text behind a NUL, which takes less memory. */
+export type Packed = number | string | Uint8Array;
+
+const scratch = Buffer.alloc(1024);
+
+/** Packs a value. Throws `NotEncodable`. */
+export function pack(codec: Codec, value: unknown): Packed {
+  if (typeof value === 'number') return value;
+  if (typeof value === 'string' && !value.startsWith('\0') && isWellFormed(value)) return value;
+  const bytes = codec.encode(value);
+  if (bytes.length >= scratch.length) return bytes;
+  scratch.set(bytes, 1);
+  return scratch.toString('latin1', 0, bytes.length + 1);
+}
+
+/** Returns a new copy of the value. */
+export function unpack(codec: Codec, data: Packed): unknown {
+  if (typeof data === 'object') return codec.decode(data);
+  if (typeof data === 'number' || !data.startsWith('\0')) return data;
+  return codec.decode(new Uint8Array(scratch.buffer, 1, scratch.write(data, 'latin1') - 1));
+}
+
+/** What a value counts towards a `maxBytes`. A character of text counts as one byte. */
+export function sizeOf(data: Packed): number {
+  return typeof data === 'number' ? 8 : data.length;
+}
+
+/** Freezes a value and its parts. Returns false if a part, such as a Date or a Buffer, can still be changed. */
+export function freeze(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return true;
+  if (!Array.isArray(value) && Object.getPrototypeOf(value) !== Object.prototype) return false;
+  return Object.values(Object.freeze(value)).every(freeze);
+}

@@ -1,0 +1,38 @@
+/**
+ * nact-groups/toolkit: a shared map, locks, leaders, jobs, topics and rate limits for several processes, without a server.
+ *
+ * @module nact-groups/toolkit
+ */
+export { JobFailed, ToolFull, WaitTimedOut } from './base/errors.js';
+export type { Tool, ToolOptions, ToolStatus, WaitOptions } from './base/types.js';
+export { jobs } from './jobs/jobs.js';
+export type {
+  AddedJob,
+  AddOptions,
+  JobContext,
+  JobInfo,
+  Jobs,
+  JobsOptions,
+  JobTerms,
+  ListOptions,
+} from './jobs/types.js';
+export { rateLimit } from './limits/rate-limit.js';
+export type { Allowance, RateLimit, RateLimitOptions, TakeOptions } from './limits/types.js';
+export { leader } from './locks/leader.js';
+export type { Leader } from './locks/leader.js';
+export { lock } from './locks/lock.js';
+export type { AcquireOptions, Hold, Lock, LockOptions } from './locks/lock.js';
+export { whileLeader } from './locks/while-leader.js';
+export type { Candidacy, Lead, LeaderOptions } from './locks/while-leader.js';
+export { sharedMap } from './map/shared-map.js';
+export type {
+  MapChange,
+  MapEntry,
+  MapWriter,
+  RemoteMap,
+  SharedMap,
+  SharedMapOptions,
+  WriteOptions,
+} from './map/types.js';
+export { topic } from './topics/topic.js';
+export type { SubscribeOptions, Topic, TopicOptions } from './topics/topic.js';

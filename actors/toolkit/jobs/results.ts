@@ -1,0 +1,47 @@
+/** The callers in one process that wait for the results of jobs. They go on waiting across an exclusion. */
+import { JobFailed } from '../base/errors.js';
+import { unpack } from '../base/packing.js';
+import type { Settler } from '../base/waiting.js';
+import type { Link, Listener } from '../link/link.js';
+import type { Notice } from './records.js';
+import type { JobState } from './state.js';
+
+/** See the top of this file. */
+export class Results implements Listener {
+  readonly #waiting = new Map<string, Settler<unknown>[]>();
+
+  constructor(private readonly link: Link<JobState>) {}
+
+  /** `isWatched`: the group already knows that this session waits for the job. */
+  add(id: string, settler: Settler<unknown>, isWatched: boolean): void {
+    const others = this.#waiting.get(id);
+    if (others) others.push(settler);
+    else this.#waiting.set(id, [settler]);
+    if (!isWatched) this.link.tell(['watch', id], id.length);
+  }
+
+  delete(id: string, settler: Settler<unknown>): void {
+    const others = this.#waiting.get(id)?.filter((other) => other !== settler) ?? [];
+    if (others.length > 0) this.#waiting.set(id, others);
+    else this.#waiting.delete(id);
+  }
+
+  opened(): void {
+    for (const id of this.#waiting.keys()) this.link.tell(['watch', id], id.length);
+  }
+
+  notice(notice: Notice): void {
+    if (notice[0] !== 'over') return;
+    const [, id, how, outcome] = notice;
+    for (const settler of this.#waiting.get(id) ?? []) {
+      if (how === 'done') settler.resolve(unpack(this.link.env.codec, outcome));
+      else settler.reject(new JobFailed(id, how, String(outcome)));
+    }
+    this.#waiting.delete(id);
+  }
+
+  failed(why: Error): void {
+    for (const settlers of this.#waiting.values()) for (const settler of settlers) settler.reject(why);
+    this.#waiting.clear();
+  }
+}

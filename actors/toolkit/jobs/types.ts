@@ -1,0 +1,159 @@
+/** A queue of jobs as its users see it. */
+import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
+
+/**
+ * When and how often a job is tried. The process that adds the job decides.
+ *
+ * @example
+ * ```ts
+ * const patiently: JobTerms = { attempts: 5, backoff: 2000 };
+ * await jobs<string>(system, 'mails').add('ann@example.org', patiently);
+ * ```
+ */
+export interface JobTerms {
+  /** The job has failed when its function has thrown so often. The loss of a process does not count. Default 1. */
+  readonly attempts?: number | undefined;
+  /** The pause after the first throw, in milliseconds. It doubles each time, up to an hour. Default 1000. */
+  readonly backoff?: number | undefined;
+  /** The job begins no sooner than after so many milliseconds. Default 0. */
+  readonly delay?: number | undefined;
+  /** Jobs with lower numbers begin first. Default 0. */
+  readonly priority?: number | undefined;
+}
+
+/**
+ * Options of {@link jobs}. The terms are defaults for `add`. The last process that gives a limit sets it for all.
+ *
+ * @example
+ * ```ts
+ * const options: JobsOptions = { concurrency: 4, attempts: 3, maxBacklog: 1000 };
+ * jobs(system, 'mails', (to: string) => console.log(to), options);
+ * ```
+ */
+export interface JobsOptions extends ToolOptions, JobTerms {
+  /** How many jobs this process does at once. Default 1. */
+  readonly concurrency?: number | undefined;
+  /** How many jobs may be unfinished. Beyond it `add` fails with {@link ToolFull}. Default 100,000. */
+  readonly maxBacklog?: number | undefined;
+  /** The same for the bytes of these jobs. Default 256 MiB. */
+  readonly maxBytes?: number | undefined;
+  /** The queue remembers so many jobs that are done, and as many that failed, each within 64 MiB. Default 10,000. */
+  readonly keep?: number | undefined;
+  /** Keeps the queue in the node's `directory`. `add` resolves when the job is on all disks. Default false. */
+  readonly durable?: boolean | undefined;
+}
+
+/**
+ * Options of `add`. The signal and the timeout end the waits for the job and for its result, not the job.
+ *
+ * @example
+ * ```ts
+ * const once: AddOptions = { id: 'welcome ann' };
+ * await jobs<string>(system, 'mails').add('ann@example.org', once).done;
+ * ```
+ */
+export interface AddOptions extends WaitOptions, JobTerms {
+  /** If the queue knows this id, nothing is added, and `done` has the result of the known job. Default: a new id. */
+  readonly id?: string | undefined;
+}
+
+/**
+ * What the function of a queue gets beside a job's data.
+ *
+ * @example
+ * ```ts
+ * jobs(system, 'hooks', async (url: string, { signal }: JobContext) => (await fetch(url, { signal })).status);
+ * ```
+ */
+export interface JobContext {
+  readonly id: string;
+  /** 1 at first. It grows when the function has thrown, and when its process was lost. */
+  readonly attempt: number;
+  /** Aborts when this process is cut off or leaves, so that another one may get the job. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * The result of `add`: a promise that resolves when the queue has the job.
+ *
+ * @example
+ * ```ts
+ * const job: AddedJob<number> = jobs(system, 'squares', (n: number) => n * n).add(7);
+ * console.log(job.id, (await job).isNew, await job.done);
+ * ```
+ */
+export interface AddedJob<Result> extends Promise<{
+  readonly id: string;
+  readonly isNew: boolean;
+  readonly done: Promise<Result>;
+}> {
+  readonly id: string;
+  /** Resolves with what the function returned. Rejects with {@link JobFailed}, or if the job could not be added. */
+  readonly done: Promise<Result>;
+}
+
+/**
+ * A job as the queue knows it.
+ *
+ * @example
+ * ```ts
+ * const failed: JobInfo<string, unknown>[] = await jobs<string>(system, 'mails').failed();
+ * for (const { data, error } of failed) console.log(data, error);
+ * ```
+ */
+export interface JobInfo<Data, Result> {
+  readonly id: string;
+  readonly data: Data;
+  readonly state: 'delayed' | 'waiting' | 'running' | 'done' | 'failed';
+  /** How often it has begun. */
+  readonly attempt: number;
+  readonly priority: number;
+  /** In milliseconds since 1970, like `dueAt`. */
+  readonly addedAt: number;
+  readonly dueAt: number;
+  readonly result: Result | undefined;
+  /** What it last threw, unless it is done. */
+  readonly error: string | undefined;
+}
+
+/**
+ * Options of a list of jobs.
+ *
+ * @example
+ * ```ts
+ * const few: ListOptions = { limit: 10 };
+ * console.log(await jobs(system, 'mails').waiting(few));
+ * ```
+ */
+export interface ListOptions extends WaitOptions {
+  /** The list has so many jobs at most; without a replica, no more than a quarter of a message holds. Default 1000. */
+  readonly limit?: number | undefined;
+}
+
+/**
+ * A queue of jobs. `close` waits for the jobs that this process runs; its signal or timeout aborts them.
+ *
+ * @example
+ * ```ts
+ * const mails: Jobs<string, unknown> = jobs(system, 'mails');
+ * for (const { id } of await mails.failed()) await mails.retry(id);
+ * ```
+ */
+export interface Jobs<Data, Result> extends Tool {
+  /** Adds a job. Throws at once if the data or the options are invalid. */
+  add(data: Data, options?: AddOptions): AddedJob<Result>;
+  /** Waits for the result of a job that any process has added. Rejects with {@link JobFailed}. */
+  result(id: string, options?: WaitOptions): Promise<Result>;
+  /** Removes a job. Resolves with false if it is running or unknown. */
+  remove(id: string, options?: WaitOptions): Promise<boolean>;
+  /** Gives a failed job its attempts anew. Resolves with false for any other job. */
+  retry(id: string, options?: WaitOptions): Promise<boolean>;
+  /** Looks at one job. */
+  get(id: string, options?: WaitOptions): Promise<JobInfo<Data, Result> | undefined>;
+  /** The jobs that wait, the next one first, and then the delayed ones. */
+  waiting(options?: ListOptions): Promise<JobInfo<Data, Result>[]>;
+  /** The jobs that have failed, the oldest first. */
+  failed(options?: ListOptions): Promise<JobInfo<Data, Result>[]>;
+  /** How many jobs the queue holds in each state. */
+  counts(options?: WaitOptions): Promise<Record<JobInfo<Data, Result>['state'], number>>;
+}

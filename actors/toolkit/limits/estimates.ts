@@ -1,0 +1,73 @@
+/** Rate limits that are not exact: a process decides alone, by its replica and by what the group does not know yet. */
+import type { Link } from '../link/link.js';
+import type { Full } from '../link/machine.js';
+import { onePerLink } from '../link/registry.js';
+import { type Count, LimitState, type Take } from './state.js';
+
+class Estimates {
+  /** What this process has taken and the group has not applied yet, by name and key. */
+  readonly #underWay = new Map<string, number>();
+  /** What this process has allowed while it was cut off. The group never learns of it. */
+  readonly #alone = new LimitState();
+
+  constructor(private readonly link: Link<LimitState>) {}
+
+  /** The count as far as this process knows. */
+  count(name: string, key: string, window: number): Count {
+    const now = this.link.env.now();
+    this.#alone.advance({ time: now });
+    const agreed = this.link.machine?.find(name, key, now);
+    const alone = this.#alone.find(name, key, now);
+    const used = (agreed?.used ?? 0) + (alone?.used ?? 0) + (this.#underWay.get(idOf(name, key)) ?? 0);
+    return [used, (agreed ?? alone)?.resetAt ?? (used > 0 ? now + window : now)];
+  }
+
+  /** Decides at once. Returns undefined if the group has to decide, because `slack` or the room for keys is used up. */
+  take(op: Take, slack: number): Count | Full | undefined {
+    const [, name, key, cost, limit, window, maxKeys] = op;
+    const { link } = this;
+    if (!link.machine) return undefined;
+    const now = link.env.now();
+    const [used, end] = this.count(name, key, window);
+    const resetAt = used > 0 ? end : now + window;
+    if (used + cost > limit) return [used, resetAt, false];
+    if (link.isCurrent) {
+      if ((this.#underWay.get(idOf(name, key)) ?? 0) + cost > slack) return undefined;
+      if (used === 0 && (link.machine.limits.get(name)?.size ?? 0) >= maxKeys) return undefined;
+      const call = link.enqueue(
+        ['take', name, key, cost, Infinity, window, Infinity],
+        name.length + key.length,
+        'refuse',
+      );
+      const arrived = this.track(op);
+      call.settler = { resolve: arrived, reject: arrived };
+    } else {
+      const result = this.#alone.take(['take', name, key, cost, Infinity, resetAt - now, maxKeys], now);
+      if ('option' in result) return result;
+    }
+    return [used + cost, resetAt, true];
+  }
+
+  /** Counts a take as under way until the result is called. */
+  track([, name, key, cost]: Take): () => void {
+    const id = idOf(name, key);
+    this.#underWay.set(id, (this.#underWay.get(id) ?? 0) + cost);
+    return () => {
+      const left = (this.#underWay.get(id) ?? 0) - cost;
+      if (left > 0) this.#underWay.set(id, left);
+      else this.#underWay.delete(id);
+    };
+  }
+
+  /** Forgets what this process has allowed alone: for one key, or for all. */
+  forget(name: string, key?: string): void {
+    this.#alone.apply(key === undefined ? ['clear', name] : ['reset', name, key], '', { time: 0 });
+  }
+}
+
+function idOf(name: string, key: string): string {
+  return `${name.length} ${name}${key}`;
+}
+
+/** The estimates of a process. */
+export const estimatesOf = onePerLink((link: Link<LimitState>) => new Estimates(link));

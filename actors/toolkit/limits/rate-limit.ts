@@ -1,0 +1,114 @@
+/** `rateLimit`. */
+import type { Ref } from 'nact';
+import { checkChoice, checkCount, checkKey, checkMillis, checkOptions, invalid } from '../base/checks.js';
+import type { WaitOptions } from '../base/types.js';
+import { checkWait, none, waitNames } from '../base/waiting.js';
+import { Handle, toolNames } from '../link/handle.js';
+import type { Full } from '../link/machine.js';
+import { estimatesOf } from './estimates.js';
+import { type Count, LimitState, type Take } from './state.js';
+import type { Allowance, RateLimit, RateLimitOptions, TakeOptions } from './types.js';
+
+const inMemory = { noun: 'rate limit', group: 'tools.limits', create: () => new LimitState() };
+const onDisk = { ...inMemory, group: 'tools.limits.durable' };
+const optionNames = [...toolNames, 'limit', 'window', 'exact', 'slack', 'maxKeys', 'durable'];
+const takeNames = [...waitNames, 'cost'];
+
+/**
+ * Opens a limit that all processes count together, for each key in windows of a fixed length.
+ *
+ * @example
+ * ```ts
+ * const limit = rateLimit(system, 'api', { limit: 100, window: 60_000 });
+ * const { allowed, left, resetAt } = await limit.take('ann');
+ * console.log(allowed, left, new Date(resetAt));
+ * ```
+ */
+export function rateLimit(parent: Ref<never>, name: string, options: RateLimitOptions): RateLimit {
+  checkOptions('rateLimit', options, optionNames);
+  return new Limit(parent, name, options);
+}
+
+class Limit extends Handle<LimitState> implements RateLimit {
+  readonly #terms: Readonly<Record<'limit' | 'window' | 'maxKeys' | 'slack', number>>;
+  readonly #isExact: boolean;
+
+  constructor(parent: Ref<never>, name: string, options: RateLimitOptions) {
+    const { limit, window = 60_000, exact = true, slack = limit, maxKeys = 1_000_000, durable = false } = options;
+    checkCount('limit', limit, 0);
+    checkMillis('window', window);
+    checkCount('slack', slack, 0);
+    checkCount('maxKeys', maxKeys);
+    checkChoice('exact', exact);
+    if (!exact && options.replica === false) throw invalid('exact', 'true in a process without a replica', exact);
+    super(durable ? onDisk : inMemory, parent, name, options, durable);
+    this.#terms = { limit, window, maxKeys, slack: Math.min(slack, limit) };
+    this.#isExact = exact;
+  }
+
+  async take(key: string, options: TakeOptions = none): Promise<Allowance> {
+    const { limit, window, maxKeys } = this.#terms;
+    const op: Take = ['take', this.name, key, costOf('take', key, options), limit, window, maxKeys];
+    const count = await (this.#isExact ? this.#ask(op, key, options) : this.#estimate(op, key, options));
+    return this.#allowance(count, this.#isExact);
+  }
+
+  async refund(key: string, options: TakeOptions = none): Promise<Allowance> {
+    const cost = costOf('refund', key, options);
+    return this.#allowance(await this.#ask(['refund', this.name, key, cost], key, options), this.#isExact);
+  }
+
+  async get(key: string, options: WaitOptions = none): Promise<Allowance> {
+    checkKey(key);
+    checkWait('get', options);
+    this.admit('queue');
+    const { link, name } = this;
+    const isLocal = link.machine !== undefined && !(this.#isExact && link.isCurrent);
+    if (isLocal) return this.#allowance(estimatesOf(link).count(name, key, this.#terms.window), false);
+    return this.#allowance(await this.#ask(['refund', name, key, 0], key, options), this.#isExact);
+  }
+
+  async reset(key: string, options: WaitOptions = none): Promise<void> {
+    checkKey(key);
+    checkWait('reset', options);
+    await this.#ask(['reset', this.name, key], key, options);
+    estimatesOf(this.link).forget(this.name, key);
+  }
+
+  async clear(options: WaitOptions = none): Promise<void> {
+    checkWait('clear', options);
+    await this.#ask(['clear', this.name], '', options);
+    estimatesOf(this.link).forget(this.name);
+  }
+
+  #ask(op: Parameters<LimitState['apply']>[0], key: string, options: WaitOptions): Promise<Count | Full> {
+    return this.call(op, this.name.length + key.length, options);
+  }
+
+  #estimate(op: Take, key: string, options: WaitOptions): Count | Full | Promise<Count | Full> {
+    this.admit('queue');
+    const estimates = estimatesOf(this.link);
+    return estimates.take(op, this.#terms.slack) ?? this.#ask(op, key, options).finally(estimates.track(op));
+  }
+
+  #allowance(count: Count | Full, isExact: boolean): Allowance {
+    const { limit } = this.#terms;
+    const [used, resetAt, allowed = used < limit] = this.unlessFull(count);
+    return { allowed, left: Math.max(0, limit - used), used, resetAt, offBy: isExact ? 0 : this.#offBy() };
+  }
+
+  #offBy(): number {
+    const { isCurrent, members } = this.link;
+    if (!isCurrent) return Infinity;
+    return members > 1 ? (members - 1) * this.#terms.slack : 0;
+  }
+}
+
+/** Checks the arguments of a call, and returns its cost. */
+function costOf(owner: string, key: string, options: TakeOptions): number {
+  checkKey(key);
+  checkWait(owner, options, takeNames);
+  const { cost = 1 } = options;
+  if (!Number.isSafeInteger(cost) || cost < 1) throw invalid('cost', 'a whole number of 1 or more', cost);
+  return cost;
+}

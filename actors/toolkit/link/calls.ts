@@ -1,0 +1,121 @@
+/** The calls of a process to one group, from the user's call to the result. They leave in batches, within a window. */
+import type { Settler } from '../base/waiting.js';
+import type { Operation } from './machine.js';
+
+/** One operation and whoever waits for its result. */
+export interface Call {
+  readonly op: Operation | null;
+  /** The encoded operation has no more bytes than this. */
+  readonly bytes: number;
+  /** While the process is cut off, the call fails or waits. A `session` call waits, and ends with its session. */
+  readonly mode: 'refuse' | 'queue' | 'session';
+  settler: Settler<unknown> | undefined;
+  stage: 'queued' | 'sent' | 'withdrawn';
+}
+
+const batchCalls = 256;
+/** Limits of what is sent and has no result yet. */
+const windowBatches = 64;
+const windowBytes = 16 * 1024 * 1024;
+/** The most that may wait to be sent. */
+const queueBytesMax = 256 * 1024 * 1024;
+
+/** Calls in the order in which they were made. */
+export class Calls {
+  #queued: Call[] = [];
+  /** The calls before this place in `#queued` have left. */
+  #next = 0;
+  #withdrawn = 0;
+  #sent: Call[][] = [];
+  /** So many calls of the oldest sent batch have their results. */
+  #answered = 0;
+  #sentBytes = 0;
+  queuedBytes = 0;
+
+  constructor(private readonly batchBytes: number) {}
+
+  get queued(): number {
+    return this.#queued.length - this.#next;
+  }
+
+  get isFull(): boolean {
+    return this.queuedBytes > queueBytesMax;
+  }
+
+  get isWindowOpen(): boolean {
+    return this.#sent.length < windowBatches && this.#sentBytes < windowBytes;
+  }
+
+  /** The calls that are sent and have no result yet. */
+  get unanswered(): Call[] {
+    return this.#sent.flat().slice(this.#answered);
+  }
+
+  add(call: Call): void {
+    this.#queued.push(call);
+    this.queuedBytes += call.bytes;
+  }
+
+  /** Keeps a call from being sent. Returns false if it is too late. */
+  withdraw(call: Call): boolean {
+    if (call.stage === 'sent') return false;
+    call.stage = 'withdrawn';
+    if (2 * ++this.#withdrawn > this.queued) this.takeQueued(() => false);
+    return true;
+  }
+
+  /** Removes the chosen calls from those that wait to be sent, and returns them. */
+  takeQueued(isChosen: (call: Call) => boolean): Call[] {
+    const all = this.#queued.slice(this.#next).filter(({ stage }) => stage === 'queued');
+    this.#queued = [];
+    this.#next = this.queuedBytes = this.#withdrawn = 0;
+    for (const call of all) if (!isChosen(call)) this.add(call);
+    return all.filter(isChosen);
+  }
+
+  /** Forgets the calls that were sent, and returns those without a result. */
+  takeSent(): Call[] {
+    const { unanswered } = this;
+    this.#sent = [];
+    this.#answered = this.#sentBytes = 0;
+    return unanswered;
+  }
+
+  /** Gives the next batch to `send`. If that throws, the calls stay in the queue. */
+  sendBatch(send: (ops: (Operation | null)[]) => void): void {
+    const batch: Call[] = [];
+    let bytes = 0;
+    let end = this.#next;
+    for (; end < this.#queued.length && batch.length < batchCalls; end++) {
+      const call = this.#queued[end] as Call;
+      if (bytes > 0 && bytes + call.bytes > this.batchBytes) break;
+      bytes += call.bytes;
+      if (call.stage === 'queued') batch.push(call);
+    }
+    if (batch.length > 0) {
+      send(batch.map(({ op }) => op));
+      this.#sent.push(batch);
+    }
+    for (const call of batch) {
+      call.stage = 'sent';
+      this.#sentBytes += call.bytes;
+    }
+    this.queuedBytes -= bytes;
+    this.#next = end;
+    if (2 * end < this.#queued.length) return;
+    this.#queued = this.#queued.slice(end);
+    this.#next = 0;
+  }
+
+  /** Gives the oldest sent call its result. */
+  answer(result: unknown): void {
+    const batch = this.#sent[0] as Call[];
+    const call = batch[this.#answered++] as Call;
+    this.#sentBytes -= call.bytes;
+    if (this.#answered === batch.length) {
+      this.#sent.shift();
+      this.#answered = 0;
+    }
+    call.settler?.resolve(result);
+  }
+}

@@ -1,0 +1,132 @@
+/**
+ * The link of a process that holds no state. It sends its batches as requests, and the oldest replica writes back.
+ * The process is a member of a group without messages, whose status says when the process is cut off.
+ */
+import { type Ref, spawnStateless, stop } from 'nact';
+import { domain, type Environment, groupRef, type GroupRef, multicast, spawnMember, type View } from '../../index.js';
+import { nextNumber } from '../base/numbers.js';
+import { ignore } from '../base/waiting.js';
+import { Link } from './link.js';
+import type { Machine, Operation } from './machine.js';
+import type { Letter, Message } from './sessions.js';
+
+/** Calls fail if no replica has answered for this long, in milliseconds. */
+const patienceMillis = 10_000;
+/** The pause before another attempt to begin a session, in milliseconds. */
+const pauseMillis = 500;
+/** Notes are confirmed with the next batch, or after this time, in milliseconds. */
+const confirmMillis = 50;
+
+/** See the top of this file. */
+export class ClientLink<M extends Machine> extends Link<M> {
+  protected readonly member: GroupRef<never>;
+  readonly #target: GroupRef<Message>;
+  readonly #inbox: Ref<Letter>;
+  #replicas: readonly string[] = [];
+  #domainView = 0;
+  /** The id of this node in its last view. */
+  #node: string | undefined;
+  #isGreeting = false;
+  #received = 0;
+  #isConfirming = false;
+
+  constructor(env: Environment, group: string) {
+    super(env, group);
+    const { system } = env;
+    this.#target = groupRef(system, group, { timeout: patienceMillis });
+    this.member = spawnMember(system, ignore, `${group}+clients`);
+    this.#inbox = spawnStateless(
+      system,
+      (letter: Letter) => this.#read(letter),
+      `${group}+inbox${nextNumber(this.env)}`,
+    );
+    this.follow();
+    const watching = domain(system).views.subscribe(({ number }) => this.#takeDomain(number));
+    this.listeners.add({ mended: () => this.#confirmSoon(), failed: () => this.over && watching.unsubscribe() });
+  }
+
+  override leave(): Promise<void> {
+    const { session } = this;
+    if (session !== undefined) this.attempt(() => multicast(this.#target, ['end', [session]]), ignore);
+    if (!this.env.isStopped()) stop(this.#inbox);
+    return super.leave();
+  }
+
+  protected transmit(session: string, number: number, ops: (Operation | null)[]): void {
+    multicast(this.#target, ['batch', session, number, ops, this.#received, this.#inbox]).delivered.catch(
+      (error: Error) => session === this.session && this.#beginAnew(error.message),
+    );
+  }
+
+  protected viewed({ previous, members, rank }: View): void {
+    this.#node = members[rank]?.id;
+    if (previous === null) this.#beginAnew('this process has joined the domain anew');
+  }
+
+  #beginAnew(why: string): void {
+    this.close(why);
+    this.#greet();
+  }
+
+  /** False between the end of a life of this node and its first view in the next. */
+  #lives(node: string | undefined): node is string {
+    return !this.over && node === domain(this.env.system).self;
+  }
+
+  #greet(): void {
+    const node = this.#node;
+    if (this.#isGreeting || this.session !== undefined || !this.#lives(node)) return;
+    const session = `${node}@c${nextNumber(this.env)}`;
+    const again = () => this.#greet();
+    const welcomed = () => {
+      this.#isGreeting = false;
+      if (!this.#lives(node)) return again();
+      this.#received = 0;
+      this.open(session);
+    };
+    const failed = (error: Error) => {
+      this.#isGreeting = false;
+      error.message += '; with replica: false, another process must open this tool with a replica';
+      if (this.#lives(node) && this.state === 'active') this.fail(error);
+      this.env.after(pauseMillis, again);
+    };
+    this.attempt(() => {
+      multicast(this.#target, ['hello', session, this.#inbox, this.#domainView]).delivered.then(welcomed, failed);
+      this.#isGreeting = true;
+    }, again);
+  }
+
+  #takeDomain(number: number): void {
+    if (this.over) return;
+    const before = this.#replicas;
+    this.#domainView = number;
+    this.#replicas = domain(this.env.system).groups.find(({ name }) => name === this.group)?.members ?? [];
+    const stayed = before.filter((id) => this.#replicas.includes(id)).length;
+    if (stayed === before.length) return;
+    if (stayed === 0) this.#beginAnew('no process with a replica is left');
+    // those that stay may never have got the state: then they answer that they do not know the session
+    else this.#confirmSoon();
+  }
+
+  #read([session, first, notes]: Letter): void {
+    if (session !== this.session) return;
+    if (notes === null) return this.#beginAnew('the group has ended the session of this process');
+    if (first > this.#received) return this.#beginAnew('this process has fallen too far behind');
+    const fresh = notes.slice(this.#received - first);
+    this.#received += fresh.length;
+    this.receive(session, fresh);
+    this.#confirmSoon();
+  }
+
+  #confirmSoon(): void {
+    if (this.#isConfirming) return;
+    this.#isConfirming = true;
+    this.env.after(confirmMillis, () => {
+      this.#isConfirming = false;
+      this.attempt(
+        () => this.isCurrent && this.sendOps([]),
+        () => this.#confirmSoon(),
+      );
+    });
+  }
+}

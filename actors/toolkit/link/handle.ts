@@ -1,0 +1,192 @@
+/** What the objects that users get have in common: options, calls with a signal and a timeout, and their end. */
+import { inspect } from 'node:util';
+import type { Ref } from 'nact';
+import { environment, type Environment, type Explanation, NotAMember } from '../../index.js';
+import { checkChoice, checkName, invalid } from '../base/checks.js';
+import { ToolFull } from '../base/errors.js';
+import type { Tool, ToolOptions, ToolStatus, WaitOptions } from '../base/types.js';
+import { checkWait, ignore, limited, none, type Settler } from '../base/waiting.js';
+import type { Link, Listener } from './link.js';
+import type { Full, Machine } from './machine.js';
+import { groupFor, type Opened, openLink } from './registry.js';
+
+/** The names in {@link ToolOptions}. */
+export const toolNames = ['replica', 'whileWedged'];
+
+/** A kind of tool. */
+export interface Kind<M extends Machine> {
+  readonly noun: string;
+  /** The group that all names share, in which a process stays. Without it, each name has a group of its own. */
+  readonly group?: string;
+  readonly create: () => M;
+}
+
+/** Returns the surroundings of a tool's parent, after checking the arguments that all tools take. */
+export function checkedEnvironment(noun: string, parent: Ref<never>, name: string): Environment {
+  if (typeof parent !== 'object' || parent === null || !('system' in parent)) {
+    throw invalid(`the parent of the ${noun}`, 'a system or an actor', parent);
+  }
+  checkName(`the name of the ${noun}`, name);
+  return environment(parent);
+}
+
+/** One object of a user. If its name shares a group, nothing refers to it while it is idle, so it need not be closed. */
+export class Handle<M extends Machine> implements Tool {
+  readonly env: Environment;
+  readonly link: Link<M>;
+  /** Such as `map 'carts'`. */
+  readonly title: string;
+  readonly mode: 'refuse' | 'queue';
+  protected readonly hasReplica: boolean;
+  /** Set if the last user of the link leaves its group. */
+  readonly #owned: Opened<M> | undefined;
+  readonly #activities = new Set<(why: Error) => void>();
+  readonly #listeners: Listener[] = [];
+  #unwatch = ignore;
+  #closing: Promise<void> | undefined;
+  #isClosed = false;
+
+  constructor(
+    { noun, group, create }: Kind<M>,
+    parent: Ref<never>,
+    readonly name: string,
+    options: ToolOptions,
+    durable = false,
+  ) {
+    const { replica = true, whileWedged = 'refuse' } = options;
+    checkChoice('replica', replica);
+    checkChoice('durable', durable);
+    checkChoice('whileWedged', whileWedged, ['refuse', 'queue']);
+    this.env = checkedEnvironment(noun, parent, name);
+    this.title = `${noun} '${name}'`;
+    this.hasReplica = replica;
+    this.mode = whileWedged;
+    const groupName = group ?? groupFor(noun, name);
+    if (this.env.isStopped()) throw new NotAMember(groupName, `the parent of ${this.title} has stopped`);
+    const opened = openLink(this.env, groupName, replica ? create : undefined, durable);
+    this.link = opened.link;
+    this.#owned = group === undefined ? opened : undefined;
+    if (this.#owned) this.during(ignore);
+  }
+
+  get status(): ToolStatus {
+    return this.#isClosed ? { ...this.link.status, state: 'left', isCurrent: false } : this.link.status;
+  }
+
+  ready(options: WaitOptions = none): Promise<void> {
+    return new Promise((resolve, reject) => {
+      checkWait('ready', options);
+      this.send(null, 0, options, { resolve: () => resolve(), reject }, 'queue');
+    });
+  }
+
+  explain(): Explanation {
+    return this.link.explain(this.title);
+  }
+
+  async close(options: WaitOptions = none): Promise<void> {
+    checkWait('close', options);
+    await this.within(options, (this.#closing ??= this.#close()));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  [inspect.custom](): string {
+    return `[${this.title}: ${this.status.state}]`;
+  }
+
+  /** Throws if a user's call cannot be taken now. */
+  admit(mode = this.mode): void {
+    this.link.admit(mode);
+    if (this.#isClosed || this.env.isStopped()) throw this.#closed();
+  }
+
+  /** Sends an operation whose texts and values have this size. Throws if nothing is sent. */
+  send<T>(
+    op: Parameters<M['apply']>[0] | null,
+    size: number,
+    options: WaitOptions,
+    settler: Settler<T>,
+    mode = this.mode,
+  ): void {
+    this.admit(mode);
+    const call = this.link.enqueue(op, size, mode);
+    call.settler = options === none ? settler : limited(this, options, settler, () => !this.link.calls.withdraw(call));
+  }
+
+  /** Like {@link send}, with a promise of the result. */
+  call<T>(op: Parameters<M['apply']>[0] | null, size: number, options: WaitOptions): Promise<T> {
+    return new Promise((resolve, reject) => this.send(op, size, options, { resolve, reject }));
+  }
+
+  /** Waits for a promise for as long as the options allow. */
+  within<T>(options: WaitOptions, promise: Promise<T>, giveUp = () => true): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const settler = limited<T>(this, options, { resolve, reject }, giveUp);
+      promise.then(
+        (value) => settler.resolve(value),
+        (error) => settler.reject(error),
+      );
+    });
+  }
+
+  /** Like `limited`, for a wait that also ends when this object is closed. */
+  untilClosed<T>(options: WaitOptions, caller: Settler<T>, giveUp: () => boolean): Settler<T> {
+    const forget = this.during((why) => {
+      giveUp();
+      settler.reject(why);
+    });
+    const resolve = (value: T) => {
+      caller.resolve(value);
+      forget();
+    };
+    const reject = (error: unknown) => {
+      caller.reject(error);
+      forget();
+    };
+    const settler = limited(this, options, { resolve, reject }, giveUp);
+    return settler;
+  }
+
+  /** Returns a result, or throws {@link ToolFull} if the result says so. */
+  unlessFull<T>(result: T | Full): T {
+    if (typeof result !== 'object' || result === null || !('option' in result)) return result;
+    throw new ToolFull(this.title, result.option, result.limit);
+  }
+
+  /** Has `end` called when this object is closed or its parent stops. The result cancels that. */
+  during(end: (why: Error) => void): () => void {
+    if (this.#activities.size === 0) this.#unwatch = this.env.onStop(() => void (this.#closing ??= this.#close()));
+    this.#activities.add(end);
+    return () => {
+      if (this.#activities.delete(end) && this.#activities.size === 0) this.#unwatch();
+    };
+  }
+
+  /** Has a listener follow the link until this object is closed and its calls have their results. */
+  protected listen(listener: Listener): void {
+    this.#listeners.push(listener);
+    this.link.listeners.add(listener);
+    if (this.link.session !== undefined) listener.opened?.();
+  }
+
+  /** Resolves when the user's functions have returned. Called after the activities were told to end. */
+  protected async settled(): Promise<void> {}
+
+  #closed(): Error {
+    return new NotAMember(this.link.group, `${this.title} is closed, or its parent has stopped; open it again`);
+  }
+
+  async #close(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#unwatch();
+    for (const end of [...this.#activities]) end(this.#closed());
+    await this.settled();
+    await this.link.drained();
+    for (const listener of this.#listeners) this.link.listeners.delete(listener);
+    if (this.#owned && --this.#owned.users === 0 && !this.link.over) await this.link.leave();
+  }
+}

@@ -1,0 +1,318 @@
+/**
+ * A process's connection to the group of a tool: it sends calls, hands out results and notices, and follows the session.
+ * replica.ts and client.ts have the two ways to reach the group.
+ */
+import { AsyncResource } from 'node:async_hooks';
+import {
+  type Environment,
+  events,
+  explain,
+  type Explanation,
+  GroupFull,
+  type GroupRef,
+  type GroupStatus,
+  GroupWedged,
+  leave,
+  MessageTooLarge,
+  MulticastFailed,
+  NotAMember,
+  read,
+  type View,
+} from '../../index.js';
+import type { ToolStatus } from '../base/types.js';
+import { ignore } from '../base/waiting.js';
+import { type Call, Calls } from './calls.js';
+import type { Machine, Operation } from './machine.js';
+import type { Note } from './sessions.js';
+
+/** The part of a tool that lives in one process and follows its link. */
+export interface Listener {
+  /** A session has begun. What this function tells the group goes ahead of the calls that have waited. */
+  opened?(): void;
+  notice?(notice: never): void;
+  /** The others may go on without this process from now on. The session may still survive. */
+  cut?(why: Error): void;
+  /** A cut has lasted so long that calls fail, unless they may wait. */
+  refused?(why: Error): void;
+  /** The session has survived a cut. */
+  mended?(): void;
+  /** The session is over. Comes after `cut`. */
+  closed?(): void;
+  /** There is no session, and none in sight. */
+  failed?(why: Error): void;
+}
+
+/** Calls that were under way at a cut fail after this time, unless they may wait. In milliseconds. */
+const graceMillis = 1000;
+/** The pause after the node's own queue was full, in milliseconds. */
+const retryMillis = 10;
+/** Room for what surrounds the operations in a message, and for an operation's numbers. */
+const envelopeBytes = 512;
+const operationBytes = 80;
+
+/** Users' functions run in this empty asynchronous context, not in that of the caller who happened to wake the node. */
+const detached = new AsyncResource('nact-groups/toolkit');
+
+/** See the top of this file. */
+export abstract class Link<M extends Machine = Machine> {
+  readonly listeners = new Set<Listener>();
+  session: string | undefined;
+  /** The state at this process. After an exclusion it is the old one until the new one is whole. */
+  machine: M | undefined;
+  /** The number of listeners that want what the machine emits. */
+  observers = 0;
+  /** The number of members in the last view. */
+  members = 0;
+  /** Set from a cut until this process is connected again. */
+  cutOff: Error | undefined;
+  /** Set when the link takes no more calls. */
+  over: Error | undefined;
+  readonly calls: Calls;
+  /** The group's time at the last message that was applied here. */
+  protected time = 0;
+  /** The tool that a user asks about just now. */
+  protected explained: string | undefined;
+  protected state: GroupStatus = 'joining';
+  protected abstract readonly member: GroupRef<never>;
+  #batches = 0;
+  #isScheduled = false;
+  #cancelGrace = ignore;
+
+  constructor(
+    readonly env: Environment,
+    readonly group: string,
+  ) {
+    this.calls = new Calls(Math.min(128 * 1024, env.messageBytesMax - envelopeBytes));
+  }
+
+  protected abstract transmit(session: string, number: number, ops: (Operation | null)[]): void;
+  protected abstract viewed(view: View): void;
+
+  get isCurrent(): boolean {
+    return this.session !== undefined && this.cutOff === undefined;
+  }
+
+  get status(): ToolStatus {
+    const { state, isCurrent } = this;
+    return { state, isCurrent, asOf: isCurrent ? this.env.now() : this.time };
+  }
+
+  /** Explains the group, with the summary for the tool of this title. */
+  explain(title: string): Explanation {
+    this.explained = title;
+    const explanation = explain(this.member);
+    this.explained = undefined;
+    return explanation;
+  }
+
+  /** Throws if a user's call cannot be taken now. */
+  admit(mode: Call['mode']): void {
+    if (this.over) throw this.over;
+    if (this.cutOff && mode === 'refuse') throw this.cutOff;
+    if (this.calls.isFull) throw new GroupFull(this.group, this.calls.queued, this.calls.queuedBytes);
+  }
+
+  /** An upper bound for the bytes of an operation whose texts and values have this size. Throws `MessageTooLarge`. */
+  measure(op: Operation | null, size: number): number {
+    const { messageBytesMax, codec } = this.env;
+    const bound = 3 * size + operationBytes;
+    if (bound + envelopeBytes <= messageBytesMax) return bound;
+    const bytes = codec.encode(op).length;
+    if (bytes + envelopeBytes > messageBytesMax) throw new MessageTooLarge(bytes + envelopeBytes, messageBytesMax);
+    return bytes;
+  }
+
+  /** Queues an operation for the end of this turn. The caller may give the call a settler. */
+  enqueue(op: Operation | null, size: number, mode: Call['mode']): Call {
+    const call: Call = { op, bytes: this.measure(op, size), mode, settler: undefined, stage: 'queued' };
+    this.calls.add(call);
+    this.#schedule();
+    return call;
+  }
+
+  /** Sends an operation, and resolves with its result. */
+  call<T>(op: Parameters<M['apply']>[0], size: number, mode: Call['mode']): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.admit(mode);
+      this.enqueue(op, size, mode).settler = { resolve, reject };
+    });
+  }
+
+  /** Sends an operation that means something only in the present session. Without a session it does nothing. */
+  tell(op: Parameters<M['apply']>[0], size: number, then?: (result: never) => void): void {
+    if (this.session === undefined || this.over) return;
+    this.enqueue(op, size, 'session').settler = then && { resolve: then, reject: ignore };
+  }
+
+  /** Resolves when the calls so far have their results, or when this process is cut off. */
+  drained(): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.cutOff || (this.session === undefined && this.calls.queued === 0)) resolve();
+      else this.enqueue(null, 0, 'refuse').settler = { resolve: () => resolve(), reject: () => resolve() };
+    });
+  }
+
+  /** Leaves the group. A process that is cut off does not wait for that. */
+  async leave(): Promise<void> {
+    const { isCurrent } = this;
+    const why = new NotAMember(this.group, 'the tool was closed');
+    this.stop(why);
+    this.#end(why);
+    const left = leave(this.member);
+    if (isCurrent) await left;
+  }
+
+  /** Follows the member's views and status until it has left. */
+  protected follow(): void {
+    const cancel = this.env.onStop(() => this.stop(new NotAMember(this.group, 'the system has left its domain')));
+    events(this.member).subscribe({
+      next: (event) => {
+        if (event.kind === 'view') detached.runInAsyncScope(() => this.viewed(event.view));
+        else if (event.kind === 'status') detached.runInAsyncScope(() => this.#takeStatus(event.status, event.why));
+      },
+      complete: () => {
+        cancel();
+        // a read of a member that is gone rejects with the reason
+        read(this.member, ignore).catch((why: Error) => this.#end(why));
+      },
+    });
+  }
+
+  /** Sends what is queued, and takes no more calls. */
+  protected stop(why: Error): void {
+    this.#send(true);
+    this.over ??= why;
+    this.#cut(why);
+  }
+
+  protected open(session: string): void {
+    if (this.over) return;
+    this.session = session;
+    this.#batches = 0;
+    if (this.state !== 'wedged') this.#uncut();
+    const waiting = this.calls.takeQueued(() => true);
+    for (const listener of [...this.listeners]) listener.opened?.();
+    for (const call of waiting) this.calls.add(call);
+    this.#schedule();
+  }
+
+  protected close(why: string): void {
+    const { session } = this;
+    if (session === undefined) return;
+    this.session = undefined;
+    reject(this.calls.takeSent(), new MulticastFailed(session, true, why));
+    this.calls.takeQueued(({ mode }) => mode === 'session');
+    this.#cut(this.#wedged(why));
+    for (const listener of [...this.listeners]) listener.closed?.();
+  }
+
+  /** Fails everything that waits for a session. */
+  protected fail(why: Error): void {
+    const waiting = this.calls.takeQueued(() => true);
+    reject(waiting, why);
+    for (const listener of [...this.listeners]) listener.failed?.(why);
+  }
+
+  /** Hands out the results and notices of a session, unless that session is over. */
+  protected receive(session: string | undefined, notes: readonly Note[]): void {
+    detached.runInAsyncScope(() => {
+      for (const [isResult, value] of notes) {
+        if (session !== this.session) return;
+        if (isResult) this.calls.answer(value);
+        else for (const listener of this.listeners) listener.notice?.(value as never);
+      }
+    });
+    if (this.calls.queued > 0) this.#schedule();
+  }
+
+  /** Sends the session's next batch. */
+  protected readonly sendOps = (ops: (Operation | null)[]): void => {
+    this.transmit(this.session as string, this.#batches + 1, ops);
+    this.#batches += 1;
+  };
+
+  /** Calls `send`. If the node's queue is full, calls `again` a little later. */
+  protected attempt(send: () => void, again: () => void): void {
+    if (this.over) return;
+    try {
+      send();
+    } catch (error) {
+      if (error instanceof GroupFull) this.env.after(retryMillis, again);
+      else {
+        this.#end(error as Error);
+        void leave(this.member);
+      }
+    }
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    process.nextTick(() => {
+      this.#isScheduled = false;
+      this.#send(false);
+    });
+  }
+
+  #send(isLast: boolean): void {
+    const { calls } = this;
+    const send = () => {
+      while (this.isCurrent && calls.queued > 0 && (isLast || calls.isWindowOpen)) calls.sendBatch(this.sendOps);
+    };
+    this.attempt(send, () => this.#schedule());
+  }
+
+  #takeStatus(state: GroupStatus, why: string): void {
+    this.state = state;
+    if (state === 'wedged') this.#cut(this.#wedged(why));
+    else if (state !== 'active' && state !== 'changing') this.close(`this process is out of the group: ${why}`);
+    else if (this.cutOff && this.session !== undefined && !this.over) {
+      this.#uncut();
+      for (const listener of [...this.listeners]) listener.mended?.();
+      this.#schedule();
+    }
+  }
+
+  #wedged(why: string): Error {
+    const message =
+      `this process is cut off from '${this.group}': ${why}; try again when status.isCurrent is true, ` +
+      "or give the tool whileWedged: 'queue' to let calls wait";
+    return this.over ?? Object.assign(new GroupWedged(this.group, why), { message });
+  }
+
+  #cut(why: Error): void {
+    if (this.cutOff) return;
+    this.cutOff = why;
+    if (!this.over) this.#cancelGrace = this.env.after(graceMillis, () => this.#refuseWaiting(why));
+    for (const listener of [...this.listeners]) listener.cut?.(why);
+  }
+
+  #uncut(): void {
+    this.cutOff = undefined;
+    this.#cancelGrace();
+  }
+
+  #refuseWaiting(why: Error): void {
+    const isRefused = ({ mode }: Call) => mode === 'refuse';
+    reject(this.calls.takeQueued(isRefused), why);
+    const uncertain = new MulticastFailed(this.session ?? this.group, true, 'this process is cut off');
+    reject(this.calls.unanswered.filter(isRefused), uncertain);
+    for (const listener of [...this.listeners]) listener.refused?.(why);
+  }
+
+  #end(why: Error): void {
+    this.over = why;
+    this.state = 'left';
+    this.#cut(why);
+    this.#cancelGrace();
+    this.close(why.message);
+    this.fail(why);
+  }
+}
+
+function reject(calls: readonly Call[], why: Error): void {
+  for (const call of calls) {
+    call.settler?.reject(why);
+    call.settler = undefined;
+  }
+}

@@ -1,0 +1,81 @@
+/**
+ * What a tool supplies to be replicated: a state machine without clock, timers or effects.
+ *
+ * A process takes part through a *session*, which ends when the process is out of the view. Locks, running jobs and
+ * subscriptions belong to sessions. A process that comes back has a new session.
+ */
+import type { SummaryTable } from '../../index.js';
+
+/** A call to a machine: its kind, then its arguments. */
+export type Operation = readonly [kind: string, ...rest: unknown[]];
+
+/** The surroundings of a machine while it applies one message or view. */
+export interface Turn<Notice> {
+  /** The group's agreed time. */
+  readonly time: number;
+  /** Sends a notice to a session. It arrives once, in order with the session's results. Do not change it afterwards. */
+  notify(session: string, notice: Notice): void;
+  /** Gives a notice to this replica's own process. Undefined if nothing listens there. */
+  readonly emit: ((notice: Notice) => void) | undefined;
+}
+
+/** The replicated state of a tool. Public fields are equal at all replicas; private ones are indexes. */
+export interface Machine<Op extends Operation = Operation, Notice = unknown> {
+  /** Applies an operation, and returns its result, which the machine must not change afterwards. */
+  apply(op: Op, session: string, turn: Turn<Notice>): unknown;
+  /** Does what has come due. Called after the operations of each message, and after each view. */
+  advance?(turn: Turn<Notice>): void;
+  /** The time at which `advance` has something to do. */
+  due?(): number | undefined;
+  /** Takes back what belonged to sessions that have ended. */
+  drop?(sessions: ReadonlySet<string>, turn: Turn<Notice>): void;
+  /** The state as of this call. The machine goes on while the rows are read. */
+  save(): Saved;
+  /** Takes the `head` of a saved state. */
+  loadHead(head: never): void;
+  /** Takes the next row of a saved state. */
+  loadRow(row: never): void;
+  /** What the inspector and `explain` show. `title` names the one tool that the caller asks about. */
+  summary(now: number, title?: string): SummaryTable[];
+}
+
+/** A copy of a machine's state. */
+export interface Saved {
+  readonly head: unknown;
+  readonly rows: Iterable<unknown>;
+}
+
+/** The result of an operation that would exceed a limit. */
+export interface Full {
+  readonly option: string;
+  readonly limit: number;
+}
+
+/** One `advance` handles so many items at most, so that the process never stands still for long. */
+export const dueMax = 5000;
+
+/** The number after `last`. It follows the clock, so it also grows when a group has lost its state and begins anew. */
+export function nextStamp(last: number, time: number): number {
+  return Math.max(last + 1, Math.floor(time) * 1000);
+}
+
+/** Makes a row of each item when the row is read. */
+export function* rowsOf<Item, Row>(items: Iterable<Item>, rowOf: (item: Item, at: number) => Row): Iterable<Row> {
+  let at = 0;
+  for (const item of items) yield rowOf(item, at++);
+}
+
+/** The id of a session's node. */
+export function nodeOf(session: string): string {
+  return session.slice(0, session.lastIndexOf('@'));
+}
+
+/** The name of a session's node. */
+export function nameOf(session: string): string {
+  return session.slice(0, session.lastIndexOf('#'));
+}
+
+/** The age of something as a cell of a summary. */
+export function secondsSince(time: number | undefined, now: number): string {
+  return time === undefined ? '' : `${(Math.max(0, now - time) / 1000).toFixed(1)} s`;
+}

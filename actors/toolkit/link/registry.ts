@@ -1,0 +1,56 @@
+/** The links of each system. A link is made when a tool first needs it, and all users of its group share it. */
+import { digestOf, environment, type Environment } from '../../index.js';
+import { invalid } from '../base/checks.js';
+import { ClientLink } from './client.js';
+import type { Link } from './link.js';
+import type { Machine } from './machine.js';
+import { ReplicaLink } from './replica.js';
+
+/** A link and the number of objects that have opened it. */
+export interface Opened<M extends Machine> {
+  readonly link: Link<M>;
+  readonly durable: boolean;
+  users: number;
+}
+
+const bySystem = new WeakMap<object, Map<string, Opened<Machine>>>();
+
+/** Returns the system's link to a group. Without `create`, the process holds no state. */
+export function openLink<M extends Machine>(
+  { system }: Environment,
+  group: string,
+  create: (() => M) | undefined,
+  durable: boolean,
+): Opened<M> {
+  const links = bySystem.get(system) ?? new Map<string, Opened<Machine>>();
+  bySystem.set(system, links);
+  const key = create ? group : `${group}+clients`;
+  let opened = links.get(key);
+  if (!opened || opened.link.over) {
+    const env = environment(system);
+    const link = create ? new ReplicaLink(env, group, create, durable) : new ClientLink<M>(env, group);
+    link.listeners.add({ failed: () => link.over && links.get(key)?.link === link && links.delete(key) });
+    opened = { link, durable, users: 0 };
+    links.set(key, opened);
+  }
+  if (create && opened.durable !== durable) {
+    throw invalid('durable', `${opened.durable}, as where this process first opened '${group}'`, durable);
+  }
+  opened.users += 1;
+  return opened as Opened<M>;
+}
+
+/** The group of a tool that has one for each name. A digest stands for what an actor's name cannot hold. */
+export function groupFor(kind: string, name: string): string {
+  const plain = name.replace(/[^\w.-]/g, '_').slice(0, 100);
+  return `tools.${kind}.${plain}${plain === name ? '' : `$${digestOf(name).slice(0, 24)}`}`;
+}
+
+/** Returns a function that gives each link one companion, made on first use. */
+export function onePerLink<M extends Machine, T>(create: (link: Link<M>) => T): (link: Link<M>) => T {
+  const known = new WeakMap<Link<M>, T>();
+  return (link) => {
+    if (!known.has(link)) known.set(link, create(link));
+    return known.get(link) as T;
+  };
+}

@@ -1,0 +1,195 @@
+/**
+ * The link of a process that holds the state. Every message is uniform, so a process acts only on what all who go on
+ * will apply too. The oldest replica also keeps the group's time going and writes to the clients.
+ */
+import { dispatch, type Ref } from 'nact';
+import {
+  type Context,
+  domain,
+  type DomainView,
+  type Environment,
+  flush,
+  type GroupRef,
+  MessageTooLarge,
+  multicast,
+  spawnReplicated,
+  type View,
+} from '../../index.js';
+import { ignore } from '../base/waiting.js';
+import { Link } from './link.js';
+import { type Machine, nodeOf, type Operation } from './machine.js';
+import { type Letter, type Message, type Note, type Outlet, type Shared, Step } from './sessions.js';
+import { emptyState, restore, snapshot } from './snapshots.js';
+
+const uniformly = { uniform: true };
+/** The least time between two messages that only move the time, in milliseconds. */
+const tickMillisMin = 2;
+const letterNotes = 2000;
+
+/** See the top of this file. */
+export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
+  protected readonly member: GroupRef<Message>;
+  #shared: Shared<M> | undefined;
+  #isOldest = false;
+  #notes: Note[] = [];
+  readonly #addressees = new Map<string, Ref<Letter>>();
+  /** The number of the next note to send, by client. */
+  readonly #written = new WeakMap<object, number>();
+  #isReleasing = false;
+  #tickAt = Infinity;
+  #cancelTick = ignore;
+  #domain: DomainView | undefined;
+
+  constructor(
+    env: Environment,
+    group: string,
+    create: () => M,
+    private readonly durable: boolean,
+  ) {
+    super(env, group);
+    const apply = (state: Shared<M>, message: Message, { time }: Context<Message>) => {
+      this.#step(state, time).message(message);
+      if (message[0] === 'hello') this.#dismissClients();
+      if (message[0] === 'tick') this.#tickAt = Infinity;
+      return state;
+    };
+    this.member = spawnReplicated(env.system, apply, group, {
+      initialStateFunc: () => emptyState(create()),
+      onView: (state, view, { time }) => {
+        if (view.previous === null) this.close('this process has joined the group anew');
+        this.#step(state, time).view(view);
+        return state;
+      },
+      snapshot,
+      restore: (pages: AsyncIterable<unknown>) => restore(create(), pages),
+      summary: ({ machine }) => machine.summary(env.now(), this.explained),
+      whileWedged: 'queue',
+    });
+    this.follow();
+    const watching = domain(env.system).views.subscribe((view) => {
+      this.#domain = view;
+      this.#dismissClients();
+    });
+    this.listeners.add({ failed: () => watching.unsubscribe() });
+  }
+
+  get emit(): Outlet['emit'] {
+    return this.observers > 0 && this.session !== undefined ? (notice) => this.take([false, notice]) : undefined;
+  }
+
+  take(note: Note): void {
+    this.#notes.push(note);
+  }
+
+  writeTo(session: string, ref: Ref<Letter>): void {
+    if (this.#isOldest) this.#addressees.set(session, ref);
+  }
+
+  protected transmit(session: string, number: number, ops: (Operation | null)[]): void {
+    multicast(this.member, ['batch', session, number, ops], uniformly);
+  }
+
+  protected viewed({ members, rank }: View): void {
+    const { machine, sessions, clients } = this.#shared as Shared<M>;
+    this.machine = machine;
+    this.members = members.length;
+    this.#isOldest = rank === 0;
+    if (this.session === undefined) {
+      const isOwn = (session: string) => !clients.has(session) && nodeOf(session) === members[rank]?.id;
+      this.open([...sessions.keys()].find(isOwn) as string);
+    }
+    for (const [session, { ref }] of clients) this.writeTo(session, ref);
+    this.#dismissClients();
+  }
+
+  protected override close(why: string): void {
+    const notes = this.#notes.splice(0);
+    // results and what observers get stay true, but the grant of a lock or a job is worth nothing any more
+    const valid = this.observers > 0 ? notes : notes.filter(([isResult]) => isResult);
+    if (!this.durable) this.receive(this.session, valid);
+    this.#isOldest = false;
+    this.#addressees.clear();
+    this.#cancelTick();
+    this.#tickAt = Infinity;
+    super.close(why);
+  }
+
+  /** Begins a step. Its effects follow when the group's function has returned. */
+  #step(state: Shared<M>, time: number): Step {
+    this.#shared = state;
+    this.time = time;
+    if (!this.#isReleasing) void Promise.resolve().then(() => this.#release());
+    this.#isReleasing = true;
+    return new Step(state, this, time);
+  }
+
+  /** Lets out what the last steps have produced: in a durable group, once those steps are on the disks. */
+  #release(): void {
+    this.#isReleasing = false;
+    this.#keepTime();
+    if (this.#notes.length === 0 && this.#addressees.size === 0) return;
+    const { session } = this;
+    const notes = this.#notes;
+    this.#notes = [];
+    const letters = [...this.#addressees].map(([client, ref]) => [ref, this.#letterFor(client)] as const);
+    this.#addressees.clear();
+    const letOut = () => {
+      for (const [ref, letter] of letters) if (!this.over) post(ref, letter);
+      this.receive(session, notes);
+    };
+    // a flush fails only with the session, whose end fails the calls
+    if (this.durable) flush(this.member).then(letOut, ignore);
+    else letOut();
+  }
+
+  #letterFor(session: string): Letter {
+    const client = this.#shared?.clients.get(session);
+    if (!client) return [session, 0, null];
+    const { confirmed, notes } = client;
+    const first = Math.max(confirmed, this.#written.get(client) ?? 0);
+    this.#written.set(client, confirmed + notes.length);
+    return [session, first, notes.slice(first - confirmed)];
+  }
+
+  /** The group's time moves only with messages, so the oldest replica sends one when something comes due. */
+  #keepTime(): void {
+    const due = this.#isOldest ? this.machine?.due?.() : undefined;
+    if (due === undefined || due >= this.#tickAt) return;
+    this.#cancelTick();
+    this.#tickAt = due;
+    const wait = due <= this.time ? 0 : Math.max(tickMillisMin, due - this.env.now());
+    this.#cancelTick = this.env.after(wait, () => this.#announce(['tick']));
+  }
+
+  /** Ends the sessions of clients whose nodes are out of the domain. */
+  #dismissClients(): void {
+    if (!this.#isOldest || !this.#domain || !this.#shared) return;
+    const { number, nodes } = this.#domain;
+    const gone = [...this.#shared.clients]
+      .filter(([session, { domainView }]) => domainView <= number && !nodes.some(({ id }) => id === nodeOf(session)))
+      .map(([session]) => session);
+    if (gone.length > 0) this.#announce(['end', gone]);
+  }
+
+  #announce(message: Message): void {
+    this.attempt(
+      () => multicast(this.member, message, uniformly),
+      () => this.#announce(message),
+    );
+  }
+}
+
+/** Sends a letter, in parts if it is large. A note that no message can hold ends the client's session. */
+function post(ref: Ref<Letter>, letter: Letter): void {
+  const [session, first, notes] = letter;
+  if (notes === null) return dispatch(ref, letter);
+  if (notes.length === 0) return;
+  try {
+    if (notes.length <= letterNotes) return dispatch(ref, letter);
+  } catch (error) {
+    if (!(error instanceof MessageTooLarge) || notes.length === 1) return post(ref, [session, first, null]);
+  }
+  const half = notes.length >> 1;
+  post(ref, [session, first, notes.slice(0, half)]);
+  post(ref, [session, first + half, notes.slice(half)]);
+}

@@ -1,0 +1,138 @@
+/**
+ * The replicated state of a tool's group: its machine and its sessions.
+ *
+ * A replica reads its results and notices off its own machine. Those for a *client*, a process without a replica, stay in
+ * the state until the client has confirmed them, so any replica can send them again.
+ */
+import type { Ref } from 'nact';
+import type { View } from '../../index.js';
+import { type Machine, nodeOf, type Operation, type Turn } from './machine.js';
+
+/** The result of a session's next operation, or a notice. */
+export type Note = readonly [isResult: boolean, value: unknown];
+
+/** Notes for a client, beginning with its note number `first`. Null says that the group does not know the session. */
+export type Letter = readonly [session: string, first: number, notes: readonly Note[] | null];
+
+/** The operations of one turn. A null operation only marks a place in the order. Clients add the last two fields. */
+type Batch = readonly [
+  kind: 'batch',
+  session: string,
+  number: number,
+  ops: readonly (Operation | null)[],
+  confirmed?: number,
+  ref?: Ref<Letter>,
+];
+
+/** A message to a tool's group. */
+export type Message =
+  | Batch
+  | readonly [kind: 'hello', session: string, ref: Ref<Letter>, domainView: number]
+  | readonly [kind: 'end', sessions: readonly string[]]
+  | readonly [kind: 'tick'];
+
+/** What the group keeps for a client. */
+export interface Client {
+  readonly ref: Ref<Letter>;
+  /** The number of a view of the domain that had the client's node. */
+  readonly domainView: number;
+  /** The number of the first of `notes`. */
+  confirmed: number;
+  readonly notes: Note[];
+}
+
+/** The whole state. */
+export interface Shared<M extends Machine = Machine> {
+  readonly machine: M;
+  /** The number of each session's last batch. */
+  readonly sessions: Map<string, number>;
+  readonly clients: Map<string, Client>;
+}
+
+/** Where a replica's effects go. Nothing in the state depends on it. */
+export interface Outlet {
+  /** This process's session. */
+  readonly session: string | undefined;
+  readonly emit: ((notice: unknown) => void) | undefined;
+  take(note: Note): void;
+  /** Says that a client has to get a letter. */
+  writeTo(session: string, ref: Ref<Letter>): void;
+}
+
+/** Applies one message or view. */
+export class Step implements Turn<unknown> {
+  readonly emit: Outlet['emit'];
+
+  constructor(
+    private readonly state: Shared,
+    private readonly outlet: Outlet,
+    readonly time: number,
+  ) {
+    this.emit = outlet.emit;
+  }
+
+  notify(session: string, notice: unknown): void {
+    this.#receiverFor(session)?.([false, notice]);
+  }
+
+  message(message: Message): void {
+    if (message[0] === 'batch') this.#batch(message);
+    else if (message[0] === 'hello') this.#hello(message[1], message[2], message[3]);
+    else if (message[0] === 'end') this.#end(message[1]);
+    this.state.machine.advance?.(this);
+  }
+
+  /** Ends the sessions of members that are gone, and begins one for each new member. */
+  view({ id, members, joined }: View): void {
+    const { sessions, clients, machine } = this.state;
+    const stayed = new Set(members.map((member) => member.id));
+    for (const member of joined) stayed.delete(member.id);
+    const ofMembers = [...sessions.keys()].filter((session) => !clients.has(session));
+    const gone = ofMembers.filter((session) => !stayed.has(nodeOf(session)));
+    // clients give up their sessions when the group has lost all its members
+    this.#end(gone.length === ofMembers.length ? [...sessions.keys()] : gone);
+    const served = new Set(ofMembers.filter((session) => sessions.has(session)).map(nodeOf));
+    for (const member of members) if (!served.has(member.id)) sessions.set(`${member.id}@${id}`, 0);
+    machine.advance?.(this);
+  }
+
+  #batch([, session, number, ops, confirmed = 0, ref]: Batch): void {
+    const { sessions, clients, machine } = this.state;
+    // results are matched to calls by their order, so nothing may follow a batch that was lost
+    if (sessions.get(session) !== number - 1) {
+      this.#end([session]);
+      if (ref) this.outlet.writeTo(session, ref);
+      return;
+    }
+    sessions.set(session, number);
+    const client = clients.get(session);
+    if (client) client.confirmed += client.notes.splice(0, confirmed - client.confirmed).length;
+    const receive = this.#receiverFor(session);
+    for (const op of ops) {
+      const result = op && machine.apply(op, session, this);
+      receive?.([true, result]);
+    }
+  }
+
+  #hello(session: string, ref: Ref<Letter>, domainView: number): void {
+    const { sessions, clients } = this.state;
+    this.#end([...clients.keys()].filter((other) => nodeOf(other) === nodeOf(session)));
+    sessions.set(session, 0);
+    clients.set(session, { ref, domainView, confirmed: 0, notes: [] });
+  }
+
+  #end(ended: readonly string[]): void {
+    const { sessions, clients, machine } = this.state;
+    const known = ended.filter((session) => sessions.delete(session));
+    for (const session of known) clients.delete(session);
+    if (known.length > 0) machine.drop?.(new Set(known), this);
+  }
+
+  #receiverFor(session: string): ((note: Note) => void) | undefined {
+    if (session === this.outlet.session) return (note) => this.outlet.take(note);
+    const client = this.state.clients.get(session);
+    if (!client) return undefined;
+    this.outlet.writeTo(session, client.ref);
+    return (note) => client.notes.push(note);
+  }
+}

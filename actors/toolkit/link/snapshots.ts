@@ -1,0 +1,43 @@
+/** The state of a tool's group on its way to a joiner or a disk: a head, then pages of rows. */
+import type { Machine } from './machine.js';
+import type { Shared } from './sessions.js';
+
+type Head = Omit<Shared, 'machine'> & { readonly head: unknown };
+
+const pageRows = 500;
+
+/** The state as of this call. The group goes on while the pages are read. */
+export function snapshot({ machine, sessions, clients }: Shared): Iterable<unknown> {
+  const { head, rows } = machine.save();
+  const copies = [...clients].map(
+    ([session, client]) => [session, { ...client, notes: client.notes.slice() }] as const,
+  );
+  return pagesOf({ head, sessions: new Map(sessions), clients: new Map(copies) }, rows);
+}
+
+function* pagesOf(head: Head, rows: Iterable<unknown>): Iterable<unknown> {
+  yield head;
+  const page: unknown[] = [];
+  for (const row of rows) if (page.push(row) === pageRows) yield page.splice(0);
+  yield page;
+}
+
+/** The state of a new group. */
+export function emptyState<M extends Machine>(machine: M): Shared<M> {
+  return { machine, sessions: new Map(), clients: new Map() };
+}
+
+/** Reads a snapshot into an empty machine. */
+export async function restore<M extends Machine>(machine: M, pages: AsyncIterable<unknown>): Promise<Shared<M>> {
+  let state = emptyState(machine);
+  for await (const page of pages) {
+    if (Array.isArray(page)) {
+      for (const row of page) machine.loadRow(row as never);
+    } else {
+      const { head, sessions, clients } = page as Head;
+      machine.loadHead(head as never);
+      state = { machine, sessions, clients };
+    }
+  }
+  return state;
+}

@@ -1,0 +1,193 @@
+/**
+ * The claims of one process on locks: those that wait, and those that are granted.
+ *
+ * A process keeps a read lock after its last reader has left, until a writer recalls it. Further readers need no message.
+ */
+import { LateSignal } from '../base/late-signal.js';
+import type { Settler } from '../base/waiting.js';
+import type { Kind } from '../link/handle.js';
+import type { Link, Listener } from '../link/link.js';
+import { onePerLink } from '../link/registry.js';
+import { LockState, type Notice, reading } from './state.js';
+
+/** Locks and leaders share a group. */
+export const lockKind: Kind<LockState> = { noun: 'lock', group: 'tools.locks', create: () => new LockState() };
+
+/** What a caller wants. The settler gets undefined if a try is refused. */
+export interface Wish {
+  readonly name: string;
+  readonly permits: number;
+  readonly isTry: boolean;
+  readonly mode: 'refuse' | 'queue';
+  readonly settler: Settler<Use | undefined>;
+}
+
+/** A claim that the group has granted. */
+interface Grant {
+  readonly name: string;
+  readonly ticket: number;
+  readonly permits: number;
+  readonly fence: number;
+  readonly uses: Set<Use>;
+}
+
+/** One holder's use of a grant. Only readers share a grant. */
+export class Use extends LateSignal {
+  constructor(readonly grant: Grant) {
+    super();
+    grant.uses.add(this);
+  }
+
+  get isOpen(): boolean {
+    return this.grant.uses.has(this);
+  }
+}
+
+/** A process keeps so many read locks at most. */
+const keptMax = 16_384;
+/** A process that has stood still may be out of the view without knowing it. So it gives up the read locks that it keeps. */
+const pulseMillis = 100;
+const stallMillis = 400;
+
+class Claims implements Listener {
+  readonly #waiting = new Map<number, Wish>();
+  readonly #granted = new Map<number, Grant>();
+  /** The read locks that new readers may use, by name. */
+  readonly #kept = new Map<string, Grant>();
+  /** Ends the waits for releases that the group has not confirmed yet. */
+  readonly #releasing = new Set<() => void>();
+  #tickets = 0;
+  #pulse: number | undefined;
+
+  constructor(private readonly link: Link<LockState>) {
+    link.listeners.add(this);
+  }
+
+  /** Claims a lock, and returns the ticket. */
+  claim(wish: Wish): number {
+    const ticket = ++this.#tickets;
+    const kept = wish.permits === reading ? this.#keptFor(wish.name) : undefined;
+    if (kept) wish.settler.resolve(new Use(kept));
+    else {
+      this.#send(wish, ticket);
+      this.#waiting.set(ticket, wish);
+    }
+    return ticket;
+  }
+
+  /** Takes back a claim that waits. The same message releases the lock if a grant is on its way. */
+  withdraw(ticket: number): void {
+    const wish = this.#waiting.get(ticket);
+    this.#waiting.delete(ticket);
+    if (wish) this.link.tell(['release', wish.name, ticket], wish.name.length);
+  }
+
+  /** Ends a use. Resolves when the group knows, or when this process is cut off. */
+  release(use: Use): Promise<void> {
+    const { grant } = use;
+    const isLast = grant.uses.delete(use) && grant.uses.size === 0;
+    if (!isLast || this.#kept.get(grant.name) === grant) return Promise.resolve();
+    return new Promise((resolve) => {
+      const end = () => {
+        this.#releasing.delete(end);
+        resolve();
+      };
+      if (this.#giveBack(grant, end) && this.link.isCurrent) this.#releasing.add(end);
+      else resolve();
+    });
+  }
+
+  opened(): void {
+    for (const [ticket, wish] of this.#waiting) this.#send(wish, ticket);
+  }
+
+  notice(notice: Notice): void {
+    if (notice[0] === 'holder') return;
+    const ticket = notice[1];
+    if (notice[0] === 'recalled') return this.#recall(ticket);
+    const wish = this.#waiting.get(ticket);
+    if (!wish) return;
+    if (notice[0] === 'granted' && !this.link.isCurrent) {
+      // the others may have given the lock to the next one already
+      this.link.tell(['release', wish.name, ticket], wish.name.length);
+      return this.#send(wish, ticket);
+    }
+    this.#waiting.delete(ticket);
+    wish.settler.resolve(notice[0] === 'granted' ? this.#take(wish, ticket, notice[2]) : undefined);
+  }
+
+  cut(why: Error): void {
+    this.#kept.forEach((grant) => this.#unkeep(grant));
+    for (const { uses } of this.#granted.values()) for (const use of uses) use.lose(why);
+    for (const end of this.#releasing) end();
+  }
+
+  closed(): void {
+    this.#granted.clear();
+  }
+
+  refused(why: Error): void {
+    for (const [ticket, { mode, settler }] of this.#waiting) {
+      if (mode === 'queue' && !this.link.over) continue;
+      this.withdraw(ticket);
+      settler.reject(why);
+    }
+  }
+
+  failed(why: Error): void {
+    this.refused(why);
+  }
+
+  #send({ name, permits, isTry }: Wish, ticket: number): void {
+    this.link.tell(['claim', name, ticket, permits, isTry], name.length);
+  }
+
+  #take({ name, permits }: Wish, ticket: number, fence: number): Use {
+    const grant = { name, ticket, permits, fence, uses: new Set<Use>() };
+    this.#granted.set(ticket, grant);
+    if (permits === reading && !this.#kept.has(name)) {
+      if (this.#kept.size >= keptMax) this.#unkeep(this.#kept.values().next().value as Grant);
+      this.#kept.set(name, grant);
+      if (this.#pulse === undefined) this.#beat();
+    }
+    return new Use(grant);
+  }
+
+  #recall(ticket: number): void {
+    const grant = this.#granted.get(ticket);
+    if (!grant) return;
+    this.#unkeep(grant);
+    if (grant.uses.size > 0) this.link.tell(['busy', grant.name, ticket], grant.name.length);
+  }
+
+  #unkeep(grant: Grant): void {
+    if (this.#kept.get(grant.name) === grant) this.#kept.delete(grant.name);
+    if (grant.uses.size === 0) this.#giveBack(grant);
+  }
+
+  /** Returns false if the grant has ended with its session. */
+  #giveBack({ name, ticket }: Grant, then?: () => void): boolean {
+    if (!this.#granted.delete(ticket)) return false;
+    this.link.tell(['release', name, ticket], name.length, then);
+    return true;
+  }
+
+  #keptFor(name: string): Grant | undefined {
+    this.#checkPulse();
+    return this.#kept.get(name);
+  }
+
+  #checkPulse(): void {
+    const hasStalled = this.#pulse !== undefined && Math.abs(this.link.env.now() - this.#pulse) > stallMillis;
+    if (hasStalled) this.#kept.forEach((grant) => this.#unkeep(grant));
+  }
+
+  #beat(): void {
+    this.#checkPulse();
+    this.#pulse = this.#kept.size > 0 ? this.link.env.now() : undefined;
+    if (this.#kept.size > 0) this.link.env.after(pulseMillis, () => this.#beat());
+  }
+}
+
+/** The claims of a process. */
+export const claimsOf = onePerLink((link: Link<LockState>) => new Claims(link));

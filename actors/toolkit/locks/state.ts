@@ -1,0 +1,181 @@
+/** The replicated state of all locks and leaders. A lock that nobody holds takes no memory. */
+import type { SummaryTable } from '../../index.js';
+import { type Machine, nameOf, nextStamp, type Saved, secondsSince, type Turn } from '../link/machine.js';
+
+/** The `permits` of a read lock. */
+export const reading = 0;
+
+/** Who holds a lock, and with which fence. */
+export type Holder = readonly [session: string, fence: number] | null;
+
+/** A session names each of its claims by a ticket. `release` also withdraws a claim that waits. */
+type Op =
+  | readonly ['claim', name: string, ticket: number, permits: number, isTry: boolean]
+  | readonly ['release' | 'busy', name: string, ticket: number]
+  | readonly ['watch' | 'unwatch', name: string];
+
+/** `recalled` asks a reader to release as soon as it can, and to answer `busy` if that is not now. */
+export type Notice =
+  | readonly ['granted', ticket: number, fence: number]
+  | readonly ['refused' | 'recalled', ticket: number]
+  | readonly ['holder', name: string, holder: Holder];
+
+interface Claim {
+  readonly session: string;
+  readonly ticket: number;
+  readonly permits: number;
+  readonly isTry: boolean;
+  readonly since: number;
+  /** 0 while the claim waits. */
+  readonly fence: number;
+}
+
+interface Lock {
+  readonly name: string;
+  readonly holders: Map<string, Claim>;
+  readonly queue: Map<string, Claim>;
+}
+
+/** See the top of this file. */
+export class LockState implements Machine<Op, Notice> {
+  readonly locks = new Map<string, Lock>();
+  /** The sessions that want to know who holds a lock, by its name. */
+  watchers = new Map<string, Set<string>>();
+  fence = 0;
+
+  apply(op: Op, session: string, turn: Turn<Notice>): undefined {
+    const name = op[1];
+    switch (op[0]) {
+      case 'claim':
+        return void this.#claim(
+          name,
+          { session, ticket: op[2], permits: op[3], isTry: op[4], since: turn.time, fence: 0 },
+          turn,
+        );
+      case 'release':
+        return void this.#release(name, [idOf(session, op[2])], turn);
+      case 'busy':
+        return void this.#refuseTry(name, turn);
+      case 'watch':
+        this.watchers.set(name, (this.watchers.get(name) ?? new Set<string>()).add(session));
+        return void turn.notify(session, ['holder', name, this.#holderOf(name)]);
+      case 'unwatch':
+        return void this.#unwatch(name, session);
+    }
+  }
+
+  drop(sessions: ReadonlySet<string>, turn: Turn<Notice>): void {
+    for (const name of this.watchers.keys()) for (const session of sessions) this.#unwatch(name, session);
+    for (const { name, holders, queue } of this.locks.values()) {
+      const ids = [...holders, ...queue].filter(([, { session }]) => sessions.has(session)).map(([id]) => id);
+      if (ids.length > 0) this.#release(name, ids, turn);
+    }
+  }
+
+  save(): Saved {
+    const copy = ({ name, holders, queue }: Lock) => ({ name, holders: new Map(holders), queue: new Map(queue) });
+    return { head: [this.fence, structuredClone(this.watchers)], rows: [...this.locks.values()].map(copy) };
+  }
+
+  loadHead(head: [number, LockState['watchers']]): void {
+    [this.fence, this.watchers] = head;
+  }
+
+  loadRow(lock: Lock): void {
+    this.locks.set(lock.name, lock);
+  }
+
+  summary(now: number, name?: string): SummaryTable[] {
+    const columns = ['name', 'held by', 'fence', 'held for', 'waiting', 'queue', 'longest wait'];
+    const locks = name === undefined ? [...this.locks.values()] : [this.locks.get(name) ?? []].flat();
+    return [{ title: 'Locks and leaders', columns, rows: described(locks, now), total: locks.length }];
+  }
+
+  #claim(name: string, claim: Claim, turn: Turn<Notice>): void {
+    const lock: Lock = this.locks.get(name) ?? { name, holders: new Map(), queue: new Map() };
+    this.locks.set(name, lock);
+    const isFirst = lock.queue.size === 0;
+    if (isFirst && admits(lock, claim)) return this.#grant(lock, claim, turn);
+    // readers keep a lock that they do not use, so even a try has to ask them
+    const asksReaders = isFirst && firstOf(lock.holders)?.permits === reading;
+    if (claim.isTry && !asksReaders) return turn.notify(claim.session, ['refused', claim.ticket]);
+    lock.queue.set(idOf(claim.session, claim.ticket), claim);
+    if (asksReaders) recall(lock, turn);
+  }
+
+  #refuseTry(name: string, turn: Turn<Notice>): void {
+    const lock = this.locks.get(name);
+    const first = lock && firstOf(lock.queue);
+    if (!first?.isTry) return;
+    turn.notify(first.session, ['refused', first.ticket]);
+    this.#release(name, [idOf(first.session, first.ticket)], turn);
+  }
+
+  #release(name: string, ids: readonly string[], turn: Turn<Notice>): void {
+    const lock = this.locks.get(name);
+    if (!lock) return;
+    for (const id of ids) if (!lock.holders.delete(id)) lock.queue.delete(id);
+    let hasNewReaders = false;
+    for (const [id, claim] of lock.queue) {
+      if (!admits(lock, claim)) break;
+      lock.queue.delete(id);
+      this.#grant(lock, claim, turn);
+      hasNewReaders = claim.permits === reading;
+    }
+    if (hasNewReaders && lock.queue.size > 0) recall(lock, turn);
+    if (lock.holders.size > 0) return;
+    this.locks.delete(name);
+    this.#tellWatchers(name, turn);
+  }
+
+  #grant({ name, holders }: Lock, { session, ticket, permits, isTry }: Claim, turn: Turn<Notice>): void {
+    const fence = (this.fence = nextStamp(this.fence, turn.time));
+    holders.set(idOf(session, ticket), { session, ticket, permits, isTry, since: turn.time, fence });
+    turn.notify(session, ['granted', ticket, fence]);
+    this.#tellWatchers(name, turn);
+  }
+
+  #tellWatchers(name: string, turn: Turn<Notice>): void {
+    this.watchers.get(name)?.forEach((session) => turn.notify(session, ['holder', name, this.#holderOf(name)]));
+  }
+
+  #holderOf(name: string): Holder {
+    const lock = this.locks.get(name);
+    const claim = lock && firstOf(lock.holders);
+    return claim ? [claim.session, claim.fence] : null;
+  }
+
+  #unwatch(name: string, session: string): void {
+    const sessions = this.watchers.get(name);
+    if (sessions?.delete(session) && sessions.size === 0) this.watchers.delete(name);
+  }
+}
+
+function idOf(session: string, ticket: number): string {
+  return `${ticket} ${session}`;
+}
+
+function firstOf(claims: Map<string, Claim>): Claim | undefined {
+  return claims.values().next().value;
+}
+
+/** Only claims with the same `permits` hold a lock together, so each holder gets what it has asked for. */
+function admits({ holders }: Lock, { permits }: Claim): boolean {
+  if (holders.size === 0) return true;
+  return firstOf(holders)?.permits === permits && (permits === reading || holders.size < permits);
+}
+
+function recall({ holders }: Lock, turn: Turn<Notice>): void {
+  for (const { session, ticket } of holders.values()) turn.notify(session, ['recalled', ticket]);
+}
+
+/** A row for each lock, those with the longest queues first. */
+function* described(locks: Lock[], now: number): Iterable<(string | number)[]> {
+  const who = ({ session, permits }: Claim) => nameOf(session) + (permits === reading ? ' (read)' : '');
+  const names = (claims: Map<string, Claim>) => [...claims.values()].slice(0, 10).map(who).join(', ');
+  for (const { name, holders, queue } of locks.sort((one, other) => other.queue.size - one.queue.size)) {
+    const { fence, since } = firstOf(holders) as Claim;
+    const waited = secondsSince(firstOf(queue)?.since, now);
+    yield [name, names(holders), String(fence), secondsSince(since, now), queue.size, names(queue), waited];
+  }
+}

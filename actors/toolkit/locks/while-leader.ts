@@ -1,0 +1,134 @@
+/** `whileLeader`. The lead is a lock for which each candidate queues again and again. */
+import type { Ref } from 'nact';
+import { checkFunction, checkOptions } from '../base/checks.js';
+import { thrownText } from '../base/errors.js';
+import type { Tool } from '../base/types.js';
+import { ignore, none } from '../base/waiting.js';
+import { Handle } from '../link/handle.js';
+import { claimsOf, lockKind, type Use } from './claims.js';
+import type { LockState } from './state.js';
+
+/**
+ * Options of {@link whileLeader} and {@link leader}.
+ *
+ * @example
+ * ```ts
+ * const light: LeaderOptions = { replica: false };
+ * leader(system, 'nightly', light).subscribe(console.log);
+ * ```
+ */
+export interface LeaderOptions {
+  /** With false, this process holds no state and goes through a process that does. Default true. */
+  readonly replica?: boolean | undefined;
+}
+
+/**
+ * What the function of {@link whileLeader} gets.
+ *
+ * @example
+ * ```ts
+ * whileLeader(system, 'nightly', ({ term }: Lead) => console.log(`I lead in term ${term}`));
+ * ```
+ */
+export interface Lead {
+  /** Aborts when the lead is lost or given up. */
+  readonly signal: AbortSignal;
+  /** Grows from leader to leader. */
+  readonly term: number;
+}
+
+/**
+ * A process's bid for the lead. `close` aborts the signal, waits for the function, and hands the lead on.
+ *
+ * @example
+ * ```ts
+ * const nightly: Candidacy = whileLeader(system, 'nightly', () => console.log('I lead'));
+ * if (nightly.isLeader) await nightly.close();
+ * ```
+ */
+export interface Candidacy extends Tool {
+  readonly isLeader: boolean;
+}
+
+/** Leaders have names of their own in the group of the locks. */
+export const leaderKind = { ...lockKind, noun: 'leader' };
+
+/** A process whose function threw waits so long before it queues again, in milliseconds. */
+const pauseMillis = 1000;
+
+/**
+ * Runs a function in one of the processes that make this call. If that process dies or is cut off, the next one runs it.
+ * The process still leads after the function has returned. If the function throws, the log says so and the lead moves on.
+ *
+ * @example
+ * ```ts
+ * whileLeader(system, 'reminders', ({ signal }) => {
+ *   const timer = setInterval(() => console.log('in one process only'), 60_000);
+ *   signal.addEventListener('abort', () => clearInterval(timer));
+ * });
+ * ```
+ */
+export function whileLeader(
+  parent: Ref<never>,
+  name: string,
+  f: (lead: Lead) => unknown,
+  options: LeaderOptions = {},
+): Candidacy {
+  checkFunction('the third argument of whileLeader', f);
+  checkOptions('whileLeader', options, ['replica']);
+  return new Candidate(parent, name, f, options);
+}
+
+class Candidate extends Handle<LockState> implements Candidacy {
+  readonly #f: (lead: Lead) => unknown;
+  #use: Use | undefined;
+  #term: Promise<void> | undefined;
+  #hasResigned = false;
+
+  constructor(parent: Ref<never>, name: string, f: (lead: Lead) => unknown, options: LeaderOptions) {
+    super(leaderKind, parent, name, options);
+    this.#f = f;
+    this.during((why) => {
+      this.#hasResigned = true;
+      this.#use?.lose(why);
+    });
+    this.#stand();
+  }
+
+  get isLeader(): boolean {
+    return this.#use !== undefined && this.#use.loss === undefined;
+  }
+
+  protected override async settled(): Promise<void> {
+    await this.#term;
+  }
+
+  #stand(): void {
+    if (this.#hasResigned || this.link.over) return;
+    const claims = claimsOf(this.link);
+    const resolve = (use: Use) => void (this.#term = this.#lead(use));
+    const settler = this.untilClosed(none, { resolve, reject: ignore }, () => {
+      claims.withdraw(ticket);
+      return false;
+    });
+    const ticket: number = claims.claim({ name: this.title, permits: 1, isTry: false, mode: 'queue', settler });
+  }
+
+  async #lead(use: Use): Promise<void> {
+    const { signal, grant } = use;
+    const ended = new Promise((resolve) => signal.addEventListener('abort', resolve));
+    let pause = 0;
+    this.#use = use;
+    try {
+      await this.#f({ signal, term: grant.fence });
+      await ended;
+    } catch (cause) {
+      const why = `${this.title} gives up the lead, because its function threw ${thrownText(cause)}`;
+      if (!signal.aborted) this.env.warn('leader', why);
+      pause = signal.aborted ? 0 : pauseMillis;
+      use.lose(new Error(why, { cause }));
+    }
+    await claimsOf(this.link).release(use);
+    this.env.after(pause, () => this.#stand());
+  }
+}

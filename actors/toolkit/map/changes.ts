@@ -1,0 +1,42 @@
+/** The changes of a map as an observable. */
+import { Observable } from 'rxjs';
+import type { Handle } from '../link/handle.js';
+import type { Listener } from '../link/link.js';
+import type { Change, Entry, MapState } from './state.js';
+import type { MapChange } from './types.js';
+
+/** The changes that this process applies from now on. Completes when the map is closed. */
+export function changesOf<Value>(map: Handle<MapState>): Observable<MapChange<Value>> {
+  const { link, env } = map;
+  return new Observable((subscriber) => {
+    map.admit('queue');
+    let known = link.machine;
+    const notice = ([kind, now, old]: Change) => {
+      const change = { kind, key: (now ?? old)?.key, value: now?.read(env.codec), old: old?.read(env.codec) };
+      subscriber.next(change as MapChange<Value>);
+    };
+    const opened = () => {
+      const before = known?.entries ?? new Map<string, Entry>();
+      known = link.machine as MapState;
+      for (const change of differences(before, known.entries, env.now())) notice(change);
+    };
+    const listener: Listener = { notice, opened, failed: (why) => subscriber.error(why) };
+    link.listeners.add(listener);
+    link.observers += 1;
+    subscriber.add(map.during(() => subscriber.complete()));
+    return () => {
+      link.listeners.delete(listener);
+      link.observers -= 1;
+    };
+  });
+}
+
+function* differences(before: MapState['entries'], after: MapState['entries'], now: number): Iterable<Change> {
+  for (const [key, old] of before) {
+    if (!after.has(key)) yield [old.expiresAt > 0 && old.expiresAt <= now ? 'expired' : 'deleted', undefined, old];
+  }
+  for (const [key, entry] of after) {
+    const old = before.get(key);
+    if (old?.version !== entry.version) yield ['set', entry, old];
+  }
+}

@@ -1,0 +1,267 @@
+/** The replicated state of one shared map. */
+import type { Codec, SummaryTable } from '../../index.js';
+import { Heap, place } from '../base/heap.js';
+import { freeze, type Packed, sizeOf, unpack } from '../base/packing.js';
+import { dueMax, type Full, type Machine, nextStamp, rowsOf, type Saved, type Turn } from '../link/machine.js';
+
+/** How much a map may hold. */
+export interface Bounds {
+  readonly maxEntries: number;
+  readonly maxBytes: number;
+  readonly whenFull: 'refuse' | 'evict';
+}
+
+/** Keys with their values. */
+export type Pairs = readonly (readonly [key: string, data: Packed])[];
+
+/** An entry in a message. */
+export type Row = readonly [key: string, data: Packed, version: number, expiresAt: number];
+
+/** A `ttl` of 0 means for ever; null keeps the entry's end. */
+type Op =
+  | readonly ['set', key: string, data: Packed, ttl: number]
+  | readonly ['replace', key: string, data: Packed, ttl: number | null, version: number]
+  | readonly ['add', key: string, by: number, ttl: number]
+  | readonly ['touch', key: string, ttl: number]
+  | readonly ['many' | 'seed', pairs: Pairs, ttl: number]
+  | readonly ['delete' | 'get', key: string]
+  | readonly ['clear' | 'count']
+  | readonly ['bound', bounds: Bounds];
+
+/** What has happened to a key. */
+export type Change = readonly [
+  kind: 'set' | 'deleted' | 'expired' | 'evicted',
+  now?: Entry | undefined,
+  old?: Entry | undefined,
+];
+
+const agePlace = Symbol('place by age');
+
+/** One version of a key's value. It never changes, so a snapshot needs no copy of it. */
+export class Entry {
+  [place] = -1;
+  [agePlace] = -1;
+  #value: unknown;
+
+  constructor(
+    readonly key: string,
+    readonly data: Packed,
+    readonly version: number,
+    /** 0 for never. */
+    readonly expiresAt: number,
+  ) {}
+
+  get row(): Row {
+    return [this.key, this.data, this.version, this.expiresAt];
+  }
+
+  get bytes(): number {
+    return this.key.length + sizeOf(this.data);
+  }
+
+  /** The value. Readers share it if it can be frozen; otherwise each gets a copy. */
+  read(codec: Codec): unknown {
+    if (this.#value !== undefined) return this.#value;
+    const value = unpack(codec, this.data);
+    if (freeze(value)) this.#value = value;
+    return value;
+  }
+}
+
+const byEnd = () =>
+  new Heap<Entry>(place, (one, other) => (one.expiresAt - other.expiresAt || one.version - other.version) < 0);
+const byAge = () => new Heap<Entry, typeof agePlace>(agePlace, (one, other) => one.version < other.version);
+
+/** See the top of this file. */
+export class MapState implements Machine<Op, Change> {
+  readonly entries = new Map<string, Entry>();
+  bytes = 0;
+  version = 0;
+  isSeeded = false;
+  bounds: Bounds = { maxEntries: Infinity, maxBytes: Infinity, whenFull: 'refuse' };
+  #byEnd = byEnd();
+  /** Only a map that evicts has this. */
+  #byAge: ReturnType<typeof byAge> | undefined;
+
+  apply(op: Op, _session: string, turn: Turn<Change>): unknown {
+    switch (op[0]) {
+      case 'set':
+        return this.#write(op[1], op[2], endOf(op[3], turn), this.#find(op[1], turn), turn);
+      case 'replace': {
+        const [, key, data, ttl, version] = op;
+        const old = this.#find(key, turn);
+        if ((old?.version ?? 0) !== version) return false;
+        return this.#write(key, data, ttl === null ? (old?.expiresAt ?? 0) : endOf(ttl, turn), old, turn) ?? true;
+      }
+      case 'add':
+        return this.#increment(op[1], op[2], op[3], turn);
+      case 'touch': {
+        const old = this.#find(op[1], turn);
+        if (old) this.#put(old.key, old.data, endOf(op[2], turn), old, turn);
+        return old !== undefined;
+      }
+      case 'many':
+        return this.#writeAll(op[1], op[2], turn);
+      case 'seed':
+        return this.#seed(op[1], op[2], turn);
+      case 'delete': {
+        const old = this.#find(op[1], turn);
+        if (old) this.#remove(old, 'deleted', turn);
+        return old !== undefined;
+      }
+      case 'get':
+        return this.#find(op[1], turn)?.row;
+      case 'count':
+        return this.entries.size;
+      case 'clear':
+        return this.#clear(turn);
+      case 'bound':
+        return this.#bound(op[1]);
+    }
+  }
+
+  advance(turn: Turn<Change>): void {
+    for (let count = 0; count < dueMax; count++) {
+      const { first } = this.#byEnd;
+      if (!first || first.expiresAt > turn.time) return;
+      this.#remove(first, 'expired', turn);
+    }
+  }
+
+  due(): number | undefined {
+    return this.#byEnd.first?.expiresAt;
+  }
+
+  save(): Saved {
+    const { version, isSeeded, bounds } = this;
+    return { head: { version, isSeeded, bounds }, rows: rowsOf([...this.entries.values()], ({ row }) => row) };
+  }
+
+  loadHead({ version, isSeeded, bounds }: Pick<MapState, 'version' | 'isSeeded' | 'bounds'>): void {
+    this.version = version;
+    this.isSeeded = isSeeded;
+    this.#bound(bounds);
+  }
+
+  loadRow(row: Row): void {
+    this.#insert(new Entry(...row));
+  }
+
+  summary(): SummaryTable[] {
+    return [
+      {
+        title: 'Map',
+        columns: ['entries', 'bytes', 'with ttl'],
+        rows: [[this.entries.size, this.bytes, this.#byEnd.size]],
+      },
+    ];
+  }
+
+  /** The entry of a key, unless its time is up. */
+  #find(key: string, turn: Turn<Change>): Entry | undefined {
+    const entry = this.entries.get(key);
+    if (!entry || entry.expiresAt === 0 || entry.expiresAt > turn.time) return entry;
+    this.#remove(entry, 'expired', turn);
+    return undefined;
+  }
+
+  /** Returns null if the entry is not a number. */
+  #increment(key: string, by: number, ttl: number, turn: Turn<Change>): number | Full | null {
+    const old = this.#find(key, turn);
+    const before = old?.data ?? 0;
+    if (typeof before !== 'number') return null;
+    return this.#write(key, before + by, old?.expiresAt ?? endOf(ttl, turn), old, turn) ?? before + by;
+  }
+
+  #write(key: string, data: Packed, end: number, old: Entry | undefined, turn: Turn<Change>): Full | undefined {
+    const bytes = key.length + sizeOf(data);
+    const full = this.#refusal(old ? 0 : 1, bytes - (old?.bytes ?? 0), bytes);
+    if (!full) this.#put(key, data, end, old, turn);
+    return full;
+  }
+
+  /** Writes all pairs or none. Their keys differ. */
+  #writeAll(pairs: Pairs, ttl: number, turn: Turn<Change>): Full | undefined {
+    let [moreEntries, moreBytes, largest] = [0, 0, 0];
+    for (const [key, data] of pairs) {
+      const old = this.#find(key, turn);
+      const bytes = key.length + sizeOf(data);
+      moreEntries += old ? 0 : 1;
+      moreBytes += bytes - (old?.bytes ?? 0);
+      largest = Math.max(largest, bytes);
+    }
+    const full = this.#refusal(moreEntries, moreBytes, largest);
+    if (!full) for (const [key, data] of pairs) this.#put(key, data, endOf(ttl, turn), this.entries.get(key), turn);
+    return full;
+  }
+
+  #seed(pairs: Pairs, ttl: number, turn: Turn<Change>): Full | undefined {
+    if (this.isSeeded) return undefined;
+    const missing = pairs.filter(([key]) => !this.#find(key, turn));
+    const full = this.#writeAll(missing, ttl, turn);
+    this.isSeeded = !full;
+    return full;
+  }
+
+  #refusal(moreEntries: number, moreBytes: number, largest: number): Full | undefined {
+    const { maxEntries, maxBytes, whenFull } = this.bounds;
+    const refuses = whenFull === 'refuse';
+    if (largest > maxBytes || (refuses && moreBytes > 0 && this.bytes + moreBytes > maxBytes)) {
+      return { option: 'maxBytes', limit: maxBytes };
+    }
+    const isOver = refuses && moreEntries > 0 && this.entries.size + moreEntries > maxEntries;
+    return isOver ? { option: 'maxEntries', limit: maxEntries } : undefined;
+  }
+
+  #put(key: string, data: Packed, end: number, old: Entry | undefined, turn: Turn<Change>): void {
+    this.version = nextStamp(this.version, turn.time);
+    const entry = new Entry(old?.key ?? key, data, this.version, end);
+    if (old) this.#unindex(old);
+    this.#insert(entry);
+    turn.emit?.(['set', entry, old]);
+    const { maxEntries, maxBytes } = this.bounds;
+    while (this.#byAge?.first && (this.entries.size > maxEntries || this.bytes > maxBytes)) {
+      this.#remove(this.#byAge.first, 'evicted', turn);
+    }
+  }
+
+  #insert(entry: Entry): void {
+    this.entries.set(entry.key, entry);
+    this.bytes += entry.bytes;
+    if (entry.expiresAt > 0) this.#byEnd.add(entry);
+    this.#byAge?.add(entry);
+  }
+
+  #unindex(entry: Entry): void {
+    this.bytes -= entry.bytes;
+    if (entry.expiresAt > 0) this.#byEnd.remove(entry);
+    this.#byAge?.remove(entry);
+  }
+
+  #remove(entry: Entry, why: Change[0], turn: Turn<Change>): void {
+    this.entries.delete(entry.key);
+    this.#unindex(entry);
+    turn.emit?.([why, undefined, entry]);
+  }
+
+  #clear({ emit }: Turn<Change>): void {
+    if (emit) for (const entry of this.entries.values()) emit(['deleted', undefined, entry]);
+    this.entries.clear();
+    this.bytes = 0;
+    this.#byEnd = byEnd();
+    this.#byAge &&= byAge();
+  }
+
+  #bound(bounds: Bounds): void {
+    this.bounds = bounds;
+    if (bounds.whenFull === 'refuse') this.#byAge = undefined;
+    else if (!this.#byAge) {
+      this.#byAge = byAge();
+      for (const entry of this.entries.values()) this.#byAge.add(entry);
+    }
+  }
+}
+
+function endOf(ttl: number, { time }: Turn<Change>): number {
+  return ttl === 0 ? 0 : time + ttl;
+}

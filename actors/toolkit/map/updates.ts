@@ -1,0 +1,115 @@
+/**
+ * `update`: read, compute, compare and set, until it wins. The updates of one key in one process take turns and share one
+ * write, so a thousand of them do not compete with each other.
+ */
+import { invalid } from '../base/checks.js';
+import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
+import type { WaitOptions } from '../base/types.js';
+import { limited, type Settler } from '../base/waiting.js';
+import type { Handle } from '../link/handle.js';
+import type { Full } from '../link/machine.js';
+import type { MapState, Row } from './state.js';
+
+interface Update {
+  readonly f: (old: unknown) => unknown;
+  readonly ttl: number | null;
+  readonly settler: Settler<unknown>;
+  stage: 'waiting' | 'sent' | 'over';
+  result?: unknown;
+}
+
+/** So many updates share a write at most. */
+const sharingMax = 1000;
+
+/** The updates of one map object that have not won yet. */
+export class Updates {
+  readonly #byKey = new Map<string, Update[]>();
+  /** One promise for each key that has updates. */
+  readonly working = new Set<Promise<void>>();
+
+  constructor(private readonly map: Handle<MapState>) {}
+
+  add(key: string, f: Update['f'], ttl: number | null, options: WaitOptions, settler: Settler<unknown>): void {
+    const giveUp = (): boolean => {
+      const wasSent = update.stage === 'sent';
+      update.stage = 'over';
+      return wasSent;
+    };
+    const update: Update = { f, ttl, stage: 'waiting', settler: limited(this.map, options, settler, giveUp) };
+    const queue = this.#byKey.get(key) ?? [];
+    queue.push(update);
+    if (this.#byKey.has(key)) return;
+    this.#byKey.set(key, queue);
+    const work: Promise<void> = this.#work(key, queue).then(() => void this.working.delete(work));
+    this.working.add(work);
+  }
+
+  async #work(key: string, queue: Update[]): Promise<void> {
+    while (queue.length > 0) await this.#win(key, queue.splice(0, sharingMax));
+    this.#byKey.delete(key);
+  }
+
+  async #win(key: string, updates: readonly Update[]): Promise<void> {
+    try {
+      let outcome = await this.#try(key, updates);
+      while (outcome === false) outcome = await this.#try(key, updates);
+      // only the updates that do not fit may fail
+      if (outcome !== true && updates.length > 1) for (const update of updates) await this.#win(key, [update]);
+      else this.map.unlessFull(outcome);
+    } catch (error) {
+      for (const { settler } of updates) settler.reject(error);
+    }
+  }
+
+  /**
+   * Returns false if the updates have to be tried again. What a function throws counts only once the value that it saw
+   * has proved to be the latest.
+   */
+  async #try(key: string, all: readonly Update[]): Promise<boolean | Full> {
+    const { link, env } = this.map;
+    const isLocal = link.machine !== undefined && link.isCurrent;
+    const row = isLocal ? link.machine?.entries.get(key)?.row : await this.#fetch(key);
+    const updates = all.filter(({ stage }) => stage !== 'over');
+    const thrown = new Map<Update, unknown>();
+    let data = row?.[1];
+    let ttl: number | null = null;
+    for (const update of updates) {
+      try {
+        const result = update.f(data === undefined ? undefined : unpack(env.codec, data));
+        update.result = result instanceof Promise ? await result : result;
+        data = this.#pack(key, update.result);
+        ttl = update.ttl ?? ttl;
+      } catch (error) {
+        thrown.set(update, error);
+      }
+    }
+    if (updates.length === 0) return true;
+    if (updates.some(({ stage }) => stage === 'over')) return false;
+    for (const update of updates) update.stage = 'sent';
+    const outcome = await this.#commit(key, thrown.size < updates.length ? data : undefined, ttl, row?.[2] ?? 0);
+    for (const update of updates) {
+      if (update.stage === 'sent') update.stage = 'waiting';
+      if (outcome !== true) continue;
+      if (thrown.has(update)) update.settler.reject(thrown.get(update));
+      else update.settler.resolve(update.result);
+    }
+    return outcome;
+  }
+
+  #pack(key: string, value: unknown): Packed {
+    if (value === undefined) throw invalid('the result of the function of update', 'the new value', value);
+    const data = pack(this.map.env.codec, value);
+    this.map.link.measure(['replace', key, data], key.length + sizeOf(data));
+    return data;
+  }
+
+  /** Writes if the entry still has this version. Without `data` it only compares. */
+  async #commit(key: string, data: Packed | undefined, ttl: number | null, version: number): Promise<boolean | Full> {
+    if (data === undefined) return ((await this.#fetch(key))?.[2] ?? 0) === version;
+    return this.map.link.call(['replace', key, data, ttl, version], key.length + sizeOf(data), this.map.mode);
+  }
+
+  #fetch(key: string): Promise<Row | undefined> {
+    return this.map.link.call(['get', key], key.length, this.map.mode);
+  }
+}

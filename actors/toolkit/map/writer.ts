@@ -1,0 +1,193 @@
+/** The calls of a map that go through its group. */
+import type { Ref } from 'nact';
+import { type Codec, InvalidOption } from '../../index.js';
+import { checkChoice, checkCount, checkFunction, checkKey, checkMillis, invalid } from '../base/checks.js';
+import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
+import type { WaitOptions } from '../base/types.js';
+import { checkWait, none, waitNames } from '../base/waiting.js';
+import { checkedEnvironment, Handle } from '../link/handle.js';
+import type { Full } from '../link/machine.js';
+import { type Bounds, MapState, type Pairs, type Row } from './state.js';
+import type { MapEntry, MapWriter, SharedMapOptions, WriteOptions } from './types.js';
+import { Updates } from './updates.js';
+
+const kind = { noun: 'map', create: () => new MapState() };
+const writeNames = [...waitNames, 'ttl'];
+/** The most that one step of `setMany` writes. */
+const stepEntries = 1000;
+const stepSize = 1024 * 1024;
+
+/** Entries that are written in one step. */
+interface Part {
+  readonly pairs: Pairs;
+  readonly size: number;
+}
+
+/** See the top of this file. */
+export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> {
+  readonly #ttl: number | null;
+  readonly #updates: Updates = new Updates(this);
+  /** Set if the initial entries did not fit. */
+  #unseeded: Full | undefined;
+
+  constructor(parent: Ref<never>, name: string, options: SharedMapOptions<Value>) {
+    const { initial = [], durable = false } = options;
+    const ttl = ttlOf(options.ttl);
+    const bounds = boundsOf(options);
+    const [seed] = partsOf(checkedEnvironment('map', parent, name).codec, initial, Infinity, Infinity);
+    super(kind, parent, name, options, durable);
+    this.#ttl = ttl;
+    try {
+      this.#introduce(bounds, seed);
+    } catch (error) {
+      void this.close();
+      throw error;
+    }
+  }
+
+  override async ready(options?: WaitOptions): Promise<void> {
+    await super.ready(options);
+    this.unlessFull(this.#unseeded);
+  }
+
+  async set(key: string, value: Value, options: WriteOptions = none): Promise<void> {
+    const ttl = this.#check('set', key, options) ?? 0;
+    const data = pack(this.env.codec, value);
+    this.unlessFull(await this.call(['set', key, data, ttl], key.length + sizeOf(data), options));
+  }
+
+  async setMany(entries: Iterable<readonly [string, Value]>, options: WriteOptions = none): Promise<void> {
+    const ttl = this.#check('setMany', '', options) ?? 0;
+    const { codec, messageBytesMax } = this.env;
+    const unwanted = new AbortController();
+    const { signal } = unwanted;
+    const write = async () => {
+      for (const { pairs, size } of partsOf(codec, entries, stepEntries, Math.min(stepSize, messageBytesMax / 4))) {
+        if (!signal.aborted) this.unlessFull(await this.call(['many', pairs, ttl], size, { signal }));
+      }
+    };
+    await this.within(options, write(), () => {
+      unwanted.abort();
+      return true;
+    });
+  }
+
+  async replace(key: string, value: Value, version: number, options: WriteOptions = none): Promise<boolean> {
+    const ttl = this.#check('replace', key, options) ?? 0;
+    if (!Number.isSafeInteger(version)) throw invalid('version', 'that of entry(key), or 0 for no entry', version);
+    const data = pack(this.env.codec, value);
+    const size = key.length + sizeOf(data);
+    return this.unlessFull(await this.call<boolean | Full>(['replace', key, data, ttl, version], size, options));
+  }
+
+  update(
+    key: string,
+    f: (old: Value | undefined) => Value | Promise<Value>,
+    options: WriteOptions = none,
+  ): Promise<Value> {
+    return new Promise((resolve, reject) => {
+      const ttl = this.#check('update', key, options);
+      checkFunction('the second argument of update', f);
+      this.admit();
+      this.#updates.add(key, f as (old: unknown) => unknown, ttl, options, { resolve, reject });
+    });
+  }
+
+  async increment(key: string, by = 1, options: WriteOptions = none): Promise<number> {
+    const ttl = this.#check('increment', key, options) ?? 0;
+    if (!Number.isFinite(by)) throw invalid('the amount of increment', 'a finite number', by);
+    const sum = await this.call<number | Full | null>(['add', key, by, ttl], key.length, options);
+    if (sum === null)
+      throw new InvalidOption(`'${key}' of ${this.title} is not a number; set it to one, or use update`);
+    return this.unlessFull(sum);
+  }
+
+  async touch(key: string, options: WriteOptions = none): Promise<boolean> {
+    const ttl = this.#check('touch', key, options);
+    if (ttl === null) throw invalid('the ttl of touch or of its map', 'a number of milliseconds', undefined);
+    return this.call(['touch', key, ttl], key.length, options);
+  }
+
+  async delete(key: string, options: WaitOptions = none): Promise<boolean> {
+    this.#check('delete', key, options, waitNames);
+    return this.call(['delete', key], key.length, options);
+  }
+
+  async clear(options: WaitOptions = none): Promise<void> {
+    checkWait('clear', options);
+    await this.call(['clear'], 0, options);
+  }
+
+  async fetch(key: string, options: WaitOptions = none): Promise<MapEntry<Value> | undefined> {
+    this.#check('fetch', key, options, waitNames);
+    const row = await this.call<Row | undefined>(['get', key], key.length, options);
+    return row && { value: unpack(this.env.codec, row[1]) as Value, version: row[2], expiresAt: row[3] || undefined };
+  }
+
+  protected override async settled(): Promise<void> {
+    if (!this.link.cutOff) await Promise.all(this.#updates.working);
+  }
+
+  /** Checks the arguments of a call, and returns its `ttl`. */
+  #check(owner: string, key: string, options: WriteOptions, known: readonly string[] = writeNames): number | null {
+    checkKey(key);
+    checkWait(owner, options, known);
+    return ttlOf(options.ttl) ?? this.#ttl;
+  }
+
+  /** Tells the group the limits and the initial entries. Each session does so, because the group may have begun anew. */
+  #introduce(bounds: Bounds | undefined, seed: Part | undefined): void {
+    const { link } = this;
+    const seeding = ['seed', seed?.pairs ?? [], this.#ttl ?? 0] as const;
+    link.measure(seeding, seed?.size ?? 0);
+    const seeded = (full: Full | undefined) => {
+      this.#unseeded = full;
+      if (full) this.env.warn('initial entries', `the initial entries of ${this.title} exceed its ${full.option}`);
+    };
+    const opened = () => {
+      if (bounds) link.tell(['bound', bounds], 0);
+      if (seed) link.tell(seeding, seed.size, seeded);
+    };
+    this.listen({ opened });
+  }
+}
+
+/** A `ttl` as the state takes it. */
+function ttlOf(ttl: number | undefined): number | null {
+  if (ttl === undefined) return null;
+  if (ttl === Infinity) return 0;
+  checkMillis('ttl', ttl);
+  return ttl;
+}
+
+function boundsOf(options: SharedMapOptions<unknown>): Bounds | undefined {
+  const { maxEntries = Infinity, maxBytes = Infinity, whenFull = 'refuse' } = options;
+  checkCount('maxEntries', maxEntries);
+  checkCount('maxBytes', maxBytes);
+  checkChoice('whenFull', whenFull, ['refuse', 'evict']);
+  return (options.maxEntries ?? options.maxBytes) === undefined ? undefined : { maxEntries, maxBytes, whenFull };
+}
+
+/** Checks and packs entries, one part at a time. */
+function* partsOf(codec: Codec, entries: Iterable<unknown>, entriesMax: number, sizeMax: number): Iterable<Part> {
+  const wanted = 'pairs of key and value, such as a Map or the result of Object.entries';
+  if (!(Symbol.iterator in Object(entries))) throw invalid('the entries', wanted, entries);
+  const pairs = new Map<string, Packed>();
+  let size = 0;
+  for (const entry of entries) {
+    if (!Array.isArray(entry) || entry.length !== 2) throw invalid('the entries', wanted, entry);
+    const [key, value] = entry as [string, unknown];
+    checkKey(key);
+    const data = pack(codec, value);
+    // the 4 stands for the pair's own bytes in the message
+    const more = key.length + sizeOf(data) + 4;
+    if (pairs.size >= entriesMax || (size > 0 && size + more > sizeMax)) {
+      yield { pairs: [...pairs], size };
+      pairs.clear();
+      size = 0;
+    }
+    pairs.set(key, data);
+    size += more;
+  }
+  if (size > 0) yield { pairs: [...pairs], size };
+}

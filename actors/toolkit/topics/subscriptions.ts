@@ -1,0 +1,83 @@
+/** The subscriptions of one process. After an exclusion each goes on where it was, as far as the messages are kept. */
+import type { Link, Listener } from '../link/link.js';
+import { onePerLink } from '../link/registry.js';
+import { Patterns } from './patterns.js';
+import type { Backlog, Post, TopicState } from './state.js';
+
+/** One subscriber. */
+export interface Subscription {
+  readonly pattern: string;
+  readonly last: number;
+  /** The subscriber has had what it wants up to this number. Undefined until it has begun. */
+  after: number | undefined;
+  next(post: Post): void;
+  gap(): void;
+  fail(why: Error): void;
+}
+
+class Subscriptions implements Listener {
+  readonly #byPattern = new Map<string, Set<Subscription>>();
+  /** The subscriptions that have had their backlog in this session. */
+  #live = new Patterns<Subscription>();
+
+  constructor(private readonly link: Link<TopicState>) {
+    link.listeners.add(this);
+  }
+
+  add(subscription: Subscription): void {
+    const { pattern } = subscription;
+    this.#byPattern.set(pattern, (this.#byPattern.get(pattern) ?? new Set<Subscription>()).add(subscription));
+    this.link.observers += 1;
+    this.#begin(subscription);
+  }
+
+  delete(subscription: Subscription): void {
+    const { pattern } = subscription;
+    const alike = this.#byPattern.get(pattern);
+    if (!alike?.delete(subscription)) return;
+    this.link.observers -= 1;
+    this.#live.delete(pattern, subscription);
+    if (alike.size > 0) return;
+    this.#byPattern.delete(pattern);
+    if (!this.link.machine) this.link.tell(['unsubscribe', pattern], pattern.length);
+  }
+
+  opened(): void {
+    this.#live = new Patterns();
+    for (const subscription of this.#all()) this.#begin(subscription);
+  }
+
+  notice(post: Post): void {
+    this.#live.match(post[1], (subscription) => {
+      if (post[0] <= (subscription.after ?? 0)) return;
+      subscription.after = post[0];
+      subscription.next(post);
+    });
+  }
+
+  failed(why: Error): void {
+    if (this.link.over) for (const subscription of this.#all()) subscription.fail(why);
+  }
+
+  #all(): Subscription[] {
+    return [...this.#byPattern.values()].flatMap((alike) => [...alike]);
+  }
+
+  #begin(subscription: Subscription): void {
+    const { link } = this;
+    const { pattern, last, after } = subscription;
+    const start = after === undefined ? { last } : { after };
+    const take = ({ posts, number, hasGap }: Backlog) => {
+      if (!this.#byPattern.get(pattern)?.has(subscription)) return;
+      subscription.after = number;
+      this.#live.add(pattern, subscription);
+      if (hasGap) subscription.gap();
+      for (const post of posts) subscription.next(post);
+    };
+    if (link.machine) take(link.machine.backlog(pattern, start));
+    else link.tell(['subscribe', pattern, start, link.env.messageBytesMax / 4], pattern.length, take);
+  }
+}
+
+/** The subscriptions of a process. */
+export const subscriptionsOf = onePerLink((link: Link<TopicState>) => new Subscriptions(link));

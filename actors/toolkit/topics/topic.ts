@@ -1,0 +1,151 @@
+/** `topic`, and a topic as its users see it. */
+import type { Ref } from 'nact';
+import { Observable } from 'rxjs';
+import { checkCount, checkFunction, checkOptions, invalid } from '../base/checks.js';
+import { thrownText } from '../base/errors.js';
+import { pack, sizeOf, unpack } from '../base/packing.js';
+import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
+import { checkWait, none } from '../base/waiting.js';
+import { Handle, toolNames } from '../link/handle.js';
+import { isPattern } from './patterns.js';
+import { type Post, TopicState } from './state.js';
+import { type Subscription, subscriptionsOf } from './subscriptions.js';
+
+/**
+ * Options of {@link topic}. The publisher's limits decide what is kept. All topics together keep 64 MiB at most.
+ *
+ * @example
+ * ```ts
+ * const latestOnly: TopicOptions = { keep: 1 };
+ * await topic<number>(system, 'prices.tea', latestOnly).publish(3);
+ * ```
+ */
+export interface TopicOptions extends ToolOptions {
+  /** How many messages the topic keeps for later subscribers. Default 100. */
+  readonly keep?: number | undefined;
+  /** How many bytes of messages it keeps. Default 1 MiB. */
+  readonly maxBytes?: number | undefined;
+}
+
+/**
+ * Options of a subscription.
+ *
+ * @example
+ * ```ts
+ * const options: SubscribeOptions = { last: 10, onGap: () => console.log('some news are missing') };
+ * topic<string>(system, 'news').subscribe(options).subscribe(console.log);
+ * ```
+ */
+export interface SubscribeOptions {
+  /** Begins with so many kept messages. Default 0. */
+  readonly last?: number | undefined;
+  /** Called if this process was cut off, and may have missed more than was kept. Default: a warning in the log. */
+  readonly onGap?: (() => void) | undefined;
+}
+
+/**
+ * A topic, or a pattern of topics. All subscribers get the messages of all topics in the same order.
+ *
+ * @example
+ * ```ts
+ * const prices: Topic<number> = topic(system, 'prices.*');
+ * prices.messages().subscribe(({ topic: name, message }) => console.log(name, message));
+ * ```
+ */
+export interface Topic<Message> extends Tool {
+  /**
+   * Sends a message, and resolves when every replica has it. You need not await it: a failure also goes to the log, and
+   * is never an unhandled rejection. Throws at once if the message cannot be encoded.
+   */
+  publish(message: Message, options?: WaitOptions): Promise<void>;
+  /** The messages. Each subscriber gets copies of its own. Completes when this object is closed. */
+  subscribe(options?: SubscribeOptions): Observable<Message>;
+  /** Like `subscribe`, with the name of each message's topic. */
+  messages(options?: SubscribeOptions): Observable<{ readonly topic: string; readonly message: Message }>;
+}
+
+const kind = { noun: 'topic', group: 'tools.topics', create: () => new TopicState() };
+const optionNames = [...toolNames, 'keep', 'maxBytes'];
+
+/**
+ * Opens a topic. Dots part a name into words. To subscribe to many topics, write `*` for one word, or a last `>` for
+ * one or more.
+ *
+ * @example
+ * ```ts
+ * const prices = topic<{ sku: string; price: number }>(system, 'prices');
+ * prices.publish({ sku: 'tea', price: 3 });
+ * prices.subscribe({ last: 10 }).subscribe(console.log); // the last ten first
+ * ```
+ */
+export function topic<Message = unknown>(parent: Ref<never>, name: string, options: TopicOptions = {}): Topic<Message> {
+  checkOptions('topic', options, optionNames);
+  return new OpenTopic(parent, name, options);
+}
+
+class OpenTopic<Message> extends Handle<TopicState> implements Topic<Message> {
+  readonly #keep: number;
+  readonly #maxBytes: number;
+  readonly #isPattern: boolean;
+
+  constructor(parent: Ref<never>, name: string, options: TopicOptions) {
+    const { keep = 100, maxBytes = 1024 * 1024 } = options;
+    checkCount('keep', keep, 0);
+    checkCount('maxBytes', maxBytes, 0);
+    super(kind, parent, name, options);
+    if (/(^|\.)>\./.test(name)) throw invalid('a pattern', "a name with '>' as its last word only", name);
+    this.#keep = keep;
+    this.#maxBytes = maxBytes;
+    this.#isPattern = isPattern(name);
+  }
+
+  publish(message: Message, options: WaitOptions = none): Promise<void> {
+    const { name, env } = this;
+    if (this.#isPattern) throw invalid('the topic of publish', 'a name without wildcards', name);
+    const data = pack(env.codec, message);
+    const published = new Promise<void>((resolve, reject) => {
+      checkWait('publish', options);
+      const op = ['post', name, data, this.#keep, this.#maxBytes] as const;
+      this.send(op, name.length + sizeOf(data), options, { resolve, reject });
+    });
+    published.catch(this.#report);
+    return published;
+  }
+
+  subscribe(options: SubscribeOptions = {}): Observable<Message> {
+    return this.#observe(options, (post) => unpack(this.env.codec, post[2]) as Message);
+  }
+
+  messages(options: SubscribeOptions = {}): Observable<{ topic: string; message: Message }> {
+    return this.#observe(options, (post) => ({ topic: post[1], message: unpack(this.env.codec, post[2]) as Message }));
+  }
+
+  readonly #report = (error: unknown): void => {
+    this.env.warn('publish', `a message to ${this.title} has failed: ${thrownText(error)}`);
+  };
+
+  #observe<T>(options: SubscribeOptions, read: (post: Post) => T): Observable<T> {
+    if (typeof options === 'function') throw invalid('a subscription', 'written as subscribe().subscribe(f)', options);
+    checkOptions('subscribe', options, ['last', 'onGap']);
+    const warn = () => this.env.warn('gap', `a subscriber of ${this.title} may have missed messages`);
+    const { last = 0, onGap = warn } = options;
+    checkCount('last', last, 0);
+    checkFunction('onGap', onGap);
+    return new Observable((subscriber) => {
+      this.admit('queue');
+      const fail = (why: unknown) => subscriber.error(why);
+      const gap = () => {
+        try {
+          onGap();
+        } catch (error) {
+          fail(error);
+        }
+      };
+      const next = (post: Post) => subscriber.next(read(post));
+      const subscription: Subscription = { pattern: this.name, last, after: undefined, next, gap, fail };
+      subscriber.add(this.during(() => subscriber.complete()));
+      subscriptionsOf(this.link).add(subscription);
+      return () => subscriptionsOf(this.link).delete(subscription);
+    });
+  }
+}
