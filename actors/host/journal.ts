@@ -67,6 +67,7 @@ export class Journal {
   #isSyncing = false;
   #hasFailed = false;
   #bytes = 0;
+  #jobs = 0;
   /** Everything that still uses the files. */
   #work: Promise<unknown>;
   #syncing: Promise<void> = Promise.resolve();
@@ -81,9 +82,18 @@ export class Journal {
     this.#work = earlier?.close() ?? Promise.resolve();
   }
 
+  /** True while the files are about to change without another record. */
+  get isBusy(): boolean {
+    return this.#isSyncing || this.#jobs > 0 || this.draft !== undefined;
+  }
+
   /** Runs work on the files after all earlier work. The journal fails if the work does. */
   later(work: () => Promise<void>): void {
-    this.#work = this.#work.then(work).catch((error: unknown) => this.fail(error));
+    this.#jobs += 1;
+    this.#work = this.#work
+      .then(work)
+      .catch((error: unknown) => this.fail(error))
+      .finally(() => (this.#jobs -= 1));
   }
 
   /** Begins a draft, in a new file or at the end of an old log. Drops an earlier draft. */

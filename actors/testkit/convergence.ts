@@ -1,4 +1,5 @@
 /** Checks whether all nodes of a test are at rest and agree, and says what is missing otherwise. */
+import { onAllDisks } from '../../lib/durable/confirming.js';
 import { gauge } from '../../lib/looking/inspect.js';
 import type { Node } from '../../lib/node/node.js';
 import { digestWith } from '../codec/digest.js';
@@ -16,7 +17,7 @@ export function missing(hosts: readonly Host[]): string | undefined {
     const latest = Math.max(...hosts.map((each) => each.life.domain?.number ?? 0));
     if (number !== latest) return `${life.id} is in state ${number} of the domain, others in ${latest}`;
     for (const member of host.members.values()) {
-      const what = missingMember(member, hosts) ?? undelivered(life.core, member.group);
+      const what = missingMember(member, hosts) ?? undelivered(life.core, member.group) ?? unwritten(life.core, member);
       if (what !== undefined) return `${life.id} in '${member.group}': ${what}`;
     }
     const held = Object.entries(gauge(life.core)).find(([, count]) => count > 0);
@@ -66,6 +67,14 @@ function undelivered({ groups }: Node, group: string): string | undefined {
   for (const { pending, heldFifo } of groups.get(group)?.current?.streams ?? [])
     waiting += pending.length + heldFifo.length;
   return waiting > 0 ? `${waiting} multicasts wait for their place in the order` : undefined;
+}
+
+/** What a durable member's disk, or that of another member, still has to do. */
+function unwritten({ groups }: Node, { group, host }: Member): string | undefined {
+  const { keeping, position = 0 } = groups.get(group) ?? {};
+  if (!keeping) return undefined;
+  if (onAllDisks(keeping) < position) return `position ${position} is not on all disks`;
+  return host.disk?.journals.get(group)?.isBusy ? 'it still writes or removes a log' : undefined;
 }
 
 function isSame(some: readonly string[], others: readonly string[]): boolean {

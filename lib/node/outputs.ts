@@ -21,6 +21,7 @@ import {
 } from '../membership/membership.js';
 import type { Decree, DomainState, LeaveCause } from '../membership/state.js';
 import { weightOf } from '../membership/quorum.js';
+import { hasFolder } from '../membership/restart/marks.js';
 import { type Node, log, trace } from '../state/node.js';
 import { addBesides, addSection, byMulticast, overStream, sectionBytesMax, speak, toNode } from '../links/outbox.js';
 import { Writer } from '../wire/bytes.js';
@@ -182,6 +183,7 @@ function traceDomain(node: Node, before: DomainState | null, state: DomainState,
   const { rules } = state;
   const changes = last?.number === state.number ? last.changes : [];
   const dead = changes.flatMap((change) => (change.kind === 'exclude' && change.dead ? [change.node] : []));
+  const folders = state.nodes.filter(hasFolder).map(({ id }) => id);
   trace(node, {
     e: 'view',
     g: '$domain',
@@ -193,6 +195,7 @@ function traceDomain(node: Node, before: DomainState | null, state: DomainState,
     joined: state.nodes.filter(({ joined }) => joined > (before?.number ?? state.number - 1)).map(({ id }) => id),
     left: [...left],
     ...(dead.length > 0 ? { dead } : {}),
+    ...(folders.length > 0 ? { folders } : {}),
     ...(rules.minimumWeight > 0 ? { w: weightOf(state.nodes), wmin: rules.minimumWeight } : {}),
     dom: state.id,
   });

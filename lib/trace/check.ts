@@ -12,6 +12,7 @@ import type { GaugeLimits } from './properties/bounds.js';
 import { bound, drain } from './properties/bounds.js';
 import { causal } from './properties/causality.js';
 import { noCreation, noDuplication, selfDelivery, sendingView, virtualSynchrony } from './properties/delivery.js';
+import { durable, oneHistory } from './properties/durable.js';
 import { afterLeave } from './properties/leaving.js';
 import { letters } from './properties/letters.js';
 import { liveDelivery, liveView } from './properties/liveness.js';
@@ -130,6 +131,8 @@ function checkAll(history: History, options: CheckOptions, positions: Positions)
     drain(history),
     bound(history, options.limits ?? {}),
     afterLeave(history),
+    durable(history),
+    oneHistory(history),
   ];
 }
 

@@ -35,6 +35,8 @@ export const properties = [
   'DRAIN',
   'BOUND',
   'AFTER-LEAVE',
+  'DURABLE',
+  'ONE-HISTORY',
 ] as const;
 
 /**

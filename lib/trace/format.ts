@@ -32,6 +32,8 @@ export type TraceRecord =
       readonly h?: string;
       /** Only for `$domain`: the nodes that left because their deaths are confirmed. */
       readonly dead?: readonly string[];
+      /** Only for `$domain`: the nodes that keep their votes on disk, if any do. */
+      readonly folders?: readonly string[];
       /** Only for `$domain`: the total weight of its nodes, and the minimum, if there is one. */
       readonly w?: number;
       readonly wmin?: number;

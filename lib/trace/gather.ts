@@ -50,6 +50,7 @@ function emptyHistory(run: Run): History {
     afterEnd: [],
     comebacks: [],
     statesOut: [],
+    resumptions: [],
     asks: [],
     answers: [],
     asked: [],
@@ -66,9 +67,12 @@ function take(history: History, process: Process, record: Traced, at: number): v
       return takeSend(history, trackOf(history, process, record.g), record, at);
     case 'xmit':
       return takeXmit(history, trackOf(history, process, record.g), record);
-    case 'stable':
     case 'durable':
+      return takeDurable(history, trackOf(history, process, record.g), record);
     case 'resumed':
+      // it stands before the view with which the membership begins
+      return void history.resumptions.push(record);
+    case 'stable':
       return void stillThere(history, trackOf(history, process, record.g), record);
     case 'view':
       return takeView(history, trackOf(history, process, record.g), record, at);
@@ -242,6 +246,11 @@ function isLate(life: Life, stay: Stay): boolean {
   return !waited || (life.deliveredLast !== null && life.deliveredLast.at > stay.at);
 }
 
+function takeDurable(history: History, track: Track, record: Of<'durable'>): void {
+  const stay = stayIn(track.life, record.v);
+  if (stillThere(history, track, record) && stay !== null) stay.durable = record;
+}
+
 function takeHash(track: Track, record: Of<'hash'>): void {
   track.group.replicated = true;
   stayIn(track.life ?? track.lives.at(-1) ?? null, record.v)?.hashes.push(record);
@@ -400,6 +409,7 @@ function newStay(
     sends: [],
     transmitted: [],
     hashes: [],
+    durable: null,
     covered: false,
     patched: false,
     until: null,
@@ -420,7 +430,7 @@ function viewOf(history: History, group: Group, record: Of<'view'>): View {
   let view = lineage.views.get(record.v);
   if (view === undefined) {
     const ranks = new Map(record.m.map((member, rank) => [member, rank]));
-    view = { lineage, id: record.v, k: record.k, members: record.m, ranks, stays: [], together: [] };
+    view = { lineage, id: record.v, k: record.k, members: record.m, ranks, stays: [], together: [], resumed: null };
     lineage.views.set(record.v, view);
   }
   return view;

@@ -129,6 +129,8 @@ export interface Stay {
    */
   readonly transmitted: Multicast[];
   readonly hashes: Of<'hash'>[];
+  /** The last position that the member has confirmed as durable in the view. */
+  durable: Of<'durable'> | null;
   /** True if the member has got a state that stands for its deliveries here, or still waits for one. */
   covered: boolean;
   /** True if a state replaced the member's own during the stay. Then a part of D(p, v) is in that state. */
@@ -154,6 +156,8 @@ export interface View {
    * BARRIER compare the stays of one group.
    */
   together: Stay[][];
+  /** Set once the history is settled, if a durable group begins or resumes with this view. */
+  resumed: Of<'resumed'> | null;
 }
 
 /** The views of a group within one founding of the domain. */
@@ -284,6 +288,7 @@ export interface History {
   /** Transmissions that belong to `afterEnd` unless a later view shows that the member had come back. */
   readonly comebacks: Comeback[];
   readonly statesOut: Of<'state-out'>[];
+  readonly resumptions: Of<'resumed'>[];
   readonly asks: Of<'ask'>[];
   readonly answers: Answer[];
   readonly asked: Asked[];

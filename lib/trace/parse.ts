@@ -101,6 +101,7 @@ const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, Shape>> } =
     left: 'left',
     h: 'string?',
     dead: 'strings?',
+    folders: 'strings?',
     w: 'number?',
     wmin: 'number?',
     dom: 'string?',

@@ -25,6 +25,10 @@ export function settle(history: History): void {
   for (const comeback of history.comebacks) {
     if (!isBack(comeback)) history.afterEnd.push({ record: comeback.record, other: comeback.over.ended });
   }
+  for (const record of history.resumptions) {
+    const view = history.groups.get(record.g)?.lineages.get(record.dom)?.views.get(record.v);
+    if (view !== undefined) view.resumed = record;
+  }
   for (const stay of history.stays) numberTransmitted(stay);
   for (const lineage of history.lineages) {
     for (const view of lineage.views.values()) view.together = togetherIn(view);
@@ -142,7 +146,7 @@ function epochsOf(lineage: Lineage): View[][] {
   const epochs: View[][] = [];
   let before: View | null = null;
   for (const view of views) {
-    if (before !== null && isCarried(before, view)) epochs.at(-1)!.push(view);
+    if (before !== null && view.resumed === null && isCarried(before, view)) epochs.at(-1)!.push(view);
     else epochs.push([view]);
     before = view;
   }

@@ -468,3 +468,23 @@ function replacedDonor(deliveredAnyway: readonly string[]): Traced[] {
   multicast(w, { g: 'stock', id: 'b#2:1', v: 3, o: 'total', pos: 3 }, [a, b, d]);
   return w.records;
 }
+
+test('folders vote for their dead nodes, and a restart needs a quorum of them', (t) => {
+  const restart = (folders: readonly string[], dead: readonly string[]) => {
+    const w = writing();
+    const view = { e: 'view', g: '$domain', primary: true, prev: null, joined: [], left: [], dom: a } as const;
+    write(w, a, { ...view, v: '1', k: 1, m: [a, b, c], folders });
+    write(w, d, { ...view, v: '2', k: 2, m: [d], dead });
+    return check(w.records).violations.map(({ property }) => property);
+  };
+  t.deepEqual(restart([a, b, c], [b, c]), []);
+  t.deepEqual(restart([a, b, c], [a]), ['PRIMARY-CHAIN']);
+  t.deepEqual(restart([], [a, b, c]), ['PRIMARY-CHAIN']);
+});
+
+test('an operator may give up what was durable', (t) => {
+  const resumingEarly = (forced: boolean) =>
+    goodTrace().map((one) => (one.e === 'resumed' && one.p === b ? { ...one, from: c, fromView: '4', forced } : one));
+  t.false(check(resumingEarly(false)).ok);
+  t.deepEqual(check(resumingEarly(true)).violations, []);
+});

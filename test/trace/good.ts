@@ -2,7 +2,7 @@
  * A run without errors that tries everything once. It has the groups `chat` (plain) and `stock` (replicated), joins
  * with state transfer, all orders with and without uniformity, a queued multicast, asks, a crash and a graceful leave.
  * The clients of a third group, `cart`, ask through its members, of which one crashes before it has replied. Letters
- * pass through nodes that are in none of the groups.
+ * pass through nodes that are in none of the groups. The durable group `books` resumes twice from a log.
  *
  * The tests damage this run in one place each.
  */
@@ -126,10 +126,13 @@ export function goodTrace(): Traced[] {
   chatBeforeJoin(w);
   stockBeforeJoin(w);
   cartBeforeCrash(w);
+  booksAtC(w);
   joinOfD(w);
   crashOfC(w);
+  booksFromLog(w, d, 8, { from: c, fromView: '4', pos: 2 });
   cartAfterCrash(w);
   leaveOfD(w);
+  booksFromLog(w, b, 9, { from: d, fromView: '8', pos: 3 });
   return w.records;
 }
 
@@ -189,6 +192,30 @@ function cartBeforeCrash(w: Writing): void {
   multicast(w, { ...cart, id: 'c#3:2', pos: 2, r: 'a#1:4' }, [b, c]);
   for (const p of [b, c]) write(w, p, { e: 'answered', g: 'cart', r: 'a#1:4' });
   write(w, c, { e: 'tell', to: a, n: 2 });
+}
+
+/** c goes on alone, and delivers more than its disk gets. */
+function booksAtC(w: Writing): void {
+  const [g, o] = ['books', 'total'] as const;
+  const initial = { from: null, fromView: null, fromDom: null };
+  write(w, c, { e: 'resumed', g, v: '3', dom: a, pos: 0, ...initial, forced: false });
+  install(w, { g, k: 3, m: [c, a], prev: null, joined: [c, a] });
+  multicast(w, { g, o, v: 3, id: 'c#3:1', pos: 1, r: 'e#5:1' }, [c, a]);
+  write(w, c, { e: 'durable', g, v: '3', pos: 1 });
+  multicast(w, { g, o, v: 3, id: 'c#3:2', pos: 2 }, [c, a]);
+  write(w, a, { e: 'left', g });
+  install(w, { g, k: 4, m: [c], prev: 3, left: [[a, 'left']] });
+  write(w, c, { e: 'durable', g, v: '4', pos: 2 });
+  multicast(w, { g, o, v: 4, id: 'c#3:3', pos: 3, r: 'e#5:2' }, [c]);
+}
+
+/** A lone member resumes. It gets the request that c did not write: d has to apply it, and b must not. */
+function booksFromLog(w: Writing, p: string, k: number, log: { from: string; fromView: string; pos: number }): void {
+  const [g, v, pos] = ['books', String(k), log.pos + 1];
+  write(w, p, { e: 'resumed', g, v, dom: a, ...log, fromDom: a, forced: false });
+  install(w, { g, k, m: [p], prev: null, joined: [p], left: [[log.from, 'failed']] });
+  multicast(w, { g, o: 'total', v: k, id: `${p}:1`, pos, r: 'e#5:2', repeated: p === b }, [p]);
+  write(w, p, { e: 'durable', g, v, pos });
 }
 
 function joinOfD(w: Writing): void {

@@ -449,6 +449,33 @@ const mutants: readonly Mutant[] = [
       return records.toSpliced(at, 0, { e: 'excluded', v: '8', why: 'not heard', t: 1, p: d });
     },
   },
+  { property: 'DURABLE', what: 'a log that is too short', mutate: alter('durable', { p: c, v: '4' }, { pos: 3 }) },
+  { property: 'DURABLE', what: 'a member is not waited for', mutate: drop('view', { p: a, g: 'books' }) },
+  { property: 'DURABLE', what: 'a member lacks the position', mutate: drop('deliver', { p: a, g: 'books', pos: 1 }) },
+  {
+    property: 'DURABLE',
+    what: 'a log that is long enough, with another multicast',
+    mutate: (records) =>
+      alter(
+        'resumed',
+        { p: d },
+        { from: a, fromView: '3' },
+      )(alter('deliver', { p: a, g: 'books', pos: 2 }, { id: 'a#1:1' })(records)),
+  },
+  { property: 'ONE-HISTORY', what: 'a fork', mutate: alter('resumed', { p: b }, { from: c, fromView: '4' }) },
+  { property: 'ONE-HISTORY', what: 'a position that never was', mutate: alter('resumed', { p: b }, { pos: 4 }) },
+  {
+    property: 'ONE-HISTORY',
+    what: 'the initial state again',
+    mutate: alter('resumed', { p: b }, { from: null, fromView: null, fromDom: null, pos: 0 }),
+  },
+  { property: 'ONE-HISTORY', what: 'a resumption beside a state', mutate: alter('resumed', { p: c }, { v: '4' }) },
+  { property: 'TOTAL', what: 'a gap after the log', mutate: alter('deliver', { p: b, g: 'books' }, { pos: 5 }) },
+  {
+    property: 'ONCE',
+    what: 'a request of the log is applied again',
+    mutate: alter('deliver', { p: b, g: 'books' }, { repeated: false }),
+  },
 ];
 
 test('every property has a mutant', (t) => {

@@ -4,14 +4,14 @@
  *
  * The rule holds along every line of states. A joiner gets its state from a donor, so everything that the donor had
  * applied before counts as applied by the joiner. If all members that had a state are gone, the group is founded anew,
- * and a new line begins.
+ * and a new line begins, unless it resumes from a log.
  */
 import type { Finding } from '../finding.js';
 import { finding, violate } from '../finding.js';
 import type { Group, History, Life, Of, Serving } from '../history.js';
 import { domainGroup } from '../history.js';
 import type { Origins } from '../origins.js';
-import { createOrigins, isInState, originsOf } from '../origins.js';
+import { createOrigins, holds, isInState, originsOf } from '../origins.js';
 
 /**
  * ONCE: a member applies a request at most once, counting the members from which it has its state. All members agree
@@ -67,7 +67,7 @@ function checkApplications(found: Finding, origins: Origins, request: string, se
   for (const [life, { record }] of applied) {
     for (const origin of originsOf(origins, life)) {
       const before = applied.get(origin.life);
-      if (before === undefined || before.stay.view.k >= origin.before) continue;
+      if (before === undefined || !holds(origin, before)) continue;
       violate(found, `${record.p} applies request ${request}, which its state contains`, before.record, record);
       break;
     }

@@ -64,6 +64,7 @@ export function total(history: History): Finding {
 
 /** The position that the group has reached when it installs a view. */
 function baseOf(found: Finding, lineage: Lineage, view: View, ends: Int32Array): number {
+  if (view.resumed !== null) return view.resumed.pos;
   let first: Stay | null = null;
   for (const stay of view.stays) {
     const { previous } = stay;

@@ -102,7 +102,8 @@ export function primaryUniqueness(history: History): Finding {
 
 /**
  * PRIMARY-CHAIN: each primary state of the domain keeps a quorum of the state before it, not counting graceful leavers
- * and the confirmed dead. It also keeps the minimum weight, if the state before had it.
+ * and the confirmed dead. It also keeps the minimum weight, if the state before had it. After a restart, folders
+ * stand in for their dead nodes.
  */
 export function primaryChain(history: History): Finding {
   const found = finding('PRIMARY-CHAIN');
@@ -113,7 +114,7 @@ export function primaryChain(history: History): Finding {
       const before = byNumber.get(view.k - 1);
       if (before === undefined) continue;
       found.held += 1;
-      if (!keepsQuorum(before, view)) {
+      if (!keepsQuorum(before, view) && !isRollCall(before, view)) {
         const sentence = `state ${view.k} of the domain keeps no quorum of state ${before.k}`;
         violate(found, sentence, before.stays[0]?.record, view.stays[0]?.record);
       }
@@ -148,7 +149,18 @@ function keepsQuorum(before: View, view: View): boolean {
     for (const member of record.dead ?? []) leavers.add(member);
   }
   const counted = before.members.filter((member) => !leavers.has(member));
-  const stay = counted.filter((member) => view.ranks.has(member));
+  return isQuorum(counted, (member) => view.ranks.has(member));
+}
+
+/** True if the nodes that stay are a quorum of the whole state together with the dead that have left folders. */
+function isRollCall(before: View, view: View): boolean {
+  const folders = before.stays[0]?.record.folders ?? [];
+  const voters = (view.stays[0]?.record.dead ?? []).filter((member) => folders.includes(member));
+  return voters.length > 0 && isQuorum(before.members, (member) => view.ranks.has(member) || voters.includes(member));
+}
+
+function isQuorum(counted: readonly string[], isAmong: (member: string) => boolean): boolean {
+  const stay = counted.filter(isAmong);
   if (2 * stay.length === counted.length) return counted[0] !== undefined && stay[0] === counted[0];
   return 2 * stay.length > counted.length;
 }

@@ -1,0 +1,60 @@
+/**
+ * The generations of a durable group. One begins each time the group resumes, and goes on from a log of an earlier one.
+ * So they form a tree, across all foundings of the domain.
+ */
+import type { Group, Of, Stay, View } from './history.js';
+
+/** The views of a durable group from one resumption up to the next. */
+export interface Generation {
+  readonly views: readonly View[];
+  /** Null if the founder's trace is missing. */
+  readonly resumed: Of<'resumed'> | null;
+  /** The generation that wrote the log. Null with the initial state, and if the traces do not show it. */
+  parent: Generation | null;
+  /** The last confirmation: that of the highest position in the latest view. */
+  readonly durable: Of<'durable'> | null;
+}
+
+/** The generations of a settled group, for each founding in their order. */
+export function generationsOf(group: Group): Generation[][] {
+  const foundings = [...group.lineages.values()].map(({ epochs }) => epochs.map(generationOf));
+  const byView = new Map(foundings.flat().flatMap((one) => one.views.map((view) => [view, one] as const)));
+  for (const generation of foundings.flat()) {
+    const view = generation.resumed && lastViewInLog(group, generation.resumed);
+    generation.parent = (view && byView.get(view)) ?? null;
+  }
+  return foundings;
+}
+
+function generationOf(views: readonly View[]): Generation {
+  let durable: Of<'durable'> | null = null;
+  for (const stay of views.flatMap(({ stays }) => stays)) {
+    if (stay.durable !== null && stay.durable.pos >= (durable?.pos ?? 0)) durable = stay.durable;
+  }
+  return { views, resumed: views[0]?.resumed ?? null, parent: null, durable };
+}
+
+/** The view in which the log of a resumption ends, if the traces show it. */
+export function lastViewInLog(group: Group, { fromDom, fromView }: Of<'resumed'>): View | undefined {
+  return fromDom === null || fromView === null ? undefined : group.lineages.get(fromDom)?.views.get(fromView);
+}
+
+/** The stay in which the log of a resumption was written last, if the traces show it. */
+export function writerOf(group: Group, resumed: Of<'resumed'>): Stay | undefined {
+  return lastViewInLog(group, resumed)?.stays.find(({ record }) => record.p === resumed.from);
+}
+
+/**
+ * The nearest ancestor that has confirmed something, or else the first ancestor. An operator's force begins a new line.
+ * A generation without an ancestor is its own anchor.
+ */
+export function anchorOf(generation: Generation): Generation {
+  const seen = new Set<Generation>();
+  let at = generation;
+  while (at.parent !== null && at.resumed?.forced === false && !seen.has(at)) {
+    seen.add(at);
+    at = at.parent;
+    if (at.durable !== null) break;
+  }
+  return at;
+}
