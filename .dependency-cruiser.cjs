@@ -60,7 +60,7 @@ module.exports = {
     {
       ...only(
         'actors',
-        { path: '^actors/', pathNot: '^actors/(tools|inspector/page|telemetry)/' },
+        { path: '^actors/', pathNot: '^actors/(tools|inspector/page|telemetry|adapters)/' },
         ['^actors/', '^lib/', '^transport/', packages('nact', 'rxjs', 'winston', 'cbor-x')],
         { builtins: true },
       ),
@@ -74,6 +74,35 @@ module.exports = {
         { builtins: true },
       ),
       comment: 'telemetry may also use what it hands its figures to',
+    },
+    {
+      ...only('toolkit', { path: '^actors/toolkit/' }, ['^actors/(toolkit/|index)', packages('nact', 'rxjs')], {
+        builtins: true,
+      }),
+      comment: "the toolkit uses the public API alone, as a user's program would",
+    },
+    {
+      ...only(
+        'adapters',
+        { path: '^actors/adapters/' },
+        ['^actors/(adapters/|(toolkit/)?index)', packages('nact', 'express-session', 'socket.io-adapter')],
+        { builtins: true },
+      ),
+      comment: 'adapters use the public API, and the packages whose classes they extend',
+    },
+    {
+      name: 'adapters-apart',
+      comment: 'a user of one adapter need not install the packages of the others',
+      severity: 'error',
+      from: { path: '^actors/adapters/([^/]+)' },
+      to: { path: '^actors/adapters/', pathNot: '^actors/adapters/($1|node)' },
+    },
+    {
+      name: 'nodes-do-not-use-the-toolkit',
+      comment: 'a process that uses no tool loads none',
+      severity: 'error',
+      from: { path: '^actors/', pathNot: '^actors/(toolkit|adapters)/' },
+      to: { path: '^actors/(toolkit|adapters)/' },
     },
     {
       name: 'prom-client-apart',
@@ -116,12 +145,13 @@ module.exports = {
         { path: '^examples/' },
         [
           '^examples/',
-          '^(dist/)?actors/(telemetry/)?index\\.(js|d\\.ts|ts)$',
-          packages('nact', 'rxjs', '@opentelemetry'),
+          '^(dist/)?actors/(telemetry/|toolkit/)?index\\.(js|d\\.ts|ts)$',
+          packages('nact', 'rxjs', '@opentelemetry', 'express', 'croner'),
         ],
         { builtins: true },
       ),
-      comment: 'an example imports what a user would: nact-groups, nact, rxjs, OpenTelemetry and node:*',
+      comment:
+        'an example imports what a user would: nact-groups, nact, rxjs, OpenTelemetry, Express, croner and node:*',
     },
     {
       name: 'examples-by-name',

@@ -1,0 +1,152 @@
+/**
+ * A storage adapter for Keyv, and so for cache-manager, got and other packages that take one.
+ *
+ * @module nact-groups/keyv
+ */
+import { EventEmitter } from 'node:events';
+import { inspect } from 'node:util';
+import type { Ref } from 'nact';
+import { type GroupsOptions, InvalidOption } from '../index.js';
+import { sharedMap, type SharedMap, type SharedMapOptions } from '../toolkit/index.js';
+import { checkOptions, type Lease, leaseNode, mapOptionNames, openOn } from './node.js';
+
+/**
+ * Options of {@link KeyvStore}.
+ *
+ * @example
+ * ```ts
+ * const cache = new KeyvStore(system, { name: 'pages', maxBytes: 50e6, whenFull: 'evict', linearizable: false });
+ * ```
+ */
+export interface KeyvStoreOptions extends Omit<SharedMapOptions<unknown>, 'replica' | 'initial' | 'ttl'> {
+  /** The name of the shared map, which holds all namespaces. Default `keyv`. */
+  readonly name?: string | undefined;
+  /**
+   * A read asks the group, and so sees every write that any process has completed. Default true. With false it reads this
+   * process's memory: much faster, and also while cut off, but it may miss the latest writes of others.
+   */
+  readonly linearizable?: boolean | undefined;
+}
+
+/** The most calls that a method for many keys has under way. */
+const batch = 1000;
+
+/**
+ * Keeps Keyv's entries in a map that processes share. `keyv.disconnect()` closes it.
+ *
+ * @example
+ * ```ts
+ * import Keyv from 'keyv';
+ * const keyv = new Keyv(new KeyvStore({ domain: 'shop' }));
+ * await keyv.set('tea', { price: 3 }, 60_000);
+ * ```
+ */
+export class KeyvStore extends EventEmitter {
+  /** Keyv 4 and 5 offer `iterator` only for a few dialects that they know by name. */
+  readonly opts = { dialect: 'redis', url: '' };
+  /** Keyv sets this, so each Keyv needs a store of its own. */
+  namespace: string | undefined = undefined;
+  readonly #lease: Lease;
+  readonly #map: SharedMap<unknown>;
+  readonly #isLinearizable: boolean;
+
+  /** `where` is an actor system, or the options of `groups`. */
+  constructor(where: Ref<never> | GroupsOptions, options: KeyvStoreOptions = {}) {
+    super();
+    checkOptions('KeyvStore', options, ['name', 'linearizable', ...mapOptionNames]);
+    const { name = 'keyv', linearizable = true, ...ofMap } = options;
+    if (typeof linearizable !== 'boolean') {
+      throw new InvalidOption(`linearizable must be true or false, not ${inspect(linearizable)}`);
+    }
+    this.#isLinearizable = linearizable;
+    this.#lease = leaseNode(where);
+    this.#map = openOn(this.#lease, (system) => sharedMap(system, name, ofMap));
+  }
+
+  /** The value of a key, as Keyv has serialized it. */
+  async get<Value>(key: string): Promise<Value | undefined> {
+    const inMap = this.#keyOf(key);
+    return (this.#mayReadLocally() ? this.#map.get(inMap) : (await this.#map.fetch(inMap))?.value) as Value | undefined;
+  }
+
+  /** The values of several keys. */
+  async getMany<Value>(keys: readonly string[]): Promise<(Value | undefined)[]> {
+    return inBatches(keys, (key) => this.get<Value>(key));
+  }
+
+  /** True if the key has a value. */
+  async has(key: string): Promise<boolean> {
+    return (await this.get(key)) !== undefined;
+  }
+
+  /** Like `has`, for several keys. */
+  async hasMany(keys: readonly string[]): Promise<boolean[]> {
+    return inBatches(keys, (key) => this.has(key));
+  }
+
+  /** Writes a value that ends after `ttl` milliseconds; never with 0 or none. */
+  async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
+    if (ttl !== undefined && ttl < 0) await this.delete(key);
+    else await this.#map.set(this.#keyOf(key), value, ttl ? { ttl: Math.ceil(ttl) } : undefined);
+    return true;
+  }
+
+  /** Writes several values, and resolves with true for each. Keyv 5 declares no result, but passes it on. */
+  async setMany<Result = boolean[]>(
+    entries: readonly { key: string; value: unknown; ttl?: number }[],
+  ): Promise<Result> {
+    return (await inBatches(entries, ({ key, value, ttl }) => this.set(key, value, ttl))) as Result;
+  }
+
+  /** Resolves with false if the key had no value. */
+  async delete(key: string): Promise<boolean> {
+    return this.#map.delete(this.#keyOf(key));
+  }
+
+  /** Resolves with true if each key had a value. */
+  async deleteMany(keys: readonly string[]): Promise<boolean> {
+    return (await inBatches(keys, (key) => this.delete(key))).every(Boolean);
+  }
+
+  /** Deletes the entries of this namespace. */
+  async clear(): Promise<void> {
+    await inBatches(await this.#keysWith(this.#keyOf('')), (key) => this.#map.delete(key));
+  }
+
+  /** The keys and values of this namespace. */
+  async *iterator<Value>(): AsyncGenerator<[string, Awaited<Value>], void> {
+    const prefix = this.#keyOf('');
+    for (const key of await this.#keysWith(prefix)) {
+      if (this.#map.has(key)) yield [key.slice(prefix.length), this.#map.get(key) as Awaited<Value>];
+    }
+  }
+
+  /** Closes the store. The other processes keep the entries. */
+  async disconnect(): Promise<void> {
+    await this.#map.close().finally(this.#lease.release);
+  }
+
+  /** The quotes keep namespace `a` with key `b:c` apart from namespace `a:b` with key `c`. */
+  #keyOf(key: string): string {
+    return `${JSON.stringify(this.namespace ?? '')}${key}`;
+  }
+
+  #mayReadLocally(): boolean {
+    if (this.#isLinearizable) return false;
+    const { asOf, state } = this.#map.status;
+    return asOf > 0 && state !== 'left';
+  }
+
+  async #keysWith(prefix: string): Promise<string[]> {
+    // after any read through the group, this replica has all completed writes
+    await this.#map.fetch(prefix);
+    return [...this.#map.keys()].filter((key) => key.startsWith(prefix));
+  }
+}
+
+async function inBatches<Item, Result>(items: readonly Item[], f: (item: Item) => Promise<Result>): Promise<Result[]> {
+  const results: Result[] = [];
+  for (let at = 0; at < items.length; at += batch)
+    results.push(...(await Promise.all(items.slice(at, at + batch).map(f))));
+  return results;
+}

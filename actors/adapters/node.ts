@@ -1,0 +1,80 @@
+/**
+ * Gives an adapter its node: the user's actor system, or one that the adapters start themselves. Adapters that name the
+ * same domain share one node, so that their process has one vote. That node leaves when its last adapter closes.
+ */
+import { inspect, isDeepStrictEqual } from 'node:util';
+import { type Ref, start } from 'nact';
+import { groups, type GroupsOptions, InvalidOption, leaveDomain } from '../index.js';
+
+/** A node that an adapter uses. */
+export interface Lease {
+  readonly system: Ref<never>;
+  /** Gives the node back. Only the first call counts. */
+  readonly release: () => Promise<void>;
+}
+
+interface Shared {
+  readonly system: Ref<never>;
+  readonly options: GroupsOptions;
+  readonly leases: Set<Lease>;
+}
+
+/** The nodes that adapters have started, by domain. */
+const nodes = new Map<string, Shared>();
+
+/** Returns the node for the first argument of an adapter. Throws {@link InvalidOption}. */
+export function leaseNode(where: Ref<never> | GroupsOptions): Lease {
+  if (typeof where !== 'object' || where === null) {
+    throw new InvalidOption(`an adapter takes { domain: 'name' } or an actor system first, not ${inspect(where)}`);
+  }
+  if (isRef(where)) return { system: where, release: () => Promise.resolve() };
+  const { system, options, leases } = sharedNode(where);
+  const lease: Lease = {
+    system,
+    async release() {
+      if (!leases.delete(lease) || leases.size > 0) return;
+      nodes.delete(options.domain);
+      await leaveDomain(system);
+    },
+  };
+  leases.add(lease);
+  return lease;
+}
+
+/** Opens something on a node. If that throws, the node is given back, so that it does not keep the process alive. */
+export function openOn<T>(lease: Lease, open: (system: Ref<never>) => T): T {
+  try {
+    return open(lease.system);
+  } catch (error) {
+    void lease.release();
+    throw error;
+  }
+}
+
+/** The options that stores pass on to their shared map. */
+export const mapOptionNames = ['maxEntries', 'maxBytes', 'whenFull', 'durable', 'whileWedged'];
+
+/** Throws {@link InvalidOption} unless `options` is an object with known keys. */
+export function checkOptions(adapter: string, options: unknown, known: readonly string[]): void {
+  if (typeof options !== 'object' || options === null) {
+    throw new InvalidOption(`${adapter} takes options such as { name: 'shop' }, not ${inspect(options)}`);
+  }
+  const unknown = Object.keys(options).find((key) => !known.includes(key));
+  if (unknown !== undefined) throw new InvalidOption(`${adapter} has no option '${unknown}': use ${known.join(', ')}`);
+}
+
+function isRef(where: object): where is Ref<never> {
+  return 'path' in where && 'system' in where;
+}
+
+function sharedNode(options: GroupsOptions): Shared {
+  const { domain } = options;
+  const node = nodes.get(domain) ?? { system: start(groups(options)), options: { ...options }, leases: new Set() };
+  nodes.set(domain, node);
+  const keys = Object.keys(options) as (keyof GroupsOptions)[];
+  const other = keys.find((key) => !isDeepStrictEqual(options[key], node.options[key]));
+  if (other === undefined) return node;
+  throw new InvalidOption(
+    `an earlier adapter has joined domain '${domain}' with another '${other}': give all adapters the same options object`,
+  );
+}
