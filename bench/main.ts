@@ -26,6 +26,7 @@ const commands: Readonly<Record<string, Entry>> = {
     load: () => import('./latency/command.js'),
   },
   peers: { what: 'multicasts a second of other systems', load: () => import('./peers/command.js') },
+  tools: { what: 'maps, topics, locks and jobs, next to Redis', load: () => import('./tools/command.js') },
   changes: { what: 'time for a view to change', load: () => import('./changes/command.js') },
   idle: { what: 'cost of nodes while nothing is sent', load: () => import('./idle/command.js') },
 };

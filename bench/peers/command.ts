@@ -15,7 +15,8 @@ import type { PeerName } from './catalogue.js';
 import { absencesOf, lacksOf, presentOf, rowsOf, tableOf } from './report.js';
 
 /** Outside of the user's project, whose dependencies must not change. */
-const defaultModules = path.join(tmpdir(), 'nact-groups-peers');
+/** The folder with the npm packages of other systems, unless the user names one. */
+export const defaultModules = path.join(tmpdir(), 'nact-groups-peers');
 
 const help = `Measures other systems that deliver messages from one process to several, next to this library in total order.
 
