@@ -24,18 +24,20 @@ test.serial('twenty lines: several processes share one replicated stock', async 
   t.pass();
 });
 
-test('the README shows the twenty lines as they are', (t) => {
+test('the README shows its two programs as they are', (t) => {
   const root = new URL('../../../', import.meta.url);
   const readme = readFileSync(new URL('README.md', root), 'utf8');
-  const block = /```ts\n(import \{ start[\s\S]*?)```/.exec(readme)?.[1] ?? 'none';
-  const example = readFileSync(new URL('examples/twenty-lines.ts', root), 'utf8');
+  const blocks = [...readme.matchAll(/```ts\n(import \{ start[\s\S]*?)```/g)].map(([, code = '']) => code);
+  const examples = ['first-tools', 'twenty-lines'].map((name) =>
+    readFileSync(new URL(`examples/${name}.ts`, root), 'utf8'),
+  );
   const bare = (text: string) =>
     text
       .replace(/\/\*[\s\S]*?\*\//g, '')
       .replace(/^\/\/ prettier-ignore$/gm, '')
       .replace(/\s+/g, ' ')
       .trim();
-  t.is(bare(example), bare(block));
+  t.deepEqual(examples.map(bare), blocks.map(bare));
 });
 
 test.serial('the leaderboard announces a new leader once, and all boards are equal', async (t) => {

@@ -8,7 +8,15 @@ const filesIn = (folder: string, ending: string) =>
     .filter((file) => file.endsWith(ending))
     .map((file) => `${folder}${file}`);
 const pages = filesIn('docs/examples/', '.md');
-const guides = ['README.md', 'CONTRIBUTING.md', 'SECURITY.md', 'CHANGELOG.md', ...filesIn('docs/', '.md'), ...pages];
+const guides = [
+  'README.md',
+  'CONTRIBUTING.md',
+  'SECURITY.md',
+  'CHANGELOG.md',
+  ...filesIn('docs/', '.md'),
+  ...filesIn('docs/tools/', '.md'),
+  ...pages,
+];
 
 const textOf = (file: URL) => readFileSync(file, 'utf8').replace(/^```[^]*?^```$/gm, '');
 

@@ -1,5 +1,5 @@
 /** The examples in the docstrings: each export of the package has one, and each is a program that the compiler takes. So is the README's code. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
@@ -57,6 +57,9 @@ const aroundGuides: Readonly<Record<string, string>> = {
     declare const seen: readonly string[];
     declare const spawn: (system: Ref<unknown>) => unknown;`,
   'transports.md': '',
+  ...Object.fromEntries(
+    readdirSync(path.join(root, 'docs/tools')).map((page) => [`tools/${page}`, 'declare const system: Ref<unknown>;']),
+  ),
 };
 
 /** The module that the guide on testing tests. */
@@ -186,9 +189,9 @@ test('the code of the guides compiles', (t) => {
   t.deepEqual(faultsOf(new Map([...pieces, [path.join(root, 'stock.ts'), stockModule]])), []);
 });
 
-test('the code of the README compiles, one piece after the other', (t) => {
+test('the code of the README compiles', (t) => {
   const readme = readFileSync(path.join(root, 'README.md'), 'utf8');
   const pieces = [...readme.matchAll(/^```ts\n([^]*?)^```$/gm)].map(([, code]) => code);
   t.true(pieces.length > 1);
-  t.deepEqual(faultsOf(new Map([[path.join(root, 'readme.ts'), pieces.join('\n')]])), []);
+  t.deepEqual(faultsOf(new Map(pieces.map((code = '', i) => [path.join(root, `readme-${i}.ts`), code]))), []);
 });
