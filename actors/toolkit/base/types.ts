@@ -63,7 +63,7 @@ export interface ToolStatus {
 export interface Tool extends AsyncDisposable {
   readonly name: string;
   readonly status: ToolStatus;
-  /** Resolves when this process has the state and its earlier calls have taken effect. Only local reads need it. */
+  /** Resolves when this process has the state and its earlier calls have ended. Only local reads need it. */
   ready(options?: WaitOptions): Promise<void>;
   /** Why the tool's group waits. Its `summary` has holders and queues, waiting jobs or sizes, if this process has a replica. */
   explain(): Explanation;

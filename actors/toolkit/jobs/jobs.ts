@@ -9,7 +9,7 @@ import type { WaitOptions } from '../base/types.js';
 import { checkWait, ignore, limited, none, type Settler, waitNames } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';
 import type { Full } from '../link/machine.js';
-import type { Add, Bounds, JobRow, Query, Stage } from './records.js';
+import { type Add, type Bounds, boundsDefault, type JobRow, type Query, type Stage } from './records.js';
 import { Results } from './results.js';
 import { JobState } from './state.js';
 import type { AddedJob, AddOptions, JobContext, JobInfo, Jobs, JobsOptions, JobTerms, ListOptions } from './types.js';
@@ -72,7 +72,7 @@ class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, Result>
     const bounds = boundsOf(options);
     super(kind, parent, name, options, durable);
     this.#terms = terms;
-    this.listen({ opened: () => this.link.tell(['bound', bounds], 0) });
+    if (bounds) this.listen({ opened: () => this.link.tell(['bound', bounds], 0) });
     this.listen(this.#results);
     this.#worker = f && new Worker(this.link, f, concurrency);
     if (this.#worker) this.listen(this.#worker);
@@ -209,9 +209,15 @@ function termsOf(usual: Terms, given: JobTerms): Terms {
   return { attempts, backoff, delay, priority };
 }
 
-/** The limits that the options give. */
-function boundsOf(options: JobsOptions): Partial<Bounds> {
-  const given = boundNames.filter((name) => options[name] !== undefined);
-  for (const name of given) checkCount(name, options[name], name === 'keep' ? 0 : 1);
-  return Object.fromEntries(given.map((name) => [name, options[name]]));
+/** Undefined if the options give no limit, so that those of other processes stay. */
+function boundsOf(options: JobsOptions): Bounds | undefined {
+  const {
+    maxBacklog = boundsDefault.maxBacklog,
+    maxBytes = boundsDefault.maxBytes,
+    keep = boundsDefault.keep,
+  } = options;
+  checkCount('maxBacklog', maxBacklog);
+  checkCount('maxBytes', maxBytes);
+  checkCount('keep', keep, 0);
+  return boundNames.some((name) => options[name] !== undefined) ? { maxBacklog, maxBytes, keep } : undefined;
 }

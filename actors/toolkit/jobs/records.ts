@@ -82,7 +82,7 @@ export type Op =
   | Query
   | readonly ['watch' | 'remove' | 'retry', id: string]
   | readonly ['work', worker: number, concurrency: number]
-  | readonly ['bound', bounds: Partial<Bounds>];
+  | readonly ['bound', bounds: Bounds];
 
 /** `run` goes to a worker, `over` to those who wait for a job. */
 export type Notice =

@@ -2,7 +2,8 @@
 import { JobFailed } from '../base/errors.js';
 import { unpack } from '../base/packing.js';
 import type { Settler } from '../base/waiting.js';
-import type { Link, Listener } from '../link/link.js';
+import type { Link } from '../link/link.js';
+import type { Listener } from '../link/listener.js';
 import type { Notice } from './records.js';
 import type { JobState } from './state.js';
 

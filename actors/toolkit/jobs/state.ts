@@ -44,7 +44,7 @@ export class JobState implements Machine<Op, Notice> {
       case 'work':
         return this.#employ(session, op[1], op[2]);
       case 'bound':
-        return void (this.bounds = { ...this.bounds, ...op[1] });
+        return void (this.bounds = op[1]);
       case 'get':
       case 'list':
       case 'counts':

@@ -22,7 +22,7 @@ export interface JobTerms {
 }
 
 /**
- * Options of {@link jobs}. The terms are defaults for `add`. The last process that gives a limit sets it for all.
+ * Options of {@link jobs}. The terms are defaults for `add`. The last process that gives limits sets them for all.
  *
  * @example
  * ```ts

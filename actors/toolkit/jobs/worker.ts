@@ -4,7 +4,8 @@ import { LateSignal } from '../base/late-signal.js';
 import { nextNumber } from '../base/numbers.js';
 import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
 import { ignore } from '../base/waiting.js';
-import type { Link, Listener } from '../link/link.js';
+import type { Link } from '../link/link.js';
+import type { Listener } from '../link/listener.js';
 import type { End, Notice } from './records.js';
 import type { JobState } from './state.js';
 import type { JobContext } from './types.js';
@@ -42,7 +43,7 @@ export class Worker implements Listener {
   notice(notice: Notice): void {
     if (notice[0] !== 'run' || notice[1] !== this.#number) return;
     const [, , id, data, attempt] = notice;
-    if (this.concurrency > 0 && this.link.isCurrent) void this.#run(new Attempt(id, attempt), data);
+    if (this.concurrency > 0) void this.#run(new Attempt(id, attempt), data);
     else this.link.tell(['end', id, 'interrupted', ''], id.length);
   }
 

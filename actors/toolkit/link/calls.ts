@@ -1,5 +1,5 @@
 /** The calls of a process to one group, from the user's call to the result. They leave in batches, within a window. */
-import type { Settler } from '../base/waiting.js';
+import { ignore, type Settler } from '../base/waiting.js';
 import type { Operation } from './machine.js';
 
 /** One operation and whoever waits for its result. */
@@ -47,7 +47,7 @@ export class Calls {
   }
 
   /** The calls that are sent and have no result yet. */
-  get unanswered(): Call[] {
+  get #unanswered(): Call[] {
     return this.#sent.flat().slice(this.#answered);
   }
 
@@ -73,12 +73,33 @@ export class Calls {
     return all.filter(isChosen);
   }
 
-  /** Forgets the calls that were sent, and returns those without a result. */
-  takeSent(): Call[] {
-    const { unanswered } = this;
+  /** Fails the calls that were sent, since nobody knows what became of them. Those that only wait are sent again. */
+  endSession(uncertain: Error): void {
+    for (const call of this.#unanswered) {
+      if (call.op === null && call.mode === 'queue') this.add(Object.assign(call, { stage: 'queued' }));
+      else reject([call], uncertain);
+    }
     this.#sent = [];
     this.#answered = this.#sentBytes = 0;
-    return unanswered;
+    this.takeQueued(({ mode }) => mode === 'session');
+  }
+
+  /** Fails the calls that may not wait while the process is cut off. */
+  refuse(unsent: Error, uncertain: Error): void {
+    const isRefused = ({ mode }: Call) => mode === 'refuse';
+    reject(this.takeQueued(isRefused), unsent);
+    reject(this.#unanswered.filter(isRefused), uncertain);
+  }
+
+  /** Fails all calls that wait to be sent. */
+  fail(why: Error): void {
+    for (const { settler } of this.takeQueued(() => true)) settler?.reject(why);
+  }
+
+  /** Sends an empty operation ahead of the queue. */
+  sendProbe(send: (ops: null[]) => void, resolve: () => void): void {
+    send([null]);
+    this.#sent.push([{ op: null, bytes: 0, mode: 'session', stage: 'sent', settler: { resolve, reject: ignore } }]);
   }
 
   /** Gives the next batch to `send`. If that throws, the calls stay in the queue. */
@@ -117,5 +138,12 @@ export class Calls {
       this.#answered = 0;
     }
     call.settler?.resolve(result);
+  }
+}
+
+function reject(calls: readonly Call[], why: Error): void {
+  for (const call of calls) {
+    call.settler?.reject(why);
+    call.settler = undefined;
   }
 }

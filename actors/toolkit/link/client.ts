@@ -15,7 +15,7 @@ const patienceMillis = 10_000;
 /** The pause before another attempt to begin a session, in milliseconds. */
 const pauseMillis = 500;
 /** Notes are confirmed with the next batch, or after this time, in milliseconds. */
-const confirmMillis = 50;
+const confirmMillis = 20;
 
 /** See the top of this file. */
 export class ClientLink<M extends Machine> extends Link<M> {
@@ -110,7 +110,7 @@ export class ClientLink<M extends Machine> extends Link<M> {
 
   #read([session, first, notes]: Letter): void {
     if (session !== this.session) return;
-    if (notes === null) return this.#beginAnew('the group has ended the session of this process');
+    if (notes === null) return this.#beginAnew('the group has begun anew, or too much has waited for this process');
     if (first > this.#received) return this.#beginAnew('this process has fallen too far behind');
     const fresh = notes.slice(this.#received - first);
     this.#received += fresh.length;

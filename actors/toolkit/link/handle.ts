@@ -6,7 +6,8 @@ import { checkChoice, checkName, invalid } from '../base/checks.js';
 import { ToolFull } from '../base/errors.js';
 import type { Tool, ToolOptions, ToolStatus, WaitOptions } from '../base/types.js';
 import { checkWait, ignore, limited, none, type Settler } from '../base/waiting.js';
-import type { Link, Listener } from './link.js';
+import type { Link } from './link.js';
+import type { Listener } from './listener.js';
 import type { Full, Machine } from './machine.js';
 import { groupFor, type Opened, openLink } from './registry.js';
 

@@ -22,25 +22,9 @@ import {
 import type { ToolStatus } from '../base/types.js';
 import { ignore } from '../base/waiting.js';
 import { type Call, Calls } from './calls.js';
+import type { Listener } from './listener.js';
 import type { Machine, Operation } from './machine.js';
 import type { Note } from './sessions.js';
-
-/** The part of a tool that lives in one process and follows its link. */
-export interface Listener {
-  /** A session has begun. What this function tells the group goes ahead of the calls that have waited. */
-  opened?(): void;
-  notice?(notice: never): void;
-  /** The others may go on without this process from now on. The session may still survive. */
-  cut?(why: Error): void;
-  /** A cut has lasted so long that calls fail, unless they may wait. */
-  refused?(why: Error): void;
-  /** The session has survived a cut. */
-  mended?(): void;
-  /** The session is over. Comes after `cut`. */
-  closed?(): void;
-  /** There is no session, and none in sight. */
-  failed?(why: Error): void;
-}
 
 /** Calls that were under way at a cut fail after this time, unless they may wait. In milliseconds. */
 const graceMillis = 1000;
@@ -74,6 +58,8 @@ export abstract class Link<M extends Machine = Machine> {
   protected explained: string | undefined;
   protected state: GroupStatus = 'joining';
   protected abstract readonly member: GroupRef<never>;
+  /** Notices that came during a cut. A grant among them is worth something only if the session survives. */
+  readonly #held: Note[] = [];
   #batches = 0;
   #isScheduled = false;
   #cancelGrace = ignore;
@@ -196,20 +182,21 @@ export abstract class Link<M extends Machine = Machine> {
     this.#schedule();
   }
 
-  protected close(why: string): void {
+  /** Ends the session, after handing out its last notes. */
+  protected close(why: string, last: readonly Note[] = []): void {
     const { session } = this;
     if (session === undefined) return;
-    this.session = undefined;
-    reject(this.calls.takeSent(), new MulticastFailed(session, true, why));
-    this.calls.takeQueued(({ mode }) => mode === 'session');
     this.#cut(this.#wedged(why));
+    this.receive(session, last);
+    this.session = undefined;
+    this.#held.length = 0;
+    this.calls.endSession(new MulticastFailed(session, true, why));
     for (const listener of [...this.listeners]) listener.closed?.();
   }
 
   /** Fails everything that waits for a session. */
   protected fail(why: Error): void {
-    const waiting = this.calls.takeQueued(() => true);
-    reject(waiting, why);
+    this.calls.fail(why);
     for (const listener of [...this.listeners]) listener.failed?.(why);
   }
 
@@ -219,6 +206,7 @@ export abstract class Link<M extends Machine = Machine> {
       for (const [isResult, value] of notes) {
         if (session !== this.session) return;
         if (isResult) this.calls.answer(value);
+        else if (this.cutOff && this.observers === 0) this.#held.push([false, value]);
         else for (const listener of this.listeners) listener.notice?.(value as never);
       }
     });
@@ -266,11 +254,23 @@ export abstract class Link<M extends Machine = Machine> {
     this.state = state;
     if (state === 'wedged') this.#cut(this.#wedged(why));
     else if (state !== 'active' && state !== 'changing') this.close(`this process is out of the group: ${why}`);
-    else if (this.cutOff && this.session !== undefined && !this.over) {
-      this.#uncut();
-      for (const listener of [...this.listeners]) listener.mended?.();
-      this.#schedule();
-    }
+    else this.#probe();
+  }
+
+  /** A process may hear a quorum that has gone on without it. So a cut ends only when the group has answered. */
+  #probe(): void {
+    if (!this.cutOff || this.session === undefined) return;
+    this.attempt(
+      () => this.calls.sendProbe(this.sendOps, () => this.#mend()),
+      () => this.#probe(),
+    );
+  }
+
+  #mend(): void {
+    if (!this.cutOff || this.over || (this.state !== 'active' && this.state !== 'changing')) return;
+    this.#uncut();
+    this.receive(this.session, this.#held.splice(0));
+    for (const listener of [...this.listeners]) listener.mended?.();
   }
 
   #wedged(why: string): Error {
@@ -293,10 +293,7 @@ export abstract class Link<M extends Machine = Machine> {
   }
 
   #refuseWaiting(why: Error): void {
-    const isRefused = ({ mode }: Call) => mode === 'refuse';
-    reject(this.calls.takeQueued(isRefused), why);
-    const uncertain = new MulticastFailed(this.session ?? this.group, true, 'this process is cut off');
-    reject(this.calls.unanswered.filter(isRefused), uncertain);
+    this.calls.refuse(why, new MulticastFailed(this.session ?? this.group, true, 'this process is cut off'));
     for (const listener of [...this.listeners]) listener.refused?.(why);
   }
 
@@ -307,12 +304,5 @@ export abstract class Link<M extends Machine = Machine> {
     this.#cancelGrace();
     this.close(why.message);
     this.fail(why);
-  }
-}
-
-function reject(calls: readonly Call[], why: Error): void {
-  for (const call of calls) {
-    call.settler?.reject(why);
-    call.settler = undefined;
   }
 }

@@ -2,7 +2,7 @@
  * The link of a process that holds the state. Every message is uniform, so a process acts only on what all who go on
  * will apply too. The oldest replica also keeps the group's time going and writes to the clients.
  */
-import { dispatch, type Ref } from 'nact';
+import type { Ref } from 'nact';
 import {
   type Context,
   domain,
@@ -10,12 +10,12 @@ import {
   type Environment,
   flush,
   type GroupRef,
-  MessageTooLarge,
   multicast,
   spawnReplicated,
   type View,
 } from '../../index.js';
 import { ignore } from '../base/waiting.js';
+import { letterFor, post } from './courier.js';
 import { Link } from './link.js';
 import { type Machine, nodeOf, type Operation } from './machine.js';
 import { type Letter, type Message, type Note, type Outlet, type Shared, Step } from './sessions.js';
@@ -24,7 +24,6 @@ import { emptyState, restore, snapshot } from './snapshots.js';
 const uniformly = { uniform: true };
 /** The least time between two messages that only move the time, in milliseconds. */
 const tickMillisMin = 2;
-const letterNotes = 2000;
 
 /** See the top of this file. */
 export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
@@ -32,9 +31,9 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   #shared: Shared<M> | undefined;
   #isOldest = false;
   #notes: Note[] = [];
+  /** Notes that wait for the disks, oldest first. */
+  readonly #unsynced = new Set<Note[]>();
   readonly #addressees = new Map<string, Ref<Letter>>();
-  /** The number of the next note to send, by client. */
-  readonly #written = new WeakMap<object, number>();
   #isReleasing = false;
   #tickAt = Infinity;
   #cancelTick = ignore;
@@ -64,6 +63,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
       restore: (pages: AsyncIterable<unknown>) => restore(create(), pages),
       summary: ({ machine }) => machine.summary(env.now(), this.explained),
       whileWedged: 'queue',
+      durable,
     });
     this.follow();
     const watching = domain(env.system).views.subscribe((view) => {
@@ -103,15 +103,14 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   }
 
   protected override close(why: string): void {
-    const notes = this.#notes.splice(0);
-    // results and what observers get stay true, but the grant of a lock or a job is worth nothing any more
-    const valid = this.observers > 0 ? notes : notes.filter(([isResult]) => isResult);
-    if (!this.durable) this.receive(this.session, valid);
+    const notes = [...this.#unsynced, this.#notes.splice(0)].flat();
+    this.#unsynced.clear();
     this.#isOldest = false;
     this.#addressees.clear();
     this.#cancelTick();
     this.#tickAt = Infinity;
-    super.close(why);
+    // observers follow what this replica has applied, but a result promises the disks
+    super.close(why, this.durable ? notes.filter(([isResult]) => !isResult) : notes);
   }
 
   /** Begins a step. Its effects follow when the group's function has returned. */
@@ -131,24 +130,18 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     const { session } = this;
     const notes = this.#notes;
     this.#notes = [];
-    const letters = [...this.#addressees].map(([client, ref]) => [ref, this.#letterFor(client)] as const);
+    const letters = [...this.#addressees].map(
+      ([client, ref]) => [ref, letterFor(client, this.#shared?.clients.get(client))] as const,
+    );
     this.#addressees.clear();
     const letOut = () => {
       for (const [ref, letter] of letters) if (!this.over) post(ref, letter);
       this.receive(session, notes);
     };
+    if (!this.durable) return letOut();
+    this.#unsynced.add(notes);
     // a flush fails only with the session, whose end fails the calls
-    if (this.durable) flush(this.member).then(letOut, ignore);
-    else letOut();
-  }
-
-  #letterFor(session: string): Letter {
-    const client = this.#shared?.clients.get(session);
-    if (!client) return [session, 0, null];
-    const { confirmed, notes } = client;
-    const first = Math.max(confirmed, this.#written.get(client) ?? 0);
-    this.#written.set(client, confirmed + notes.length);
-    return [session, first, notes.slice(first - confirmed)];
+    flush(this.member).then(() => this.#unsynced.delete(notes) && letOut(), ignore);
   }
 
   /** The group's time moves only with messages, so the oldest replica sends one when something comes due. */
@@ -177,19 +170,4 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
       () => this.#announce(message),
     );
   }
-}
-
-/** Sends a letter, in parts if it is large. A note that no message can hold ends the client's session. */
-function post(ref: Ref<Letter>, letter: Letter): void {
-  const [session, first, notes] = letter;
-  if (notes === null) return dispatch(ref, letter);
-  if (notes.length === 0) return;
-  try {
-    if (notes.length <= letterNotes) return dispatch(ref, letter);
-  } catch (error) {
-    if (!(error instanceof MessageTooLarge) || notes.length === 1) return post(ref, [session, first, null]);
-  }
-  const half = notes.length >> 1;
-  post(ref, [session, first, notes.slice(0, half)]);
-  post(ref, [session, first + half, notes.slice(half)]);
 }

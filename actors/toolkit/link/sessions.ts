@@ -39,6 +39,21 @@ export interface Client {
   /** The number of the first of `notes`. */
   confirmed: number;
   readonly notes: Note[];
+  /** The weight of all notes so far, and of the confirmed ones. */
+  weight: number;
+  confirmedWeight: number;
+}
+
+/** A client loses its session when the notes that wait for it weigh more than this. */
+const backlogWeightMax = 256 * 1024 * 1024;
+
+/** Roughly the bytes of a note, or of a part of one. */
+export function weightOf(value: unknown): number {
+  if (typeof value === 'string' || value instanceof Uint8Array) return 16 + value.length;
+  if (typeof value !== 'object' || value === null) return 16;
+  let weight = 16;
+  for (const part of Array.isArray(value) ? value : Object.values(value)) weight += weightOf(part);
+  return weight;
 }
 
 /** The whole state. */
@@ -79,6 +94,11 @@ export class Step implements Turn<unknown> {
     if (message[0] === 'batch') this.#batch(message);
     else if (message[0] === 'hello') this.#hello(message[1], message[2], message[3]);
     else if (message[0] === 'end') this.#end(message[1]);
+    for (const [session, { ref, weight, confirmedWeight }] of this.state.clients) {
+      if (weight - confirmedWeight <= backlogWeightMax) continue;
+      this.#end([session]);
+      this.outlet.writeTo(session, ref);
+    }
     this.state.machine.advance?.(this);
   }
 
@@ -106,7 +126,7 @@ export class Step implements Turn<unknown> {
     }
     sessions.set(session, number);
     const client = clients.get(session);
-    if (client) client.confirmed += client.notes.splice(0, confirmed - client.confirmed).length;
+    if (client) confirm(client, confirmed);
     const receive = this.#receiverFor(session);
     for (const op of ops) {
       const result = op && machine.apply(op, session, this);
@@ -118,7 +138,7 @@ export class Step implements Turn<unknown> {
     const { sessions, clients } = this.state;
     this.#end([...clients.keys()].filter((other) => nodeOf(other) === nodeOf(session)));
     sessions.set(session, 0);
-    clients.set(session, { ref, domainView, confirmed: 0, notes: [] });
+    clients.set(session, { ref, domainView, confirmed: 0, notes: [], weight: 0, confirmedWeight: 0 });
   }
 
   #end(ended: readonly string[]): void {
@@ -133,6 +153,14 @@ export class Step implements Turn<unknown> {
     const client = this.state.clients.get(session);
     if (!client) return undefined;
     this.outlet.writeTo(session, client.ref);
-    return (note) => client.notes.push(note);
+    return (note) => {
+      client.notes.push(note);
+      client.weight += weightOf(note);
+    };
   }
+}
+
+function confirm(client: Client, count: number): void {
+  for (const note of client.notes.splice(0, count - client.confirmed)) client.confirmedWeight += weightOf(note);
+  client.confirmed = count;
 }

@@ -6,7 +6,8 @@
 import { LateSignal } from '../base/late-signal.js';
 import type { Settler } from '../base/waiting.js';
 import type { Kind } from '../link/handle.js';
-import type { Link, Listener } from '../link/link.js';
+import type { Link } from '../link/link.js';
+import type { Listener } from '../link/listener.js';
 import { onePerLink } from '../link/registry.js';
 import { LockState, type Notice, reading } from './state.js';
 
@@ -48,6 +49,8 @@ const keptMax = 16_384;
 /** A process that has stood still may be out of the view without knowing it. So it gives up the read locks that it keeps. */
 const pulseMillis = 100;
 const stallMillis = 400;
+/** The log reports a claim that has waited this long for a holder in its own process. */
+const ownWaitMillis = 5000;
 
 class Claims implements Listener {
   readonly #waiting = new Map<number, Wish>();
@@ -57,6 +60,7 @@ class Claims implements Listener {
   /** Ends the waits for releases that the group has not confirmed yet. */
   readonly #releasing = new Set<() => void>();
   #tickets = 0;
+  #isLooking = false;
   #pulse: number | undefined;
 
   constructor(private readonly link: Link<LockState>) {
@@ -71,6 +75,7 @@ class Claims implements Listener {
     else {
       this.#send(wish, ticket);
       this.#waiting.set(ticket, wish);
+      if (!this.#isLooking) this.#lookLater(ticket - 1);
     }
     return ticket;
   }
@@ -107,11 +112,6 @@ class Claims implements Listener {
     if (notice[0] === 'recalled') return this.#recall(ticket);
     const wish = this.#waiting.get(ticket);
     if (!wish) return;
-    if (notice[0] === 'granted' && !this.link.isCurrent) {
-      // the others may have given the lock to the next one already
-      this.link.tell(['release', wish.name, ticket], wish.name.length);
-      return this.#send(wish, ticket);
-    }
     this.#waiting.delete(ticket);
     wish.settler.resolve(notice[0] === 'granted' ? this.#take(wish, ticket, notice[2]) : undefined);
   }
@@ -170,6 +170,23 @@ class Claims implements Listener {
     if (!this.#granted.delete(ticket)) return false;
     this.link.tell(['release', name, ticket], name.length, then);
     return true;
+  }
+
+  /** Only `run` knows which code holds a lock. After `acquire`, a wait for oneself looks like any other long wait. */
+  #lookLater(seen: number): void {
+    const { env } = this.link;
+    const last = this.#tickets;
+    this.#isLooking = this.#waiting.size > 0;
+    if (!this.#isLooking) return;
+    const before = [...this.#granted.values()];
+    env.after(ownWaitMillis, () => {
+      const held = new Set(before.filter(({ uses, permits }) => uses.size > 0 && permits <= 1).map(({ name }) => name));
+      for (const [ticket, { name }] of this.#waiting) {
+        if (ticket <= seen || ticket > last || !held.has(name)) continue;
+        env.warn('own lock', `this process waits for ${name}, which it holds itself; is a release missing?`);
+      }
+      this.#lookLater(last);
+    });
   }
 
   #keptFor(name: string): Grant | undefined {

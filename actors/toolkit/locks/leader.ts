@@ -4,7 +4,8 @@ import { distinctUntilChanged, Observable, type Subscriber } from 'rxjs';
 import { domain } from '../../index.js';
 import { checkOptions } from '../base/checks.js';
 import { Handle } from '../link/handle.js';
-import type { Link, Listener } from '../link/link.js';
+import type { Link } from '../link/link.js';
+import type { Listener } from '../link/listener.js';
 import { nameOf, nodeOf } from '../link/machine.js';
 import { onePerLink } from '../link/registry.js';
 import type { LockState, Notice } from './state.js';
@@ -78,7 +79,7 @@ class Watchers implements Listener {
   }
 
   notice(notice: Notice): void {
-    if (notice[0] !== 'holder' || !this.link.isCurrent) return;
+    if (notice[0] !== 'holder') return;
     const who = notice[2] && this.#describe(...notice[2]);
     for (const subscriber of [...(this.#byName.get(notice[1]) ?? [])]) subscriber.next(who);
   }

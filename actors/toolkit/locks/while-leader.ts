@@ -38,7 +38,8 @@ export interface Lead {
 }
 
 /**
- * A process's bid for the lead. `close` aborts the signal, waits for the function, and hands the lead on.
+ * A process's bid for the lead. `close` aborts the signal, waits for the function, and hands the lead on. So the
+ * function itself must not await `close`.
  *
  * @example
  * ```ts

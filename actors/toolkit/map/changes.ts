@@ -1,7 +1,7 @@
 /** The changes of a map as an observable. */
 import { Observable } from 'rxjs';
 import type { Handle } from '../link/handle.js';
-import type { Listener } from '../link/link.js';
+import type { Listener } from '../link/listener.js';
 import type { Change, Entry, MapState } from './state.js';
 import type { MapChange } from './types.js';
 

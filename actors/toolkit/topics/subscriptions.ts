@@ -1,5 +1,6 @@
 /** The subscriptions of one process. After an exclusion each goes on where it was, as far as the messages are kept. */
-import type { Link, Listener } from '../link/link.js';
+import type { Link } from '../link/link.js';
+import type { Listener } from '../link/listener.js';
 import { onePerLink } from '../link/registry.js';
 import { Patterns } from './patterns.js';
 import type { Backlog, Post, TopicState } from './state.js';

@@ -1,0 +1,16 @@
+/** The part of a tool that lives in one process and follows its link. */
+export interface Listener {
+  /** A session has begun. What this function tells the group goes ahead of the calls that have waited. */
+  opened?(): void;
+  notice?(notice: never): void;
+  /** The others may go on without this process from now on. The session may still survive. */
+  cut?(why: Error): void;
+  /** A cut has lasted so long that calls fail, unless they may wait. */
+  refused?(why: Error): void;
+  /** The session has survived a cut. */
+  mended?(): void;
+  /** The session is over. Comes after `cut`. */
+  closed?(): void;
+  /** There is no session, and none in sight. */
+  failed?(why: Error): void;
+}
