@@ -15,8 +15,10 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { readCommandLine, understood, wholeNumber } from '../harness/command-line.js';
 import { prepare } from './build.js';
-import { type Mutant, mutants } from './list.js';
+import { type Mutant, mutants as ofCore } from './list.js';
+import { toolMutants } from './toolkit.js';
 
+const mutants = [...ofCore, ...toolMutants];
 const dist = fileURLToPath(new URL('../..', import.meta.url));
 /** Seeds before a mutant counts as not found. */
 const seedsMax = 1000;

@@ -2,9 +2,10 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { mutants } from './list.js';
+import { toolMutants } from './toolkit.js';
 
 // a test for each: an assertion that fails ends its test, and the other mutants are to be looked at all the same
-for (const { name, file, find, replace } of mutants) {
+for (const { name, file, find, replace } of [...mutants, ...toolMutants]) {
   test(`the text is there, once, and the new one counts its hits: ${name}`, (t) => {
     const source = readFileSync(new URL(`../../lib/${file}`, import.meta.url), 'utf8');
     t.is(source.split(find).length - 1, 1, `in ${file}`);
