@@ -119,7 +119,7 @@ function hasPast(state: ViewState, head: ReceivedMulticasts): boolean {
 export function deliver(node: Node, group: Group, pending: ReceivedMulticasts): void {
   if (pending.fromRank === pending.view.rank) {
     group.undelivered -= pending.count;
-    if (pending.request?.client === node.self) questionDelivered(node, pending.request.number, pending.view);
+    if (pending.request?.client === node.self) questionDelivered(node, group, pending.request.number, pending.view);
   }
   if (pending.position === 0) {
     pending.time = Math.max(pending.time, group.unorderedTime, group.time);

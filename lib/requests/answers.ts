@@ -108,9 +108,10 @@ function receiveShown(node: Node, { number, members }: Shown): void {
 }
 
 /** Notes that this node's own member has delivered its question. */
-export function questionDelivered(node: Node, number: number, view: ViewInfo): void {
+export function questionDelivered(node: Node, group: Group, number: number, view: ViewInfo): void {
   const ask = node.asks.open.get(number);
-  if (ask) expect(node, ask, membersOf(view));
+  // a durable group shows a request only when it is on all disks, even to the contact's own node
+  if (ask && !(ask.payload && group.keeping)) expect(node, ask, membersOf(view));
 }
 
 /** The members of a view, as a request names them. */
