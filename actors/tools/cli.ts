@@ -15,7 +15,7 @@ import type { runDemo } from './demo.js';
 import { errorText } from './error-text.js';
 import { addKeyCommands } from './key-commands.js';
 import type { runMember } from './member.js';
-import { addMemberFlags, addNodeFlags } from './node-flags.js';
+import { addMemberFlags, addNodeFlags, directoryPath } from './node-flags.js';
 import { misplacedFlag, type TransportFlags } from './transport-flags.js';
 import type { runWatch } from './watch.js';
 
@@ -54,7 +54,9 @@ function program(done: Done): Command {
 function addDemo(cli: Command, done: Done): void {
   cli
     .command('demo')
-    .description('replicate a stream of events over several processes, kill one, add one, and compare the results')
+    .description(
+      'replicate a stream of events over several processes, kill one, add one, restart all, and compare the results',
+    )
     .addOption(new Option('--nodes <N>', 'number of processes at the start').argParser(wholeNumber(3, 16)).default(4))
     .option(
       '--input <FILE.jsonl>',
@@ -65,6 +67,11 @@ function addDemo(cli: Command, done: Done): void {
         '--events <N>',
         'number of events; the input is repeated as needed (default: 200000, or each event of --input once)',
       ).argParser(wholeNumber(30, 10_000_000)),
+    )
+    .option(
+      '--directory <DIR>',
+      'keep the board here, where the next run finds it (default: a temporary directory)',
+      directoryPath,
     )
     .option('--json', 'print one JSON object a line')
     .action(async (options: Parameters<typeof runDemo>[0]) =>
@@ -88,7 +95,10 @@ Commands on standard input, one a line:
   burn MS                       block the event loop for this long
   stop                          stop all running sends
   stat                          print counters
-  exit                          leave the domain and end`;
+  exit                          leave the domain and end
+
+With --directory, all messages go in total order, and send, say and set are done when all members have them on disk.
+A line 'waiting' names the nodes for which a restart waits, and what force would give up.`;
 
 function addMember(cli: Command, done: Done): void {
   const member = cli
@@ -97,6 +107,11 @@ function addMember(cli: Command, done: Done): void {
     .option('--domain <NAME>', 'domain to join (required)')
     .option('--group <NAME>', 'group to join (required)');
   addMemberFlags(addNodeFlags(member))
+    .option(
+      '--directory <DIR>',
+      'keep the state on disk here, so that it outlives all processes; set it at all members or at none',
+      directoryPath,
+    )
     .addOption(
       new Option(
         '--behind-max <MS>',

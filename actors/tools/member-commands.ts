@@ -23,18 +23,19 @@ type Result = Readonly<Record<string, unknown>> | SendResult | AskResult;
 /** Runs a command. Returns the fields of its `done` line. */
 async function execute(session: Session, command: string, words: string[], rest: string): Promise<Result | undefined> {
   const { ref, system } = session;
+  const until = session.options.directory === undefined ? 'stable' : 'durable';
   switch (command) {
     case 'send':
-      return runSend(ref, parseSend(words), session.stops);
+      return runSend(ref, parseSend(words, until), session.stops);
     case 'say':
-      await multicast(ref, { type: 'say', text: rest }, total).stable;
+      await multicast(ref, { type: 'say', text: rest }, total)[until];
       return {};
     case 'ask':
       return runAsk(ref, parseAsk(words, rest));
     case 'set': {
       const [key = ''] = words;
       if (words.length < 2) throw new Error('give a key and a value: set KEY VALUE');
-      await multicast(ref, { type: 'set', key, value: rest.slice(key.length).trim() }, total).stable;
+      await multicast(ref, { type: 'set', key, value: rest.slice(key.length).trim() }, total)[until];
       return { key };
     }
     case 'get':

@@ -1,10 +1,13 @@
 /**
  * The command `send` of `nact-groups member`: multicasts at a given rate, or as fast as flow control allows, and counts
- * what becomes stable.
+ * what becomes stable, or durable in a durable group.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GroupFull, multicast, type GroupRef, type Order, type Receipt } from '../index.js';
 import type { MemberMessage } from './member-state.js';
+
+/** The promise of a receipt for which commands wait. */
+export type Confirmation = 'stable' | 'durable';
 
 /** The arguments of `send`. */
 export interface Send {
@@ -15,6 +18,7 @@ export interface Send {
   readonly uniform: boolean;
   /** Messages a second; undefined means as fast as possible. */
   readonly rate: number | undefined;
+  readonly until: Confirmation;
 }
 
 /** The fields of the command's `done` line. */
@@ -23,7 +27,7 @@ export interface SendResult {
   readonly sent: number;
   readonly stable: number;
   readonly failed: number;
-  /** From the first multicast until the last is stable, in milliseconds. */
+  /** From the first multicast until the last is confirmed, in milliseconds. */
   readonly ms: number;
 }
 
@@ -32,11 +36,11 @@ const burst = 64;
 const sizeDefault = 100;
 
 /** Reads `N [--size B] [--order O] [--uniform] [--rate R]`. Throws if it is something else. */
-export function parseSend(words: readonly string[]): Send {
+export function parseSend(words: readonly string[], until: Confirmation): Send {
   const usage = 'send N [--size B] [--order fifo|causal|total|barrier] [--uniform] [--rate R]';
   let count: number | undefined;
   let size = sizeDefault;
-  let order: Order = 'fifo';
+  let order: Order = until === 'durable' ? 'total' : 'fifo';
   let uniform = false;
   let rate: number | undefined;
   const numberOf = (word: string | undefined, what: string): number => {
@@ -60,15 +64,15 @@ export function parseSend(words: readonly string[]): Send {
   }
   if (count === undefined) throw new Error(`the number of messages is missing: ${usage}`);
   if (rate === 0) throw new Error(`--rate must be above 0: ${usage}`);
-  return { count, size, order, uniform, rate };
+  return { count, size, order, uniform, rate, until };
 }
 
 /**
- * Sends. Resolves when every message is stable or has failed. Adds a function to `stops` that ends the sending early.
+ * Sends. Resolves when every message is confirmed or has failed. Adds a function to `stops` that ends the sending early.
  */
 export async function runSend(
   ref: GroupRef<MemberMessage>,
-  { count, size, order, uniform, rate }: Send,
+  { count, size, order, uniform, rate, until }: Send,
   stops: Set<() => void>,
 ): Promise<SendResult> {
   let stopped = false;
@@ -98,7 +102,7 @@ export async function runSend(
       try {
         for (; sent < Math.min(count, due); sent++) {
           last = multicast(ref, load(size, sent), { order, uniform });
-          last.stable.then(
+          last[until].then(
             () => note(true),
             () => note(false),
           );

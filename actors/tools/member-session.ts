@@ -1,6 +1,8 @@
 /** The member that `nact-groups member` runs: its start, its leave, and the events that it prints. */
 import type { start } from 'nact';
 import { domain, explain, leaveDomain, spawnReplicated, status, views, type GroupRef } from '../index.js';
+import { errorText } from './error-text.js';
+import { diskFailureOf, watchWaiting } from './member-disk.js';
 import { emptyState, copyState, applyMessage, type MemberMessage, type MemberState } from './member-state.js';
 import type { NodeFlags } from './node-flags.js';
 import { openTransfers } from './transfer-progress.js';
@@ -11,6 +13,7 @@ export interface MemberCommand extends NodeFlags {
   readonly minimumNodes: number;
   readonly weight: number;
   readonly behindMax?: number;
+  readonly directory?: string;
   readonly trace?: string;
   readonly json?: boolean;
 }
@@ -27,6 +30,7 @@ export interface Session {
   slow: number;
   /** True once the member was told to exit. */
   exiting: boolean;
+  hasFailed: boolean;
   /** Functions that end running sends. */
   readonly stops: Set<() => void>;
   readonly running: Set<Promise<void>>;
@@ -41,7 +45,7 @@ export function spawnMember(session: Session): void {
   session.ref = spawnReplicated(
     session.system,
     (state: MemberState, message: MemberMessage, ctx) => {
-      if (!(message instanceof Uint8Array) && message.type === 'say') {
+      if (!(message instanceof Uint8Array) && message.type === 'say' && !ctx.recovering) {
         print({ event: 'say', from: ctx.from.name, text: message.text });
       }
       if (!(message instanceof Uint8Array) && message.type === 'ask') ctx.reply(`${ctx.me.name}: ${message.text}`);
@@ -51,7 +55,7 @@ export function spawnMember(session: Session): void {
     options.group,
     {
       initialState: emptyState(),
-      order: 'fifo',
+      ...(options.directory === undefined ? { order: 'fifo' } : { durable: true }),
       snapshot: copyState,
       // programs read the output under --json, and need no progress
       ...(options.json ? {} : { onTransfer: (progress) => showTransfer(progress, domain(session.system).self) }),
@@ -70,16 +74,30 @@ export function spawnMember(session: Session): void {
     const { why } = explain(session.ref);
     print({ event: 'status', status: value, why });
   });
+  if (options.directory !== undefined) watchWaiting(session.ref, (waiting) => print({ event: 'waiting', waiting }));
+}
+
+/** Ends the command with an error once its node has stopped by itself, or for its disk. */
+export function failWithNode(session: Session): void {
+  const look = async (): Promise<void> => {
+    const failure = await diskFailureOf(session.ref);
+    if (failure || !session.exiting) fail(session, failure ?? 'the node has stopped; its log says why');
+  };
+  domain(session.system).views.subscribe({ complete: () => void look() });
+}
+
+/** Ends the command with the first error. */
+export function fail(session: Session, error: unknown): void {
+  if (!session.hasFailed) process.stderr.write(`error: ${errorText(error)}\n`);
+  session.hasFailed = true;
+  session.end(1);
 }
 
 /** Leaves the domain and ends the command. */
 export async function exit(session: Session): Promise<void> {
   session.exiting = true;
   for (const stop of session.stops) stop();
-  const timer = setTimeout(() => {
-    process.stderr.write(`error: could not leave within ${leaveMillisMax / 1000} s\n`);
-    session.end(1);
-  }, leaveMillisMax);
+  const timer = setTimeout(() => fail(session, `could not leave within ${leaveMillisMax / 1000} s`), leaveMillisMax);
   await leaveDomain(session.system);
   clearTimeout(timer);
   session.end(0);

@@ -7,9 +7,8 @@
 import { createInterface } from 'node:readline';
 import { start } from 'nact';
 import { domain, groups, ready } from '../index.js';
-import { errorText } from './error-text.js';
 import { nodeOptions } from './node-flags.js';
-import { exit, spawnMember, type MemberCommand, type Session } from './member-session.js';
+import { exit, fail, failWithNode, spawnMember, type MemberCommand, type Session } from './member-session.js';
 import { run } from './member-commands.js';
 
 /** Runs a member until it is told to exit. Returns the exit status. */
@@ -19,6 +18,7 @@ export async function runMember(options: MemberCommand): Promise<number> {
     groups({
       ...nodeOptions(options),
       minimumNodes: options.minimumNodes,
+      directory: options.directory,
       weights: options.weight,
       ...(options.behindMax === undefined ? {} : { limits: { behindMax: options.behindMax } }),
       ...(options.trace === undefined ? {} : { trace: options.trace }),
@@ -34,22 +34,24 @@ export async function runMember(options: MemberCommand): Promise<number> {
     ref: undefined as never,
     slow: 0,
     exiting: false,
+    hasFailed: false,
     stops: new Set(),
     running: new Set(),
     print,
     end,
   };
-  const fail = (error: unknown): void => {
-    // an exit before the node is ready, or while it is cut off, is not an error
-    if (session.exiting) return;
-    process.stderr.write(`error: ${errorText(error)}\n`);
-    end(1);
-  };
-  ready(system).then(() => print({ event: 'ready', node: domain(system).self }), fail);
+  ready(system).then(
+    () => print({ event: 'ready', node: domain(system).self }),
+    (error: unknown) => {
+      // an exit before the node is ready, or while it is cut off, is not an error
+      if (!session.exiting) fail(session, error);
+    },
+  );
   try {
     spawnMember(session);
+    if (options.directory !== undefined) failWithNode(session);
   } catch (error) {
-    fail(error);
+    fail(session, error);
   }
   const lines = listen(session);
   const code = await ended;

@@ -1,5 +1,5 @@
 /** Flags of the commands that open a transport to a domain, and the options of `groups` that follow from them. */
-import { Option, type Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import type { GroupsOptions } from '../index.js';
 import { endpoint, weight, wholeNumber } from './arguments.js';
 import { transportOf, type TransportFlags } from './transport-flags.js';
@@ -76,6 +76,12 @@ export function addMemberFlags(command: Command): Command {
     .addOption(
       new Option('--weight <N>', 'weight of this node in a quorum').argParser(wholeNumber(0, 1_000_000)).default(1),
     );
+}
+
+/** Reads the value of `--directory`. A shell turns a variable that is not set into an empty one. */
+export function directoryPath(text: string): string {
+  if (text === '') throw new InvalidArgumentError('Give the path of a directory, such as ./data.');
+  return text;
 }
 
 /** The options for `groups`. */

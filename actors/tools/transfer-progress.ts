@@ -1,4 +1,4 @@
-/** The progress of state transfers on a terminal. */
+/** The progress of state transfers, and of recovery from disk, on a terminal. */
 import type { TransferProgress } from '../index.js';
 import type { ProgressStream } from './progress.js';
 
@@ -22,7 +22,7 @@ export function openTransfers(stream: ProgressStream = process.stderr): (told: T
     else begun.set(transfer, since);
     if (!done && now - shownAt < transferMillis) return;
     shownAt = now;
-    const what = to === self ? `state from ${from}` : `state for ${to}`;
+    const what = from === to ? 'state from disk' : to === self ? `state from ${from}` : `state for ${to}`;
     const [size, seconds] = [bytes / 1e6, (now - since) / 1000];
     const pace = seconds > 0 ? `, ${oneDigit.format(size / seconds)} MB/s, ${oneDigit.format(seconds)} s` : '';
     stream.write(`\r\u001b[K${what}: ${oneDigit.format(size)} MB${pace}${done ? ': complete\n' : ''}`);

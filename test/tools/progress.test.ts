@@ -47,6 +47,8 @@ test('a state transfer is shown only on a terminal, with its rate', async (t) =>
   await new Promise(setImmediate);
   show({ ...progress, bytes: 20_000_000, done: true }, 'a#1');
   t.regex(terminal.written(), /\r\u001b\[Kstate for b#2: 20\.0 MB, [\d,.]+ MB\/s, \d+\.\d s: complete\n$/);
+  show({ ...progress, from: 'b#2', done: true }, 'b#2');
+  t.true(terminal.written().includes('state from disk: 12.3 MB'));
   const file = stream(false);
   openTransfers(file.through)(progress, 'b#2');
   t.is(file.written(), '');
