@@ -12,7 +12,7 @@ const rangesMax = 4;
 
 export function addChild(demo: Demo, name: string): void {
   const file = fileURLToPath(new URL('./demo-node.js', import.meta.url));
-  const args = [demo.domain, name, demo.input.file ?? '', String(demo.total)];
+  const args = [demo.directory, name, demo.input.file ?? '', String(demo.total)];
   const child: Child = {
     name,
     process: fork(file, args, { stdio: ['ignore', 'pipe', 'pipe', 'ipc'] }),
@@ -44,6 +44,9 @@ function take(demo: Demo, child: Child, notice: Notice): void {
     case 'view':
       takeView(demo, child, notice);
       break;
+    case 'cleared':
+      beginEntering(demo, notice);
+      break;
     case 'receipts':
       for (const id of notice.stable) {
         child.open.delete(id);
@@ -59,6 +62,7 @@ function take(demo: Demo, child: Child, notice: Notice): void {
       child.applied = notice.applied;
       break;
     case 'transferred':
+      if (demo.act !== 'entering') break;
       demo.screen.say(
         `  ${child.name} has the state: ${number(notice.applied)} events, ${number(notice.bytes)} bytes, ${Math.round(notice.ms)} ms after its start`,
         { event: 'transferred', name: child.name, bytes: notice.bytes, applied: notice.applied, ms: notice.ms },
@@ -81,7 +85,7 @@ function take(demo: Demo, child: Child, notice: Notice): void {
 function takeView(demo: Demo, child: Child, view: Extract<Notice, { kind: 'view' }>): void {
   child.view = view.members;
   child.viewId = Number(view.id);
-  if (demo.over || demo.seenViews.has(view.id)) return;
+  if (demo.act === 'restarting' || demo.act === 'over' || demo.seenViews.has(view.id)) return;
   demo.seenViews.add(view.id);
   const ms = Math.round(performance.now() - demo.from);
   const since = demo.victim && !view.members.includes(demo.victim.name) && !demo.settled;
@@ -92,12 +96,31 @@ function takeView(demo: Demo, child: Child, view: Extract<Notice, { kind: 'view'
   );
 }
 
-/** Takes all steps that are due: more work, the kill, the late joiner, the reports. */
+function beginEntering(demo: Demo, { applied, digest }: Extract<Notice, { kind: 'cleared' }>): void {
+  demo.act = 'entering';
+  if (applied === 0) return;
+  demo.screen.say(`found the board of an earlier run: ${number(applied)} events, digest ${digest}; a new one begins`, {
+    event: 'found',
+    applied,
+    digest,
+  });
+}
+
+/** Takes all steps that are due. */
 function advance(demo: Demo): void {
+  const all = living(demo);
+  const together = all.every(({ ready, view }) => ready && view.length >= all.length);
+  if (demo.act === 'entering' && (together || demo.victim)) enter(demo);
+  else if (demo.act === 'restarting' && together) all.forEach(askReport);
+  else if (demo.act === 'gathering' && together && all[0]) {
+    demo.act = 'clearing';
+    send(all[0], { kind: 'clear' });
+  }
+}
+
+/** The main act: more work, the kill, the late joiner, the reports. */
+function enter(demo: Demo): void {
   const { children, total, victim } = demo;
-  const founders = demo.joined ? children.slice(0, -1) : children;
-  const together = founders.every(({ ready, view, alive }) => !alive || (ready && view.length >= founders.length));
-  if (!victim && !together) return;
   const isIn = ({ alive, ready, view }: Child) => alive && ready && view.length > 0;
   if (demo.joined && children.slice(-1).every(isIn)) demo.kept = 0;
   for (const child of children) if (isIn(child)) feed(demo, child);

@@ -1,10 +1,12 @@
 /**
- * One process of the demo: a nact system with a replicated departure board, over UDP multicast. It multicasts the
- * events that the parent gives it, and reports which of them are stable.
+ * One process of the demo: a nact system with a durable departure board, over UDP multicast. It multicasts the
+ * events that the parent gives it, and reports which of them are on all disks.
  */
 import { start } from 'nact';
+import { domainMulticast } from '../../transport/addresses.js';
 import {
   digestOf,
+  flush,
   GroupFull,
   groups,
   leaveDomain,
@@ -19,6 +21,7 @@ import {
 } from '../index.js';
 import { airportOf, delayOf, eventOf, readInput, type DemoEvent } from './demo-input.js';
 import type { Notice, Order, Row } from './demo-protocol.js';
+import { errorText } from './error-text.js';
 
 /** Time between two reports of receipts and progress to the parent, in milliseconds. */
 const noticeMillis = 20;
@@ -42,6 +45,15 @@ interface Board {
   /** How often each id was applied; the bytes hold 0 to 255. */
   readonly counts: Uint8Array;
   applied: number;
+}
+
+/** Begins a new board for so many events. */
+interface Clearing {
+  readonly total: number;
+}
+
+function emptyBoard({ total }: Clearing): Board {
+  return { airports: new Map(), counts: new Uint8Array(total), applied: 0 };
 }
 
 function apply(board: Board, { id, record }: DemoEvent): Board {
@@ -73,7 +85,7 @@ function rowsOf(board: Board): Row[] {
   );
 }
 
-const [domain = '', name = '', file = '', events = '0'] = process.argv.slice(2);
+const [directory = '', name = '', file = '', events = '0'] = process.argv.slice(2);
 const total = Number(events);
 const input = readInput(file === '' ? null : file);
 const started = performance.now();
@@ -86,15 +98,19 @@ function notify(notice: Notice): void {
   process.send?.(notice);
 }
 
-const system = start(groups({ domain, name, transport: udpMulticast() }));
-const empty: Board = { airports: new Map(), counts: new Uint8Array(total), applied: 0 };
+// the domain's name is on disk and stays the same, so the address keeps demos apart that run at the same time
+const transport = udpMulticast(domainMulticast(`demo-${process.ppid}`));
+const system = start(groups({ domain: 'nact-groups-demo', name, transport, directory }));
+const empty = emptyBoard({ total: 0 });
 let board = empty;
 const flights = spawnReplicated(
   system,
-  (state: Board, event: DemoEvent) => (board = apply(state, event)),
+  (state: Board, message: DemoEvent | Clearing) =>
+    (board = 'id' in message ? apply(state, message) : emptyBoard(message)),
   'departures',
   {
     initialState: empty,
+    durable: true,
     snapshot: copy,
     onTransfer: ({ to, bytes, done }) => {
       // the donor is called too, for the state that it sends
@@ -123,7 +139,7 @@ async function send([from, to]: readonly [number, number]): Promise<void> {
     try {
       const receipt = multicast(flights, eventOf(input, id));
       const own = id++;
-      receipt.stable.then(
+      receipt.durable.then(
         () => stable.push(own),
         () => failed.push(own),
       );
@@ -136,7 +152,7 @@ async function send([from, to]: readonly [number, number]): Promise<void> {
   }
 }
 
-/** Waits until flow control accepts a multicast. A failed one is reported through its `stable`. */
+/** Waits until flow control accepts a multicast. A failed one is reported through its `durable`. */
 async function letIn(receipt: Receipt | undefined): Promise<void> {
   try {
     await receipt?.accepted;
@@ -145,21 +161,33 @@ async function letIn(receipt: Receipt | undefined): Promise<void> {
   }
 }
 
+async function clear(): Promise<void> {
+  const found = await read(flights, (state) => ({ applied: state.applied, digest: digestOf(rowsOf(state)) }));
+  await multicast(flights, { total }).durable;
+  notify({ kind: 'cleared', ...found });
+}
+
 async function report(): Promise<void> {
-  while (board.applied < total) await new Promise((resolve) => setTimeout(resolve, noticeMillis));
-  const notice = await read(flights, (state): Notice => {
-    const rows = rowsOf(state);
-    const wrong: [number, number][] = [];
-    for (let id = 0; id < total && wrong.length < wrongMax; id++) {
-      if (state.counts[id] !== 1) wrong.push([id, state.counts[id] ?? 0]);
-    }
-    return { kind: 'report', digest: digestOf(rows), applied: state.applied, rows, wrong };
-  });
+  const notice = await read(
+    flights,
+    (state): Notice => {
+      const rows = rowsOf(state);
+      const wrong: [number, number][] = [];
+      for (let id = 0; id < total && wrong.length < wrongMax; id++) {
+        if (state.counts[id] !== 1) wrong.push([id, state.counts[id] ?? 0]);
+      }
+      return { kind: 'report', digest: digestOf(rows), applied: state.applied, rows, wrong };
+    },
+    { linearizable: true },
+  );
+  await flush(flights);
   notify(notice);
 }
 
 async function obey(order: Order): Promise<void> {
   switch (order.kind) {
+    case 'clear':
+      return clear();
     case 'send':
       return send(order.range);
     case 'missing':
@@ -176,9 +204,13 @@ async function obey(order: Order): Promise<void> {
   }
 }
 
-process.on('message', (order: Order) => {
-  obey(order).catch((error: unknown) => notify({ kind: 'error', message: String(error) }));
-});
+function fail(error: unknown): void {
+  notify({ kind: 'error', message: errorText(error) });
+}
+
+process.on('message', (order: Order) => void obey(order).catch(fail));
+// a member that has ended rejects a flush with the cause, such as a damaged log
+views(flights).subscribe({ complete: () => void flush(flights).catch(fail) });
 // the parent may have ended before this line
 process.on('disconnect', () => process.exit(1));
 if (!process.connected) process.exit(1);
@@ -195,5 +227,4 @@ setInterval(() => {
   notify({ kind: 'progress', applied: told });
 }, noticeMillis);
 
-await ready(system);
-notify({ kind: 'ready', name });
+ready(system).then(() => notify({ kind: 'ready', name }), fail);

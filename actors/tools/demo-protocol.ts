@@ -5,10 +5,12 @@ export type Range = readonly [from: number, to: number];
 
 /** From the parent to a process. */
 export type Order =
+  /** Asks to clear the board, which may be that of an earlier run. */
+  | { readonly kind: 'clear' }
   | { readonly kind: 'send'; readonly range: Range }
   /** Asks which of these ids are missing on the board. */
   | { readonly kind: 'missing'; readonly question: number; readonly ids: readonly number[] }
-  /** Asks for a report as soon as all events of the stream are applied. */
+  /** Asks for a report once all that was sent is applied and on disk. */
   | { readonly kind: 'report' }
   | { readonly kind: 'leave' };
 
@@ -32,7 +34,9 @@ export type Notice =
       readonly cause: string;
       readonly applied: number;
     }
-  /** Ids of stable and of failed multicasts. */
+  /** What the board held before it was cleared. */
+  | { readonly kind: 'cleared'; readonly applied: number; readonly digest: string }
+  /** Ids of confirmed and of failed multicasts. */
   | { readonly kind: 'receipts'; readonly stable: readonly number[]; readonly failed: readonly number[] }
   | { readonly kind: 'progress'; readonly applied: number }
   /** A late joiner has received the state. */

@@ -5,12 +5,16 @@ import type { Row } from './demo-protocol.js';
 import { number } from './demo-screen.js';
 import { type Demo, living } from './demo-state.js';
 
-/** Compares the boards with each other and with the sums over the input. Returns true if all are equal. */
-export function compareBoards(demo: Demo): boolean {
-  const { screen, input, total } = demo;
-  const expected = createHash('sha256')
+/** A hash of the sums over the input. */
+export function expectedSums({ input, total }: Demo): string {
+  return createHash('sha256')
     .update(tableOf(expectedRows(input, total)))
     .digest('hex');
+}
+
+/** Compares the boards with each other and with the sums over the input. Returns what is wrong. */
+export function compareBoards(demo: Demo, expected: string): string[] {
+  const { screen } = demo;
   const problems: string[] = [];
   const digests = new Set<string>();
   for (const { name, report } of living(demo)) {
@@ -28,7 +32,12 @@ export function compareBoards(demo: Demo): boolean {
     for (const [id, times] of report.wrong) problems.push(`${name} applied event ${id} ${times} times`);
   }
   if (digests.size !== 1) problems.push('the boards differ');
-  const seconds = (performance.now() - demo.from) / 1000;
+  return problems;
+}
+
+/** Says how the demo has ended. Returns true if there are no problems. */
+export function conclude({ screen, total, from }: Demo, expected: string, problems: readonly string[]): boolean {
+  const seconds = (performance.now() - from) / 1000;
   for (const problem of problems) screen.say(`WRONG: ${problem}`, { event: 'wrong', problem });
   const ok = problems.length === 0;
   screen.say(

@@ -1,5 +1,5 @@
 /** The output of the demo: text with a progress bar, or one JSON object a line. */
-import { openProgress } from './progress.js';
+import { openProgress, withoutBar } from './progress.js';
 
 /** Shows the course of the demo. */
 export interface Screen {
@@ -9,6 +9,7 @@ export interface Screen {
   log(line: string): void;
   /** Shows progress; rates are per second. */
   progress(stable: number, applied: number, stableRate: number, appliedRate: number): void;
+  /** Removes the bar. Lines may still follow. */
   close(): void;
 }
 
@@ -50,13 +51,16 @@ function log(line: string): void {
 }
 
 function barScreen(total: number): Screen {
-  const bar = openProgress(total, process.stdout, '{bar} {percentage} %  {note}');
+  let bar = openProgress(total, process.stdout, '{bar} {percentage} %  {note}');
   return {
     say: (text) => bar.say(text),
     log: (line) => bar.say(line, process.stderr),
     progress: (stable, _applied, stableRate, appliedRate) =>
       bar.to(stable, `${number(stableRate)}/s acknowledged, ${number(appliedRate)}/s applied`),
-    close: () => bar.close(),
+    close() {
+      bar.close();
+      bar = withoutBar(process.stdout);
+    },
   };
 }
 

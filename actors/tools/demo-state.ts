@@ -2,7 +2,7 @@
 import type { ChildProcess } from 'node:child_process';
 import type { DemoInput } from './demo-input.js';
 import type { Notice, Order, Range } from './demo-protocol.js';
-import type { Screen } from './demo-screen.js';
+import { number, type Screen } from './demo-screen.js';
 
 /** A process of the demo, with its last reports. */
 export interface Child {
@@ -28,7 +28,7 @@ export interface Doubt {
 
 /** The whole demo. */
 export interface Demo {
-  readonly domain: string;
+  readonly directory: string;
   readonly input: DemoInput;
   readonly total: number;
   /** Most events given to a process at a time. */
@@ -39,7 +39,7 @@ export interface Demo {
   readonly work: Range[];
   /** Number of ranges kept back for the late joiner. */
   kept: number;
-  over: boolean;
+  act: 'gathering' | 'clearing' | 'entering' | 'restarting' | 'over';
   readonly stable: Uint8Array;
   stableCount: number;
   readonly seenViews: Set<string>;
@@ -55,7 +55,31 @@ export interface Demo {
   questions: number;
   settled: boolean;
   joined: boolean;
-  readonly done: (error?: Error) => void;
+  /** Ends the wait for {@link reports}. */
+  done: (error?: Error) => void;
+}
+
+/** An act of the demo fails if it takes longer, in milliseconds. */
+const deadlineMillis = 85_000;
+
+/** Resolves when all living processes have reported their boards. Rejects if one fails, or if it takes too long. */
+export function reports(demo: Demo): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const late = () => reject(new Error(`not finished after ${deadlineMillis / 1000} s: ${stateOf(demo)}`));
+    const timer = setTimeout(late, deadlineMillis);
+    demo.done = (error) => {
+      clearTimeout(timer);
+      if (error) reject(error);
+      else resolve();
+    };
+  });
+}
+
+function stateOf(demo: Demo): string {
+  const applied = demo.children.map(
+    ({ name, alive, applied: count }) => `${name}${alive ? '' : ' (dead)'} ${number(count)}`,
+  );
+  return `${number(demo.stableCount)} of ${number(demo.total)} acknowledged; applied: ${applied.join(', ')}`;
 }
 
 /** Sends an order to a process. */

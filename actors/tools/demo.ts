@@ -8,21 +8,25 @@
  * the dead process can arrive any more.
  *
  * In the end each event must be on every board exactly once, in the same order, and the sums must equal those that this
- * process computes from the input without the library.
+ * process computes from the input without the library. Then all processes are killed and started again, and must find
+ * the same boards on disk.
  */
 import path from 'node:path';
 import { defaultInput, readInput, type DemoInput } from './demo-input.js';
 import type { Range } from './demo-protocol.js';
 import { number, openScreen, type Screen } from './demo-screen.js';
-import { type Demo, type Child, send, living } from './demo-state.js';
+import { type Demo, type Child, send, living, reports } from './demo-state.js';
 import { addChild } from './demo-course.js';
-import { compareBoards } from './demo-result.js';
+import { temporaryDirectory } from './demo-directory.js';
+import { restartAll } from './demo-restart.js';
+import { compareBoards, conclude, expectedSums } from './demo-result.js';
 
 /** Options of the command. */
 export interface DemoCommand {
   readonly nodes: number;
   readonly input?: string;
   readonly events?: number;
+  readonly directory?: string;
   readonly json?: boolean;
 }
 
@@ -33,8 +37,6 @@ const rangeLengthMax = 500;
 const rangesMin = 24;
 /** Share of the stream that is kept back until the late joiner can send too. */
 const keptShare = 1 / 8;
-/** The demo fails if it takes longer, in milliseconds. */
-const deadlineMillis = 85_000;
 
 /** Runs the demo. Returns true if the boards are right. */
 export async function runDemo(options: DemoCommand): Promise<boolean> {
@@ -43,16 +45,10 @@ export async function runDemo(options: DemoCommand): Promise<boolean> {
   if (total < 3)
     throw new Error(`${String(input.file)}: the demo needs at least 3 events (or --events N to repeat them)`);
   const screen = openScreen(total, options.json ?? false);
-  let done!: (error?: Error) => void;
-  const over = new Promise<void>((resolve, reject) => {
-    done = (error) => (error ? reject(error) : resolve());
-  });
-  const demo = createDemo(input, total, screen, done);
+  const directory =
+    options.directory ?? temporaryDirectory(() => living(demo).forEach((child) => child.process.kill('SIGKILL')));
+  const demo: Demo = createDemo(input, total, screen, directory);
   const names = Array.from({ length: options.nodes }, (_, i) => String.fromCharCode(97 + i));
-  const timer = setTimeout(
-    () => done(new Error(`not finished after ${deadlineMillis / 1000} s: ${stateOf(demo)}`)),
-    deadlineMillis,
-  );
   const meter = startMeter(demo);
   try {
     const source = `${number(total)} ${input.file === null ? 'made-up flights' : `events from ${path.basename(input.file)}`}`;
@@ -63,15 +59,18 @@ export async function runDemo(options: DemoCommand): Promise<boolean> {
       names,
     });
     for (const name of names) addChild(demo, name);
-    await over;
-    demo.over = true;
-    return compareBoards(demo);
+    await reports(demo);
+    clearInterval(meter);
+    screen.close();
+    const expected = expectedSums(demo);
+    const problems = compareBoards(demo, expected);
+    return conclude(demo, expected, problems.length > 0 ? problems : await restartAll(demo));
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
     screen.say(`FAILED: ${message}`, { event: 'failed', message });
     return false;
   } finally {
-    clearTimeout(timer);
+    demo.act = 'over';
     clearInterval(meter);
     screen.close();
     for (const child of demo.children) if (child.alive) send(child, { kind: 'leave' });
@@ -79,10 +78,10 @@ export async function runDemo(options: DemoCommand): Promise<boolean> {
   }
 }
 
-function createDemo(input: DemoInput, total: number, screen: Screen, done: Demo['done']): Demo {
+function createDemo(input: DemoInput, total: number, screen: Screen, directory: string): Demo {
   const rangeLength = Math.min(rangeLengthMax, Math.ceil(total / rangesMin));
   return {
-    domain: `demo-${process.pid}-${Date.now().toString(36)}`,
+    directory,
     input,
     total,
     rangeLength,
@@ -90,7 +89,7 @@ function createDemo(input: DemoInput, total: number, screen: Screen, done: Demo[
     children: [],
     work: rangesOf(total, rangeLength),
     kept: Math.ceil((total * keptShare) / rangeLength),
-    over: false,
+    act: 'gathering',
     stable: new Uint8Array(total),
     stableCount: 0,
     seenViews: new Set(),
@@ -102,7 +101,7 @@ function createDemo(input: DemoInput, total: number, screen: Screen, done: Demo[
     questions: 0,
     settled: false,
     joined: false,
-    done,
+    done: () => undefined,
   };
 }
 
@@ -110,13 +109,6 @@ function rangesOf(total: number, length: number): Range[] {
   const ranges: Range[] = [];
   for (let from = 0; from < total; from += length) ranges.push([from, Math.min(total, from + length)]);
   return ranges;
-}
-
-function stateOf(demo: Demo): string {
-  const applied = demo.children.map(
-    ({ name, alive, applied: count }) => `${name}${alive ? '' : ' (dead)'} ${number(count)}`,
-  );
-  return `${number(demo.stableCount)} of ${number(demo.total)} acknowledged; applied: ${applied.join(', ')}`;
 }
 
 /** Resolves when a process has ended. Kills it if it does not leave in time. */

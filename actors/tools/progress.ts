@@ -14,19 +14,18 @@ export interface Progress {
 /** A stream that may be a terminal. */
 export type ProgressStream = Pick<NodeJS.WriteStream, 'write'> & { readonly isTTY?: boolean };
 
+/** A display that writes only the lines of text. */
+export function withoutBar(stream: ProgressStream): Progress {
+  return { to: () => undefined, say: (line, out = stream) => void out.write(`${line}\n`), close: () => undefined };
+}
+
 /** Opens a display for `total` parts; `format` is a format of cli-progress. */
 export function openProgress(
   total: number,
   stream: ProgressStream = process.stderr,
   format = '{bar} {value}/{total} {eta_formatted} {note}',
 ): Progress {
-  if (stream.isTTY !== true) {
-    return {
-      to: () => undefined,
-      say: (line, out = stream) => void out.write(`${line}\n`),
-      close: () => undefined,
-    };
-  }
+  if (stream.isTTY !== true) return withoutBar(stream);
   const bar = new SingleBar({
     format,
     stream: stream as NodeJS.WriteStream,

@@ -46,6 +46,11 @@ test.serial('the demo ends with equal digests and no missing event, for any JSON
   t.is(of('digest').length, 3);
   t.is(new Set(of('digest').map(({ digest }) => digest)).size, 1);
   t.true(of('digest').every(({ applied }) => applied === 20_000));
+  t.deepEqual(
+    of('back').map(({ digest }) => digest),
+    of('digest').map(({ digest }) => digest),
+  );
+  t.like(events.at(-1), { event: 'end' });
   t.like(of('end')[0], { ok: true });
 });
 
