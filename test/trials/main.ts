@@ -14,6 +14,7 @@ import { idle } from './idle.js';
 import { kills } from './kills.js';
 import { manyViews } from './many-views.js';
 import { readme } from './readme.js';
+import { restarts } from './restarts.js';
 import { soak } from './soak.js';
 import { speed } from './speed.js';
 import { openStage } from '../harness/stage.js';
@@ -23,6 +24,7 @@ import { within } from '../harness/waiting.js';
 
 const trials: readonly Trial[] = [
   kills,
+  restarts,
   crashDetection,
   idle,
   manyViews,
