@@ -19,8 +19,9 @@ import {
   views,
   type Receipt,
 } from '../index.js';
-import { airportOf, delayOf, eventOf, readInput, type DemoEvent } from './demo-input.js';
-import type { Notice, Order, Row } from './demo-protocol.js';
+import { apply, copy, emptyBoard, rowsOf, type Board, type BoardMessage } from './demo-board.js';
+import { eventOf, readInput } from './demo-input.js';
+import type { Notice, Order } from './demo-protocol.js';
 import { errorText } from './error-text.js';
 
 /** Time between two reports of receipts and progress to the parent, in milliseconds. */
@@ -29,61 +30,6 @@ const noticeMillis = 20;
 const burst = 100;
 /** Most wrong ids in a report. */
 const wrongMax = 5;
-
-interface Line {
-  flights: number;
-  delay: number;
-  chain: number;
-}
-
-/**
- * The board changes in place: a copy for every event would cost more than the event. So the group needs a `snapshot`
- * function.
- */
-interface Board {
-  readonly airports: Map<string, Line>;
-  /** How often each id was applied; the bytes hold 0 to 255. */
-  readonly counts: Uint8Array;
-  applied: number;
-}
-
-/** Begins a new board for so many events. */
-interface Clearing {
-  readonly total: number;
-}
-
-function emptyBoard({ total }: Clearing): Board {
-  return { airports: new Map(), counts: new Uint8Array(total), applied: 0 };
-}
-
-function apply(board: Board, { id, record }: DemoEvent): Board {
-  const airport = airportOf(record);
-  let line = board.airports.get(airport);
-  if (!line) {
-    line = { flights: 0, delay: 0, chain: 0 };
-    board.airports.set(airport, line);
-  }
-  line.flights += 1;
-  line.delay += delayOf(record);
-  line.chain = Math.imul(line.chain ^ id, 16_777_619) >>> 0;
-  board.counts[id] = (board.counts[id] ?? 0) + 1;
-  board.applied += 1;
-  return board;
-}
-
-function copy({ airports, counts, applied }: Board): Board {
-  return {
-    airports: new Map(Array.from(airports, ([name, line]) => [name, { ...line }])),
-    counts: counts.slice(),
-    applied,
-  };
-}
-
-function rowsOf(board: Board): Row[] {
-  return Array.from(board.airports, ([airport, line]) => ({ airport, ...line })).sort((a, b) =>
-    a.airport < b.airport ? -1 : 1,
-  );
-}
 
 const [directory = '', name = '', file = '', events = '0'] = process.argv.slice(2);
 const total = Number(events);
@@ -105,8 +51,7 @@ const empty = emptyBoard({ total: 0 });
 let board = empty;
 const flights = spawnReplicated(
   system,
-  (state: Board, message: DemoEvent | Clearing) =>
-    (board = 'id' in message ? apply(state, message) : emptyBoard(message)),
+  (state: Board, message: BoardMessage) => (board = apply(state, message)),
   'departures',
   {
     initialState: empty,
