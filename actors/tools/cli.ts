@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * The command line: `nact-groups demo | member | watch | bench | keys | check | completion`. Exit status: 0 for success, 1 if the
+ * The command line: `nact-groups demo | member | watch | bench | keys | check | disk | completion`. Exit status: 0 for success, 1 if the
  * command failed, 2 if its arguments are wrong.
  *
  * Commands that run a node load its code themselves: loading takes longer than all the work of the other commands.
@@ -12,6 +12,7 @@ import { addBenchmarks, runBench } from './bench.js';
 import { runCheck } from './check.js';
 import { completionScript, shells } from './completion.js';
 import type { runDemo } from './demo.js';
+import { addDisk } from './disk-command.js';
 import { errorText } from './error-text.js';
 import { addKeyCommands } from './key-commands.js';
 import type { runMember } from './member.js';
@@ -41,6 +42,7 @@ function program(done: Done): Command {
   const bench = addBench(cli, done);
   const keys = addKeyCommands(cli, done);
   addCheck(cli, done);
+  addDisk(cli, done);
   addCompletion(cli, bench, done);
   for (const command of [cli, ...cli.commands, ...keys.commands]) {
     // commander then throws errors instead of ending the process

@@ -1,0 +1,37 @@
+/** The arguments and the help of `nact-groups disk`. */
+import type { Command } from 'commander';
+import type { DiskOptions } from './disk.js';
+
+const help = `
+The command changes nothing, and nodes may run meanwhile. Its exit status is 0 if all files are whole, and 1 otherwise.
+
+--group reads the group's newest log in the directory; another machine may have a newer one. It prints the snapshot, and
+then each view and message since. If it knows the actor's function, it prints the final state instead. It knows those of
+member and demo. The module of --module may also export the actor's onView, restore and codec.
+
+Values that JSON lacks look like {"$Map":[[key,value]]}, {"$bigint":"1"} or {"$Uint8Array":"base64"}. A key of yours
+that begins with $ gets a second $.`;
+
+/** Adds the command. `done` takes its exit status. */
+export function addDisk(cli: Command, done: (code: number) => void): void {
+  cli
+    .command('disk')
+    .description("show and check what nodes keep on disk, or print a group's state")
+    .argument('<directory>', "the directory of the nodes, or one node's folder in it")
+    .option('--group <NAME>', "print this group's state, one JSON object a line")
+    .option('--module <FILE>', "with --group: the module that exports the actor's function")
+    .option('--export <NAME>', "with --module: the function's name (default: default, apply, or the group's name)")
+    .option('--messages', 'with --group: print the snapshot and the messages even if the function is known')
+    .option('--json', 'print the report as one JSON object')
+    .addHelpText('after', help)
+    .action(async (directory: string, options: DiskOptions, command: Command) => {
+      for (const [flag, needed] of [
+        ['module', 'group'],
+        ['messages', 'group'],
+        ['export', 'module'],
+      ] as const) {
+        if (flag in options && !(needed in options)) command.error(`error: --${flag} works only with --${needed}`);
+      }
+      done((await (await import('./disk.js')).runDisk(directory, options)) ? 0 : 1);
+    });
+}

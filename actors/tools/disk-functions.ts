@@ -1,0 +1,47 @@
+/** The functions with which `nact-groups disk` applies logged messages: a user's, or those of `member` and `demo`. */
+import { existsSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
+import type { Context } from '../types/context.js';
+import type { Codec } from '../types/props.js';
+import { applyMessage, emptyState, type MemberMessage, type MemberState } from './member-state.js';
+
+/** A function for messages or for views. */
+export type Apply = (state: unknown, what: unknown, ctx: Context) => unknown;
+
+/** What the command knows of an actor. */
+export interface Functions {
+  readonly apply?: Apply | undefined;
+  readonly onView?: Apply | undefined;
+  readonly restore?: ((snapshot: unknown) => unknown) | undefined;
+  readonly codec?: Codec | undefined;
+}
+
+/** Loads a user's module. The function is the export `name`, or else the first of `guesses` that the module has. */
+export async function loadFunctions(
+  file: string,
+  name: string | undefined,
+  guesses: readonly string[],
+): Promise<Functions> {
+  if (!existsSync(file)) throw new Error(`there is no module '${file}'; give --module the path of a JavaScript file`);
+  const module = (await import(pathToFileURL(file).href).catch((error: unknown) => {
+    throw new Error(`the module '${file}' does not load: ${String(error)}`);
+  })) as Functions & Record<string, unknown>;
+  const functions = Object.keys(module).filter((key) => typeof module[key] === 'function');
+  const wanted = name === undefined ? guesses : [name];
+  const found = wanted.find((key) => functions.includes(key));
+  if (found === undefined) {
+    const choice =
+      functions.length > 0 ? `give --export one of ${functions.join(', ')}` : "export the actor's function";
+    throw new Error(`'${file}' exports no function '${wanted.join("' or '")}'; ${choice}`);
+  }
+  return { apply: module[found] as Apply, onView: module.onView, restore: module.restore, codec: module.codec };
+}
+
+/** The function of `member` or `demo`, if the snapshot has exactly the keys of that command's state. */
+export function builtInFunction(snapshot: unknown): Apply | undefined {
+  if (typeof snapshot !== 'object' || snapshot === null || !('applied' in snapshot)) return undefined;
+  const keys = Object.keys(snapshot).join();
+  if (keys !== Object.keys(emptyState()).join()) return undefined;
+  return (state, message, ctx) =>
+    applyMessage(state as MemberState, message as MemberMessage, ctx.from.id, ctx.position);
+}
