@@ -25,6 +25,7 @@ export function nodeFolders(files: FileSystem, directory: string): Listing[] {
 export function isNodeFolder(files: FileSystem, { path, names }: Listing): boolean {
   return (
     names.includes(folderLock) ||
+    names.some(isVotes) ||
     names.filter(isData).some((name) => {
       const start = ifPossible(() => startOf(files, join(path, name)));
       return start !== undefined && decodeHead(join(path, name), start) !== undefined;

@@ -56,6 +56,7 @@ test('what a failed sync left in the cache is written again, and a torn tail nev
     const found = await recordsOf(log);
     const writer = log.continueAs(2);
     await writer.publish();
+    t.is(disk.read(writer.path).length, 4096 + 512 * found.length);
     disk.holdSyncs();
     writer.append(Buffer.alloc(504, 'n'));
     void writer.sync();
@@ -112,8 +113,11 @@ test('damaged votes stay as they are, and new ones go beside them', async (t) =>
   disk.losePower();
   for (const offset of [0, 65_536]) disk.damage('data/a/1.votes', offset);
   const before = disk.read('data/a/1.votes');
+  // a backup may lack the lock
+  disk.wipe('data/a/nact-groups.lock');
   for (const [name, expected] of [
-    ['a', []],
+    ['c', []],
+    ['a', ['new']],
     ['b', ['new']],
   ] as const) {
     const folder = await open(processOn(disk), name);
