@@ -1,0 +1,18 @@
+/**
+ * Writes a directory that all later releases must open: `node dist/test/disk/kept/main.js format-2`. The archive holds
+ * the files of three killed nodes, and their state. Add an archive for each new format, and never replace one.
+ */
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { openStage, root } from '../../harness/stage.js';
+import { salesOf, writeShops } from '../shops.js';
+
+const [name] = process.argv.slice(2);
+if (name === undefined) throw new Error('give the name of the archive, such as format-2');
+const stage = openStage('kept');
+const state = await writeShops(join(stage.folder, 'data'), ['a', 'b', 'c']);
+writeFileSync(join(stage.folder, 'state.json'), JSON.stringify(salesOf(state)));
+const archive = execFileSync('tar', ['-czf', '-', 'data', 'state.json'], { cwd: stage.folder });
+stage.clear(false);
+writeFileSync(join(root, 'test/disk/kept', `${name}.tar.gz`), archive, { flag: 'wx' });
