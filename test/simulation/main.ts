@@ -21,6 +21,7 @@ const usage = `npm run sim -- [options]
   --twice            plays each seed twice: it has to give the same trace, byte for byte
   --stop             ends at the first violation
   --json             prints one JSON object at the end and nothing else
+  --durable          plays whole nodes with disks instead; it has a --help of its own
   --help`;
 
 interface Options {
@@ -161,4 +162,5 @@ async function main(): Promise<boolean> {
   return options.seeds === 1 && !options.json && !options.twice ? playOne(options) : await playMany(options);
 }
 
-process.exitCode = (await main()) ? 0 : 1;
+if (process.argv.includes('--durable')) await import('../durable/main.js');
+else process.exitCode = (await main()) ? 0 : 1;

@@ -1,0 +1,87 @@
+/** The faults that destroy what was synced. Each begins in a healthy cluster that has folders on several machines. */
+import { CannotForce } from '../../actors/index.js';
+import type { TestDisk } from '../../actors/testkit/index.js';
+import { chance, integer, pick } from '../../transport/simulation/random.js';
+import { isKeeper } from './cluster.js';
+import { storm } from './faults.js';
+import type { World } from './world.js';
+
+/** Prepares to spoil a disk, and returns the deed. */
+type Spoiler = (world: World, disk: TestDisk) => () => void;
+
+function eachFile(ending: string, spoil: (disk: TestDisk, file: string, offset: number) => void): Spoiler {
+  return ({ random }, disk) =>
+    () => {
+      for (const file of disk.files().filter((path) => path.endsWith(ending))) {
+        spoil(
+          disk,
+          file,
+          integer(
+            random,
+            0,
+            disk.read(file).findLastIndex((byte) => byte !== 0),
+          ),
+        );
+      }
+    };
+}
+
+const spoilers: Record<string, Spoiler> = {
+  'damaged logs': eachFile('.log', (disk, file, offset) => disk.damage(file, offset)),
+  'cut logs': eachFile('.log', (disk, file, offset) => disk.cut(file, offset)),
+  'lost logs': eachFile('.log', (disk, file) => disk.wipe(file)),
+  'damaged votes': eachFile('.votes', (disk, file) => [0, 65_536].forEach((offset) => disk.damage(file, offset))),
+  'a wiped disk': (_, disk) => () => disk.wipe(),
+  'a disk that is rolled back': (_, disk) => disk.backUp(),
+};
+
+/** Spoils one machine's disk, while the others run or while all are down. No confirmed message may be lost. */
+async function spoil(world: World, victim: string): Promise<void> {
+  const { cluster, random } = world;
+  const [what, spoiler] = pick(random, Object.entries(spoilers));
+  const deed = spoiler(world, cluster.domain.disk(victim));
+  for (let i = 0; i < 3; i++) await cluster.put(victim);
+  const isEverywhere = chance(random, 0.5);
+  world.note(what, isEverywhere ? `${victim}, all are down` : victim);
+  cluster.domain.losePower(...(isEverywhere ? [] : [victim]));
+  deed();
+  world.restart(world.vacant);
+  // without these votes there may be no quorum
+  if (/votes|wiped/.test(what)) await operate(world);
+}
+
+/** One machine stays away after a storm, and an operator does without it. It comes back later. */
+async function abandon(world: World, victim: string): Promise<void> {
+  const { cluster } = world;
+  await storm(world);
+  world.repair();
+  world.note('a machine stays away', victim);
+  cluster.domain.losePower();
+  await cluster.domain.advance(1);
+  world.restart(world.places.filter((name) => name[0] !== victim[0]));
+  await operate(world, () => cluster.oracles.forEach((oracle) => oracle.forget()));
+  await cluster.bringUp();
+}
+
+/** Calls `forceOn` for as long as the running nodes do not come together by themselves. */
+async function operate(world: World, onForce = (): void => undefined): Promise<void> {
+  const { cluster, random } = world;
+  for (let tries = 0; tries < 8; tries++) {
+    if (await cluster.within(7000, () => cluster.domain.missing() === undefined)) return;
+    const members = cluster.names.filter((name) => cluster.host(name).life.core?.domain);
+    const isLost = members.some((name) => !cluster.host(name).life.core?.quorate);
+    const name = pick(random, isLost ? members : cluster.names.filter(isKeeper));
+    world.note('forceOn', name);
+    onForce();
+    await cluster.force(name).catch((error: unknown) => {
+      if (!(error instanceof CannotForce)) throw error;
+    });
+  }
+}
+
+/** One disaster, if the cluster can outlast one. */
+export async function disaster(world: World): Promise<void> {
+  const keepers = world.places.filter(isKeeper);
+  const victim = pick(world.random, keepers);
+  if (keepers.some((name) => name[0] !== victim[0])) await pick(world.random, [spoil, spoil, abandon])(world, victim);
+}

@@ -1,0 +1,99 @@
+/** The faults that may come in any number and order. None of them may cost a confirmed message or need an operator. */
+import { leaveDomain } from '../../actors/index.js';
+import { beginRejoin } from '../../actors/member/joining.js';
+import type { Mount } from '../../actors/testkit/disk-mount.js';
+import { between, chance, integer, pick, shuffled, some } from '../../transport/simulation/random.js';
+import { moments } from './moments.js';
+import type { World } from './world.js';
+
+/** Does something to the running node with this name, or around it. */
+type Fault = (world: World, name: string) => void;
+
+const blows: Record<string, Fault> = {
+  kill: ({ cluster }, name) => cluster.crash(name),
+  'kill all': ({ cluster }) => cluster.crash(...cluster.names),
+  'kill all others': ({ cluster }, name) => cluster.crash(...cluster.names.filter((other) => other !== name)),
+  'power loss': ({ cluster }, name) => cluster.domain.losePower(name),
+  'power loss everywhere': ({ cluster }) => cluster.domain.losePower(),
+  leave: ({ cluster }, name) => void leaveDomain(cluster.domain.node(name).system),
+  'all leave': ({ cluster }) => cluster.domain.nodes.forEach(({ system }) => void leaveDomain(system)),
+  // as a supervisor does that resets the actor
+  reset: ({ cluster }, name) => cluster.host(name).members.forEach(beginRejoin),
+  pause({ cluster, repairs }, name) {
+    cluster.domain.pause(name);
+    repairs.push(() => cluster.names.includes(name) && cluster.domain.resume(name));
+  },
+  partition({ cluster, repairs, random }, name) {
+    cluster.domain.partition(cluster.names.filter((other) => other === name || chance(random, 0.25)));
+    repairs.push(() => cluster.domain.heal());
+  },
+  loss({ cluster: { domain }, repairs, random }) {
+    Object.assign(domain.network, { loss: between(random, 0.05, 0.4), duplication: 0.1 });
+    repairs.push(() => Object.assign(domain.network, { loss: 0, duplication: 0 }));
+  },
+  'syncs hang': ({ cluster, repairs }, name) => void repairs.push(cluster.domain.disk(name).holdSyncs()),
+  'slow disk': onDisk({ syncDelay: [10, 200] }, { syncDelay: [0.5, 2] }),
+  'full disk': onDisk({ capacity: 0 }, { capacity: Infinity }),
+  'syncs fail': onDisk({ failsToSync: true }, { failsToSync: false }),
+};
+
+function onDisk(bad: object, good: object): Fault {
+  return ({ cluster, repairs }, name) => {
+    const disk = Object.assign(cluster.domain.disk(name), bad);
+    repairs.push(() => Object.assign(disk, good));
+  };
+}
+
+function blow(world: World, name: string): void {
+  const [what, fault] = pick(world.random, Object.entries(blows));
+  if (world.cluster.host(name).phase !== 'running' && what.includes('leave')) return;
+  world.note(what, name);
+  fault(world, name);
+}
+
+/** Waits for one of a few moments, and hits the node that is in it. */
+async function strike(world: World): Promise<void> {
+  const { cluster, random } = world;
+  const aims = shuffled(random, Object.entries(moments)).slice(0, 3);
+  const aimAt = (name: string) => aims.find(([, isNow]) => isNow(cluster.host(name)));
+  if (!(await cluster.within(2500, () => cluster.names.some(aimAt)))) return;
+  const name = cluster.names.find(aimAt);
+  if (name === undefined) return;
+  world.note(`strike when ${aimAt(name)?.[0]}`, name);
+  if (chance(random, 0.3)) await cluster.domain.advance(between(random, 0, 4));
+  if (cluster.names.includes(name)) blow(world, name);
+}
+
+/** Ends a process right before one of its next changes to the disk. */
+async function strikeAtDisk(world: World, name: string): Promise<void> {
+  const { cluster, random } = world;
+  const mount = cluster.host(name).runtime.files as Mount;
+  let left = integer(random, 1, 70);
+  mount.beforeChange = () => void (--left === 0 && mount.kill());
+  await cluster.within(1500, () => left <= 0);
+  mount.beforeChange = undefined;
+  if (left > 0) return;
+  world.note('strike between two changes of a disk', name);
+  if (chance(random, 0.5)) cluster.domain.losePower(name);
+  else cluster.crash(name);
+}
+
+/** A number of faults and restarts, under traffic. */
+export async function storm(world: World): Promise<void> {
+  const { cluster, random } = world;
+  for (let steps = integer(random, 3, 14); steps > 0; steps--) {
+    if (chance(random, 0.3)) world.repair();
+    world.restart(some(random, world.vacant, pick(random, [0, 0.5, 1])));
+    if (cluster.names.length === 0) world.restart([pick(random, world.vacant)]);
+    world.talk();
+    const kind = integer(random, 1, 10);
+    if (kind <= 4) await strike(world);
+    else if (kind === 5) await strikeAtDisk(world, pick(random, cluster.names));
+    else {
+      await cluster.domain.advance(between(random, 0, pick(random, [10, 300, 2000, 4000])));
+      world.talk();
+      await cluster.domain.advance(between(random, 0, 6));
+      if (cluster.names.length > 0) blow(world, pick(random, cluster.names));
+    }
+  }
+}
