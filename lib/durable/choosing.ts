@@ -42,11 +42,15 @@ function isSequel({ end, history }: Copy, domain: DomainId): boolean {
   return founderOf(end.domain) > founderOf(domain) && founderOf(history.domain) <= founderOf(domain);
 }
 
-/** The log that has come furthest. Logs of this founding's history go before others, of which the oldest history wins. */
+/**
+ * The log that has come furthest. Logs of this founding's history go before others, of which the oldest history wins.
+ * An operator's latest choice goes before the logs that it gave up.
+ */
 export function bestOf(copies: readonly Copy[], roll: Roll, domain: DomainId): Copy | null {
   const isOurs = (copy: Copy) => copy.end.domain === domain || isSequel(copy, domain);
   const compare = (a: Copy, b: Copy) =>
     Number(isOurs(a)) - Number(isOurs(b)) ||
+    a.history.forced - b.history.forced ||
     compareOrigins(a.history, b.history) * (isOurs(a) ? 1 : -1) ||
     a.history.generation - b.history.generation ||
     lastViewOf(a, roll) - lastViewOf(b, roll) ||

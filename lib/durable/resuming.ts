@@ -83,7 +83,8 @@ export function durableInstall(
     joiner === founder ? [] : [{ joiner, donor: founder, view: target.id }],
   );
   const before = copy?.history ?? { domain: domainOf(node), view: target.id, generation: 0, forced: 0 };
-  const generation = before.generation + 1;
+  // the logs that are given up may be any number of generations ahead, but none is ahead of the clock
+  const generation = Math.max(before.generation + 1, isForced ? Math.floor(node.wall + node.now) : 0);
   const history = { ...before, generation, forced: isForced ? generation : before.forced };
   return { ...record, founder, loud: isForced && copy === null, transfers, durable: { history, resumed: copy, older } };
 }

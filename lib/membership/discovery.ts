@@ -9,7 +9,7 @@
  */
 import { nodeId } from '../ids.js';
 import type { DomainId, Incarnation, Millis } from '../ids.js';
-import { end, log, multicast, unicast, wake, founderOf } from './control.js';
+import { end, log, multicast, unicast, wake } from './control.js';
 import type { Membership, Outputs, Sender, Sighting } from './control.js';
 import { believedProposer } from './judging.js';
 import { helloPaddingBytes, nodesMax, sightingsMax } from '../limits.js';
@@ -18,7 +18,7 @@ import type { ControlMessageOf } from './messages.js';
 import { isStronger, readSeasoning, strengthOf, winsOver, readKeeping } from './strength.js';
 import type { DomainState } from './state.js';
 import { draw } from './random.js';
-import { voidVotes } from './restart/giving-up.js';
+import { holdsOut, voidVotes } from './restart/giving-up.js';
 
 const nothing = new Uint8Array(0);
 const padding = new Uint8Array(helloPaddingBytes);
@@ -140,14 +140,14 @@ export function yieldToStronger(m: Membership, now: Millis, out: Outputs): void 
   for (const [id, sighting] of m.sightings) {
     const { strongerSince, heardAt, size } = sighting;
     if (strongerSince === null || heardAt <= strongerSince || heardAt < now - timeout) continue;
-    if (!winsOver(m, m.state.id, id, sighting, now)) continue;
+    if (!winsOver(m, m.state.id, id, sighting, now) || holdsOut(m, m.state.id, id, now)) continue;
     if (now < strongerSince + timeout) {
       wake(m, strongerSince + timeout);
       continue;
     }
     const why = `the domain ${id} of the same name, with ${size} nodes, goes on instead of ${m.state.id}`;
     log(out, 'warn', `${why}; of a group that both have, the state of ${m.state.id} is dropped`);
-    voidVotes(m, m.state, founderOf(id) < founderOf(m.state.id) ? 'ended' : 'yielded');
+    voidVotes(m, m.state, 'ended');
     out.push({ kind: 'excluded', why, state: m.state });
     end(m, m.leavingSince === null ? { kind: 'restart', why } : { kind: 'left' }, out);
     return;

@@ -33,7 +33,7 @@ import { onlyStrangers } from './strength.js';
 import { seek } from './seeking.js';
 import { nodeByIncarnation } from './state.js';
 import { isGone, noteReach, probeDue } from './tether.js';
-import { receiveRestart } from './restart/answering.js';
+import { receiveRestart, tellSurvivor } from './restart/answering.js';
 import { callRoll } from './restart/roll-call.js';
 
 export { domainTag } from './control.js';
@@ -111,6 +111,7 @@ function receiveOutward(m: Membership, from: Sender, message: OutwardMessage, no
     case 'welcome':
       return onWelcome(m, message, now, out);
     case 'heartbeat':
+      tellSurvivor(m, from, message, out);
       if (onHeartbeat(m, from, message, now)) propose(m, now, out);
       return;
     default:

@@ -286,7 +286,7 @@ const restart = {
   prove: struct({ domain, proof: uint() }),
   /** A state with its ledger. It also takes the place of a `welcome` where the ledger is not empty. */
   legacy: struct({ state, decrees: list(decree, decreesPerMessageMax), ledger }),
-  /** To a caller: nobody will bring this founding back. */
+  /** To a caller or a survivor: nobody will bring this founding back. */
   ended: struct({ domain }),
 } as const;
 

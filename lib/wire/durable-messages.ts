@@ -17,7 +17,7 @@ export const historyForm = struct({
   /** The founding of the domain, and the view, in which the group began with its initial state. */
   domain,
   view: uint<ViewId>(),
-  /** How often the group has resumed from a log since. */
+  /** Rises by one each time the group resumes. A forced resumption raises it to the wall clock, in milliseconds. */
   generation: uint(),
   /** The last generation that an operator has forced; 0 if there is none. */
   forced: uint(),

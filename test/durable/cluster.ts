@@ -19,12 +19,32 @@ export interface Setup {
   readonly snapshotEvery?: number | undefined;
   /** Bytes that each state has besides its lines. */
   readonly ballast?: number;
+  /** True if the state travels as an iterable, and is encoded beside the traffic. */
+  readonly isInPieces?: boolean;
+  readonly digests?: number | undefined;
+}
+
+/** The keys of the parts change now and then, so that the members keep defining structures. */
+interface Message {
+  readonly id: string;
+  readonly parts: readonly object[];
 }
 
 interface State {
   readonly lines: Lines;
   readonly ballast: string;
 }
+
+const inPieces = {
+  *snapshot({ ballast, lines }: State): Iterable<string> {
+    yield* [ballast, ...lines];
+  },
+  async restore(pieces: AsyncIterable<string>): Promise<State> {
+    const all: string[] = [];
+    for await (const piece of pieces) all.push(piece);
+    return { ballast: all[0]!, lines: all.slice(1) };
+  },
+};
 
 /** True if the node of this name has a directory and members. */
 export function isKeeper(name: string): boolean {
@@ -33,7 +53,7 @@ export function isKeeper(name: string): boolean {
 
 /** See the head of this file. */
 export class Cluster {
-  readonly domain: TestDomain<ReadonlyMap<string, GroupRef<string, State>>>;
+  readonly domain: TestDomain<ReadonlyMap<string, GroupRef<Message, State>>>;
   readonly groups: readonly string[];
   readonly oracles: ReadonlyMap<string, Oracle>;
   /** The bytes of each state that a node has got from another. */
@@ -57,12 +77,12 @@ export class Cluster {
     });
   }
 
-  #spawn(system: Ref<unknown>, name: string, group: string): GroupRef<string, State> {
-    if (!isKeeper(name)) return groupRef<string>(system, group) as GroupRef<string, State>;
-    return spawnReplicated<State, string>(
+  #spawn(system: Ref<unknown>, name: string, group: string): GroupRef<Message, State> {
+    if (!isKeeper(name)) return groupRef<Message>(system, group) as GroupRef<Message, State>;
+    return spawnReplicated<State, Message>(
       system,
-      (state, id, ctx) => {
-        const lines = [...state.lines, `${id} ${ctx.position} ${ctx.time} ${ctx.random()}`];
+      (state, { id, parts }, ctx) => {
+        const lines = [...state.lines, `${id} ${ctx.position} ${ctx.time} ${ctx.random()} ${JSON.stringify(parts[0])}`];
         if (id.startsWith(`${name}:`) && !ctx.recovering) this.#applied.set(id, lines);
         return { ...state, lines };
       },
@@ -70,6 +90,8 @@ export class Cluster {
       {
         initialState: { lines: [], ballast: '.'.repeat(this.setup.ballast ?? 0) },
         durable: true,
+        digests: this.setup.digests,
+        ...(this.setup.isInPieces ? inPieces : {}),
         snapshotEvery: this.setup.snapshotEvery,
         onView: (state, view) => ({ ...state, lines: [...state.lines, `view ${view.id} ${view.members.length}`] }),
         onTransfer: ({ done, from, to, bytes }) => void (done && from !== to && this.transfers.push(bytes)),
@@ -87,7 +109,7 @@ export class Cluster {
     return this.#hosts.get(name)!;
   }
 
-  ref(name: string, group = 'g'): GroupRef<string, State> {
+  ref(name: string, group = 'g'): GroupRef<Message, State> {
     return this.domain.node(name).actors.get(group)!;
   }
 
@@ -108,8 +130,9 @@ export class Cluster {
     const oracle = this.oracles.get(group)!;
     const before = oracle.confirmed.length;
     const id = `${name}:${(this.#sent += 1)}`;
+    const parts = Array.from({ length: 4 }, () => ({ [`key${this.#sent >> 3}`]: 0 }));
     try {
-      await multicast(this.ref(name, group), id, options).durable;
+      await multicast(this.ref(name, group), { id, parts }, options).durable;
     } catch {
       return false;
     }
@@ -169,7 +192,7 @@ export class Cluster {
   checkSafety(): void {
     if (this.#broken) throw this.#broken;
     const bug = this.domain.log.find((line) =>
-      /bug in|invariant|TypeError|RangeError|goes on from position|differs/i.test(line),
+      /bug in|invariant|TypeError|RangeError|goes on from position|differs|cannot be decoded|leaves out/i.test(line),
     );
     assert(bug === undefined, bug);
   }

@@ -1,4 +1,4 @@
-/** The faults that destroy what was synced. Each begins in a healthy cluster that has folders on several machines. */
+/** The faults after which disks or nodes do not come back as they were. Each begins in a healthy cluster. */
 import { CannotForce } from '../../actors/index.js';
 import type { TestDisk } from '../../actors/testkit/index.js';
 import { chance, integer, pick } from '../../transport/simulation/random.js';
@@ -46,8 +46,8 @@ async function spoil(world: World, victim: string): Promise<void> {
   cluster.domain.losePower(...(isEverywhere ? [] : [victim]));
   deed();
   world.restart(world.vacant);
-  // without these votes there may be no quorum
-  if (/votes|wiped/.test(what)) await operate(world);
+  // without these votes there may be no quorum, and a domain that is founded anew needs all logs (P9)
+  if (/votes|wiped/.test(what) || !world.places.every(isKeeper)) await operate(world);
 }
 
 /** One machine stays away after a storm, and an operator does without it. It comes back later. */
@@ -61,13 +61,27 @@ async function abandon(world: World, victim: string): Promise<void> {
   world.restart(world.places.filter((name) => name[0] !== victim[0]));
   await operate(world, () => cluster.oracles.forEach((oracle) => oracle.forget()));
   await cluster.bringUp();
+  if (chance(world.random, 0.5)) return;
+  world.note('its old logs are there at the next restart');
+  cluster.domain.losePower();
+}
+
+/** After a storm, one process for each machine has to bring everything back. */
+async function thinOut(world: World): Promise<void> {
+  const { cluster, places } = world;
+  await storm(world);
+  world.repair();
+  world.note('one process for each machine');
+  cluster.crash(...cluster.names);
+  world.restart([...new Map(places.filter(isKeeper).map((name) => [name[0], name])).values()]);
+  await cluster.bringUp();
 }
 
 /** Calls `forceOn` for as long as the running nodes do not come together by themselves. */
 async function operate(world: World, onForce = (): void => undefined): Promise<void> {
   const { cluster, random } = world;
   for (let tries = 0; tries < 8; tries++) {
-    if (await cluster.within(7000, () => cluster.domain.missing() === undefined)) return;
+    if (await cluster.within(5000, () => cluster.domain.missing() === undefined)) return;
     const members = cluster.names.filter((name) => cluster.host(name).life.core?.domain);
     const isLost = members.some((name) => !cluster.host(name).life.core?.quorate);
     const name = pick(random, isLost ? members : cluster.names.filter(isKeeper));
@@ -79,9 +93,10 @@ async function operate(world: World, onForce = (): void => undefined): Promise<v
   }
 }
 
-/** One disaster, if the cluster can outlast one. */
+/** One disaster that the cluster can outlast. */
 export async function disaster(world: World): Promise<void> {
   const keepers = world.places.filter(isKeeper);
   const victim = pick(world.random, keepers);
-  if (keepers.some((name) => name[0] !== victim[0])) await pick(world.random, [spoil, spoil, abandon])(world, victim);
+  const hasOtherDisks = keepers.some((name) => name[0] !== victim[0]);
+  await pick(world.random, hasOtherDisks ? [spoil, spoil, spoil, abandon, abandon, thinOut] : [thinOut])(world, victim);
 }

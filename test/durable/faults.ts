@@ -51,14 +51,19 @@ function blow(world: World, name: string): void {
   fault(world, name);
 }
 
+function blowAnywhere(world: World): void {
+  const { names } = world.cluster;
+  if (names.length > 0) blow(world, pick(world.random, names));
+}
+
 /** Waits for one of a few moments, and hits the node that is in it. */
 async function strike(world: World): Promise<void> {
   const { cluster, random } = world;
   const aims = shuffled(random, Object.entries(moments)).slice(0, 3);
   const aimAt = (name: string) => aims.find(([, isNow]) => isNow(cluster.host(name)));
-  if (!(await cluster.within(2500, () => cluster.names.some(aimAt)))) return;
+  await cluster.within(1500, () => cluster.names.some(aimAt) || cluster.domain.missing() === undefined);
   const name = cluster.names.find(aimAt);
-  if (name === undefined) return;
+  if (name === undefined) return blowAnywhere(world);
   world.note(`strike when ${aimAt(name)?.[0]}`, name);
   if (chance(random, 0.3)) await cluster.domain.advance(between(random, 0, 4));
   if (cluster.names.includes(name)) blow(world, name);
@@ -70,7 +75,7 @@ async function strikeAtDisk(world: World, name: string): Promise<void> {
   const mount = cluster.host(name).runtime.files as Mount;
   let left = integer(random, 1, 70);
   mount.beforeChange = () => void (--left === 0 && mount.kill());
-  await cluster.within(1500, () => left <= 0);
+  await cluster.within(1500, () => left <= 0 || cluster.domain.missing() === undefined);
   mount.beforeChange = undefined;
   if (left > 0) return;
   world.note('strike between two changes of a disk', name);
@@ -87,13 +92,13 @@ export async function storm(world: World): Promise<void> {
     if (cluster.names.length === 0) world.restart([pick(random, world.vacant)]);
     world.talk();
     const kind = integer(random, 1, 10);
-    if (kind <= 4) await strike(world);
-    else if (kind === 5) await strikeAtDisk(world, pick(random, cluster.names));
+    if (kind <= 5) await strike(world);
+    else if (kind === 6) await strikeAtDisk(world, pick(random, cluster.names));
     else {
-      await cluster.domain.advance(between(random, 0, pick(random, [10, 300, 2000, 4000])));
+      await cluster.domain.advance(between(random, 0, pick(random, [10, 100, 1000, 3000])));
       world.talk();
       await cluster.domain.advance(between(random, 0, 6));
-      if (cluster.names.length > 0) blow(world, pick(random, cluster.names));
+      blowAnywhere(world);
     }
   }
 }

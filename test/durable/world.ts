@@ -30,7 +30,9 @@ export class World {
       quorum: pick(random, ['majority', 'verified-deaths'] as const),
       groups: pick(random, [['g'], ['g'], ['g', 'h']]),
       snapshotEvery: pick(random, [1, 3, 10, undefined]),
-      ballast: pick(random, [0, 0, 70_000, 70_000, 300_000]),
+      ballast: pick(random, [0, 0, 0, 70_000, 70_000, 70_000, 300_000]),
+      isInPieces: chance(random, 0.3),
+      digests: pick(random, [undefined, undefined, 5]),
     };
     this.cluster = new Cluster(setup);
     this.note('a run', `${this.places.join(' ')} ${JSON.stringify(setup)}`);

@@ -15,11 +15,14 @@ import { stopNode } from './failing.js';
 
 /** Takes over the logs of dead nodes, reads those that are new, and tells the core what the folder holds. */
 export function survey(member: Member, journal: Journal, domain: DomainId): void {
+  // nobody has the state, so the rest of one that was coming in will never follow
+  journal.dropDraft();
   if (journal.isSurveying) return;
   journal.isSurveying = true;
   journal.later(async () => {
     const { folder, group, life, old } = journal;
-    if (journal.isOver || journal.draft || journal.current) return;
+    journal.isSurveying = !journal.isOver && !journal.draft && !journal.current;
+    if (!journal.isSurveying) return;
     let files = folder.inheritLogs(group);
     if (!files.some((file) => file.life === life.incarnation)) {
       await writeBlank(journal, domain);

@@ -29,11 +29,28 @@ export function receiveRestart(m: Membership, from: Sender, message: RestartMess
     case 'legacy':
       return takeLegacy(m, message, now, out);
     case 'ended':
-      if (m.phase.kind !== 'seeking' || m.estate?.state?.id !== message.domain) return;
-      return giveUpFounding(m, m.estate.state, 'other nodes have founded the domain anew', out);
+      return onEnded(m, message.domain, now, out);
     default:
       return assertNever(message);
   }
+}
+
+function onEnded(m: Membership, domain: DomainId, now: Millis, out: Outputs): void {
+  const state = knownState(m);
+  if (m.estate === null || state?.id !== domain) return;
+  if (m.phase.kind === 'seeking') giveUpFounding(m, state, 'other nodes have founded the domain anew', out);
+  else m.estate.endedAt = now;
+}
+
+/** Tells a survivor without a quorum if it holds out for a founding that this member knows to have ended. */
+export function tellSurvivor(
+  m: Membership,
+  from: Sender,
+  { domain, size }: ControlMessageOf<'heartbeat'>,
+  out: Outputs,
+): void {
+  if (size > 0 || m.state === null || domain === m.state.id || !m.ledger.ended.includes(domain)) return;
+  unicast(replyTo(m, from), { kind: 'ended', domain }, out);
 }
 
 function isAllowed(m: Membership, from: Sender, who: Caller): boolean {

@@ -41,6 +41,8 @@ export interface Estate {
   tellAt: Millis;
   /** Since when a living process of the same directory is known to hold a state; null if none does. */
   heldElsewhereSince: Millis | null;
+  /** When another node last told this member that its founding has ended. */
+  endedAt: Millis;
   /** True once this node has given its domain up. Its votes are void then. */
   isGivenUp: boolean;
   /** What the disk holds; null if the votes have to be written in any case. */
@@ -59,6 +61,7 @@ export function createEstate(now: Millis): Estate {
     callAt: now,
     tellAt: now,
     heldElsewhereSince: null,
+    endedAt: -Infinity,
     isGivenUp: false,
     kept: null,
   };

@@ -15,17 +15,18 @@ import { changedSince, tail } from '../decree-log.js';
 import { keepsWeight } from '../quorum.js';
 import { nodeOf, type Change, type Decree, type DomainState, type NodeInfo } from '../state.js';
 import type { Estate, Presence } from './estate.js';
-import { giveUpFounding } from './giving-up.js';
+import { giveUpFounding, isOutranked } from './giving-up.js';
 import { followInLedger } from './ledger.js';
 import { takeLegacy } from './legacy.js';
 import { hasFolder } from './marks.js';
 import { absentFrom, allPresent, areEnough, callerOf, fits, presenceOf, restartWait, wayTo } from './presence.js';
 import { isOutside } from './votes.js';
 
-/** A turn of a node with a folder that is in no domain yet. */
+/** A turn of a node with a folder. */
 export function callRoll(m: Membership, now: Millis, out: Outputs): void {
   const { estate } = m;
-  if (estate === null || !isOutside(m) || m.leavingSince !== null) return;
+  if (estate === null || m.leavingSince !== null) return;
+  if (!isOutside(m)) return stepOutToCall(m, estate, now, out);
   const { state } = estate;
   if (state === null) return refuseUnheardNeighbour(m, estate, now, out);
   // the node has inherited the news that it was let in
@@ -36,6 +37,13 @@ export function callRoll(m: Membership, now: Millis, out: Outputs): void {
   if (estate.state !== state || !isOutside(m)) return;
   if (now >= estate.callAt) call(m, estate, state, now, out);
   wake(m, estate.callAt);
+}
+
+/** A member votes only for itself. If it lacks a quorum and holds the votes of dead nodes, its next life uses them. */
+function stepOutToCall(m: Membership, estate: Estate, now: Millis, out: Outputs): void {
+  const holdsVotes = !m.quorate && m.state?.nodes.some(({ incarnation }) => estate.lives.includes(incarnation));
+  if (!holdsVotes || m.phase.kind !== 'member') estate.callAt = now + m.options.timeout;
+  else if (now >= estate.callAt) end(m, { kind: 'restart', why: 'it holds the votes that its domain lacks' }, out);
 }
 
 /** Ends a node whose directory belongs to a running domain that it cannot hear. It must not found a second one. */
@@ -136,6 +144,8 @@ function announce(m: Membership, estate: Estate, before: DomainState, decree: De
  */
 function wait(m: Membership, estate: Estate, state: DomainState, now: Millis, out: Outputs): void {
   if (now - estate.since < Math.max(m.options.discoveryMax, m.options.timeout)) return;
+  if (m.phase.kind === 'seeking' && isOutranked(m, state.id, now))
+    return giveUpFounding(m, state, 'another founding of the domain goes on instead', out);
   const answers = allPresent(m, estate, state);
   const isHopeless = !areEnough(state, answers) || !answers.some(({ who }) => fits(state, who));
   if (

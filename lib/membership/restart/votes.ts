@@ -9,7 +9,7 @@ import { tail } from '../decree-log.js';
 import { ballotForm, decreeForm, ledgerForm, stateForm, voteForm } from '../messages.js';
 import { nodeByIncarnation, type Decree, type DomainState } from '../state.js';
 import { createEstate, type Estate } from './estate.js';
-import { addUnknown, type Ledger } from './ledger.js';
+import { addUnknown, noteEnded, type Ledger } from './ledger.js';
 
 const votesForm = struct({
   /** The lives for which the folder votes. The last one has written this. */
@@ -97,8 +97,11 @@ function merge(m: Membership, estate: Estate, all: readonly Votes[], now: Millis
   const lives = new Set<Incarnation>();
   for (const { state, promised, accepted, ledger, lives: own } of all) {
     addUnknown(m.ledger, ledger);
-    // the node forgets the votes in other foundings, so it must never speak for those lives
-    if (state !== null && state.id !== newest?.state.id) continue;
+    // the node forgets the votes in other foundings, so it must never speak for those lives, and nobody shall wait for them
+    if (state !== null && state.id !== newest?.state.id) {
+      noteEnded(m.ledger, [state.id]);
+      continue;
+    }
     for (const life of own) lives.add(life);
     if (state === null || state.number !== newest?.state.number) continue;
     if (compareBallots(promised, acceptor.promised) > 0) acceptor.promised = promised;
