@@ -1,5 +1,5 @@
 /**
- * A few real nodes on a tiny network in virtual time, each with a model actor per group. Every packet takes a
+ * A few real nodes on the network of transport/simulation, each with a model actor per group. Every packet takes a
  * millisecond; a rule may drop, hold or watch each one. Nothing is drawn by chance: the same script gives the same run.
  */
 import { eachOf } from '../../lib/multicasts/deliveries.js';
@@ -18,6 +18,9 @@ import { describePacket, gauge } from '../../lib/looking/inspect.js';
 import type { GroupSettings, Order } from '../../lib/membership/state.js';
 import { type Node, createNode, defaults, nextTick, ready, step } from '../../lib/node/node.js';
 import type { NodeOptions } from '../../lib/state/options.js';
+import { type Agenda, createAgenda, nextTime, schedule, takeNext } from '../../transport/simulation/agenda.js';
+import * as simulated from '../../transport/simulation/network.js';
+import { createRandom } from '../../transport/simulation/random.js';
 
 /** A packet for one receiver. */
 export interface Packet {
@@ -67,18 +70,15 @@ export interface Member {
   readonly told: Effect[];
 }
 
-interface Arrival {
-  readonly at: number;
-  readonly packet: Packet;
-}
-
 /** See the file's head. */
 export interface Network {
   now: number;
   readonly members: Map<string, Member>;
   /** What becomes of each packet. */
   rule: (packet: Packet) => Verdict;
-  arrivals: Arrival[];
+  readonly network: simulated.Network;
+  /** The arrivals of the packets that are under way. */
+  readonly agenda: Agenda;
   held: Packet[];
   /** Packets sent: one for each effect, however many receive it. */
   sent: number;
@@ -95,17 +95,28 @@ export const plain: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none
 
 /** A network without nodes. Times are short, so that failures are found soon. */
 export function createNetwork(options: Partial<NodeOptions> = {}): Network {
-  return {
+  const net: Network = {
     now: 0,
     members: new Map(),
     rule: () => 'pass',
-    arrivals: [],
+    network: simulated.createNetwork(createRandom(0), 1, 1),
+    agenda: createAgenda(),
     held: [],
     sent: 0,
     incarnations: 100,
     options: { heartbeat: 50, timeout: 400, timeoutMax: 400, discovery: 60, discoveryMax: 60, ...options },
     chunkBytes: 64 * 1024,
   };
+  net.network.rules.add((packet) => judge(net, packet));
+  return net;
+}
+
+/** Asks the test's rule about a packet, and keeps the packet if the rule holds it. */
+function judge(net: Network, { kind: by, from, to, bytes }: simulated.Packet): simulated.Verdict | undefined {
+  const packet: Packet = { by, from, to, bytes, holds: describePacket(bytes) };
+  const verdict = net.rule(packet);
+  if (verdict === 'hold') net.held.push(packet);
+  return verdict === 'pass' ? undefined : { kind: verdict };
 }
 
 /** Starts a node; whoever had its name must be gone. */
@@ -158,7 +169,6 @@ export function crash(net: Network, name: string): void {
   const dead = at(net, name);
   dead.alive = false;
   net.members.delete(name);
-  net.arrivals = net.arrivals.filter(({ packet }) => packet.to !== dead.address);
   for (const member of net.members.values()) act(net, member, { kind: 'stream-down', to: dead.address });
 }
 
@@ -167,7 +177,7 @@ export function breakStream(net: Network, a: string, b: string): void {
   const ends = [at(net, a), at(net, b)];
   const isLost = ({ by, from, to }: Packet): boolean =>
     by === 'stream' && ends.some(({ address }) => address === from) && ends.some(({ address }) => address === to);
-  net.arrivals = net.arrivals.filter(({ packet }) => !isLost(packet));
+  simulated.breakStream(net.network, at(net, a).address, at(net, b).address);
   net.held = net.held.filter((packet) => !isLost(packet));
   for (const [member, other] of [ends, ends.toReversed()] as [Member, Member][]) {
     act(net, member, { kind: 'stream-down', to: other.address });
@@ -275,8 +285,7 @@ export function runUntil(net: Network, holds: () => boolean, what: string, limit
 
 /** To the next thing that happens, or to `end`. False when it got there. */
 function advance(net: Network, end: number): boolean {
-  const arrival = net.arrivals[0];
-  let due = arrival?.at ?? Infinity;
+  let due = nextTime(net.agenda);
   let ticking: Member | null = null;
   for (const member of net.members.values()) {
     // a timer is never due at once for ever: virtual time has to move
@@ -289,26 +298,24 @@ function advance(net: Network, end: number): boolean {
   }
   net.now = due;
   if (ticking) act(net, ticking, { kind: 'tick' });
-  else if (arrival) {
-    net.arrivals.shift();
-    arrive(net, arrival.packet);
-  }
+  else takeNext(net.agenda)?.run();
   return true;
 }
 
-function arrive(net: Network, packet: Packet): void {
-  const { by, from, to, bytes } = packet;
-  for (const member of net.members.values()) {
-    if (member.address !== to) continue;
-    act(net, member, { kind: by === 'stream' ? 'stream' : 'datagram', bytes: bytes.slice(), from });
-  }
+function memberAt(net: Network, address: string): Member | undefined {
+  return [...net.members.values()].find((member) => member.address === address);
+}
+
+function arrive(net: Network, { kind, from, to, bytes }: simulated.Packet): void {
+  const member = memberAt(net, to);
+  if (member) act(net, member, { kind: kind === 'stream' ? 'stream' : 'datagram', bytes: bytes.slice(), from });
 }
 
 /** Lets held packets go on, those that fit, in the order in which they were sent. */
 export function release(net: Network, fits: (packet: Packet) => boolean = () => true): number {
   const free = net.held.filter(fits);
   net.held = net.held.filter((packet) => !fits(packet));
-  for (const packet of free) arrive(net, packet);
+  for (const packet of free) arrive(net, { ...packet, kind: packet.by });
   return free.length;
 }
 
@@ -369,11 +376,22 @@ function send(
   effect: Effect & { kind: 'multicast' | 'unicast' | 'stream' },
   to: string,
 ): void {
-  const { kind: by, bytes } = effect;
-  const packet: Packet = { by, from: member.address, to, bytes: bytes.slice(), holds: describePacket(bytes) };
-  const verdict = net.rule(packet);
-  if (verdict === 'pass') net.arrivals.push({ at: net.now + 1, packet });
-  else if (verdict === 'hold') net.held.push(packet);
+  const { network, agenda, now } = net;
+  const packet = { kind: effect.kind, from: member.address, to, bytes: effect.bytes.slice() };
+  const receiver = memberAt(net, to);
+  // a packet that was on its way to a node when it crashed does not reach the node's next life
+  const deliver = (): void => {
+    if (receiver?.alive !== false) arrive(net, packet);
+  };
+  if (packet.kind !== 'stream') {
+    for (const delay of simulated.datagramDelays(network, packet)) schedule(agenda, now + delay, deliver);
+    return;
+  }
+  const fate = simulated.sendOnStream(network, packet, now);
+  if (fate.kind !== 'arrives') return;
+  schedule(agenda, fate.at, () => {
+    if (simulated.connectionOf(network, packet.from, to).epoch === fate.epoch) deliver();
+  });
 }
 
 /** Names a delivery by all that members must agree on. */

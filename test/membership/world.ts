@@ -1,6 +1,6 @@
 /**
- * A small world for control planes: virtual time, a network that loses, delays, doubles, reorders and partitions,
- * processes that crash, stall and start again. Deterministic for a seed. Everything sent goes through its binary form.
+ * A small world for control planes: processes that crash, stall and start again, on the network of transport/simulation.
+ * The same seed gives the same run. Everything sent goes through its binary form.
  *
  * It checks as it goes: one state per number and domain, decrees in order, a quorum of each state in the next, nothing
  * after the end of a life. A violation throws.
@@ -37,7 +37,9 @@ import { versions } from '../../lib/membership/protocol.js';
 import { keepsQuorum } from '../../lib/membership/quorum.js';
 import type { DomainState, GroupSettings } from '../../lib/membership/state.js';
 import { Reader, Writer } from '../../lib/wire/bytes.js';
-import { type Random, between, createRandom } from '../../transport/simulation/random.js';
+import { createAgenda, nextTime, schedule, takeNext } from '../../transport/simulation/agenda.js';
+import { type Network, createNetwork, datagramDelays } from '../../transport/simulation/network.js';
+import { type Random, between, chance, createRandom } from '../../transport/simulation/random.js';
 
 /** What a process is set up with; see {@link MembershipOptions}. */
 export type Settings = Partial<Omit<MembershipOptions, 'name' | 'incarnation' | 'address' | 'seed'>>;
@@ -78,12 +80,6 @@ export interface Packet {
   readonly bytes: Uint8Array;
 }
 
-interface Item {
-  readonly at: number;
-  readonly order: number;
-  readonly run: () => void;
-}
-
 /** What replicated groups of these tests have in common. */
 export const plain: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };
 
@@ -107,8 +103,8 @@ export class World {
   readonly processes = new Map<string, Process>();
   readonly chains = new Map<DomainId, Map<number, DomainState>>();
   packets = 0;
-  private readonly queue: Item[] = [];
-  private order = 0;
+  private readonly agenda = createAgenda();
+  private readonly network: Network;
   private readonly chance: Random;
   private incarnations = 1000;
   private islands: readonly (readonly string[])[] = [];
@@ -118,6 +114,12 @@ export class World {
     readonly settings: Settings = {},
   ) {
     this.chance = createRandom(seed);
+    // all delay comes from the weather, which tests change during a run
+    this.network = createNetwork(createRandom(seed), 0, 0);
+    const delay = () => between(this.chance, this.weather.delayMin, this.weather.delayMax);
+    this.network.rules
+      .add(() => (chance(this.chance, this.weather.loss) ? { kind: 'drop' } : undefined))
+      .add(() => ({ kind: 'delay', millis: delay() }));
   }
 
   /** In [0, 1). */
@@ -245,7 +247,7 @@ export class World {
   /** Lets time pass. */
   run(span: number): void {
     const end = this.now + span;
-    this.runWhile(() => (this.queue[0]?.at ?? Infinity) <= end);
+    this.runWhile(() => nextTime(this.agenda) <= end);
     this.now = end;
   }
 
@@ -287,8 +289,9 @@ export class World {
   }
 
   private runWhile(condition: () => boolean): void {
-    while (this.queue.length > 0 && condition()) {
-      const item = this.pop();
+    while (condition()) {
+      const item = takeNext(this.agenda);
+      if (item === undefined) return;
       this.now = Math.max(this.now, item.at);
       item.run();
     }
@@ -361,12 +364,15 @@ export class World {
   }
 
   private carry(packet: Packet, target: Process): void {
-    const { loss, duplication, delayMin, delayMax } = this.weather;
     if (!this.reaches(packet.from.key, target.key) || this.rule(packet, target) === 'drop') return;
-    const copies = this.random() < duplication ? 2 : 1;
-    for (let i = 0; i < copies; i++) {
-      if (this.random() < loss) continue;
-      this.at(this.now + delayMin + this.random() * (delayMax - delayMin), () => {
+    const kind = packet.to.kind === 'all' ? 'multicast' : 'unicast';
+    const datagram = { kind, from: packet.from.address, to: target.address, bytes: packet.bytes } as const;
+    // each copy has a fate of its own
+    const isDoubled = chance(this.chance, this.weather.duplication);
+    const delays = datagramDelays(this.network, datagram);
+    if (isDoubled) delays.push(...datagramDelays(this.network, datagram));
+    for (const delay of delays) {
+      this.at(this.now + delay, () => {
         if (target.stalled && target.inbox.length < 1000) target.inbox.push(packet);
         else this.arrive(packet, target);
       });
@@ -456,42 +462,8 @@ export class World {
 
   /** Runs something at a time. */
   at(at: number, run: () => void): void {
-    const queue = this.queue;
-    let i = queue.push({ at, order: this.order++, run }) - 1;
-    while (i > 0) {
-      const parent = (i - 1) >> 1;
-      if (before(queue[parent] as Item, queue[i] as Item)) break;
-      this.swap(i, parent);
-      i = parent;
-    }
+    schedule(this.agenda, at, run);
   }
-
-  private pop(): Item {
-    const queue = this.queue;
-    const first = queue[0] as Item;
-    const last = queue.pop() as Item;
-    if (queue.length === 0) return first;
-    queue[0] = last;
-    for (let i = 0; ;) {
-      let least = i;
-      for (const child of [2 * i + 1, 2 * i + 2]) {
-        if (child < queue.length && before(queue[child] as Item, queue[least] as Item)) least = child;
-      }
-      if (least === i) return first;
-      this.swap(i, least);
-      i = least;
-    }
-  }
-
-  private swap(i: number, j: number): void {
-    const item = this.queue[i] as Item;
-    this.queue[i] = this.queue[j] as Item;
-    this.queue[j] = item;
-  }
-}
-
-function before(a: Item, b: Item): boolean {
-  return a.at < b.at || (a.at === b.at && a.order < b.order);
 }
 
 /** Names a, b, c and so on. */
