@@ -38,6 +38,8 @@ test.serial('watch shows nodes, views with their causes, and rates', async (t) =
   b.child.kill('SIGKILL');
   await watching.event((line) => line['event'] === 'node' && line['change'] === 'gone', 'b gone');
   await watching.event((line) => isView('a')(line) && line['cause'] === 'failed: b', 'view of a alone');
+  // the watcher may print that view before the member does
+  await a.event(({ event, cause }) => event === 'view' && cause === 'failed: b', 'view without b');
   const from = a.events.length;
   a.command('stop');
   // who looks is no node
