@@ -3,21 +3,12 @@
  * commit that is recorded below.
  */
 import { execFileSync } from 'node:child_process';
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
-import ts from 'typescript';
+import { buildSync } from 'esbuild';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const sources = ['lib', 'transport', 'actors'];
@@ -69,17 +60,13 @@ export function compile(t: ExecutionContext, commit: string): string {
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   execFileSync('tar', ['-x', '-C', folder], { input: git('archive', commit, 'package.json', ...sources) });
   symlinkSync(path.join(root, 'node_modules'), path.join(folder, 'node_modules'));
-  const compilerOptions = {
-    target: ts.ScriptTarget.ES2023,
-    module: ts.ModuleKind.ESNext,
-    verbatimModuleSyntax: true,
-  };
-  for (const file of sources.flatMap((source) => filesOf(folder, source))) {
-    const { outputText } = ts.transpileModule(readFileSync(path.join(folder, file), 'utf8'), { compilerOptions });
-    const target = path.join(folder, 'dist', file.replace(/\.ts$/, '.js'));
-    mkdirSync(path.dirname(target), { recursive: true });
-    writeFileSync(target, outputText);
-  }
+  buildSync({
+    absWorkingDir: folder,
+    entryPoints: sources.flatMap((source) => filesOf(folder, source)),
+    outdir: 'dist',
+    target: 'es2023',
+    tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
+  });
   return path.join(folder, 'dist');
 }
 
