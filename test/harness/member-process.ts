@@ -1,6 +1,6 @@
 /** `nact-groups member` as a child process: commands in, events out. */
 import { startEventProcess, type Event, type EventProcess } from './event-process.js';
-import { cli, type Stage } from './stage.js';
+import { quickCli, type Stage } from './stage.js';
 
 /** A running member of group `g`. */
 export interface MemberProcess extends EventProcess {
@@ -18,6 +18,8 @@ export interface MemberOptions {
   readonly program?: string;
   /** What is put before the command, such as `ip netns exec`. */
   readonly prefix?: readonly string[];
+  /** Flags of Node.js itself. */
+  readonly execArgv?: readonly string[];
 }
 
 /** Starts a member of group `g`. */
@@ -26,10 +28,10 @@ export function startMember(
   name: string,
   domain: string,
   flags: readonly string[] = [],
-  { program = cli, prefix = [] }: MemberOptions = {},
+  { program = quickCli, prefix = [], execArgv = [] }: MemberOptions = {},
 ): MemberProcess {
   const member = [program, 'member', '--domain', domain, '--group', 'g', '--name', name, '--json', ...flags];
-  const [command = process.execPath, ...args] = [...prefix, process.execPath, ...member];
+  const [command = process.execPath, ...args] = [...prefix, process.execPath, ...execArgv, ...member];
   const started = startEventProcess(stage, name, command, args);
   const { child, events } = started;
   const send = (line: string): void => void child.stdin?.write(`${line}\n`);

@@ -1,0 +1,48 @@
+/**
+ * Bundles the compiled command line for tests, which start it some hundred times. Node.js takes five times as long to
+ * load its modules one by one. `test/harness/bundled-cli.ts` runs the bundle.
+ */
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
+import path from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { build } from 'esbuild';
+
+/** V8 caches the code of scripts, and a script has neither `import` nor `import.meta`. This plugin replaces both. */
+const asScript = {
+  name: 'as-script',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^[^.]/ }, ({ path: name, kind }) =>
+      isBuiltin(name) && kind !== 'require-call' ? { path: name, namespace: 'builtin' } : undefined,
+    );
+    onLoad({ filter: /./, namespace: 'builtin' }, ({ path: name }) => ({
+      contents: `module.exports = require(${JSON.stringify(name)});`,
+    }));
+    onLoad({ filter: /dist.(actors|transport).*\.js$/ }, ({ path: file }) => ({
+      contents: readFileSync(file, 'utf8')
+        .replace(/^#!.*/, '')
+        .replaceAll('import.meta.url', JSON.stringify(pathToFileURL(file))),
+    }));
+  },
+};
+
+/** Writes the bundle, a function that takes `require`, and returns its path. */
+export async function bundleCli() {
+  const folder = path.resolve('dist/bundle');
+  // the cached code of an earlier bundle goes too
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder);
+  const outfile = path.join(folder, 'cli.js');
+  await build({
+    entryPoints: ['dist/actors/tools/cli.js'],
+    outfile,
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    keepNames: true,
+    banner: { js: "(async function (require) { 'use strict';" },
+    footer: { js: '})' },
+    plugins: [asScript],
+  });
+  return outfile;
+}
