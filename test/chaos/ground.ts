@@ -10,7 +10,7 @@ import type { Event } from '../harness/event-process.js';
 import { isActive, isViewOf, startMember, type MemberProcess } from '../harness/member-process.js';
 import { run } from '../harness/commands.js';
 import { watchStalls, type Stalls } from './stalls.js';
-import { cli, type Stage } from '../harness/stage.js';
+import { cli, quickCli, type Stage } from '../harness/stage.js';
 import { freshDomain, monotonic } from '../harness/waiting.js';
 
 /** Multicasts a second of each member, half of them in total order and half in fifo. */
@@ -27,6 +27,16 @@ export const tcpPort = 7400;
 /** A process takes what it needs for its code in its first seconds; growth can be told in lives that last longer than both. */
 const warmUp = 20_000;
 const tellingMillis = 30_000;
+
+/**
+ * Flags that fix the size of V8's young generation. By itself V8 doubles it from 16 to 32 MB after some forty seconds
+ * of this load, and that step would count as growth. So a long run has the larger size from the start, and a short
+ * one keeps the smaller.
+ */
+function youngGeneration(isLong = false): string[] {
+  const halfMB = isLong ? 16 : 8;
+  return [`--min-semi-space-size=${halfMB}`, `--max-semi-space-size=${halfMB}`];
+}
 
 /** How members on hosts reach each other: UDP multicast over IPv4 or IPv6, or a mesh of TCP connections. */
 export type Way = 'udp' | 'udp6' | 'tcp';
@@ -83,6 +93,7 @@ export interface Span {
 
 /** Where and how members run; see `Scenario`. */
 export interface Where {
+  readonly isLong?: boolean;
   readonly hosts?: readonly Host[];
   readonly over?: Way;
   readonly seeds?: readonly string[];
@@ -119,7 +130,13 @@ export async function openGround(stage: Stage, names: readonly string[], where: 
     const flags = ['--trace', path.join(stage.folder, `${name}.jsonl`), ...(where.flags?.(name) ?? [])];
     if (host) flags.push('--insecure', ...transportFlags(host, where));
     const before = [...(host?.prefix ?? []), ...(where.prefix ?? []), ...prefix];
-    const member = startMember(stage, name, domain, flags, { prefix: before });
+    // a gate loads the library's modules ahead of the member, which would be in vain with the bundle
+    const program = prefix.length > 0 ? cli : quickCli;
+    const member = startMember(stage, name, domain, flags, {
+      prefix: before,
+      program,
+      execArgv: youngGeneration(where.isLong),
+    });
     members.set(name, member);
     everybody.push(member);
     if (member.child.pid !== undefined) stalls.watch(member.child.pid);
@@ -218,7 +235,7 @@ async function settle({ stage, members }: Ground): Promise<{ lives: Life[]; viol
   if (codes.some((code) => code !== 0)) violations.push(`exit status ${codes.join(', ')}`);
   const paths = stage.traces();
   const expected = 'VIEW-AGREE,VSYNC,FIFO,TOTAL';
-  const args = [cli, 'check', '--expect', expected, ...paths];
+  const args = [quickCli, 'check', '--expect', expected, ...paths];
   const checked = await run(process.execPath, args, { millisMax: checkMillisMax });
   if (checked.code !== 0) violations.push(`${checked.stdout}${checked.stderr}`.trim());
   return { lives: paths.map(readLife), violations };

@@ -42,8 +42,8 @@ export interface Network {
   equip(host: Host, hasInterface: boolean): void;
   /** Gives a host another address instead of its own, or its own again. */
   renumber(host: Host, hasOther: boolean): void;
-  /** Has a host's connections reset, both ends of each as soon as they say something, and new ones refused; or no more. */
-  reset(host: Host, isResetting: boolean): void;
+  /** Has a host's connections reset, both ends of each as soon as they say something, and new ones refused, for so long. */
+  reset(host: Host, millis: number): void;
   /** Lets a host's link carry so many bits a second each way, queued for up to half a second; null: as many as it can. */
   narrow(host: Host, bits: number | null): void;
 }
@@ -135,13 +135,15 @@ export function openNetwork(stage: Stage, names: readonly string[]): Network {
       const table = isForbidden ? `table inet faults {\nchain output {\n${chain}}\n}\n` : '';
       nft(host.prefix, `table inet faults\ndelete table inet faults\n${table}`);
     },
-    reset(host, isResetting) {
+    reset(host, millis) {
       // what is rejected is answered by a reset, which must get out itself
       const chain = (hook: string, device: string) =>
         `chain ${hook} {\ntype filter hook ${hook} priority 0; policy accept;\ntcp flags & rst == rst accept\n` +
-        `${device} "eth0" ip protocol tcp reject with tcp reset\n}\n`;
-      const table = `table inet resets {\n${chain('input', 'iifname')}${chain('output', 'oifname')}}\n`;
-      nft(host.prefix, `table inet resets\ndelete table inet resets\n${isResetting ? table : ''}`);
+        `${device} "eth0" ip protocol @refused reject with tcp reset\n}\n`;
+      // the kernel ends it on time: on a busy machine a second command would come much too late
+      const set = `set refused {\ntype inet_proto; flags timeout; elements = { tcp timeout ${millis}ms }\n}\n`;
+      const table = `table inet resets {\n${set}${chain('input', 'iifname')}${chain('output', 'oifname')}}\n`;
+      nft(host.prefix, `table inet resets\ndelete table inet resets\n${table}`);
     },
     narrow(host, bits) {
       const ends = [

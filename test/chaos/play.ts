@@ -50,7 +50,7 @@ export async function play(stage: Stage, scenario: Scenario, { isLong, millis, t
   const from = performance.now();
   const names = 'abcdefgh'.slice(0, scenario.members).split('');
   const network = scenario.onHosts ? openNetwork(stage, [...names, ...(scenario.moreHosts ?? [])]) : null;
-  const ground = await openGround(stage, names, { ...scenario, ...(network ? { hosts: network.hosts } : {}) });
+  const ground = await openGround(stage, names, { ...scenario, isLong, ...(network ? { hosts: network.hosts } : {}) });
   let times = 0;
   const isEnough = () => times >= timesMax || (times >= scenario.timesMin && performance.now() - from >= millis);
   while (!isEnough()) {

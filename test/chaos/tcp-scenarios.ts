@@ -61,11 +61,12 @@ const reset: Scenario = {
     const [host] = hostsOf(stand, [one]) as [Host];
     const end = ground.episode(rest);
     for (let i = 0; i < 10; i++) {
-      network?.reset(host, true);
-      await sleep(50 + (((round * 10 + i) * 77) % 250));
-      network?.reset(host, false);
-      await sleep(100 + (((round * 10 + i) * 53) % 500));
+      const millis = 50 + (((round * 10 + i) * 77) % 250);
+      network?.reset(host, millis);
+      await sleep(millis + 100 + (((round * 10 + i) * 53) % 500));
     }
+    const isRefused = ground.members.get(one)?.log.some((line) => line.includes('nobody listens at its address'));
+    if (!isRefused) throw new Error(`no connection of ${one} was refused`);
     await ground.together(names);
     end();
   },
