@@ -2,6 +2,7 @@
  * A program that changes what it has read or received does not make its replica differ. Changes that the actor's own
  * function makes still count.
  */
+import { isDeepStrictEqual } from 'node:util';
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import { dispatch, query, type Ref } from 'nact';
@@ -16,7 +17,7 @@ import {
   type GroupRef,
   type MemoryHub,
 } from '../../actors/index.js';
-import { rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { patient, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 interface Item {
@@ -69,7 +70,7 @@ async function pair(t: ExecutionContext, f: typeof inPlace): Promise<Pair> {
   const hub = memoryHub();
   const { logger, lines } = rememberingLogger();
   const [a, b] = ['a', 'b'].map((name) =>
-    spawnReplicated(system(t, hub, name, { logger }), f, 'g', { initialStateFunc: empty }),
+    spawnReplicated(system(t, hub, name, { ...patient, logger }), f, 'g', { initialStateFunc: empty }),
   ) as [GroupRef<Item, State>, GroupRef<Item, State>];
   await viewOf(a, 2);
   for (const id of [3, 1, 2]) await multicast(a, { id, tags: ['x'] }).stable;
@@ -105,7 +106,7 @@ test('a program cannot make its replica differ by changing what it has read', as
     }
     (await read(a, ({ items }) => items)).push({ id: 9, tags: [] });
     await multicast(a, { id: 4, tags: [] }).stable;
-    const c = spawnReplicated(system(t, hub, 'c'), f, 'g', { initialStateFunc: empty });
+    const c = spawnReplicated(system(t, hub, 'c', patient), f, 'g', { initialStateFunc: empty });
     const all = await digests(a, b, c);
     t.is(new Set(all).size, 1);
     t.deepEqual(await read(c, ({ items }) => items.map(({ id }) => id)), [3, 1, 2, 4]);
@@ -152,7 +153,7 @@ test('a replica fetches a large state anew if a reader changed it', async (t) =>
   type Rows = Record<string, { n: number }>;
   const initialState: Rows = Object.fromEntries(Array.from({ length: 20_000 }, (_, i) => [`k${i}`, { n: i }]));
   const f = (state: Rows, key: string): Rows => ({ ...state, [key]: { n: -1 } });
-  const [a, b] = ['a', 'b'].map((name) => spawnReplicated(system(t, hub, name), f, 'g', { initialState })) as [
+  const [a, b] = ['a', 'b'].map((name) => spawnReplicated(system(t, hub, name, patient), f, 'g', { initialState })) as [
     GroupRef<string, Rows>,
     GroupRef<string, Rows>,
   ];
@@ -180,11 +181,10 @@ async function usersAt(t: ExecutionContext, n: number) {
   const hub = memoryHub();
   const { logger, lines } = rememberingLogger();
   const f = (state: Users, last: number): Users => ({ ...state, last });
-  // the machine may be busy, and the process seem to stand still
-  const props = { initialState: usersOf(n), whileWedged: 'queue' } as const;
-  const [a] = ['a', 'b'].map((name) => spawnReplicated(system(t, hub, name, { logger }), f, 'g', props)) as [
-    GroupRef<number, Users>,
-  ];
+  const props = { initialState: usersOf(n) };
+  const [a] = ['a', 'b'].map((name) =>
+    spawnReplicated(system(t, hub, name, { ...patient, logger }), f, 'g', props),
+  ) as [GroupRef<number, Users>];
   await viewOf(a, 2);
   const isLogged = () => lines.some((line) => line.startsWith("error what a read of 'g' gave was changed"));
   return { a, isLogged };
@@ -200,7 +200,7 @@ test.serial('the library notices changes to a large state at any depth, and in l
       const { a, isLogged } = await usersAt(t, n);
       change(await read(a, ({ users }) => users));
       await multicast(a, 1).stable;
-      t.deepEqual(await read(a, ({ users }) => users), usersOf(n).users, `${n}: ${String(change)}`);
+      t.true(isDeepStrictEqual(await read(a, ({ users }) => users), usersOf(n).users), `${n}: ${String(change)}`);
       await eventually(isLogged, 'its line');
     }
     const { a, isLogged } = await usersAt(t, n);
@@ -240,7 +240,7 @@ test.serial('a read may change a list that it has made itself', async (t) => {
 test('onDirect cannot change a replicated state', async (t) => {
   const hub = memoryHub();
   const [a] = ['a', 'b'].map((name) =>
-    spawnReplicated(system(t, hub, name), inPlace, 'g', {
+    spawnReplicated(system(t, hub, name, patient), inPlace, 'g', {
       initialStateFunc: empty,
       onDirect: async (state) => {
         state.seen.add(77);

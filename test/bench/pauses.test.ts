@@ -9,7 +9,8 @@ test('a blocked event loop shows as a pause of that length, which includes garba
   await sleep(4 * lookMillis);
   const from = performance.now();
   const kept: unknown[] = [];
-  while (performance.now() < from + 60) kept.push({ at: kept.length });
+  // a million objects cause a collection, however little of the time this process gets
+  while (performance.now() < from + 60 || kept.length < 1e6) kept.push({ at: kept.length });
   const blocked = performance.now() - from;
   await sleep(4 * lookMillis);
   const { p50, p999, longest, garbage } = end();

@@ -50,6 +50,12 @@ export function cuttable(t: ExecutionContext): { readonly hub: MemoryHub; readon
   return { hub, cut };
 }
 
+/**
+ * Options for tests in which no node fails, and whose work on large values holds up the process. With the usual short
+ * timeout their members would wedge on a busy machine.
+ */
+export const patient = { detector: { heartbeat: 50, timeout: 20_000, discovery: 100 } } as const;
+
 /** A system on the hub. */
 export function system(
   t: ExecutionContext,

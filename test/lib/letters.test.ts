@@ -2,6 +2,7 @@
  * Letters go from node to node. Each arrives once, in order and whole, and only after everything that its writer had
  * sent or delivered before.
  */
+import { isDeepStrictEqual } from 'node:util';
 import test from 'ava';
 import fc from 'fast-check';
 import type { Effect } from '../../lib/events.js';
@@ -145,7 +146,8 @@ test('a large letter arrives whole and in order, though the stream breaks', (t) 
   runUntil(net, () => payloads(net, 'q').length === 3, 'all three are there', 10 * linkRepeat);
   const [before, whole, after] = payloads(net, 'q');
   t.is(new TextDecoder().decode(before), 'before');
-  t.deepEqual(whole, large);
+  // ava would take seconds to compare so many bytes
+  t.true(isDeepStrictEqual(whole, large));
   t.is(new TextDecoder().decode(after), 'after');
 });
 
