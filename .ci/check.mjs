@@ -7,11 +7,13 @@
  * that does not build.
  */
 import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
+import { bundleCli } from './bundle.mjs';
+import { lanes } from './lanes.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const folders = ['lib', 'transport', 'actors', 'examples', 'bench', 'test'];
@@ -48,11 +50,11 @@ function tool(name, args, stdio, env = process.env, prefix = []) {
 
 /**
  * Runs one check and holds its output back, so that two checks can run beside each other. It prints the output
- * afterwards if the check has failed or if `isShown` is set.
+ * afterwards if the check has failed or if `isShown` is set. `prefix` goes before the command.
  */
-async function check(name, command, args, isShown = false) {
+async function check(name, command, args, { isShown = false, prefix = yielding } = {}) {
   const from = performance.now();
-  const { child, done } = tool(command, args, ['ignore', 'pipe', 'pipe']);
+  const { child, done } = tool(command, args, ['ignore', 'pipe', 'pipe'], process.env, prefix);
   const output = [];
   for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => output.push(chunk));
   const ok = (await done) === 0;
@@ -79,19 +81,20 @@ function removeOrphans() {
 }
 
 /**
- * Runs the test files with ava's usual output and counts from that. (Its TAP output would be easier to read for a
+ * Runs a lane of tests with ava's usual output and counts from that. (Its TAP output would be easier to read for a
  * program. But ava 7.0 crashes in it when a test times out or calls process.exit, and takes the rest of the run along.)
  *
  * The exit code decides whether all is well. If it is, the count is that of ava's own summary, otherwise that of the
  * lines that ava has marked.
  */
-async function ava(files, concurrency, more = {}) {
-  if (files.length === 0) return;
+async function ava(lane, more, prefix = []) {
   const colour = process.stdout.isTTY ? ['--color'] : [];
-  const args = [...colour, '--concurrency', String(concurrency), ...files];
+  const args = [...colour, '--config', lane];
   // with TERM=linux ava would use other marks than those that this function looks for
   const env = { ...process.env, ...more, TERM: process.env.TERM === 'linux' ? 'xterm' : process.env.TERM };
-  const { child, done } = tool('ava', args, ['ignore', 'pipe', 'inherit'], env, network);
+  // no test reaches another machine, and Node.js would read all these certificates at each start
+  delete env.NODE_EXTRA_CA_CERTS;
+  const { child, done } = tool('ava', args, ['ignore', 'pipe', 'inherit'], env, [...prefix, ...network]);
   let marked = 0;
   let summary = 0;
   const wrong = [];
@@ -119,66 +122,57 @@ async function ava(files, concurrency, more = {}) {
 const privateNetwork = '.ci/private-network';
 const network = spawnSync(privateNetwork, ['true']).status === 0 ? [privateNetwork] : [];
 
-/** Tests that compare measured figures with limits. They need the machine to themselves. */
-const isAlone = (file) => file.startsWith('dist/test/trials/');
+/** The command that makes another yield the processor to the tests in real time. */
+const yielding = spawnSync('nice', ['true']).status === 0 ? ['nice', '-n', '10'] : [];
 
-/**
- * Tests of the core and of the actors that need only their own process and its memory. A test that starts programs or
- * opens sockets is recognized by what it imports and calls.
- */
-const coreFolders = ['lib', 'membership', 'trace', 'scenarios', 'simulation', 'actors'];
-const outside =
-  /from '(node:(child_process|net|dgram|worker_threads)|.*harness\/(examples|commands|ports|private-network)\.js)'|\b(tcp|udpMulticast)\(/;
-const isCore = (file) => coreFolders.includes(file.split('/')[2]) && !outside.test(readFileSync(file, 'utf8'));
-
-const lint = ['lint', 'eslint', ['.']];
+const lint = ['lint', 'node', ['.ci/lint.mjs']];
 /** Prettier looks at a well formatted file again only if the file or Prettier has changed. */
 const format = ['format', 'prettier', ['--check', '--cache', '--cache-strategy', 'content', '.']];
 const importRules = ['import rules', 'depcruise', ['--config', '.dependency-cruiser.cjs', ...folders]];
-/** This check needs no build, and mostly waits for the registry. */
-const dependencies = ['no install scripts and no known vulnerabilities', 'node', ['.ci/dependencies.mjs'], true];
+const dependencies = [
+  'no install scripts and no known vulnerabilities',
+  'node',
+  ['.ci/dependencies.mjs'],
+  { isShown: true },
+];
 const others = [
   ['API reference without warnings', 'typedoc', ['--emit', 'none']],
   ['API as in its report', 'node', ['.ci/api.mjs']],
-  [
-    'the package: its types for every resolver, its fields, installed into an empty project',
-    'node',
-    ['.ci/installed.mjs'],
-    true,
-  ],
   ['nothing unused', 'knip', []],
 ];
+/** This check runs the demo in real time, so it must not yield. */
+const installed = [
+  'the package: its types for every resolver, its fields, installed into an empty project',
+  'node',
+  ['.ci/installed.mjs'],
+  { isShown: true, prefix: [] },
+];
+
+async function checkCore() {
+  const { computing, realTime } = lanes(true);
+  // fewer random runs than in `npm test`
+  const env = { SEEDS: '20' };
+  await Promise.all([checks([importRules]), ava(computing, env, yielding), ava(realTime, env)]);
+}
+
+async function checkAll() {
+  const { computing, realTime, trials } = lanes(false);
+  const env = { NACT_GROUPS_BUNDLE: await bundleCli() };
+  const beside = [checks([lint, format, importRules, ...others, dependencies]), ava(computing, env, yielding)];
+  // the trials compare measured figures with limits, so only work that yields runs beside them
+  await ava(trials, env);
+  await ava(realTime, env);
+  await Promise.all([check(...installed), ...beside]);
+}
 
 mkdirSync('dist', { recursive: true });
 rmSync(resultFile, { force: true });
 removeOrphans();
 
-const isShort = process.argv.includes('--core');
-const build = check('build', 'tsc', ['-b']);
-// the compiler has one thread, so another processor is free meanwhile
-const early = isShort ? [] : checks([dependencies, format]);
-if (await build) {
-  const files = readdirSync('dist/test', { recursive: true })
-    .filter((file) => file.endsWith('.test.js'))
-    .map((file) => `dist/test/${file}`);
-  if (isShort) {
-    const beside = checks([importRules]);
-    // fewer random runs than in `npm test`
-    await ava(files.filter(isCore), 2, { SEEDS: '20' });
-    await beside;
-  } else {
-    // Two files at a time, as there are two processors. With three, a process of the chaos tests once grew beyond its limit.
-    const beside = early.then(() => checks([lint, importRules, ...others]));
-    await ava(
-      files.filter((file) => !isAlone(file)),
-      2,
-    );
-    await beside;
-    await ava(files.filter(isAlone), 1);
-  }
+if (await check('build', 'tsc', ['-b'], { prefix: [] })) {
+  await (process.argv.includes('--core') ? checkCore() : checkAll());
   if (tests === 0) count(false, 'no test has passed');
 }
-await early;
 
 if (failures.length > 0) console.log(`\nFailed:\n${failures.map((name) => `  ${name}`).join('\n')}`);
 writeFileSync(resultFile, `${JSON.stringify({ passed, failed, tests, failures })}\n`);

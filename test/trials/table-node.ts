@@ -105,7 +105,7 @@ const ref: GroupRef<Message, Table> = spawnReplicated(
   },
   'table',
   {
-    ...(table ? { initialState: table } : { initialState: undefined as never }),
+    initialState: table ?? (undefined as never),
     ...(variant.kind === 'in-place' ? { snapshot: copyTable } : {}),
     ...(variant.kind === 'pieces' ? { snapshot: tableInPieces, restore: tableOfPieces } : {}),
     ...(variant.kind === 'careless' ? {} : { immutable: true }),

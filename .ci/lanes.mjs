@@ -1,0 +1,74 @@
+/**
+ * Sorts the test files into lanes. A lane is one run of ava.
+ *
+ * Tests in real time wait much, but need a processor at once when they wake. So several of them run side by side, and
+ * tests that only compute take the time that is left. A file that no rule here names runs in real time.
+ */
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+
+/** Folders whose tests run in virtual time, or know no time. */
+const virtualFolders = ['simulation', 'membership', 'lib', 'trace', 'scenarios', 'explorer', 'growth', 'mutants'];
+/** Folders of `npm run test:core`. */
+const coreFolders = ['lib', 'membership', 'trace', 'scenarios', 'simulation', 'actors'];
+/** Folders of many small files, which share a process: loading and warming up the protocol takes longer than most of them. */
+const sharingFolders = ['lib', 'membership', 'trace'];
+
+/** A test that starts programs or opens sockets is recognized by what it imports and calls. */
+const outside =
+  /from '(node:(child_process|net|dgram|worker_threads)|.*harness\/(examples|commands|ports|private-network)\.js)'|\b(tcp|udpMulticast)\(/;
+const waiting = /\b(async|await)\b/;
+const hooks = /\btest(\.serial)?\.(before|after|only)/;
+
+const folderOf = (file) => file.split('/')[2];
+const has = (file, ...patterns) => patterns.some((pattern) => pattern.test(readFileSync(file, 'utf8')));
+
+const isCore = (file) => coreFolders.includes(folderOf(file)) && !has(file, outside);
+const isTrial = (file) => folderOf(file) === 'trials';
+const isComputing = (file) => [...virtualFolders, 'docs'].includes(folderOf(file)) && !has(file, waiting, outside);
+const isSharing = (file) => sharingFolders.includes(folderOf(file)) && !has(file, hooks);
+
+/** Replaces the files that share a process by one for each folder, which imports them. */
+function joined(files) {
+  const sharing = files.filter(isSharing);
+  const shared = [...new Set(sharing.map(folderOf))].map((folder) => {
+    const parts = sharing.filter((file) => folderOf(file) === folder);
+    const whole = `dist/test/${folder}/all.mjs`;
+    writeFileSync(whole, parts.map((file) => `import '../../../${file}';\n`).join(''));
+    return whole;
+  });
+  return [...shared, ...files.filter((file) => !sharing.includes(file))];
+}
+
+/** Writes ava's configuration for a lane, and returns its path. */
+function lane(name, settings) {
+  mkdirSync('dist/lanes', { recursive: true });
+  const file = `dist/lanes/${name}.mjs`;
+  writeFileSync(
+    file,
+    `import base from '../../ava.config.js';\nexport default { ...base, ...${JSON.stringify(settings)} };\n`,
+  );
+  return file;
+}
+
+/** The configuration of each lane: with all compiled tests, or with those of the core. */
+export function lanes(isCoreOnly) {
+  const files = readdirSync('dist/test', { recursive: true })
+    .filter((file) => file.endsWith('.test.js'))
+    .map((file) => `dist/test/${file}`)
+    .filter((file) => !isCoreOnly || isCore(file));
+  return {
+    computing: lane('computing', {
+      files: joined(files.filter(isComputing)),
+      concurrency: 2,
+      // these tests make much short-lived garbage
+      nodeArguments: ['--min-semi-space-size=32', '--max-semi-space-size=32', '--single-threaded-gc'],
+      // this lane is slow for as long as the others run
+      timeout: '30m',
+    }),
+    realTime: lane('real-time', {
+      files: files.filter((file) => !isComputing(file) && !isTrial(file)),
+      concurrency: 3,
+    }),
+    trials: lane('trials', { files: files.filter(isTrial), concurrency: 1 }),
+  };
+}
