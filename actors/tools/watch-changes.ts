@@ -26,7 +26,7 @@ export function changesBetween(before: Snapshot | null, after: Snapshot): Change
   const changes: Change[] = [];
   if (before?.phase !== after.phase) changes.push({ event: 'phase', phase: after.phase });
   if ((before?.lack ?? null) !== after.lack) changes.push({ event: 'quorum', lack: after.lack });
-  changes.push(...nodeChanges(before, after), ...groupChanges(before, after), ...summaryChanges(before, after));
+  changes.push(...nodeChanges(before, after), ...groupChanges(before, after));
   return changes;
 }
 
@@ -45,7 +45,8 @@ function nodeChanges(before: Snapshot | null, after: Snapshot): Change[] {
   return changes;
 }
 
-function summaryChanges(before: Snapshot | null, after: Snapshot): Change[] {
+/** The summaries that differ between two snapshots. */
+export function summaryChanges(before: Snapshot | null, after: Snapshot): Change[] {
   const old = new Map((before?.groups ?? []).map(({ name, summary }) => [name, summary]));
   return after.groups
     .filter(({ name, summary }) => !isDeepStrictEqual(summary, old.get(name)))

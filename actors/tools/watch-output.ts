@@ -3,7 +3,7 @@ import type { Snapshot, Rates, Records } from '../inspector/format.js';
 import { clock } from '../inspector/clock.js';
 import { createSending, sendingRates, noteSends } from './sending-rates.js';
 import { paintFor } from './terminal.js';
-import { changesBetween } from './watch-changes.js';
+import { type Change, changesBetween, summaryChanges } from './watch-changes.js';
 import { changeLine, ratesLine, watchScreen, helpLine, scrollOf, type Picture } from './watch-screen.js';
 
 /** Shows a domain. The functions that take data return false if the stream is full. */
@@ -16,14 +16,29 @@ export interface Output {
   close(): void;
 }
 
+/** Summaries may hold durations, which always change. So they are printed once in so many milliseconds at most. */
+const summariesEvery = 5000;
+
+/** Returns a function that gives the changes of summaries that are due. */
+function pacedSummaries(): (snapshot: Snapshot) => Change[] {
+  let printed: Snapshot | null = null;
+  let dueAt = 0;
+  return (snapshot) => {
+    const changes = performance.now() < dueAt ? [] : summaryChanges(printed, snapshot);
+    if (changes.length > 0) [printed, dueAt] = [snapshot, performance.now() + summariesEvery];
+    return changes;
+  };
+}
+
 /** Writes a line for each change. */
 export function lineOutput(isJson: boolean): Output {
   const paint = paintFor(process.stdout);
   let last: Snapshot | null = null;
   let wasIdle = true;
+  const summariesOf = pacedSummaries();
   return {
     snapshot(snapshot) {
-      for (const change of changesBetween(last, snapshot)) {
+      for (const change of [...changesBetween(last, snapshot), ...summariesOf(snapshot)]) {
         const line = isJson ? JSON.stringify(change) : `${timeOfDay()} ${changeLine(change, paint)}`;
         process.stdout.write(`${line}\n`);
       }

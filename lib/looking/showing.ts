@@ -75,7 +75,7 @@ export const answer = union({
     departed: list(departure, departuresShownMax),
     members: list(member, membersShownMax),
   }),
-  /** What the members say of their states. It comes last, since an onlooker of release 0.1.0 stops reading here. */
+  /** What the members say of their states. It comes last, since an older onlooker stops reading here. */
   summaries: struct({ text: text(summariesBytesMax) }),
 });
 

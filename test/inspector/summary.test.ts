@@ -20,7 +20,7 @@ import { observe } from '../../actors/inspector/observer.js';
 import { lookFromOutside } from '../../actors/inspector/outside.js';
 import { snapshotOf } from '../../actors/inspector/snapshot.js';
 import { plain } from '../../actors/tools/terminal.js';
-import { changesBetween } from '../../actors/tools/watch-changes.js';
+import { summaryChanges } from '../../actors/tools/watch-changes.js';
 import { changeLine, watchScreen } from '../../actors/tools/watch-screen.js';
 import { startEventProcess } from '../harness/event-process.js';
 import { stageOf } from '../harness/stage.js';
@@ -121,10 +121,10 @@ test('the terminal shows the tables, without control characters', async (t) => {
   const picture = { snapshot, rates: null, sending: new Map(), said: [] };
   const screen = watchScreen(picture, { columns: 80, rows: 40, paint: plain, scrolled: 0 }).lines.join('\n');
   t.regex(screen, /In stock · stock\nARTICLE +LEFT\n<b>tea<\/b>.* 0\n2 more/);
-  const lines = changesBetween(null, snapshot).map((change) => changeLine(change));
+  const lines = summaryChanges(null, snapshot).map((change) => changeLine(change));
   t.regex(lines.join('\n'), /summary of stock: In stock \(article: <b>tea.*, left: 0; 2 more\)/);
   t.false([screen, ...lines].join().includes('\u001b'));
-  t.deepEqual(changesBetween(snapshot, structuredClone(snapshot)), []);
+  t.deepEqual(summaryChanges(snapshot, structuredClone(snapshot)), []);
 });
 
 test('watch --json prints the tables of another process', async (t) => {
