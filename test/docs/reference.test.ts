@@ -25,6 +25,7 @@ declare const key: Key;
 
 /** What the code of each guide has around it, where the text says so or a reader can guess it. */
 const aroundGuides: Readonly<Record<string, string>> = {
+  'disk.md': '',
   'errors.md': 'declare const stock: GroupRef<{ readonly sku: string; readonly n: number }>;',
   'inspector.md': around,
   'metrics.md': 'declare const system: Ref<unknown>;',
@@ -78,6 +79,22 @@ const options: ts.CompilerOptions = {
   types: ['node'],
 };
 
+/** Files that are parsed already. All programs here share the types of Node.js and of the packages. */
+const parsed = new Map<string, ts.SourceFile | undefined>();
+
+/** A compiler host that has these files beside those on the disk. */
+function hostWith(files: ReadonlyMap<string, string>): ts.CompilerHost {
+  const host = ts.createCompilerHost(options);
+  const parse = host.getSourceFile.bind(host);
+  host.fileExists = (file) => files.has(file) || ts.sys.fileExists(file);
+  host.readFile = (file) => files.get(file) ?? ts.sys.readFile(file);
+  host.getSourceFile = (file, ...rest) => {
+    if (files.has(file) || !parsed.has(file)) parsed.set(file, parse(file, ...rest));
+    return parsed.get(file);
+  };
+  return host;
+}
+
 interface Example {
   readonly of: string;
   readonly code: string;
@@ -95,6 +112,7 @@ function readReference(): ReadonlyMap<string, ReadonlyMap<string, readonly Examp
   const program = ts.createProgram(
     entries.map(([, file]) => file),
     options,
+    hostWith(new Map()),
   );
   const checker = program.getTypeChecker();
   return new Map(
@@ -124,10 +142,7 @@ function examplesOf(of: string, symbol: ts.Symbol, checker: ts.TypeChecker): Exa
 
 /** What the compiler has to say about these files, by path. */
 function faultsOf(files: ReadonlyMap<string, string>): string[] {
-  const host = ts.createCompilerHost(options);
-  host.fileExists = (file) => files.has(file) || ts.sys.fileExists(file);
-  host.readFile = (file) => files.get(file) ?? ts.sys.readFile(file);
-  const program = ts.createProgram([...files.keys()], options, host);
+  const program = ts.createProgram([...files.keys()], options, hostWith(files));
   return ts.getPreEmitDiagnostics(program).map(({ file, start, messageText }) => {
     const line = file?.text.slice(0, start).split('\n').length ?? 1;
     const shown = file?.text.split('\n')[line - 1]?.trim() ?? '';
