@@ -22,6 +22,8 @@ export interface RateLimitStoreOptions extends Omit<RateLimitOptions, 'limit' | 
    * suits processes that run the same program.
    */
   readonly name?: string | undefined;
+  /** How many clients may have a count. The request of another one fails. Default 1,000,000. */
+  readonly maxKeys?: number | undefined;
 }
 
 const optionNames = ['name', 'exact', 'slack', 'maxKeys', 'durable', 'replica', 'whileWedged'];

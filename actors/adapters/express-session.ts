@@ -20,6 +20,8 @@ import { checkOptions, type Lease, leaseNode, mapOptionNames, openOn } from './n
 export interface SessionStoreOptions extends Omit<SharedMapOptions<string>, 'replica' | 'initial'> {
   /** The name of the shared map. Default `sessions`. */
   readonly name?: string | undefined;
+  /** At a limit, a write fails (`refuse`, the default) or evicts the sessions written longest ago. */
+  readonly whenFull?: 'refuse' | 'evict' | undefined;
   /** A session whose cookie has no end lasts so many milliseconds after its last request. Default: a day. */
   readonly ttl?: number | undefined;
 }

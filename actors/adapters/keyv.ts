@@ -21,6 +21,8 @@ import { checkOptions, type Lease, leaseNode, mapOptionNames, openOn } from './n
 export interface KeyvStoreOptions extends Omit<SharedMapOptions<unknown>, 'replica' | 'initial' | 'ttl'> {
   /** The name of the shared map, which holds all namespaces. Default `keyv`. */
   readonly name?: string | undefined;
+  /** At a limit, a write fails (`refuse`, the default) or evicts the entries written longest ago. */
+  readonly whenFull?: 'refuse' | 'evict' | undefined;
   /**
    * A read asks the group, and so sees every write that any process has completed. Default true. With false it reads this
    * process's memory: much faster, and also while cut off, but it may miss the latest writes of others.
