@@ -80,6 +80,7 @@ function enterView(cursor: Cursor, view: LoggedView, isOwn: boolean): void {
 
 function passMessages(cursor: Cursor, { rank, position, count, time, request, body }: LogRecordOf<'messages'>): void {
   mustFollow(cursor, position - 1);
+  if (rank >= (cursor.view?.members.length ?? 0)) throw new Malformed(`its view has no rank ${rank}`);
   cursor.position += count;
   cursor.time = time;
   cursor.order = orderAfter(cursor.order, rank, count);

@@ -90,7 +90,16 @@ export function fieldsOf(record: LogRecord): Uint8Array {
 /** Reads a record. Its body shares the bytes. Throws {@link Malformed}. */
 export function readRecord(bytes: Uint8Array): LogRecord {
   const r = new Reader(bytes);
-  return Object.assign(logRecord.read(r), { body: r.raw(r.left) });
+  const record = Object.assign(logRecord.read(r), { body: r.raw(r.left) });
+  if (record.kind === 'messages') checkPayloads(record, record.body);
+  return record;
+}
+
+function checkPayloads({ count, firstBytes }: LogRecordOf<'messages'>, body: Uint8Array): void {
+  const place = { start: 0, end: firstBytes };
+  let found = 1;
+  for (; place.end < body.length; found++) locate(body, place.end, place);
+  if (found !== count || place.end !== body.length) throw new Malformed(`its bytes are not ${count} messages`);
 }
 
 /** A view as a log keeps it. */

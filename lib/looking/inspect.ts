@@ -1,6 +1,6 @@
 /** Looks at a node from outside: its counters, and what a packet holds. Changes nothing. */
 import type { Millis, NodeId, Seqno, ViewId } from '../ids.js';
-import { flushMessage } from '../wire/flush-messages.js';
+import { flushFormOf } from '../wire/flush-messages.js';
 import { isPaused } from '../group/rows.js';
 import { ownWindow } from '../group/window.js';
 import { departuresIn } from '../membership/decree.js';
@@ -218,13 +218,24 @@ export function describePacket(bytes: Uint8Array): readonly string[] {
   return names;
 }
 
+/** A packet does not say whether its group is durable. */
+function describeFlush(r: Reader): string {
+  const { at } = r;
+  try {
+    return flushFormOf(false).read(r).kind;
+  } catch {
+    r.at = at;
+    return flushFormOf(true).read(r).kind;
+  }
+}
+
 function describeSection(kind: number, r: Reader): string {
   switch (kind) {
     case Section.control:
       return controlMessage.read(r).kind;
     case Section.flush:
       r.varint();
-      return flushMessage.read(r).kind;
+      return describeFlush(r);
     case Section.data:
       r.varint();
       r.varint();

@@ -1,7 +1,7 @@
 /** The faults after which disks or nodes do not come back as they were. Each begins in a healthy cluster. */
 import { CannotForce } from '../../actors/index.js';
 import type { TestDisk } from '../../actors/testkit/index.js';
-import { chance, integer, pick } from '../../transport/simulation/random.js';
+import { chance, integer, pick, some } from '../../transport/simulation/random.js';
 import { isKeeper } from './cluster.js';
 import { storm } from './faults.js';
 import type { World } from './world.js';
@@ -99,4 +99,27 @@ export async function disaster(world: World): Promise<void> {
   const victim = pick(world.random, keepers);
   const hasOtherDisks = keepers.some((name) => name[0] !== victim[0]);
   await pick(world.random, hasOtherDisks ? [spoil, spoil, spoil, abandon, abandon, thinOut] : [thinOut])(world, victim);
+}
+
+/**
+ * After a storm, any number of machines lose either logs or votes, and any of them start. The groups may wait for ever
+ * then, but they must not go on without a confirmed message.
+ */
+export async function ruin(world: World): Promise<void> {
+  const { cluster, random } = world;
+  world.repair();
+  cluster.domain.losePower();
+  const machines = [...new Map(world.places.map((name) => [name[0], name])).values()];
+  for (const name of some(random, machines, 0.5)) {
+    const what = pick(random, ['cut logs', 'lost logs', 'damaged votes', 'damaged votes']);
+    world.note(`${what} after a storm`, name);
+    spoilers[what]!(world, cluster.domain.disk(name))();
+  }
+  for (let rounds = 0; rounds < 2; rounds++) {
+    cluster.crash(...cluster.names);
+    cluster.start(...some(random, machines, 0.7));
+    world.note('some machines start', cluster.names);
+    for (const name of cluster.names) for (const group of cluster.groups) void cluster.send(name, group);
+    await cluster.within(3500, () => cluster.domain.missing() === undefined);
+  }
 }

@@ -1,6 +1,7 @@
 /** Plays one seed of the simulation of durable domains. */
+import { chance } from '../../transport/simulation/random.js';
 import { isKeeper } from './cluster.js';
-import { disaster } from './disasters.js';
+import { disaster, ruin } from './disasters.js';
 import { storm } from './faults.js';
 import { World } from './world.js';
 
@@ -11,16 +12,18 @@ export interface Played {
   readonly violation: string | undefined;
 }
 
-/** Two storms with a disaster between them. After each the cluster has to recover. */
+/** Two storms with a disaster between them. After each the cluster has to recover, unless the last one ends in ruin. */
 export async function play(seed: number): Promise<Played> {
   const world = new World(seed);
   const { cluster } = world;
   try {
     await world.recover();
-    for (const act of [storm, disaster, storm]) {
+    for (const act of [storm, disaster]) {
       await act(world);
       await world.recover();
     }
+    await storm(world);
+    await (chance(world.random, 0.5) ? ruin(world) : world.recover());
     cluster.stop();
     return { world, violation: undefined };
   } catch (error) {

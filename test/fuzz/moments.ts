@@ -61,7 +61,8 @@ export function moments(): readonly Moment[] {
   return known;
 }
 
-function momentOf(kind: string, net: Network, victim: Member, sent: Packet): Moment {
+/** The moment at which a packet is sent to a node. */
+export function momentOf(kind: string, net: Network, victim: Member, sent: Packet): Moment {
   const { header, sections } = open(sent.bytes);
   const over = sent.by === 'stream' ? streamBit : 0;
   return {

@@ -36,6 +36,7 @@ import { Rekeying } from '../../transport/sealing/rekeying.js';
 import { SealedDatagrams } from '../../transport/sealing/sealed-datagrams.js';
 import { AcceptingHandshake, ConnectingHandshake } from '../../transport/connections/sealed-greeting.js';
 import { diskFiles } from '../disk/fuzz-target.js';
+import { durableTargets } from '../durable/fuzz-targets.js';
 import { goodTrace } from '../trace/good.js';
 import { packet } from '../lib/packets.js';
 import { ringOf } from '../transport/keyed.js';
@@ -535,4 +536,5 @@ export const targets: readonly Target[] = [
   lines,
   summaries,
   diskFiles,
+  ...durableTargets,
 ];

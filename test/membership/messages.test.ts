@@ -66,6 +66,20 @@ const state: DomainState = {
   groups: new Map([['red', { id: 20480, name: 'red', settings, view: 5, members: [{ node: b, joined: 5 }] }]]),
 };
 
+const who = {
+  name: 'a',
+  incarnation: 19,
+  address: 'x',
+  weight: 1,
+  process: '',
+  metadata: '',
+  publicKey: '',
+  version: 1,
+  rules: state.rules,
+};
+const roll = { former: [{ node: a, joined: 3, last: 4 }], isWhole: true, forcedAt: 2 };
+const short: Decree = { number: 9, changes: [{ kind: 'leave', node: a }] };
+
 /** One of each kind. */
 const samples: readonly ControlMessage[] = [
   { kind: 'hello', name: 'a', address: 'x', padding: new Uint8Array(3) },
@@ -104,6 +118,12 @@ const samples: readonly ControlMessage[] = [
   { kind: 'ask', domain, after: 3 },
   { kind: 'decrees', domain, decrees: [decree, decree] },
   { kind: 'forgotten', domain, number: 8, member: 'out' },
+  { kind: 'call', domain, number: 8, who, attempt: { ballot, decree: short } },
+  { kind: 'present', domain, number: 8, who, isOutside: true, lives: [17], promised: ballot, accepted: null },
+  { kind: 'fetch', domain, who, proof: 7 },
+  { kind: 'prove', domain, proof: 7 },
+  { kind: 'legacy', state, decrees: [], ledger: { rolls: new Map([['red', roll]]), ended: [domain] } },
+  { kind: 'ended', domain },
 ];
 
 function write(message: ControlMessage): Uint8Array {

@@ -11,7 +11,18 @@ const dist = fileURLToPath(new URL('../..', import.meta.url));
 export function prepare(mutant: Mutant | undefined): string {
   const folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-mutant-'));
   const isCode = (source: string): boolean => !/\.(d\.ts|map|tsbuildinfo)$/.test(source);
-  const tests = ['harness', 'lib', 'membership', 'simulation', 'scenarios', 'explorer', 'actors', 'transport', 'toolkit'];
+  const tests = [
+    'harness',
+    'lib',
+    'membership',
+    'simulation',
+    'scenarios',
+    'explorer',
+    'actors',
+    'transport',
+    'toolkit',
+    'durable',
+  ];
   for (const part of ['lib', 'transport', 'actors', ...tests.map((name) => `test/${name}`)]) {
     cpSync(path.join(dist, part), path.join(folder, part), { recursive: true, filter: isCode });
   }

@@ -17,6 +17,8 @@ export interface Mutant {
   readonly replace: string;
   /** The test file below test/ that finds it. If there is none, the simulator has to. */
   readonly foundBy?: string;
+  /** How the title of the test in that file begins, if only that one counts. */
+  readonly title?: string;
   /** The scenario that fails with it, for what takes more coincidences than the simulator has. */
   readonly shownBy?: string;
   /** Why the simulator may miss it, and what finds it instead. */

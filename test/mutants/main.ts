@@ -15,10 +15,11 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { readCommandLine, understood, wholeNumber } from '../harness/command-line.js';
 import { prepare } from './build.js';
+import { durableMutants } from './durable.js';
 import { type Mutant, mutants as ofCore } from './list.js';
 import { toolMutants } from './toolkit.js';
 
-const mutants = [...ofCore, ...toolMutants];
+const mutants = [...ofCore, ...durableMutants, ...toolMutants];
 const dist = fileURLToPath(new URL('../..', import.meta.url));
 /** Seeds before a mutant counts as not found. */
 const seedsMax = 1000;
@@ -29,7 +30,7 @@ const patience = 15 * 60_000;
 const parallel = 2;
 
 const usage = `npm run mutants -- [options] [WORDS]
-  WORDS          only the mutants whose names, or files, contain one of them
+  WORDS          only the mutants whose names, files or tests contain one of them
   --seeds N      a mutant is not found if it passes so many, default ${seedsMax}
   --verbose      what each of them violates
   --scenarios    tries them on the scenarios instead
@@ -65,9 +66,9 @@ async function simulate(folder: string, args: readonly string[]): Promise<Summar
 }
 
 /** Whether a test file of a folder passes. */
-async function passes(folder: string, file: string): Promise<boolean> {
+async function passes(folder: string, file: string, title = ''): Promise<boolean> {
   const ava = path.join(folder, 'node_modules/ava/entrypoints/cli.mjs');
-  const child = spawn(process.execPath, [ava, '--timeout=5m', `test/${file}.test.js`], {
+  const child = spawn(process.execPath, [ava, '--timeout=5m', `--match=${title}*`, `test/${file}.test.js`], {
     cwd: folder,
     stdio: 'ignore',
   });
@@ -81,8 +82,8 @@ async function passes(folder: string, file: string): Promise<boolean> {
 async function tryTest(mutant: Mutant, clean: string, file: string): Promise<Outcome> {
   const folder = prepare(mutant);
   try {
-    if (!(await passes(clean, file))) return { kind: 'not found', why: `test/${file} fails without it` };
-    if (await passes(folder, file)) return { kind: 'not found', why: `test/${file} passes` };
+    if (!(await passes(clean, file, mutant.title))) return { kind: 'not found', why: `test/${file} fails without it` };
+    if (await passes(folder, file, mutant.title)) return { kind: 'not found', why: `test/${file} passes` };
     return { kind: 'failed', file };
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -189,7 +190,8 @@ async function main(): Promise<boolean> {
   const seeds = understood(usage, () => wholeNumber('seeds', values.seeds));
   const wanted = mutants.filter(
     (mutant) =>
-      positionals.length === 0 || positionals.some((word) => mutant.name.includes(word) || mutant.file.includes(word)),
+      positionals.length === 0 ||
+      positionals.some((word) => [mutant.name, mutant.file, mutant.foundBy].some((text) => text?.includes(word))),
   );
   if (values.dry) return checkTexts(wanted);
   if (values.scenarios) {

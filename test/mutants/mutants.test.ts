@@ -1,8 +1,11 @@
 /** The mutants are still changes of this core: `npm run mutants` takes minutes, that it has something to do is seen at once. */
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { mutants } from './list.js';
+import { durableMutants } from './durable.js';
+import { mutants as ofCore } from './list.js';
 import { toolMutants } from './toolkit.js';
+
+const mutants = [...ofCore, ...durableMutants];
 
 // a test for each: an assertion that fails ends its test, and the other mutants are to be looked at all the same
 for (const { name, file, find, replace } of [...mutants, ...toolMutants]) {
@@ -15,7 +18,7 @@ for (const { name, file, find, replace } of [...mutants, ...toolMutants]) {
 
 test('each mutant breaks a rule of docs/protocol.md, and no two have one name', (t) => {
   const protocol = readFileSync(new URL('../../../docs/protocol.md', import.meta.url), 'utf8');
-  const stated = new Set([...protocol.matchAll(/^- \*\*([DJEKSOFTLRVW]\d+)\.\*\*/gm)].map(([, rule]) => rule));
+  const stated = new Set([...protocol.matchAll(/^- \*\*([DJEKSOFTLRVWP]\d+)\.\*\*/gm)].map(([, rule]) => rule));
   for (const { name, rule } of mutants) t.true(stated.has(rule), `${name}: rule ${rule}`);
   t.is(new Set(mutants.map(({ name }) => name)).size, mutants.length);
 });
@@ -46,6 +49,7 @@ test('there is a mutant for each rule that a counterexample stands behind', (t) 
     ...['E1', 'E2', 'E3', 'E4', 'E5', 'E6', 'E7', 'E8', 'E9', 'E10', 'E11'],
     ...['J1', 'J2', 'J3', 'J4', 'J5', 'J6', 'J7'],
     ...['K1', 'K2', 'K3', 'K4', 'K5', 'K6', 'K7', 'K8', 'K9'],
+    ...['P1', 'P2', 'P3', 'P4', 'P5', 'P6', 'P7', 'P8', 'P9', 'P10'],
     ...['W1', 'W2', 'W3', 'W4', 'W5'],
     ...['F1', 'F2', 'F4', 'F5', 'F6', 'F7', 'F8', 'F10', 'F13'],
   ];
