@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import type { Context } from '../types/context.js';
 import type { Codec } from '../types/props.js';
+import { apply as applyToBoard, emptyBoard } from './demo-board.js';
 import { applyMessage, emptyState, type MemberMessage, type MemberState } from './member-state.js';
 
 /** A function for messages or for views. */
@@ -41,6 +42,7 @@ export async function loadFunctions(
 export function builtInFunction(snapshot: unknown): Apply | undefined {
   if (typeof snapshot !== 'object' || snapshot === null || !('applied' in snapshot)) return undefined;
   const keys = Object.keys(snapshot).join();
+  if (keys === Object.keys(emptyBoard({ total: 0 })).join()) return applyToBoard as Apply;
   if (keys !== Object.keys(emptyState()).join()) return undefined;
   return (state, message, ctx) =>
     applyMessage(state as MemberState, message as MemberMessage, ctx.from.id, ctx.position);

@@ -136,7 +136,7 @@ function checkComplete({ path, folders, votes, faults }: Survey, paths: readonly
 export function lastVotes({ votes }: Survey): { readonly state: DomainState; readonly ledger: Ledger } | undefined {
   const ended = new Set(votes.flatMap(({ ledger }) => ledger.ended));
   // a restart takes the oldest founding that has not ended
-  const age = ({ id }: DomainState): number => (ended.has(id) ? -founderOf(id) : founderOf(id));
+  const age = ({ id }: DomainState): number => (ended.has(id) ? -1 : 1) * founderOf(id);
   return votes
     .flatMap(({ state, ledger }) => (state ? [{ state, ledger }] : []))
     .sort(

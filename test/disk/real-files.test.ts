@@ -3,6 +3,8 @@ import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { dirname, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { frameBytes, markOffsets, recordsOffset } from '../../actors/disk/format.js';
+import { readBatches } from '../../actors/disk/log-reader.js';
+import { LogTail } from '../../actors/disk/log-tail.js';
 import type { Folder } from '../../actors/disk/store.js';
 import { systemFiles } from '../../actors/disk/system-files.js';
 import { readVotes } from '../../actors/disk/votes.js';
@@ -122,6 +124,20 @@ test('records from 0 bytes to more than 64 MiB, and megabytes of votes, come bac
   }
   t.is(written.length, 0);
   await next.close();
+});
+
+test('records go on beyond 4 GiB', async (t) => {
+  const path = join(stageOf(t).folder, 'sparse');
+  const file = systemFiles.open(path, 'create');
+  const [salt, from] = [2 ** 32 - 1, 2 ** 32 - 50];
+  const tail = new LogTail(salt, from);
+  for (const record of records) tail.append(Buffer.from(record), undefined);
+  await tail.writeTo(file);
+  const found = [];
+  for await (const batch of readBatches(file, path, { salt, from, synced: tail.end, to: file.size() }))
+    found.push(...batch.records);
+  file.close();
+  t.deepEqual(texts(found), records);
 });
 
 test('any text names a node or a group, also where case is ignored', async (t) => {
