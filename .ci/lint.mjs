@@ -1,5 +1,5 @@
 /**
- * Applies the rules of eslint.config.js in a third of the time that `npm run lint` takes.
+ * Applies the rules of eslint.config.js faster than `npm run lint` does.
  *
  * ESLint applies the rules that need no types. oxlint applies the others, with TypeScript's native compiler. ESLint has
  * the last word on each file in which oxlint finds something.
@@ -30,7 +30,15 @@ async function byConfiguration(files) {
 function suspectsAmong([configuration, files]) {
   mkdirSync('dist', { recursive: true });
   writeFileSync('dist/oxlint.json', configuration);
-  const args = ['--type-aware', '--config', 'dist/oxlint.json', '--format', 'json', ...files];
+  const args = [
+    '--type-aware',
+    '--report-unused-disable-directives',
+    '--config',
+    'dist/oxlint.json',
+    '--format',
+    'json',
+    ...files,
+  ];
   const { status, stdout, stderr, error } = spawnSync('node_modules/.bin/oxlint', args, {
     encoding: 'utf8',
     maxBuffer: Infinity,
@@ -44,7 +52,13 @@ function suspectsAmong([configuration, files]) {
 
 // without types the result for a file depends on that file alone, so a cache cannot go stale
 const cache = { cache: true, cacheStrategy: 'content', cacheLocation: 'node_modules/.cache/eslint/' };
-const untyped = await new ESLint({ overrideConfig: disableTypeChecked, ...cache }).lintFiles('.');
+// a comment that silences a rule with types would look unused here, so oxlint looks for unused ones
+const overrideConfig = {
+  ...disableTypeChecked,
+  files: ['**/*.ts'],
+  linterOptions: { reportUnusedDisableDirectives: 'off' },
+};
+const untyped = await new ESLint({ overrideConfig, ...cache }).lintFiles('.');
 const sources = untyped.map(({ filePath }) => filePath).filter((file) => file.endsWith('.ts'));
 const suspects = [...(await byConfiguration(sources))].flatMap(suspectsAmong);
 const judged = suspects.length > 0 ? await whole.lintFiles(suspects) : [];
