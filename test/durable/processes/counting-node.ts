@@ -92,6 +92,7 @@ const counter = spawnReplicated(
   {
     initialState: { counts: {}, wrong: [], latest: [], chain: 0 },
     durable: true,
+    whileWedged: 'queue',
     snapshotEvery,
     onView({ counts, wrong }, _view, { recovering }) {
       if (recovering || hasBegun) return;
