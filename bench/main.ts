@@ -27,6 +27,10 @@ const commands: Readonly<Record<string, Entry>> = {
   },
   peers: { what: 'multicasts a second of other systems', load: () => import('./peers/command.js') },
   tools: { what: 'maps, topics, locks and jobs, next to Redis', load: () => import('./tools/command.js') },
+  durable: {
+    what: 'writes a second that are confirmed on disk, and recovery',
+    load: () => import('./durable/command.js'),
+  },
   changes: { what: 'time for a view to change', load: () => import('./changes/command.js') },
   idle: { what: 'cost of nodes while nothing is sent', load: () => import('./idle/command.js') },
 };
