@@ -32,7 +32,7 @@ import {
 } from '../../actors/codec/structures.js';
 import { decodeWith, encodeValue, encodeWith } from '../../actors/codec/values.js';
 import { noRefs } from '../../actors/codec/wire-format.js';
-import { first, rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { first, patient, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 function opened(epoch = 300): StructureTable {
@@ -206,7 +206,7 @@ async function settled(t: { deepEqual(a: unknown, b: unknown): void }, refs: rea
 test.serial('members agree on the structures, and a joiner gets them with the state', async (t) => {
   const hub = memoryHub();
   const { logger, lines } = rememberingLogger();
-  const nodes = ['a', 'b', 'c'].map((name) => system(t, hub, name, { logger }));
+  const nodes = ['a', 'b', 'c'].map((name) => system(t, hub, name, { ...patient, logger }));
   const props = { initialState: [] as Orders };
   const [a, b] = nodes.slice(0, 2).map((node) => spawnReplicated(node, collect, 'g', props)) as [
     GroupRef<Order, Orders>,

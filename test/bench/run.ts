@@ -14,6 +14,6 @@ export interface BenchRun {
 
 /** Runs `npm run bench -- COMMAND OPTIONS --json`. */
 export async function runBench(...args: readonly string[]): Promise<BenchRun> {
-  const { code, stdout, stderr } = await run(process.execPath, [main, ...args, '--json']);
+  const { code, stdout, stderr } = await run(process.execPath, [main, ...args, '--json'], { isGroup: true });
   return { code, stderr, report: code === 0 ? JSON.parse(stdout) : undefined };
 }

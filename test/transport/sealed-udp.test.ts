@@ -103,7 +103,8 @@ function dropped(node: Listener): number {
 const open = udpMulticast();
 const text = 'x'.repeat(60);
 
-test('udp under a key: a node drops a damaged datagram and does not answer it', async (t) => {
+// alone, because its last datagram must arrive within ten seconds of being sealed
+test.serial('udp under a key: a node drops a damaged datagram and does not answer it', async (t) => {
   const domain = freshDomain();
   const thief = await outsider(t, domain);
   const ring = ringOf('a');
