@@ -21,7 +21,7 @@ import {
 } from '../../actors/index.js';
 import { memberOf } from '../../actors/host/registry.js';
 import type { Traced } from '../../lib/trace/format.js';
-import { append, patient, rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { append, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 interface Replica {
@@ -47,7 +47,7 @@ async function replica(
 ): Promise<Replica> {
   const { logger, lines } = rememberingLogger();
   const records: Traced[] = [];
-  const node = system(t, hub, name, { ...patient, logger, trace: (record) => void records.push(record) });
+  const node = system(t, hub, name, { logger, trace: (record) => void records.push(record) });
   await ready(node);
   const f = (state: readonly number[], message: number) => append(state, spoil(name, message) || message);
   const ref = spawnReplicated(node, f, 'g', { initialState: [] as readonly number[], digests: 10, ...props });
