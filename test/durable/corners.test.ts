@@ -42,7 +42,7 @@ for (const [stranger, what] of [
     cluster.crash('a', 'b');
     await cluster.domain.advance(1500);
     cluster.start(stranger);
-    await cluster.domain.until(() => cluster.host(stranger).life.core?.quorate === true);
+    await cluster.domain.until(() => cluster.host(stranger).life.domain !== undefined);
     cluster.domain.heal();
     await cluster.domain.advance(3000);
     await cluster.bringUp('b');
@@ -85,3 +85,11 @@ scenario(
     await cluster.bringUp();
   },
 );
+
+scenario('P5: a roll call does not keep a node that died a moment ago', { nodes: 'a b' }, async (_, cluster) => {
+  void cluster.send('b');
+  await cluster.domain.advance(0);
+  // the message is still under way, and reaches the next life of a
+  cluster.domain.losePower();
+  await cluster.bringUp('a');
+});

@@ -1,7 +1,7 @@
 /** The faults after which disks or nodes do not come back as they were. Each begins in a healthy cluster. */
 import { CannotForce } from '../../actors/index.js';
 import type { TestDisk } from '../../actors/testkit/index.js';
-import { chance, integer, pick, some } from '../../transport/simulation/random.js';
+import { between, chance, integer, pick, some } from '../../transport/simulation/random.js';
 import { isKeeper } from './cluster.js';
 import { storm } from './faults.js';
 import type { World } from './world.js';
@@ -77,6 +77,19 @@ async function thinOut(world: World): Promise<void> {
   await cluster.bringUp();
 }
 
+/** With the majority rule, a group that was at rest comes back without one of three or more machines. */
+async function leaveOut(world: World, victim: string): Promise<void> {
+  const { cluster, places, random } = world;
+  const others = places.filter((name) => isKeeper(name) && name[0] !== victim[0]);
+  if (cluster.host(victim).options.quorum !== 'majority' || 2 * others.length <= places.length) return thinOut(world);
+  world.talk();
+  await cluster.domain.advance(between(random, 0, 4));
+  world.note('only a majority comes back', others);
+  cluster.domain.losePower();
+  world.restart(others);
+  await cluster.bringUp();
+}
+
 /** Calls `forceOn` for as long as the running nodes do not come together by themselves. */
 async function operate(world: World, onForce = (): void => undefined): Promise<void> {
   const { cluster, random } = world;
@@ -98,7 +111,10 @@ export async function disaster(world: World): Promise<void> {
   const keepers = world.places.filter(isKeeper);
   const victim = pick(world.random, keepers);
   const hasOtherDisks = keepers.some((name) => name[0] !== victim[0]);
-  await pick(world.random, hasOtherDisks ? [spoil, spoil, spoil, abandon, abandon, thinOut] : [thinOut])(world, victim);
+  await pick(world.random, hasOtherDisks ? [spoil, spoil, spoil, abandon, abandon, thinOut, leaveOut] : [thinOut])(
+    world,
+    victim,
+  );
 }
 
 /**

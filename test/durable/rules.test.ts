@@ -34,10 +34,12 @@ scenario('P3: a log says nothing of a later membership of its life', { nodes: 'b
   cluster.domain.losePower();
   cluster.start('b');
   t.false(await confirms(cluster, 'b'));
+  t.regex(cluster.waits('b'), /logs of the group's last members.*missing: a#2/);
   await cluster.bringUp('a');
 });
 
-scenario('P4: a majority with old logs waits for the last member', { nodes: 'a b c' }, async (t, cluster) => {
+scenario('P4: a majority with old logs waits for the last member', { nodes: 'b x a c' }, async (t, cluster) => {
+  // b and c get the ledger from x, which is no member and so has not forgotten them
   for (const name of ['b', 'c']) await cluster.domain.leave(name);
   await cluster.put('a');
   const release = cluster.domain.disk('a').holdSyncs();
@@ -50,7 +52,7 @@ scenario('P4: a majority with old logs waits for the last member', { nodes: 'a b
   cluster.domain.losePower();
   cluster.start('b', 'c');
   t.false(await confirms(cluster, 'b'));
-  t.regex(cluster.waits('b'), /logs of the group's last members.*missing: a#1/);
+  t.regex(cluster.waits('b'), /logs of the group's last members.*missing: a#3/);
   await cluster.bringUp('a');
 });
 

@@ -71,7 +71,7 @@ export const durableMutants: readonly Mutant[] = [
     find: 'await writeBlank(journal, domain);',
     replace: 'hit();',
     foundBy: 'durable/rules',
-    title: 'P3: a log',
+    title: 'P4: a majority',
   },
   {
     name: 'any log of the last view is taken',
@@ -102,6 +102,16 @@ export const durableMutants: readonly Mutant[] = [
     replace: '(m.state !== null && hit()) || fetchIfBehind',
     foundBy: 'durable/rules',
     title: 'P5: a majority',
+  },
+  {
+    name: 'a roll call keeps a node that has just fallen silent',
+    rule: 'P5',
+    why: 'The next state has no quorum.',
+    file: 'membership/restart/roll-call.js',
+    find: 'carried === null &&',
+    replace: '!hit() &&',
+    foundBy: 'durable/corners',
+    title: 'P5: a roll call',
   },
   {
     name: 'a log is continued whatever its order',

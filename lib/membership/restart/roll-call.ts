@@ -75,6 +75,7 @@ function advance(m: Membership, estate: Estate, state: DomainState, now: Millis,
     const promises = answers().filter(({ promised }) => compareBallots(promised, ballot) === 0);
     if (!areEnough(state, promises)) return;
     const carried = valueToCarry(new Map(promises.map(({ who, accepted }) => [wayTo(who).id, accepted])));
+    if (carried === null && hasFallenSilent(m, state, promises, now)) return;
     decree = carried ?? replacing(m, estate, state, now);
     if (decree === null) return wait(m, estate, state, now, out);
     accept(m.instance, { ballot, decree });
@@ -125,8 +126,14 @@ function replacing(m: Membership, estate: Estate, state: DomainState, now: Milli
   return draft.nodes.length > 0 && keepsWeight(state, decree) ? decree : null;
 }
 
-function isHeard(m: Membership, { incarnation }: NodeInfo, now: Millis): boolean {
-  return now - (m.peers.get(incarnation)?.heardAt ?? -Infinity) <= m.options.timeout;
+function isHeard(m: Membership, { incarnation }: NodeInfo, now: Millis, within = m.options.timeout): boolean {
+  return now - (m.peers.get(incarnation)?.heardAt ?? -Infinity) <= within;
+}
+
+/** True if an absent node may just have died. A decree that kept it could leave the restarted nodes without a quorum. */
+function hasFallenSilent(m: Membership, state: DomainState, answers: readonly Presence[], now: Millis): boolean {
+  const lately = heartbeatsHeardFor * m.options.heartbeat;
+  return absentFrom(state, answers).some((node) => isHeard(m, node, now) && !isHeard(m, node, now, lately));
 }
 
 /** Learns a decided decree, and tells all nodes that have answered. */
