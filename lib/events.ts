@@ -357,7 +357,12 @@ export type NodeEvent =
    * The node has a folder, and has taken over these votes of dead lives. `others` are the votes of living processes in
    * the same directory. The first such event comes before all others, and none comes once the node is in its domain.
    */
-  | { readonly kind: 'inherited'; readonly taken: readonly Uint8Array[]; readonly others: readonly Uint8Array[] }
+  | {
+      readonly kind: 'inherited';
+      readonly taken: readonly Uint8Array[];
+      readonly others: readonly Uint8Array[];
+      readonly isDamaged: boolean;
+    }
   /** The answer to a `survey`. */
   | { readonly kind: 'logs'; readonly group: string; readonly logs: readonly FoundLog[] }
   /** The member's disk has a whole state, this view, and all up to this position: `bytes` of payloads more than before. */

@@ -475,6 +475,8 @@ export const inheritedLivesMax = 256;
 export const logsShownMax = 1024;
 /** A node that waits for the folders of others says so in the log this often, in milliseconds. */
 export const restartToldEvery = 30_000;
+/** A group that waits for logs first says so after this time, in milliseconds. */
+export const resumeToldAfter = 2000;
 /** A node gives up after so many timeouts without a word from a living process that shares its directory. */
 export const timeoutsToHearNeighbour = 8;
 /** A node that waits looks this often for folders of processes that have died, in milliseconds. */

@@ -30,7 +30,11 @@ export function inheritVotes(host: Host, disk: Disk, core: Node, fail: (error: E
         told.add(message);
       }
       // at once, because the next votes that the core writes replace these
-      step(core, { kind: 'inherited', taken: [...own, ...taken], others }, runtime.now());
+      step(
+        core,
+        { kind: 'inherited', taken: [...own, ...taken], others, isDamaged: damaged.length > 0 },
+        runtime.now(),
+      );
     } catch (error) {
       return fail(error as Error);
     }

@@ -34,7 +34,7 @@ export function compareOrigins(a: History, b: History): number {
 
 /** The last view of the member that wrote a log; 0 if the ledger does not know it. A log is of one membership only (P3). */
 function lastViewOf({ owner }: Copy, { former }: Roll): number {
-  return former.find(({ node, joined }) => node === owner.node && joined === owner.joined)?.last ?? 0;
+  return former.findLast(({ node, joined }) => node === owner.node && joined === owner.joined)?.last ?? 0;
 }
 
 /** True if a later founding went on from a state that this founding had. */
@@ -83,7 +83,7 @@ export function choose(all: readonly Holdings[], roll: Roll, domain: DomainId): 
   const forcedAt = Math.max(...all.map((holdings) => holdings.forcedAt));
   const absent = witnessesOf(copy, roll, domain).filter(isAbsent);
   const needed = absent.filter(({ last }) => forcedAt === 0 || last >= forcedAt);
-  const hadState = copy === null && (!roll.isWhole || damaged.size > 0);
+  const hadState = copy === null && (all.some(({ hasPast }) => hasPast) || damaged.size > 0);
   if (needed.length === 0 && (!hadState || (forcedAt > 0 && damaged.size === 0))) {
     const own = copy === null ? 0 : lastViewOf(copy, roll);
     const mayBeBetter = own > 0 && roll.former.some((one) => one.last === own && isAbsent(one) && !isDamaged(one));

@@ -6,11 +6,12 @@
  */
 import { must } from '../assert.js';
 import { incarnationOf, type DomainId, type NodeId } from '../ids.js';
-import { inheritEvery, logsShownMax } from '../limits.js';
+import { inheritEvery, logsShownMax, restartToldEvery, resumeToldAfter } from '../limits.js';
 import { lastResort } from '../membership/control.js';
 import { misnamed } from '../membership/forcing.js';
 import { emptyRoll, type Roll } from '../membership/restart/ledger.js';
-import { hasFolder } from '../membership/restart/marks.js';
+import { hasFolder, keepsLedger } from '../membership/restart/marks.js';
+import { restartWait, startThem } from '../membership/restart/presence.js';
 import type { Group } from '../state/group.js';
 import type { Keeping } from '../state/keeping.js';
 import { log, type Node } from '../state/node.js';
@@ -33,6 +34,9 @@ export function askForLogs(node: Node, group: Group, keeping: Keeping): void {
   if (node.domain === null) return;
   if (askedAt !== null && (obstacle === null || node.now < askedAt + inheritEvery)) return;
   keeping.askedAt = node.now;
+  const { estate, ledger } = node.membership;
+  // the damaged votes may have known this group, so it must not begin from nothing
+  if (estate?.hasLostVotes) ledger.rolls.set(group.name, { ...rollOf(node, group), isWhole: false });
   group.items.push({ kind: 'survey', domain: node.domain.id, isFirst: askedAt === null });
 }
 
@@ -49,7 +53,13 @@ export function holdingsOf(node: Node, group: Group, { logs }: Keeping): Holding
       .map(({ life }) => life)
       .sort((a, b) => a - b)
       .slice(-logsShownMax);
-  return { lives: livesOf(false), damaged: livesOf(true), best: bestOf(copies, roll, domain), forcedAt: roll.forcedAt };
+  return {
+    lives: livesOf(false),
+    damaged: livesOf(true),
+    best: bestOf(copies, roll, domain),
+    hasPast: !roll.isWhole,
+    forcedAt: roll.forcedAt,
+  };
 }
 
 /**
@@ -99,25 +109,42 @@ function olderOf(target: View, held: readonly (Holdings | null)[]): DurableInsta
 
 /** True while nodes that were started together may still bring a longer log. */
 function isTooSoon(node: Node, keeping: Keeping, target: View, choice: Choice & { kind: 'begin' }): boolean {
-  if (!choice.isForced && !choice.mayBeBetter) return false;
-  keeping.readySince ??= node.now;
-  const mayJoin = node.domain?.nodes.some((other) => hasFolder(other) && !target.ranks.has(other.id));
-  return node.now - keeping.readySince < (mayJoin ? lastResort(node.membership) : node.options.timeout);
+  const nodes = node.domain?.nodes ?? [];
+  const waited = node.now - (keeping.readySince ?? node.now);
+  if (!choice.isForced && !choice.mayBeBetter) {
+    // if a node of release 0.1.0 has let this one in, the ledger is still on its way from the others
+    return choice.copy === null && !nodes.every(keepsLedger) && waited < node.options.timeout;
+  }
+  const mayJoin = nodes.some((other) => hasFolder(other) && !target.ranks.has(other.id));
+  return waited < (mayJoin ? lastResort(node.membership) : node.options.timeout);
 }
 
 /** Notes why the group cannot resume, or that it can. Tells the runner if a damaged log cannot be replaced. */
 export function noteObstacle(node: Node, group: Group, obstacle: Obstacle | null): void {
   const keeping = must(group.keeping, 'a durable group');
-  const isNews = obstacle?.missing.join() !== keeping.obstacle?.missing.join();
+  if (keeping.obstacle === null) keeping.warnAt = node.now + resumeToldAfter;
   keeping.obstacle = obstacle;
+  keeping.readySince = obstacle === null ? (keeping.readySince ?? node.now) : null;
   if (obstacle === null) return;
-  keeping.readySince = null;
   if (obstacle.lost.length > 0) group.items.push({ kind: 'irreplaceable', lives: obstacle.lost });
-  else if (isNews) log(node, 'info', `waits for ${spellWait(resumeWait(node, obstacle))}`, { group: group.name });
+  if (node.now < keeping.warnAt) return;
+  keeping.warnAt = node.now + restartToldEvery;
+  const remedy = obstacle.missing.length > 0 ? startThem : 'Start a node that has one, or restore a backup';
+  log(node, 'warn', `'${group.name}' waits for ${spellWait(resumeWait(node, obstacle))}. ${remedy}`, {
+    group: group.name,
+  });
+}
+
+/** The folders or logs for which a member waits before it can have a state; null if there are none. */
+export function diskWait(node: Node, keeping: Keeping | null): { what: string; who: readonly NodeId[] } | null {
+  if (keeping?.obstacle) return resumeWait(node, keeping.obstacle);
+  if (keeping === null || keeping.readySince === null) return restartWait(node.membership);
+  const who = node.domain?.nodes.map(({ id }) => id) ?? [];
+  return { what: 'a moment, in case a node that is starting brings a longer log; here', who };
 }
 
 /** What a group waits for that cannot resume, and what an operator would give up. */
-export function resumeWait(node: Node, { missing, position }: Obstacle): { what: string; who: readonly NodeId[] } {
+function resumeWait(node: Node, { missing, position }: Obstacle): { what: string; who: readonly NodeId[] } {
   const names = (node.domain?.nodes ?? []).map(({ name }) => `'${name}'`).join(', ');
   const loss = position === null ? 'the whole state' : `every message after position ${position}`;
   const cost = `forceOn([${names}]) would give up ${loss}`;

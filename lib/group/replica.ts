@@ -13,8 +13,7 @@ import { hand } from '../multicasts/backlog.js';
 import { serve } from '../requests/serving.js';
 import type { Group } from '../state/group.js';
 import { noteUnsynced } from '../durable/confirming.js';
-import { resumeWait, spellWait } from '../durable/resuming.js';
-import { restartWait } from '../membership/restart/presence.js';
+import { diskWait, spellWait } from '../durable/resuming.js';
 
 /** Hands an item to the actor, after everything before it. */
 export function emit(node: Node, group: Group, item: GroupItem): void {
@@ -86,7 +85,7 @@ export function setStatus(node: Node, group: Group, status: GroupStatus, why: st
 /** Works out the member's status and tells the actor of a change. */
 export function updateStatus(node: Node, group: Group): void {
   if (group.ended) return;
-  const wait = group.keeping?.obstacle ? resumeWait(node, group.keeping.obstacle) : restartWait(node.membership);
+  const wait = diskWait(node, group.keeping);
   if (wait) setStatus(node, group, 'joining', `waits for ${spellWait(wait)}`);
   else if (!group.current) setStatus(node, group, 'joining', 'waits for its first view');
   else if (!node.quorate) setStatus(node, group, 'wedged', lackOf(node.membership));

@@ -11,7 +11,7 @@ import { weightOf } from '../membership/quorum.js';
 import type { DomainState } from '../membership/state.js';
 import { type Node, log } from '../state/node.js';
 import { onAllDisks } from '../durable/confirming.js';
-import { resumeWait } from '../durable/resuming.js';
+import { diskWait } from '../durable/resuming.js';
 import { restartWait } from '../membership/restart/presence.js';
 
 /**
@@ -121,7 +121,7 @@ function waitsOf(node: Node, name: string): readonly Wait[] {
 
 /** The folders that a restart waits for, and the disks that a durable group waits for. */
 function explainDisks(node: Node, { keeping, current, position }: Group, add: Add): void {
-  const wait = keeping?.obstacle ? resumeWait(node, keeping.obstacle) : restartWait(node.membership);
+  const wait = diskWait(node, keeping);
   if (wait) return add(wait.what, wait.who, 'folder');
   if (!keeping) return;
   if (keeping.logs === null && node.domain) add('its own logs to be read', [node.self]);

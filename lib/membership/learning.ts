@@ -7,7 +7,7 @@ import { assert } from '../assert.js';
 import { createInstance } from './consensus.js';
 import { log, peerOf, unicast, wake } from './control.js';
 import type { Membership, Outputs } from './control.js';
-import { append } from './decree-log.js';
+import { append, tail } from './decree-log.js';
 import { applyDecree } from './decree.js';
 import { joinsCountedFor } from '../limits.js';
 import { heartbeatOf } from './heartbeat.js';
@@ -16,6 +16,7 @@ import { reconsider } from './requesting.js';
 import { seasonedFrom } from './strength.js';
 import { nodeOf } from './state.js';
 import type { Decree, DomainState, NodeInfo } from './state.js';
+import { keepsLedger } from './restart/marks.js';
 import { tether } from './tether.js';
 import { followInLedger } from './restart/ledger.js';
 
@@ -58,8 +59,16 @@ export function learn(m: Membership, decree: Decree, now: Millis, out: Outputs):
   log(out, 'info', 'decree', { number: decree.number, changes: decree.changes.length, size: state.nodes.length });
   out.push({ kind: 'installed', state, decree });
   sayGoodbye(m, before, decree, now, out);
+  if (m.ledger.rolls.size > 0 && !before.nodes.every(keepsLedger)) giveLedger(m, state, out);
   tether(m, out);
   reconsider(m, now, out);
+}
+
+/** A node of release 0.1.0 may have let the joiners in, and gives them no ledger. */
+function giveLedger({ log: known, ledger }: Membership, state: DomainState, out: Outputs): void {
+  for (const joiner of joinersOf(state).filter(keepsLedger)) {
+    unicast(joiner, { kind: 'legacy', state, decrees: tail(known), ledger }, out, true);
+  }
 }
 
 function noteJoins(m: Membership, count: number, now: Millis): void {

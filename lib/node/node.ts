@@ -131,7 +131,12 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
       if (!forceGroups(node, event.nodes)) force(node.membership, event.nodes, now, node.outputs);
       return carryOut(node);
     case 'inherited':
-      inherit(node.membership, event.taken.map(readVotes), event.others.map(readVotes), now, node.outputs);
+      inherit(
+        node.membership,
+        { ...event, taken: event.taken.map(readVotes), others: event.others.map(readVotes) },
+        now,
+        node.outputs,
+      );
       return carryOut(node);
     case 'leave-domain':
       if (node.leavingDomain === 'no') node.leavingDomain = 'groups';

@@ -21,7 +21,9 @@ export interface Keeping {
   askedAt: Millis | null;
   /** Set while the group cannot resume. */
   obstacle: Obstacle | null;
-  /** At the coordinator: since when the group could resume, but waits a moment for better logs. */
+  /** When the member next warns of the obstacle. */
+  warnAt: Millis;
+  /** Since when the group could resume, but waits a moment for better logs. */
   readySince: Millis | null;
   /** The last view that is on this member's own disk, with a whole state; 0 before the first. */
   syncedView: ViewId;
@@ -47,6 +49,7 @@ export function createKeeping(lastMessage: MessageNumber): Keeping {
     logs: null,
     askedAt: null,
     obstacle: null,
+    warnAt: 0,
     readySince: null,
     syncedView: 0,
     synced: new Float64Array(1),

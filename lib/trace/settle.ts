@@ -27,7 +27,7 @@ export function settle(history: History): void {
   }
   for (const record of history.resumptions) {
     const view = history.groups.get(record.g)?.lineages.get(record.dom)?.views.get(record.v);
-    if (view !== undefined) view.resumed = record;
+    if (view?.ranks.has(record.p)) view.resumed = record;
   }
   for (const stay of history.stays) numberTransmitted(stay);
   for (const lineage of history.lineages) {

@@ -59,6 +59,8 @@ export const holdingsForm = struct({
   lives,
   damaged: lives,
   best: nullable(copy),
+  /** True if the member's ledger does not go back to the group's beginning. */
+  hasPast: bool,
   /** See `Roll`. */
   forcedAt: uint<DecreeNumber>(),
 });

@@ -1,5 +1,7 @@
 /** Restarts in which several rare things come together. */
-import { reach, scenario } from './scenario.js';
+import { createLedger } from '../../lib/membership/restart/ledger.js';
+import type { Cluster } from './cluster.js';
+import { confirms, lose, reach, scenario } from './scenario.js';
 
 scenario(
   'P6: a joiner with half a state takes over the log of its dead donor',
@@ -93,3 +95,59 @@ scenario('P5: a roll call does not keep a node that died a moment ago', { nodes:
   cluster.domain.losePower();
   await cluster.bringUp('a');
 });
+
+scenario('P4: with damaged votes, no group begins from nothing', { nodes: 'a' }, async (t, cluster) => {
+  cluster.crash('a');
+  for (const offset of [0, 65_536]) cluster.domain.disk('a').damage('data/a/1.votes', offset);
+  lose(cluster, 'a', '.log');
+  for (let starts = 0; starts < 2; starts++) {
+    cluster.crash('a');
+    cluster.start('a');
+    t.false(await confirms(cluster, 'a'));
+  }
+  cluster.oracles.get('g')!.forget();
+  await cluster.force('a');
+  await cluster.domain.until(() => cluster.waits('a').includes('brings a longer log'));
+  await cluster.bringUp();
+});
+
+/** Starts x as a node that has no mark and keeps no ledger, like one of release 0.1.0. It outlives a. */
+async function startOldNode(cluster: Cluster): Promise<void> {
+  cluster.start('x');
+  await cluster.domain.until(() => cluster.host('x').life.core !== undefined);
+  const { membership } = cluster.host('x').life.core!;
+  Object.assign(membership.options, { metadata: '' });
+  Object.defineProperty(membership, 'ledger', { get: createLedger, set: () => undefined });
+  await cluster.bringUp();
+  cluster.crash('a');
+  await cluster.domain.expectConverged();
+}
+
+const mixed = { nodes: 'a', quorum: 'verified-deaths' } as const;
+
+scenario('P4: beside an old release, the ledger comes from a neighbour', mixed, async (t, cluster) => {
+  await startOldNode(cluster);
+  cluster.start('a');
+  await cluster.domain.advance(0);
+  cluster.domain.pause('a');
+  cluster.start('a2');
+  t.false(await confirms(cluster, 'a2'));
+  cluster.domain.resume('a');
+  await cluster.bringUp();
+});
+
+for (const [first, second, whom] of [
+  ['a', 'b', 'an earlier'],
+  ['b', 'a', 'a later'],
+] as const) {
+  scenario(`P4: beside an old release, the ledger comes from ${whom} node`, mixed, async (t, cluster) => {
+    await startOldNode(cluster);
+    const release = cluster.domain.disk('a').holdSyncs();
+    cluster.start(first);
+    await cluster.domain.advance(500);
+    cluster.start(second);
+    t.false(await confirms(cluster, 'b'));
+    release();
+    await cluster.bringUp();
+  });
+}

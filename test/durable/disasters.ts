@@ -118,7 +118,7 @@ export async function disaster(world: World): Promise<void> {
 }
 
 /**
- * After a storm, any number of machines lose either logs or votes, and any of them start. The groups may wait for ever
+ * After a storm, any number of machines lose logs or votes, and any of them start. The groups may wait for ever
  * then, but they must not go on without a confirmed message.
  */
 export async function ruin(world: World): Promise<void> {
@@ -126,10 +126,11 @@ export async function ruin(world: World): Promise<void> {
   world.repair();
   cluster.domain.losePower();
   const machines = [...new Map(world.places.map((name) => [name[0], name])).values()];
-  for (const name of some(random, machines, 0.5)) {
-    const what = pick(random, ['cut logs', 'lost logs', 'damaged votes', 'damaged votes']);
-    world.note(`${what} after a storm`, name);
-    spoilers[what]!(world, cluster.domain.disk(name))();
+  for (const name of machines) {
+    for (const what of some(random, [pick(random, ['cut logs', 'lost logs']), 'damaged votes'], 0.3)) {
+      world.note(`${what} after a storm`, name);
+      spoilers[what]!(world, cluster.domain.disk(name))();
+    }
   }
   for (let rounds = 0; rounds < 2; rounds++) {
     cluster.crash(...cluster.names);

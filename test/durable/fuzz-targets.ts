@@ -91,7 +91,7 @@ function readLog(bytes: Uint8Array): FoundLog {
 
 function startWith(net: Network, name: string, taken: readonly Uint8Array[], logs: readonly FoundLog[] = []): void {
   const member = start(net, name, { metadata: `{}${folderMark}`, challenge: () => 7 });
-  act(net, member, { kind: 'inherited', taken, others: [] });
+  act(net, member, { kind: 'inherited', taken, others: [], isDamaged: false });
   join(net, name, 'g', { ...replicated, codec: replicated.codec + durableMark });
   const blank = { life: net.incarnations, isDamaged: false, domain, copy: null, served: [] };
   act(net, member, { kind: 'logs', group: 'g', logs: [blank, ...logs] });

@@ -53,6 +53,7 @@ scenario('P4: a majority with old logs waits for the last member', { nodes: 'b x
   cluster.start('b', 'c');
   t.false(await confirms(cluster, 'b'));
   t.regex(cluster.waits('b'), /logs of the group's last members.*missing: a#3/);
+  t.regex(cluster.domain.log.join('\n'), /c warn 'g' waits for .*forceOn.*missing: a#3.*podManagementPolicy/);
   await cluster.bringUp('a');
 });
 

@@ -8,6 +8,7 @@ import { formatReport } from '../../lib/trace/report.js';
 import { goodOptions, goodTrace } from './good.js';
 
 const good = goodTrace();
+const undamaged = new Set(good);
 
 /** One change to a trace. Numbers are taken modulo the possible ones. */
 type Damage =
@@ -51,6 +52,7 @@ function apply(records: readonly Traced[], done: Damage): Traced[] {
 /** The records that can reach the checker; the parser refuses all others. */
 function readable(records: readonly Traced[]): Traced[] {
   return records.flatMap((record) => {
+    if (undamaged.has(record)) return record;
     const parsed = parseTrace('fuzz', `${JSON.stringify(record)}\n`);
     return parsed.ok ? parsed.records : [];
   });

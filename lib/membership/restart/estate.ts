@@ -41,6 +41,8 @@ export interface Estate {
   tellAt: Millis;
   /** Since when a living process of the same directory is known to hold a state; null if none does. */
   heldElsewhereSince: Millis | null;
+  /** True if votes are damaged, and nothing else tells which durable groups there have been. */
+  hasLostVotes: boolean;
   /** When another node last told this member that its founding has ended. */
   endedAt: Millis;
   /** True once this node has given its domain up. Its votes are void then. */
@@ -61,6 +63,7 @@ export function createEstate(now: Millis): Estate {
     callAt: now,
     tellAt: now,
     heldElsewhereSince: null,
+    hasLostVotes: false,
     endedAt: -Infinity,
     isGivenUp: false,
     kept: null,

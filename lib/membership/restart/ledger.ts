@@ -82,14 +82,24 @@ export function noteEnded(ledger: Ledger, ended: readonly DomainId[]): void {
 }
 
 /**
- * Adds the groups that only the other ledger knows; true if there are any. That ledger may have missed views, so its
- * members count as those of another founding.
+ * Adds what only the other ledger knows; true if there is anything. That ledger may have missed views, so its members
+ * count as those of another founding. A roll that seems whole may lack its beginning: release 0.1.0 passes on no ledger.
  */
 export function addUnknown(ledger: Ledger, other: Ledger): boolean {
+  const { rolls } = ledger;
   noteEnded(ledger, other.ended);
-  const unknown = [...other.rolls].filter(([name]) => !ledger.rolls.has(name)).slice(0, groupsMax - ledger.rolls.size);
-  for (const [name, roll] of unknown) {
-    ledger.rolls.set(name, { ...roll, former: roll.former.map((one) => ({ ...one, last: 0 })) });
+  let isNews = false;
+  for (const [name, { former, isWhole, forcedAt }] of other.rolls) {
+    const own = rolls.get(name);
+    if (own === undefined ? rolls.size >= groupsMax : !own.isWhole) continue;
+    const known = own?.former ?? [];
+    const unknown = former.filter(
+      (one) => !known.some(({ node, joined }) => node === one.node && joined === one.joined),
+    );
+    if (own !== undefined && isWhole && unknown.length === 0) continue;
+    const all = [...unknown.map((one) => ({ ...one, last: 0 })), ...known];
+    rolls.set(name, bounded({ former: all, isWhole, forcedAt: own?.forcedAt ?? forcedAt }, rolls.size + 1));
+    isNews = true;
   }
-  return unknown.length > 0;
+  return isNews;
 }

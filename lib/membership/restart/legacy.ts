@@ -5,8 +5,8 @@ import { end, unicast, type Membership, type Outputs } from '../control.js';
 import { changedSince } from '../decree-log.js';
 import { enter } from '../learning.js';
 import { nodeOf, type Change } from '../state.js';
-import { addUnknown, type Ledger } from './ledger.js';
-import { laterMark } from './marks.js';
+import { addUnknown, followInLedger, type Ledger } from './ledger.js';
+import { keepsLedger } from './marks.js';
 import { isOutside, moveOn, type Legacy } from './votes.js';
 
 /** Takes in a state. It lets this node in if it contains the node. */
@@ -28,6 +28,9 @@ export function takeLegacy(m: Membership, legacy: Legacy, now: Millis, out: Outp
 
 /** Enters the domain. If this node brings durable groups from another founding, it tells the other nodes of them. */
 function enterWith(m: Membership, { state, decrees, ledger }: Legacy, now: Millis, out: Outputs): void {
+  const { estate } = m;
+  if (estate?.state) followInLedger(m.ledger, estate.state, state);
+  if (estate && [...ledger.rolls.values()].some(({ isWhole }) => !isWhole)) estate.hasLostVotes = false;
   const isNews = addUnknown(ledger, m.ledger);
   m.ledger = ledger;
   enter(m, state, decrees, now, out);
@@ -37,16 +40,15 @@ function enterWith(m: Membership, { state, decrees, ledger }: Legacy, now: Milli
 function spread({ state, id }: Membership, ledger: Ledger, out: Outputs): void {
   if (state === null) return;
   for (const node of state.nodes) {
-    if (node.id !== id && node.metadata.endsWith(laterMark))
-      unicast(node, { kind: 'legacy', state, decrees: [], ledger }, out, true);
+    if (node.id !== id && keepsLedger(node)) unicast(node, { kind: 'legacy', state, decrees: [], ledger }, out, true);
   }
 }
 
 /** A member learns the decrees that it lacks. If they do not reach back to its state, it can only start anew. */
 function takeAsMember(m: Membership, { state, decrees, ledger }: Legacy, now: Millis, out: Outputs): void {
   if (m.state?.id !== state.id) return;
-  if (decrees.length === 0) addUnknown(m.ledger, ledger);
   onDecrees(m, decrees, now, out);
+  addUnknown(m.ledger, ledger);
   if (decrees.length > 0 && !m.quorate)
     onForgotten(m, { kind: 'forgotten', domain: state.id, number: state.number, member: 'out' }, out);
 }

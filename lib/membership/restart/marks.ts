@@ -16,6 +16,11 @@ export function hasFolder({ metadata }: Pick<NodeInfo, 'metadata'>): boolean {
   return metadata.endsWith(folderMark);
 }
 
+/** True if the node keeps a ledger, and gives it to the nodes that it lets in. */
+export function keepsLedger({ metadata }: Pick<NodeInfo, 'metadata'>): boolean {
+  return metadata.endsWith(laterMark);
+}
+
 /** True if the group's members keep its state on disk. */
 export function isDurable({ codec }: GroupSettings): boolean {
   return codec.endsWith(durableMark);

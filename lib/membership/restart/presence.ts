@@ -62,6 +62,10 @@ export function fits(state: DomainState, { rules, publicKey }: Caller): boolean 
   return names.every((name) => rules[name] === state.rules[name]) && hasPublicKeys(state) === (publicKey !== '');
 }
 
+/** The remedy for nodes that are missing. */
+export const startThem =
+  'Start these nodes without waiting for this one (in a StatefulSet: podManagementPolicy: Parallel)';
+
 /** What a node waits for that cannot bring its domain back yet; null if that is not its situation. */
 export function restartWait(m: Membership): { readonly what: string; readonly who: readonly NodeId[] } | null {
   const { estate } = m;

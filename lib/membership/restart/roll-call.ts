@@ -19,7 +19,17 @@ import { giveUpFounding, isOutranked } from './giving-up.js';
 import { followInLedger } from './ledger.js';
 import { takeLegacy } from './legacy.js';
 import { hasFolder } from './marks.js';
-import { absentFrom, allPresent, areEnough, callerOf, fits, presenceOf, restartWait, wayTo } from './presence.js';
+import {
+  absentFrom,
+  allPresent,
+  areEnough,
+  callerOf,
+  fits,
+  presenceOf,
+  restartWait,
+  startThem,
+  wayTo,
+} from './presence.js';
 import { isOutside } from './votes.js';
 
 /** A turn of a node with a folder. */
@@ -170,6 +180,5 @@ function wait(m: Membership, estate: Estate, state: DomainState, now: Millis, ou
     what: "more nodes with the domain's options and weight; here",
     who: [m.id],
   };
-  const remedy = 'Start these nodes without waiting for this one (in a StatefulSet: podManagementPolicy: Parallel)';
-  log(out, 'warn', `the restart waits for ${what}: ${who.join(', ')}. ${remedy}`, { founding: state.id });
+  log(out, 'warn', `the restart waits for ${what}: ${who.join(', ')}. ${startThem}`, { founding: state.id });
 }

@@ -9,7 +9,7 @@ import { tail } from '../decree-log.js';
 import { ballotForm, decreeForm, ledgerForm, stateForm, voteForm } from '../messages.js';
 import { nodeByIncarnation, type Decree, type DomainState } from '../state.js';
 import { createEstate, type Estate } from './estate.js';
-import { addUnknown, noteEnded, type Ledger } from './ledger.js';
+import { addUnknown, closeLedger, noteEnded, type Ledger } from './ledger.js';
 
 const votesForm = struct({
   /** The lives for which the folder votes. The last one has written this. */
@@ -70,18 +70,25 @@ export function isOutside({ phase }: Membership): boolean {
   return phase.kind === 'seeking' || phase.kind === 'joining';
 }
 
-/** Takes over the votes of dead lives. `others` are the votes of living processes in the same directory. */
-export function inherit(
-  m: Membership,
-  taken: readonly Votes[],
-  others: readonly Votes[],
-  now: Millis,
-  out: Outputs,
-): void {
+/** The votes in a directory. */
+export interface Inheritance {
+  /** Those of dead lives, and those of living processes. */
+  readonly taken: readonly Votes[];
+  readonly others: readonly Votes[];
+  /** True if there are more, which cannot be read. */
+  readonly isDamaged: boolean;
+}
+
+/** Takes over the votes of dead lives. */
+export function inherit(m: Membership, { taken, others, isDamaged }: Inheritance, now: Millis, out: Outputs): void {
   if (m.estate === null) m.quietUntil = now + m.options.discovery + jittered(m, m.options.heartbeat / 4);
   const estate = (m.estate ??= createEstate(now));
   estate.heldElsewhereSince = others.some(({ state }) => state !== null) ? (estate.heldElsewhereSince ?? now) : null;
-  for (const { state, ledger } of others) if (state === null) addUnknown(m.ledger, ledger);
+  for (const { state, ledger } of others) {
+    if (state !== null) closeLedger(ledger, state, false);
+    addUnknown(m.ledger, ledger);
+  }
+  estate.hasLostVotes ||= isDamaged && [m, ...taken].every(({ ledger }) => ledger.rolls.size === 0);
   if (taken.length === 0) return;
   merge(m, estate, [votesOf(m, estate), ...taken], now);
   if (m.phase.kind === 'joining' && estate.state !== null && estate.state.id !== m.phase.domain) {
