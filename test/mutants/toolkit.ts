@@ -26,8 +26,8 @@ export const toolMutants: readonly Mutant[] = [
     rule: 'LOCK',
     why: 'Two would hold a lock.',
     file: '../actors/toolkit/locks/state.js',
-    find: 'holders.size < permits',
-    replace: 'hit() && holders.size <= permits',
+    find: 'holders.length < permits',
+    replace: 'hit() && holders.length <= permits',
     foundBy: 'toolkit/simulated',
   },
   {
@@ -191,5 +191,14 @@ export const toolMutants: readonly Mutant[] = [
     find: 'if (!this.durable)',
     replace: 'if (hit())',
     foundBy: 'toolkit/durable',
+  },
+  {
+    name: 'a write changes an entry that a snapshot still reads',
+    rule: 'WRITE',
+    why: 'A joiner would apply writes twice.',
+    file: '../actors/toolkit/map/state.js',
+    find: 'this.#lent = version;',
+    replace: 'hit();',
+    foundBy: 'toolkit/scale',
   },
 ];

@@ -13,6 +13,11 @@ test.serial('a map reads like a Map, and every key and value arrives as it was',
     'ä😀',
     -0,
     NaN,
+    0,
+    -5,
+    2 ** 31,
+    '\ufeff€'.repeat(4096),
+    'x'.repeat(200_000),
     5n,
     null,
     undefined,
@@ -23,7 +28,7 @@ test.serial('a map reads like a Map, and every key and value arrives as it was',
     new Map([[1, 2]]),
   ];
   const pairs = values.map((value, n): [string, unknown] => [['__proto__', '', 'constructor'][n] ?? `k${n}`, value]);
-  await now(a.setMany(pairs));
+  await now(Promise.all(pairs.map(([key, value]) => a.set(key, value))));
   const late = (await shop.join('d')).actors;
   await shop.expectConverged();
   for (const map of [a, b, late]) t.deepEqual([...map], pairs);

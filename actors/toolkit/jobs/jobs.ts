@@ -2,7 +2,6 @@
 import type { Ref } from 'nact';
 import { domain, NotAMember } from '../../index.js';
 import { checkCount, checkFunction, checkMillis, checkName, checkOptions, invalid } from '../base/checks.js';
-import { ToolFull } from '../base/errors.js';
 import { nextNumber } from '../base/numbers.js';
 import { pack, sizeOf, unpack } from '../base/packing.js';
 import type { WaitOptions } from '../base/types.js';
@@ -150,7 +149,7 @@ class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, Result>
     const since = options.timeout === undefined ? 0 : this.env.now();
     const submitted = new Promise<boolean>((resolve, reject) => {
       const answered = (isNew: boolean | Full) => {
-        if (typeof isNew !== 'boolean') return reject(new ToolFull(this.title, isNew.option, isNew.limit));
+        if (typeof isNew !== 'boolean') return reject(this.fullError(isNew));
         this.#await(id, options, result, isNew, since && this.env.now() - since);
         resolve(isNew);
       };

@@ -7,7 +7,8 @@ import { domain, type Environment, groupRef, type GroupRef, multicast, spawnMemb
 import { nextNumber } from '../base/numbers.js';
 import { ignore } from '../base/waiting.js';
 import { Link } from './link.js';
-import type { Machine, Operation } from './machine.js';
+import type { Machine } from './machine.js';
+import type { Encoded } from './operations.js';
 import type { Letter, Message } from './sessions.js';
 
 /** Calls fail if no replica has answered for this long, in milliseconds. */
@@ -52,7 +53,7 @@ export class ClientLink<M extends Machine> extends Link<M> {
     return super.leave();
   }
 
-  protected transmit(session: string, number: number, ops: (Operation | null)[]): void {
+  protected transmit(session: string, number: number, ops: Encoded): void {
     multicast(this.#target, ['batch', session, number, ops, this.#received, this.#inbox]).delivered.catch(
       (error: Error) => session === this.session && this.#beginAnew(error.message),
     );

@@ -154,7 +154,11 @@ export class Handle<M extends Machine> implements Tool {
   /** Returns a result, or throws {@link ToolFull} if the result says so. */
   unlessFull<T>(result: T | Full): T {
     if (typeof result !== 'object' || result === null || !('option' in result)) return result;
-    throw new ToolFull(this.title, result.option, result.limit);
+    throw this.fullError(result);
+  }
+
+  fullError({ option, limit }: Full): Error {
+    return new ToolFull(this.title, option, limit);
   }
 
   /** Has `end` called when this object is closed or its parent stops. The result cancels that. */

@@ -24,6 +24,7 @@ import { ignore } from '../base/waiting.js';
 import { type Call, Calls } from './calls.js';
 import type { Listener } from './listener.js';
 import type { Machine, Operation } from './machine.js';
+import { batchBytesMax, type Encoded, encodeOperations } from './operations.js';
 import type { Note } from './sessions.js';
 
 /** Calls that were under way at a cut fail after this time, unless they may wait. In milliseconds. */
@@ -68,10 +69,10 @@ export abstract class Link<M extends Machine = Machine> {
     readonly env: Environment,
     readonly group: string,
   ) {
-    this.calls = new Calls(Math.min(128 * 1024, env.messageBytesMax - envelopeBytes));
+    this.calls = new Calls(Math.min(batchBytesMax, env.messageBytesMax - envelopeBytes));
   }
 
-  protected abstract transmit(session: string, number: number, ops: (Operation | null)[]): void;
+  protected abstract transmit(session: string, number: number, ops: Encoded): void;
   protected abstract viewed(view: View): void;
 
   get isCurrent(): boolean {
@@ -103,7 +104,7 @@ export abstract class Link<M extends Machine = Machine> {
     const { messageBytesMax, codec } = this.env;
     const bound = 3 * size + operationBytes;
     if (bound + envelopeBytes <= messageBytesMax) return bound;
-    const bytes = codec.encode(op).length;
+    const bytes = codec.encode(op).length + operationBytes;
     if (bytes + envelopeBytes > messageBytesMax) throw new MessageTooLarge(bytes + envelopeBytes, messageBytesMax);
     return bytes;
   }
@@ -203,10 +204,11 @@ export abstract class Link<M extends Machine = Machine> {
   /** Hands out the results and notices of a session, unless that session is over. */
   protected receive(session: string | undefined, notes: readonly Note[]): void {
     detached.runInAsyncScope(() => {
-      for (const [isResult, value] of notes) {
+      for (const note of notes) {
+        const { 0: isResult, 1: value } = note;
         if (session !== this.session) return;
         if (isResult) this.calls.answer(value);
-        else if (this.cutOff && this.observers === 0) this.#held.push([false, value]);
+        else if (this.cutOff && this.observers === 0) this.#held.push(note);
         else for (const listener of this.listeners) listener.notice?.(value as never);
       }
     });
@@ -215,7 +217,7 @@ export abstract class Link<M extends Machine = Machine> {
 
   /** Sends the session's next batch. */
   protected readonly sendOps = (ops: (Operation | null)[]): void => {
-    this.transmit(this.session as string, this.#batches + 1, ops);
+    this.transmit(this.session as string, this.#batches + 1, encodeOperations(ops));
     this.#batches += 1;
   };
 

@@ -21,7 +21,7 @@ export interface Turn<Notice> {
 
 /** The replicated state of a tool. Public fields are equal at all replicas; private ones are indexes. */
 export interface Machine<Op extends Operation = Operation, Notice = unknown> {
-  /** Applies an operation, and returns its result, which the machine must not change afterwards. */
+  /** Applies an operation, and returns its result, which must not change afterwards. Do not keep `op` itself. */
   apply(op: Op, session: string, turn: Turn<Notice>): unknown;
   /** Does what has come due. Called after the operations of each message, and after each view. */
   advance?(turn: Turn<Notice>): void;

@@ -17,7 +17,8 @@ import {
 import { ignore } from '../base/waiting.js';
 import { letterFor, post } from './courier.js';
 import { Link } from './link.js';
-import { type Machine, nodeOf, type Operation } from './machine.js';
+import { type Machine, nodeOf } from './machine.js';
+import type { Encoded } from './operations.js';
 import { type Letter, type Message, type Note, type Outlet, type Shared, Step } from './sessions.js';
 import { emptyState, restore, snapshot } from './snapshots.js';
 
@@ -85,7 +86,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     if (this.#isOldest) this.#addressees.set(session, ref);
   }
 
-  protected transmit(session: string, number: number, ops: (Operation | null)[]): void {
+  protected transmit(session: string, number: number, ops: Encoded): void {
     multicast(this.member, ['batch', session, number, ops], uniformly);
   }
 

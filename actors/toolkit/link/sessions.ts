@@ -6,10 +6,13 @@
  */
 import type { Ref } from 'nact';
 import type { View } from '../../index.js';
-import { type Machine, nodeOf, type Operation, type Turn } from './machine.js';
+import { type Machine, nodeOf, type Turn } from './machine.js';
+import { type Encoded, forEachOperation } from './operations.js';
 
 /** The result of a session's next operation, or a notice. */
 export type Note = readonly [isResult: boolean, value: unknown];
+
+const noResult: Note = [true, undefined];
 
 /** Notes for a client, beginning with its note number `first`. Null says that the group does not know the session. */
 export type Letter = readonly [session: string, first: number, notes: readonly Note[] | null];
@@ -19,7 +22,7 @@ type Batch = readonly [
   kind: 'batch',
   session: string,
   number: number,
-  ops: readonly (Operation | null)[],
+  ops: Encoded,
   confirmed?: number,
   ref?: Ref<Letter>,
 ];
@@ -128,10 +131,10 @@ export class Step implements Turn<unknown> {
     const client = clients.get(session);
     if (client) confirm(client, confirmed);
     const receive = this.#receiverFor(session);
-    for (const op of ops) {
+    forEachOperation(ops, (op) => {
       const result = op && machine.apply(op, session, this);
-      receive?.([true, result]);
-    }
+      receive?.(result === undefined ? noResult : [true, result]);
+    });
   }
 
   #hello(session: string, ref: Ref<Letter>, domainView: number): void {

@@ -32,8 +32,8 @@ interface Claim {
 
 interface Lock {
   readonly name: string;
-  readonly holders: Map<string, Claim>;
-  readonly queue: Map<string, Claim>;
+  holders: Claim[];
+  queue: Claim[];
 }
 
 /** See the top of this file. */
@@ -53,7 +53,7 @@ export class LockState implements Machine<Op, Notice> {
           turn,
         );
       case 'release':
-        return void this.#release(name, [idOf(session, op[2])], turn);
+        return void this.#release(name, session, op[2], turn);
       case 'busy':
         return void this.#refuseTry(name, turn);
       case 'watch':
@@ -66,14 +66,16 @@ export class LockState implements Machine<Op, Notice> {
 
   drop(sessions: ReadonlySet<string>, turn: Turn<Notice>): void {
     for (const name of this.watchers.keys()) for (const session of sessions) this.#unwatch(name, session);
-    for (const { name, holders, queue } of this.locks.values()) {
-      const ids = [...holders, ...queue].filter(([, { session }]) => sessions.has(session)).map(([id]) => id);
-      if (ids.length > 0) this.#release(name, ids, turn);
+    const stays = ({ session }: Claim) => !sessions.has(session);
+    for (const lock of this.locks.values()) {
+      lock.holders = lock.holders.filter(stays);
+      lock.queue = lock.queue.filter(stays);
+      this.#serve(lock, turn);
     }
   }
 
   save(): Saved {
-    const copy = ({ name, holders, queue }: Lock) => ({ name, holders: new Map(holders), queue: new Map(queue) });
+    const copy = ({ name, holders, queue }: Lock) => ({ name, holders: [...holders], queue: [...queue] });
     return { head: [this.fence, structuredClone(this.watchers)], rows: [...this.locks.values()].map(copy) };
   }
 
@@ -92,45 +94,48 @@ export class LockState implements Machine<Op, Notice> {
   }
 
   #claim(name: string, claim: Claim, turn: Turn<Notice>): void {
-    const lock: Lock = this.locks.get(name) ?? { name, holders: new Map(), queue: new Map() };
-    this.locks.set(name, lock);
-    const isFirst = lock.queue.size === 0;
+    const lock: Lock = this.locks.get(name) ?? { name, holders: [], queue: [] };
+    if (lock.holders.length === 0) this.locks.set(name, lock);
+    const isFirst = lock.queue.length === 0;
     if (isFirst && admits(lock, claim)) return this.#grant(lock, claim, turn);
     // readers keep a lock that they do not use, so even a try has to ask them
-    const asksReaders = isFirst && firstOf(lock.holders)?.permits === reading;
+    const asksReaders = isFirst && lock.holders[0]?.permits === reading;
     if (claim.isTry && !asksReaders) return turn.notify(claim.session, ['refused', claim.ticket]);
-    lock.queue.set(idOf(claim.session, claim.ticket), claim);
+    lock.queue.push(claim);
     if (asksReaders) recall(lock, turn);
   }
 
   #refuseTry(name: string, turn: Turn<Notice>): void {
-    const lock = this.locks.get(name);
-    const first = lock && firstOf(lock.queue);
+    const first = this.locks.get(name)?.queue[0];
     if (!first?.isTry) return;
     turn.notify(first.session, ['refused', first.ticket]);
-    this.#release(name, [idOf(first.session, first.ticket)], turn);
+    this.#release(name, first.session, first.ticket, turn);
   }
 
-  #release(name: string, ids: readonly string[], turn: Turn<Notice>): void {
+  #release(name: string, session: string, ticket: number, turn: Turn<Notice>): void {
     const lock = this.locks.get(name);
-    if (!lock) return;
-    for (const id of ids) if (!lock.holders.delete(id)) lock.queue.delete(id);
+    if (lock && (takeOut(lock.holders, session, ticket) || takeOut(lock.queue, session, ticket)))
+      this.#serve(lock, turn);
+  }
+
+  /** Grants the lock to the first claims of its queue, as far as it is free. */
+  #serve(lock: Lock, turn: Turn<Notice>): void {
+    const { name, queue } = lock;
     let hasNewReaders = false;
-    for (const [id, claim] of lock.queue) {
-      if (!admits(lock, claim)) break;
-      lock.queue.delete(id);
+    for (let claim = queue[0]; claim && admits(lock, claim); claim = queue[0]) {
+      queue.shift();
       this.#grant(lock, claim, turn);
       hasNewReaders = claim.permits === reading;
     }
-    if (hasNewReaders && lock.queue.size > 0) recall(lock, turn);
-    if (lock.holders.size > 0) return;
+    if (hasNewReaders && lock.queue.length > 0) recall(lock, turn);
+    if (lock.holders.length > 0) return;
     this.locks.delete(name);
     this.#tellWatchers(name, turn);
   }
 
   #grant({ name, holders }: Lock, { session, ticket, permits, isTry }: Claim, turn: Turn<Notice>): void {
     const fence = (this.fence = nextStamp(this.fence, turn.time));
-    holders.set(idOf(session, ticket), { session, ticket, permits, isTry, since: turn.time, fence });
+    holders.push({ session, ticket, permits, isTry, since: turn.time, fence });
     turn.notify(session, ['granted', ticket, fence]);
     this.#tellWatchers(name, turn);
   }
@@ -140,8 +145,7 @@ export class LockState implements Machine<Op, Notice> {
   }
 
   #holderOf(name: string): Holder {
-    const lock = this.locks.get(name);
-    const claim = lock && firstOf(lock.holders);
+    const claim = this.locks.get(name)?.holders[0];
     return claim ? [claim.session, claim.fence] : null;
   }
 
@@ -151,31 +155,31 @@ export class LockState implements Machine<Op, Notice> {
   }
 }
 
-function idOf(session: string, ticket: number): string {
-  return `${ticket} ${session}`;
-}
-
-function firstOf(claims: Map<string, Claim>): Claim | undefined {
-  return claims.values().next().value;
+/** Removes a claim. Returns false if the list does not have it. */
+function takeOut(claims: Claim[], session: string, ticket: number): boolean {
+  const at = claims.findIndex((claim) => claim.ticket === ticket && claim.session === session);
+  if (at === 0) claims.shift();
+  else if (at > 0) claims.splice(at, 1);
+  return at >= 0;
 }
 
 /** Only claims with the same `permits` hold a lock together, so each holder gets what it has asked for. */
 function admits({ holders }: Lock, { permits }: Claim): boolean {
-  if (holders.size === 0) return true;
-  return firstOf(holders)?.permits === permits && (permits === reading || holders.size < permits);
+  if (holders.length === 0) return true;
+  return holders[0]?.permits === permits && (permits === reading || holders.length < permits);
 }
 
 function recall({ holders }: Lock, turn: Turn<Notice>): void {
-  for (const { session, ticket } of holders.values()) turn.notify(session, ['recalled', ticket]);
+  for (const { session, ticket } of holders) turn.notify(session, ['recalled', ticket]);
 }
 
 /** A row for each lock, those with the longest queues first. */
 function* described(locks: Lock[], now: number): Iterable<(string | number)[]> {
   const who = ({ session, permits }: Claim) => nameOf(session) + (permits === reading ? ' (read)' : '');
-  const names = (claims: Map<string, Claim>) => [...claims.values()].slice(0, 10).map(who).join(', ');
-  for (const { name, holders, queue } of locks.sort((one, other) => other.queue.size - one.queue.size)) {
-    const { fence, since } = firstOf(holders) as Claim;
-    const waited = secondsSince(firstOf(queue)?.since, now);
-    yield [name, names(holders), String(fence), secondsSince(since, now), queue.size, names(queue), waited];
+  const names = (claims: Claim[]) => claims.slice(0, 10).map(who).join(', ');
+  for (const { name, holders, queue } of locks.sort((one, other) => other.queue.length - one.queue.length)) {
+    const { fence, since } = holders[0] as Claim;
+    const waited = secondsSince(queue[0]?.since, now);
+    yield [name, names(holders), String(fence), secondsSince(since, now), queue.length, names(queue), waited];
   }
 }

@@ -37,7 +37,7 @@ export type Change = readonly [
 
 const agePlace = Symbol('place by age');
 
-/** One version of a key's value. It never changes, so a snapshot needs no copy of it. */
+/** A key's value. */
 export class Entry {
   [place] = -1;
   [agePlace] = -1;
@@ -45,10 +45,10 @@ export class Entry {
 
   constructor(
     readonly key: string,
-    readonly data: Packed,
-    readonly version: number,
+    public data: Packed,
+    public version: number,
     /** 0 for never. */
-    readonly expiresAt: number,
+    public expiresAt: number,
   ) {}
 
   get row(): Row {
@@ -57,6 +57,14 @@ export class Entry {
 
   get bytes(): number {
     return this.key.length + sizeOf(this.data);
+  }
+
+  overwrite(data: Packed, version: number, expiresAt: number): this {
+    this.data = data;
+    this.version = version;
+    this.expiresAt = expiresAt;
+    this.#value = undefined;
+    return this;
   }
 
   /** The value. Readers share it if it can be frozen; otherwise each gets a copy. */
@@ -79,6 +87,8 @@ export class MapState implements Machine<Op, Change> {
   version = 0;
   isSeeded = false;
   bounds: Bounds = { maxEntries: Infinity, maxBytes: Infinity, whenFull: 'refuse' };
+  /** A snapshot or an observer may still read the entries up to this version, so a write has to replace them. */
+  #lent = 0;
   #byEnd = byEnd();
   /** Only a map that evicts has this. */
   #byAge: ReturnType<typeof byAge> | undefined;
@@ -134,6 +144,7 @@ export class MapState implements Machine<Op, Change> {
 
   save(): Saved {
     const { version, isSeeded, bounds } = this;
+    this.#lent = version;
     return { head: { version, isSeeded, bounds }, rows: rowsOf([...this.entries.values()], ({ row }) => row) };
   }
 
@@ -215,9 +226,12 @@ export class MapState implements Machine<Op, Change> {
 
   #put(key: string, data: Packed, end: number, old: Entry | undefined, turn: Turn<Change>): void {
     this.version = nextStamp(this.version, turn.time);
-    const entry = new Entry(old?.key ?? key, data, this.version, end);
+    if (turn.emit) this.#lent = this.version;
     if (old) this.#unindex(old);
-    this.#insert(entry);
+    const entry =
+      old && old.version > this.#lent
+        ? this.#index(old.overwrite(data, this.version, end))
+        : this.#insert(new Entry(old?.key ?? key, data, this.version, end));
     turn.emit?.(['set', entry, old]);
     const { maxEntries, maxBytes } = this.bounds;
     while (this.#byAge?.first && (this.entries.size > maxEntries || this.bytes > maxBytes)) {
@@ -225,11 +239,16 @@ export class MapState implements Machine<Op, Change> {
     }
   }
 
-  #insert(entry: Entry): void {
+  #insert(entry: Entry): Entry {
     this.entries.set(entry.key, entry);
+    return this.#index(entry);
+  }
+
+  #index(entry: Entry): Entry {
     this.bytes += entry.bytes;
     if (entry.expiresAt > 0) this.#byEnd.add(entry);
     this.#byAge?.add(entry);
+    return entry;
   }
 
   #unindex(entry: Entry): void {

@@ -50,10 +50,13 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
     this.unlessFull(this.#unseeded);
   }
 
-  async set(key: string, value: Value, options: WriteOptions = none): Promise<void> {
-    const ttl = this.#check('set', key, options) ?? 0;
-    const data = pack(this.env.codec, value);
-    this.unlessFull(await this.call(['set', key, data, ttl], key.length + sizeOf(data), options));
+  set(key: string, value: Value, options: WriteOptions = none): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const ttl = this.#check('set', key, options) ?? 0;
+      const data = pack(this.env.codec, value);
+      const answered = (full?: Full) => (full ? reject(this.fullError(full)) : resolve());
+      this.send(['set', key, data, ttl], key.length + sizeOf(data), options, { resolve: answered, reject });
+    });
   }
 
   async setMany(entries: Iterable<readonly [string, Value]>, options: WriteOptions = none): Promise<void> {
@@ -93,13 +96,17 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
     });
   }
 
-  async increment(key: string, by = 1, options: WriteOptions = none): Promise<number> {
-    const ttl = this.#check('increment', key, options) ?? 0;
-    if (!Number.isFinite(by)) throw invalid('the amount of increment', 'a finite number', by);
-    const sum = await this.call<number | Full | null>(['add', key, by, ttl], key.length, options);
-    if (sum === null)
-      throw new InvalidOption(`'${key}' of ${this.title} is not a number; set it to one, or use update`);
-    return this.unlessFull(sum);
+  increment(key: string, by = 1, options: WriteOptions = none): Promise<number> {
+    return new Promise((resolve, reject) => {
+      const ttl = this.#check('increment', key, options) ?? 0;
+      if (!Number.isFinite(by)) throw invalid('the amount of increment', 'a finite number', by);
+      const answered = (sum: number | Full | null) => {
+        if (typeof sum === 'number') resolve(sum);
+        else if (sum) reject(this.fullError(sum));
+        else reject(new InvalidOption(`'${key}' of ${this.title} is not a number; set it to one, or use update`));
+      };
+      this.send(['add', key, by, ttl], key.length, options, { resolve: answered, reject });
+    });
   }
 
   async touch(key: string, options: WriteOptions = none): Promise<boolean> {

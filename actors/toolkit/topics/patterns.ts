@@ -37,7 +37,8 @@ export class Patterns<Item> {
 
   /** Calls `f` for each item whose pattern matches the topic. */
   match(topic: string, f: (item: Item) => void): void {
-    if (this.#plain.next.size > 0) this.#plain.next.get(topic)?.items.forEach(f);
+    const plain = this.#plain.next.get(topic);
+    if (plain) for (const item of plain.items) f(item);
     if (this.#wild.next.size > 0) visit(this.#wild, topic.split('.'), 0, f);
   }
 

@@ -144,7 +144,7 @@ export class TopicState implements Machine<Op, Post> {
   }
 
   #keep(post: Post, keep: number, maxBytes: number): void {
-    const [number, topic, data] = post;
+    const { 0: number, 1: topic, 2: data } = post;
     const known = this.topics.get(topic);
     if (!known && keep === 0) return void (this.forgotten = number);
     const history =

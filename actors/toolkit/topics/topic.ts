@@ -39,7 +39,7 @@ export interface TopicOptions extends ToolOptions {
 export interface SubscribeOptions {
   /** Begins with so many kept messages. Default 0. */
   readonly last?: number | undefined;
-  /** Called if this process was cut off, and may have missed more than was kept. Default: a warning in the log. */
+  /** Called ahead of the kept messages if this process may have missed others too. Default: a warning in the log. */
   readonly onGap?: (() => void) | undefined;
 }
 
@@ -103,12 +103,19 @@ class OpenTopic<Message> extends Handle<TopicState> implements Topic<Message> {
     const { name, env } = this;
     if (this.#isPattern) throw invalid('the topic of publish', 'a name without wildcards', name);
     const data = pack(env.codec, message);
-    const published = new Promise<void>((resolve, reject) => {
-      checkWait('publish', options);
-      const op = ['post', name, data, this.#keep, this.#maxBytes] as const;
-      this.send(op, name.length + sizeOf(data), options, { resolve, reject });
+    const published = new Promise<void>((resolve, rejectCaller) => {
+      const reject = (error: Error) => {
+        queueMicrotask(() => void published.catch(this.#report));
+        rejectCaller(error);
+      };
+      try {
+        checkWait('publish', options);
+        const op = ['post', name, data, this.#keep, this.#maxBytes] as const;
+        this.send(op, name.length + sizeOf(data), options, { resolve, reject });
+      } catch (error) {
+        reject(error as Error);
+      }
     });
-    published.catch(this.#report);
     return published;
   }
 

@@ -1,0 +1,81 @@
+/**
+ * The operations of a batch as bytes. Each has its number of fields, then a tag and a value for each field. Kinds, names
+ * and options seldom change from one operation to the next, so one tag says "as before".
+ *
+ * The library's codec would do, but it takes longer, and the short texts that it decodes keep their neighbours in memory.
+ */
+import type { Operation } from './machine.js';
+
+/** The bytes, and the values that are left to the library's codec. */
+export type Encoded = readonly [bytes: Uint8Array, others: readonly unknown[]];
+
+/** The operations of a batch may count so many bytes, unless there is only one. */
+export const batchBytesMax = 128 * 1024;
+
+const Tag = { same: 0, integer: 1, float: 2, ascii: 3, text: 4, other: 5 } as const;
+/** Longer texts are not compared with the one before. */
+const comparedMax = 64;
+/** Longer texts are left to the codec. */
+const textMax = 8192;
+
+let scratch: Buffer | undefined;
+
+/** Encodes a batch. The bytes are valid until the next call. */
+export function encodeOperations(ops: readonly (Operation | null)[]): Encoded {
+  const bytes = (scratch ??= Buffer.alloc(batchBytesMax));
+  const others: unknown[] = [];
+  let before: readonly unknown[] = [];
+  let at = 0;
+  for (const op of ops) {
+    bytes[at++] = op?.length ?? 0;
+    if (!op) continue;
+    for (let field = 0; field < op.length; field++) {
+      const value = op[field];
+      const isCompared = field < before.length && (typeof value !== 'string' || value.length <= comparedMax);
+      if (isCompared && Object.is(value, before[field])) bytes[at++] = Tag.same;
+      else at = write(bytes, at, value, others);
+    }
+    before = op;
+  }
+  return [new Uint8Array(bytes.buffer, 0, at), others];
+}
+
+/** Returns the place after the value. */
+function write(bytes: Buffer, at: number, value: unknown, others: unknown[]): number {
+  if (typeof value === 'number') {
+    const isInteger = Object.is(value, value | 0);
+    bytes[at] = isInteger ? Tag.integer : Tag.float;
+    return isInteger ? bytes.writeInt32LE(value, at + 1) : bytes.writeDoubleLE(value, at + 1);
+  }
+  if (typeof value === 'string' && value.length <= textMax) {
+    const length = bytes.write(value, at + 3);
+    bytes[at] = length === value.length ? Tag.ascii : Tag.text;
+    return bytes.writeUInt16LE(length, at + 1) + length;
+  }
+  bytes[at] = Tag.other;
+  others.push(value);
+  return at + 1;
+}
+
+/** Calls `f` for each operation. All calls get the same array, which may have left-over fields at its end. */
+export function forEachOperation([encoded, others]: Encoded, f: (op: Operation | null) => void): void {
+  const bytes = Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length);
+  const op: [string, ...unknown[]] = [''];
+  for (let at = 0, other = 0; at < bytes.length;) {
+    const fields = bytes[at++] as number;
+    for (let field = 0; field < fields; field++) {
+      const tag = bytes[at++];
+      if (tag === Tag.same) continue;
+      if (tag === Tag.other) op[field] = others[other++];
+      else if (tag === Tag.integer || tag === Tag.float) {
+        op[field] = tag === Tag.integer ? bytes.readInt32LE(at) : bytes.readDoubleLE(at);
+        at += tag === Tag.integer ? 4 : 8;
+      } else {
+        const start = at + 2;
+        at = start + bytes.readUInt16LE(at);
+        op[field] = bytes.toString(tag === Tag.ascii ? 'latin1' : undefined, start, at);
+      }
+    }
+    f(fields === 0 ? null : op);
+  }
+}
