@@ -1,8 +1,8 @@
-/** All tools at once in the test kit, under kills, leaves, stalls, partitions and restarts. */
+/** All tools at once in the test kit. `npm run tools` is the long form. */
 import test from 'ava';
 import { violationsIn } from './faults/checkers.js';
-import { simulate } from './faults/simulated.js';
+import { shortCourse, simulate } from './faults/simulated.js';
 
-test('the tools keep their promises under each kind of fault', async (t) => {
-  t.deepEqual(violationsIn(await simulate(1, 400)), []);
+test('the tools keep their promises under a partition, a kill and a stall', async (t) => {
+  t.deepEqual(violationsIn(await simulate(1, shortCourse)), []);
 });

@@ -49,7 +49,7 @@ const faults: readonly (readonly [Action, Action])[] = [
   [(crew, name) => crew.tell('leave', [name]), restart],
 ];
 
-/** Plays so many faults, then kills all processes, and returns the facts. Sixteen bring each fault to each process. */
+/** Plays so many faults, and returns the facts. After every eighth, all processes are killed at once. */
 export async function playReal(stage: Stage, count: number): Promise<Fact[]> {
   const crew = new Crew(stage);
   // processes that start at once on a busy machine may found two domains
@@ -67,9 +67,10 @@ export async function playReal(stage: Stage, count: number): Promise<Fact[]> {
     );
     await end(crew, victim);
     await crew.tell('progress');
+    if (round % 8 !== 7) continue;
+    await Promise.all(names.map((name) => restart(crew, name)));
+    await crew.tell('progress');
   }
-  await Promise.all(names.map((name) => restart(crew, name)));
-  await crew.tell('progress');
   await crew.tell('rest');
   await crew.tell('conclude');
   return stage.traces().flatMap((file) =>

@@ -1,5 +1,5 @@
 /** The workload in the test kit, under faults that a seed chooses. */
-import { type TestDomain, testDomain } from '../../../actors/testkit/index.js';
+import { type NetworkConditions, type TestDomain, testDomain } from '../../../actors/testkit/index.js';
 import { between, chance, createRandom, pick, type Random, shuffled } from '../../../transport/simulation/random.js';
 import type { Fact } from './facts.js';
 import { Workload } from './workload.js';
@@ -9,7 +9,7 @@ const names = ['a', 'b', 'c', 'd', 'client'];
 /** Begins a fault at a node. The result ends the fault. */
 type Fault = (shop: TestDomain<Workload>, name: string) => Promise<() => unknown>;
 
-const faults: Record<string, Fault> = {
+const faults: Record<'kill' | 'leave' | 'stall' | 'partition', Fault> = {
   async kill(shop, name) {
     shop.crash(name);
     return () => shop.start(name);
@@ -28,6 +28,15 @@ const faults: Record<string, Fault> = {
   },
 };
 
+/** What happens in a run. */
+interface Course {
+  readonly nodes: readonly string[];
+  readonly network: Partial<NetworkConditions>;
+  readonly durable: boolean;
+  /** Yields whenever every tool has to work again. */
+  play(shop: TestDomain<Workload>): AsyncIterable<void>;
+}
+
 /** Strikes one or two nodes for a while. */
 async function strike(shop: TestDomain<Workload>, fault: Fault, random: Random): Promise<void> {
   const [one, other] = shuffled(random, names) as [string, string];
@@ -38,42 +47,65 @@ async function strike(shop: TestDomain<Workload>, fault: Fault, random: Random):
   for (const end of ends) end();
 }
 
-/**
- * Plays one seed, and returns the facts. Even seeds keep their state on disk, and end with a power cut. Throws if a tool
- * makes no progress, or if the replicas differ.
- */
-export async function simulate(seed: number, pace = 200): Promise<Fact[]> {
+/** Each kind of fault, and a time without a majority. Even seeds keep their state on disk, and end with a power cut. */
+function randomCourse(seed: number): Course {
   const random = createRandom(seed);
-  const durable = seed % 2 === 0;
+  return {
+    nodes: names,
+    network: { loss: pick(random, [0, 0.02]), duplication: 0.01, delay: [0.1, pick(random, [1, 15])] },
+    durable: seed % 2 === 0,
+    async *play(shop) {
+      for (const fault of shuffled(random, Object.values(faults))) yield strike(shop, fault, random);
+      shop.partition(...names.map((name) => [name]));
+      await shop.advance(2500);
+      yield shop.heal();
+      if (!this.durable) return;
+      shop.losePower();
+      yield shuffled(random, names).forEach((name) => shop.start(name));
+    },
+  };
+}
+
+/** The oldest replica is cut off, the next one is killed, and the third stands still. */
+export const shortCourse: Course = {
+  nodes: ['a', 'b', 'c', 'client'],
+  network: { delay: [0.1, 10] },
+  durable: false,
+  async *play(shop) {
+    for (const [fault, name] of [
+      [faults.partition, 'a'],
+      [faults.kill, 'b'],
+      [faults.stall, 'c'],
+    ] as const) {
+      const end = await fault(shop, name);
+      await shop.until(shop.node('client').actors.progress());
+      yield void end();
+    }
+  },
+};
+
+/** Plays a course, and returns the facts. Throws if a tool makes no progress, or if the replicas differ. */
+export async function simulate(seed: number, course = randomCourse(seed)): Promise<Fact[]> {
+  const { nodes, network, durable } = course;
   const facts: Fact[] = [];
   let [processes, ticks] = [0, 0];
-  const shared = { durable, pace, clock: () => ++ticks, write: (fact: Fact) => facts.push(fact) };
+  const shared = { durable, pace: 200, clock: () => ++ticks, write: (fact: Fact) => facts.push(fact) };
   const shop = await testDomain({
     seed,
+    network,
     nodes: [],
     groups: durable ? { directory: 'data' } : {},
-    network: { loss: pick(random, [0, 0.02]), duplication: 0.01, delay: [0.1, pick(random, [1, 15])] },
     spawn: (system, name) =>
       new Workload(system, { ...shared, seed: seed * 1000 + ++processes, replica: name !== 'client' }),
   });
   const all = (step: 'progress' | 'rest' | 'conclude') =>
     shop.until(Promise.all(shop.nodes.map(({ actors }) => actors[step]())), 30_000);
   try {
-    for (const name of names) await shop.join(name);
+    for (const name of nodes) await shop.join(name);
     await all('progress');
-    for (const fault of shuffled(random, Object.values(faults))) {
-      await strike(shop, fault, random);
-      await all('progress');
-    }
-    shop.partition(...names.map((name) => [name]));
-    await shop.advance(2500);
-    shop.heal();
-    if (durable) {
-      await all('progress');
-      shop.losePower();
-      for (const name of shuffled(random, names)) shop.start(name);
-    }
-    for (const step of ['progress', 'rest', 'conclude'] as const) await all(step);
+    for await (const _ of course.play(shop)) await all('progress');
+    await all('rest');
+    await all('conclude');
     await shop.expectConverged();
     return [...facts];
   } finally {

@@ -191,11 +191,18 @@ export class Workload {
   #useTopic(): void {
     const own = topic<number>(this.system, `news.${this.part.seed}`, this.#options);
     let after: string | null = null;
+    let isInGap = false;
+    // the kept messages follow at once, and each topic may lack others
+    const onGap = () => {
+      isInGap = true;
+      after = null;
+      queueMicrotask(() => (isInGap = false));
+    };
     topic<number>(this.system, 'news.*', this.#options)
-      .messages({ onGap: () => (after = null) })
+      .messages({ onGap })
       .subscribe(({ topic: publisher, message: n }) => {
         this.#note('heard', { publisher, n, after });
-        after = `${publisher} ${n}`;
+        if (!isInGap) after = `${publisher} ${n}`;
       });
     this.#loop(() => Promise.all([own.publish(++this.#count), own.publish(++this.#count)]));
   }
