@@ -1,26 +1,35 @@
 /**
  * Applies the rules of eslint.config.js faster than `npm run lint` does.
  *
- * ESLint applies the rules that need no types. oxlint applies the others, with TypeScript's native compiler. ESLint has
+ * oxlint applies them to the TypeScript files, with TypeScript's native compiler. ESLint takes the scripts, and has
  * the last word on each file in which oxlint finds something.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { ESLint } from 'eslint';
-import tseslint from 'typescript-eslint';
+import lent from './lint-plugin.mjs';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
-const { disableTypeChecked } = tseslint.configs;
+
 const whole = new ESLint();
 
-/** Groups files by the rules with types that hold for them. The keys are configurations of oxlint. */
+/** Groups files by the rules that hold for them. The keys are configurations of oxlint. */
 async function byConfiguration(files) {
   const groups = new Map();
   for (const file of files) {
     const all = Object.entries((await whole.calculateConfigForFile(file)).rules);
-    const rules = Object.fromEntries(all.filter(([name, [level]]) => level > 0 && name in disableTypeChecked.rules));
-    const key = JSON.stringify({ plugins: ['typescript'], categories: { correctness: 'off' }, rules });
+    const rules = Object.fromEntries(
+      all
+        .filter(([, [level]]) => level > 0)
+        .map(([name, setting]) => [name in lent.rules ? `lent/${name}` : name, setting]),
+    );
+    const key = JSON.stringify({
+      plugins: ['typescript'],
+      jsPlugins: ['../.ci/lint-plugin.mjs'],
+      categories: { correctness: 'off' },
+      rules,
+    });
     groups.set(key, [...(groups.get(key) ?? []), file]);
   }
   return groups;
@@ -50,19 +59,10 @@ function suspectsAmong([configuration, files]) {
   return suspects;
 }
 
-// without types the result for a file depends on that file alone, so a cache cannot go stale
-const cache = { cache: true, cacheStrategy: 'content', cacheLocation: 'node_modules/.cache/eslint/' };
-// a comment that silences a rule with types would look unused here, so oxlint looks for unused ones
-const overrideConfig = {
-  ...disableTypeChecked,
-  files: ['**/*.ts'],
-  linterOptions: { reportUnusedDisableDirectives: 'off' },
-};
-const untyped = await new ESLint({ overrideConfig, ...cache }).lintFiles('.');
-const sources = untyped.map(({ filePath }) => filePath).filter((file) => file.endsWith('.ts'));
+const sources = ['lib', 'transport', 'actors', 'examples', 'bench', 'test']
+  .flatMap((folder) => readdirSync(folder, { recursive: true }).map((file) => `${folder}/${file}`))
+  .filter((file) => file.endsWith('.ts'));
 const suspects = [...(await byConfiguration(sources))].flatMap(suspectsAmong);
-const judged = suspects.length > 0 ? await whole.lintFiles(suspects) : [];
-
-const results = [...new Map([...untyped, ...judged].map((result) => [result.filePath, result])).values()];
+const results = await whole.lintFiles(['**/*.{js,mjs,cjs}', ...suspects]);
 process.stdout.write(await (await whole.loadFormatter()).format(results));
 process.exitCode = results.some(({ errorCount }) => errorCount > 0) ? 1 : 0;
