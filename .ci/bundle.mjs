@@ -2,11 +2,12 @@
  * Bundles the compiled command line for tests, which start it some hundred times. Node.js takes five times as long to
  * load its modules one by one. `test/harness/bundled-cli.ts` runs the bundle.
  */
-import { mkdirSync, readFileSync, rmSync } from 'node:fs';
-import { isBuiltin } from 'node:module';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { isBuiltin, createRequire } from 'node:module';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
+import { Script } from 'node:vm';
 
 /** V8 caches the code of scripts, and a script has neither `import` nor `import.meta`. This plugin replaces both. */
 const asScript = {
@@ -45,4 +46,25 @@ export async function bundleCli() {
     plugins: [asScript],
   });
   return outfile;
+}
+
+/** The packages that nearly every process of the tests loads. ava needs `concordance`. */
+const packages = ['rxjs', 'winston', 'concordance'];
+
+/** Bundles these packages, after {@link bundleCli}. Returns the option of Node.js by which a process uses the bundles. */
+export async function bundlePackages() {
+  const bundles = {};
+  for (const name of packages) {
+    const main = createRequire(import.meta.url).resolve(name);
+    const outfile = (bundles[main] = path.resolve(`dist/bundle/${name}.js`));
+    const wrapper = { banner: { js: '(function (module, exports, require, __dirname) {' }, footer: { js: '})' } };
+    await build({ entryPoints: [main], outfile, bundle: true, platform: 'node', keepNames: true, ...wrapper });
+    const script = new Script(readFileSync(outfile, 'utf8'), { filename: outfile });
+    // V8 compiles a function at its first call, and caches only what it has compiled
+    const module = { exports: {} };
+    script.runInThisContext()(module, module.exports, createRequire(main), path.dirname(main));
+    writeFileSync(`${outfile}.code`, script.createCachedData());
+  }
+  writeFileSync('dist/bundle/packages.json', JSON.stringify(bundles));
+  return `--require ${JSON.stringify(path.resolve('.ci/preload.cjs'))}`;
 }

@@ -12,7 +12,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
-import { bundleCli } from './bundle.mjs';
+import { bundleCli, bundlePackages } from './bundle.mjs';
 import { lanes } from './lanes.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -126,8 +126,7 @@ const network = spawnSync(privateNetwork, ['true']).status === 0 ? [privateNetwo
 const yielding = spawnSync('nice', ['true']).status === 0 ? ['nice', '-n', '10'] : [];
 
 const lint = ['lint', 'node', ['.ci/lint.mjs']];
-/** Prettier looks at a well formatted file again only if the file or Prettier has changed. */
-const format = ['format', 'prettier', ['--check', '--cache', '--cache-strategy', 'content', '.']];
+const format = ['format', 'node', ['.ci/format.mjs']];
 const importRules = ['import rules', 'depcruise', ['--config', '.dependency-cruiser.cjs', ...folders]];
 const dependencies = [
   'no install scripts and no known vulnerabilities',
@@ -148,16 +147,22 @@ const installed = [
   { isShown: true, prefix: [] },
 ];
 
+/** The variables by which the processes of the tests start from bundles. */
+async function shortcuts() {
+  const cli = await bundleCli();
+  return { NACT_GROUPS_BUNDLE: cli, NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} ${await bundlePackages()}` };
+}
+
 async function checkCore() {
   const { computing, realTime } = lanes(true);
   // fewer random runs than in `npm test`
-  const env = { SEEDS: '20' };
+  const env = { ...(await shortcuts()), SEEDS: '20' };
   await Promise.all([checks([importRules]), ava(computing, env, yielding), ava(realTime, env)]);
 }
 
 async function checkAll() {
   const { computing, realTime, trials } = lanes(false);
-  const env = { NACT_GROUPS_BUNDLE: await bundleCli() };
+  const env = await shortcuts();
   const beside = [checks([lint, format, importRules, ...others, dependencies]), ava(computing, env, yielding)];
   // the trials compare measured figures with limits, so only work that yields runs beside them
   await ava(trials, env);
