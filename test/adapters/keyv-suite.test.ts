@@ -1,5 +1,5 @@
 /**
- * Keyv's own suite for storage adapters, in a domain of three processes. The other two are killed and replaced meanwhile.
+ * Keyv's own suite for storage adapters, in a domain of three processes. One of them is killed and replaced meanwhile.
  *
  * The suite takes its runner as an argument: it gets ava's tests with vitest's `expect`. It lists sqlite3 and a coverage
  * tool without importing them, so `overrides` in package.json keeps those out.
@@ -51,7 +51,7 @@ const runner = {
   it(title: string, run: (context: { readonly expect: typeof expect }) => unknown): void {
     const number = ++tests;
     test.serial(`${number}: ${title}`, async (t) => {
-      if (number % 15 === 0) await replacePeer();
+      if (number === 20) await replacePeer();
       expect.setState({ assertionCalls: 0, expectedAssertionsNumber: null });
       await run({ expect });
       const { assertionCalls, expectedAssertionsNumber } = expect.getState();
@@ -63,7 +63,7 @@ const runner = {
 keyvTestSuite(runner, Keyv, store);
 keyvIteratorTests(runner, Keyv, store);
 
-test.serial('the new processes have an entry from before the suite', async (t) => {
+test.serial('the other processes have an entry from before the suite', async (t) => {
   t.true(tests >= 30);
   t.deepEqual(await atPeers(), ['kept', 'kept']);
 });

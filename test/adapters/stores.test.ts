@@ -10,7 +10,8 @@ import { SessionStore } from '../../actors/adapters/express-session.js';
 import { KeyvStore } from '../../actors/adapters/keyv.js';
 import { domain, GroupWedged, InvalidOption, memory, memoryHub, NotAMember, ready } from '../../actors/index.js';
 import { sharedMap } from '../../actors/toolkit/index.js';
-import { cuttable, first, system } from '../harness/systems.js';
+import { stageOf } from '../harness/stage.js';
+import { cuttable, first, patient, system } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 /** A session whose cookie ends in so many milliseconds, or never. */
@@ -91,7 +92,7 @@ test.serial('limiters count apart, each in its own window, whatever their keys a
   t.like(await long.increment('ann'), { totalHits: 2 });
   await long.decrement('ann');
   t.like(await limiter.getKey('ann'), { totalHits: 1 });
-  limiter.resetKey('ann');
+  await limiter.resetKey('ann');
   t.is(await long.get('ann'), undefined);
   await long.resetAll();
   t.is(await long.get('7'), undefined);
@@ -116,4 +117,21 @@ test.serial('cut off, stores fail without a crash, and only local reads go on', 
   const [warning] = await Promise.all([once(process, 'warning'), counts.decrement('ann')]);
   t.regex(String(warning), /not lowered: GroupWedged/);
   t.is(await local.get('tea'), '3');
+});
+
+test.serial('durable stores have their data after the last process has left', async (t) => {
+  const directory = stageOf(t).folder;
+  const open = () => {
+    const node = { domain: 'kept', directory, transport: memory(memoryHub()), ...patient };
+    const durable = { durable: true };
+    return [new KeyvStore(node, durable), new SessionStore(node, durable), new RateLimitStore(node, durable)] as const;
+  };
+  for (const run of [1, 2]) {
+    const [cache, sessions, counts] = open();
+    await Promise.all([cache.set(`run ${run}`, ''), callsOf(sessions)('set', `run ${run}`, sessionOf(1))]);
+    t.true(await cache.has('run 1'));
+    t.is(await callsOf(sessions)('length'), run);
+    t.like(await counts.increment('ann'), { totalHits: run });
+    await Promise.all([cache.disconnect(), sessions.close(), counts.shutdown()]);
+  }
 });

@@ -16,9 +16,11 @@ export interface PackageSource {
   readonly checker: ts.TypeChecker;
 }
 
-/** Reads the package. Nothing is checked or written. */
+let program: ts.Program | undefined;
+
+/** Reads the package, once. Nothing is checked or written. */
 export function readPackage(): PackageSource {
-  const program = ts.createProgram(entries, {
+  program ??= ts.createProgram(entries, {
     target: ts.ScriptTarget.ES2023,
     module: ts.ModuleKind.NodeNext,
     moduleResolution: ts.ModuleResolutionKind.NodeNext,

@@ -1,5 +1,6 @@
 /** Debian's Chromium for tests of the page. Without it these tests are skipped, with a message. */
 import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { eventually } from '../harness/waiting.js';
@@ -74,7 +75,8 @@ export async function openPage(
  * from a text.
  */
 export function until(page: Page, expression: string): Promise<void> {
-  return eventually(() => page.evaluate(expression), expression);
+  // each look costs the browser time, so it pauses after one in vain
+  return eventually(async () => (await page.evaluate<boolean>(expression)) || sleep(50, false), expression);
 }
 
 /** True if the page can be scrolled sideways. */

@@ -26,7 +26,7 @@ import { lookFromOutside } from '../../actors/inspector/outside.js';
 import { listenAt } from '../../actors/inspector/server.js';
 import type { Viewer } from '../../actors/inspector/streams.js';
 import { run, shows } from '../harness/examples.js';
-import { rememberingLogger, viewOf } from '../harness/systems.js';
+import { patient, rememberingLogger, viewOf } from '../harness/systems.js';
 import { goodTrace } from '../trace/good.js';
 import { closeBrowser, faultsOf, type Look, openPage, scrollsSideways, until, whyNoBrowser } from './browser.js';
 import { eventually, freshDomain } from '../harness/waiting.js';
@@ -74,8 +74,7 @@ async function living(t: Owner): Promise<Living> {
 
 function member(t: Owner, hub: MemoryHub, domain: string, name: string, look: Inspector) {
   const { logger } = rememberingLogger();
-  const detector = { heartbeat: 50, timeout: 400, discovery: 100 };
-  const system = start(groups({ domain, name, transport: memory(hub), logger, detector }), look);
+  const system = start(groups({ domain, name, transport: memory(hub), logger, ...patient }), look);
   t.teardown(() => leaveDomain(system));
   const ref = spawnReplicated(system, (sum: number, n: number) => sum + n, 'stock', { initialState: 0 });
   return { system, ref };
