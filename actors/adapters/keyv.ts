@@ -46,8 +46,10 @@ const batch = 1000;
 export class KeyvStore extends EventEmitter {
   /** Keyv 4 and 5 offer `iterator` only for a few dialects that they know by name. */
   readonly opts = { dialect: 'redis', url: '' };
-  /** Keyv sets this, so each Keyv needs a store of its own. */
-  namespace: string | undefined = undefined;
+  #namespace: string | undefined;
+  /** The namespace of each Keyv that uses this store, by the Keyv's number. */
+  readonly #namespaces = new Map<number, string>();
+  #isShared = false;
   readonly #lease: Lease;
   readonly #map: SharedMap<unknown>;
   readonly #isLinearizable: boolean;
@@ -63,6 +65,19 @@ export class KeyvStore extends EventEmitter {
     this.#isLinearizable = linearizable;
     this.#lease = leaseNode(where);
     this.#map = openOn(this.#lease, (system) => sharedMap(system, name, ofMap));
+  }
+
+  /** The namespace that a Keyv has set last. */
+  get namespace(): string | undefined {
+    return this.#namespace;
+  }
+
+  set namespace(namespace: string | undefined) {
+    this.#namespace = namespace;
+    // each Keyv first listens for errors, which tells another Keyv from one that changes its namespace
+    const number = this.listenerCount('error');
+    if (number > 0) this.#namespaces.set(number, namespace ?? '');
+    this.#isShared = new Set(this.#namespaces.values()).size > 1;
   }
 
   /** The value of a key, as Keyv has serialized it. */
@@ -110,14 +125,14 @@ export class KeyvStore extends EventEmitter {
     return (await inBatches(keys, (key) => this.delete(key))).every(Boolean);
   }
 
-  /** Deletes the entries of this namespace. */
+  /** Deletes the entries of this namespace. Rejects if Keyvs with different namespaces share the store. */
   async clear(): Promise<void> {
     await inBatches(await this.#keysWith(this.#keyOf('')), (key) => this.#map.delete(key));
   }
 
   /** The keys and values of this namespace. */
   async *iterator<Value>(): AsyncGenerator<[string, Awaited<Value>], void> {
-    const prefix = this.#keyOf('');
+    const prefix = JSON.stringify(this.#namespace ?? '');
     for (const key of await this.#keysWith(prefix)) {
       if (this.#map.has(key)) yield [key.slice(prefix.length), this.#map.get(key) as Awaited<Value>];
     }
@@ -130,7 +145,15 @@ export class KeyvStore extends EventEmitter {
 
   /** The quotes keep namespace `a` with key `b:c` apart from namespace `a:b` with key `c`. */
   #keyOf(key: string): string {
-    return `${JSON.stringify(this.namespace ?? '')}${key}`;
+    return `${JSON.stringify(this.#isShared ? this.#namespaceOf(key) : (this.#namespace ?? ''))}${key}`;
+  }
+
+  /** A Keyv does not say who calls. So on a shared store, only the prefix of a key can tell its namespace. */
+  #namespaceOf(key: string): string {
+    const all = [...new Set(this.#namespaces.values())];
+    const [namespace, other] = all.filter((each) => key.startsWith(`${each}:`));
+    if (namespace !== undefined && other === undefined) return namespace;
+    throw new InvalidOption(`the namespaces ${inspect(all)} share one KeyvStore: give each Keyv a store of its own`);
   }
 
   #mayReadLocally(): boolean {

@@ -60,6 +60,18 @@ test.serial('Keyv: namespaces stay apart, and entries that have ended free their
   t.is(await inner.get('0'), 'inner');
 });
 
+test.serial('two Keyvs on one store keep their entries, and neither can clear those of the other', async (t) => {
+  const store = new KeyvStore(system(t, memoryHub(), 'a'));
+  const users = new Keyv(store, { throwOnErrors: true });
+  users.namespace = 'users';
+  await users.clear();
+  await users.set('1', 'ann');
+  const pages = new Keyv(store, { namespace: 'pages' });
+  await pages.set('1', 'home');
+  await t.throwsAsync(users.clear(), { instanceOf: InvalidOption, message: /'users', 'pages'.*store of its own/ });
+  t.deepEqual([await users.get('1'), await pages.get('1')], ['ann', 'home']);
+});
+
 test.serial('a session ends with its cookie, and a touch only prolongs it', async (t) => {
   const node = system(t, memoryHub(), 'a');
   const call = callsOf(new SessionStore(node));
