@@ -5,18 +5,21 @@ import { start } from 'nact';
 import { groups, leaveDomain } from 'nact-groups';
 import { jobs, lock, rateLimit, sharedMap, topic } from 'nact-groups/toolkit';
 
+type Item = { id: string; name: string };
+type Order = { user: string; ids: string[] };
 const { DOMAIN = 'web-shop', PORT = '3000' } = process.env;
 const system = start(groups({ domain: DOMAIN }));
-const carts = sharedMap<string[]>(system, 'carts', { ttl: 30 * 60_000 });
+const carts = sharedMap<Item[]>(system, 'carts', { ttl: 30 * 60_000 });
 const limit = rateLimit(system, 'changes', { limit: 30, window: 60_000 });
-const news = topic<string>(system, 'news');
+const news = topic<{ id: string; text: string }>(system, 'news');
 const till = lock(system, 'till');
-const orders = jobs(system, 'orders', (user: string) => till.run(() => sell(user)));
+const orders = jobs(system, 'orders', (order: Order, { id }) => till.run(() => sell(id, order)));
 
-async function sell(user: string): Promise<string[]> {
-  const sold = (await carts.fetch(user))?.value ?? [];
-  if (sold.length > 0) await news.publish(`${user} bought ${sold.join(', ')}`);
-  return carts.update(user, (cart = []) => cart.slice(sold.length)); // keeps what was added meanwhile
+const cartOf = async (user: string) => (await carts.fetch(user))?.value ?? [];
+async function sell(id: string, { user, ids }: Order): Promise<Item[]> {
+  const sold = (await cartOf(user)).filter((item) => ids.includes(item.id));
+  if (sold.length > 0) await news.publish({ id, text: `${user} bought ${sold.map(({ name }) => name).join(', ')}` });
+  return carts.update(user, (cart = []) => cart.filter((item) => !ids.includes(item.id)));
 }
 
 const page = readFileSync(new URL('../../examples/shop.html', import.meta.url), 'utf8');
@@ -24,12 +27,14 @@ const app = express().get('/', (_req, res) => res.send(page));
 app.post('/*any', async ({ ip = '' }, res, next) => ((await limit.take(ip)).allowed ? next() : res.sendStatus(429)));
 app.get('/carts/:user', ({ params }, res) => res.json(carts.get(params.user) ?? []));
 app.post('/carts/:user/:item', async ({ params }, res) => {
-  res.json(await carts.update(params.user, (cart = []) => [...cart, params.item]));
+  res.json(await carts.update(params.user, (cart = []) => [...cart, { id: crypto.randomUUID(), name: params.item }]));
 });
-app.post('/orders/:user', async ({ params }, res) => res.json(await orders.add(params.user).done));
+app.post('/orders/:user', async ({ params: { user } }, res) => {
+  res.json(await orders.add({ user, ids: (await cartOf(user)).map(({ id }) => id) }).done);
+});
 app.get('/news', (_req, res) => {
   res.type('text/event-stream').flushHeaders();
-  const reader = news.subscribe({ last: 10 }).subscribe((line) => res.write(`data: ${JSON.stringify(line)}\n\n`));
+  const reader = news.subscribe({ last: 10 }).subscribe((sale) => res.write(`data: ${JSON.stringify(sale)}\n\n`));
   res.on('close', () => reader.unsubscribe());
 });
 

@@ -63,7 +63,7 @@ test.serial('the shop keeps a cart, sells it once, tells the browser, and has on
   await Promise.all([a, b, c].map(({ post }) => post('carts/<b>/tea')));
   a.child.kill('SIGKILL');
   const cart = async () => (await fetch(`${c.url}carts/<b>`)).text();
-  await eventually(async () => (await cart()) === '["tea","tea","tea"]', 'the whole cart');
+  await eventually(async () => (await cart()).match(/tea/g)?.length === 3, 'the whole cart');
   t.deepEqual(await Promise.all([b, c].map(async ({ post }) => (await post('orders/<b>')).json())), [[], []]);
 
   const why = whyNoBrowser();
