@@ -1,5 +1,7 @@
 /** Restarts in which several rare things come together. */
-import { createLedger } from '../../lib/membership/restart/ledger.js';
+import test from 'ava';
+import { nodeId } from '../../lib/ids.js';
+import { addUnknown, createLedger } from '../../lib/membership/restart/ledger.js';
 import type { Cluster } from './cluster.js';
 import { confirms, lose, reach, scenario } from './scenario.js';
 
@@ -151,3 +153,13 @@ for (const [first, second, whom] of [
     await cluster.bringUp();
   });
 }
+
+test('P4: a force does not cover members that went after it, in whichever ledger', (t) => {
+  const forcedAtAfter = (last: number) => {
+    const [ledger, other] = [createLedger(), createLedger()];
+    other.rolls.set('g', { former: [{ node: nodeId('a', 1), joined: 2, last }], isWhole: false, forcedAt: 5 });
+    addUnknown(ledger, other);
+    return ledger.rolls.get('g')?.forcedAt;
+  };
+  t.deepEqual([4, 5].map(forcedAtAfter), [1, 0]);
+});

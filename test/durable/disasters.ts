@@ -40,14 +40,23 @@ async function spoil(world: World, victim: string): Promise<void> {
   const { cluster, random } = world;
   const [what, spoiler] = pick(random, Object.entries(spoilers));
   const deed = spoiler(world, cluster.domain.disk(victim));
-  for (let i = 0; i < 3; i++) await cluster.put(victim);
+  const isLongAgo = what.includes('rolled back') && chance(random, 0.6);
+  if (isLongAgo) await storm(world).then(() => world.recover());
+  for (let i = 0; i < 3; i++) await cluster.put(pick(random, cluster.names));
   const isEverywhere = chance(random, 0.5);
   world.note(what, isEverywhere ? `${victim}, all are down` : victim);
+  const isUnderWay = chance(random, 0.3);
+  if (isUnderWay) {
+    deed();
+    world.note('a disk is spoiled under its running nodes');
+    world.talk();
+    await cluster.domain.advance(between(random, 0, 100));
+  }
   cluster.domain.losePower(...(isEverywhere ? [] : [victim]));
-  deed();
+  if (!isUnderWay) deed();
   world.restart(world.vacant);
   // without these votes there may be no quorum, and a domain that is founded anew needs all logs (P9)
-  if (/votes|wiped/.test(what) || !world.places.every(isKeeper)) await operate(world);
+  if (isLongAgo || /votes|wiped/.test(what) || !world.places.every(isKeeper)) await operate(world);
 }
 
 /** One machine stays away after a storm, and an operator does without it. It comes back later. */

@@ -98,7 +98,9 @@ export function addUnknown(ledger: Ledger, other: Ledger): boolean {
     );
     if (own !== undefined && isWhole && unknown.length === 0) continue;
     const all = [...unknown.map((one) => ({ ...one, last: 0 })), ...known];
-    rolls.set(name, bounded({ former: all, isWhole, forcedAt: own?.forcedAt ?? forcedAt }, rolls.size + 1));
+    // an operator has not given up the members that went after the force, and their views are forgotten here
+    const stillForced = former.every(({ last }) => last < forcedAt) ? Math.min(forcedAt, 1) : 0;
+    rolls.set(name, bounded({ former: all, isWhole, forcedAt: own?.forcedAt ?? stillForced }, rolls.size + 1));
     isNews = true;
   }
   return isNews;
