@@ -56,17 +56,48 @@ function blowAnywhere(world: World): void {
   if (names.length > 0) blow(world, pick(world.random, names));
 }
 
-/** Waits for one of a few moments, and hits the node that is in it. */
-async function strike(world: World): Promise<void> {
+/** Waits for one of a few moments, and returns the node that is in it. Undefined if none comes. */
+async function aim(world: World, count: number): Promise<string | undefined> {
   const { cluster, random } = world;
-  const aims = shuffled(random, Object.entries(moments)).slice(0, 3);
+  const aims = shuffled(random, Object.entries(moments)).slice(0, count);
   const aimAt = (name: string) => aims.find(([, isNow]) => isNow(cluster.host(name)));
-  await cluster.within(1500, () => cluster.names.some(aimAt) || cluster.domain.missing() === undefined);
+  await cluster.within(2000, () => cluster.names.some(aimAt) || cluster.domain.missing() === undefined);
   const name = cluster.names.find(aimAt);
-  if (name === undefined) return blowAnywhere(world);
-  world.note(`strike when ${aimAt(name)?.[0]}`, name);
+  if (name === undefined) return undefined;
+  world.note(`strike when ${aimAt(name)![0]}`, name);
   if (chance(random, 0.3)) await cluster.domain.advance(between(random, 0, 4));
-  if (cluster.names.includes(name)) blow(world, name);
+  return cluster.names.includes(name) ? name : undefined;
+}
+
+async function strike(world: World): Promise<void> {
+  const name = await aim(world, 3);
+  if (name === undefined) blowAnywhere(world);
+  else blow(world, name);
+}
+
+/** Some nodes go on without the others, and die. Then those start that know least, and get the time to go wrong. */
+async function relay(world: World): Promise<void> {
+  const { cluster, random } = world;
+  const goOn = (aims: number) => {
+    world.talk();
+    return aim(world, aims);
+  };
+  const first = shuffled(random, cluster.names).slice(integer(random, 1, cluster.names.length));
+  world.note('some nodes go first', first);
+  const isGraceful = chance(random, 0.3);
+  for (const name of first) blows[isGraceful ? 'leave' : 'kill']!(world, name);
+  await cluster.domain.advance(isGraceful ? between(random, 0, 20) : 0);
+  const frozen = await goOn(pick(random, [0, 6]));
+  if (frozen !== undefined) cluster.domain.pause(frozen);
+  await cluster.domain.advance(between(random, 0, 20));
+  const ahead = cluster.names.filter((name) => name !== frozen);
+  world.note('those that are ahead die', ahead);
+  if (chance(random, 0.5)) cluster.domain.losePower();
+  else cluster.crash(...cluster.names);
+  world.restart(world.vacant.filter((name) => !ahead.includes(name)));
+  await goOn(pick(random, [0, 0, 2]));
+  world.restart(some(random, world.vacant, 0.8));
+  await goOn(pick(random, [0, 2]));
 }
 
 /** Ends a process right before one of its next changes to the disk. */
@@ -86,7 +117,9 @@ async function strikeAtDisk(world: World, name: string): Promise<void> {
 /** A number of faults and restarts, under traffic. */
 export async function storm(world: World): Promise<void> {
   const { cluster, random } = world;
-  for (let steps = integer(random, 3, 14); steps > 0; steps--) {
+  const relays = pick(random, [0, 0, 1, 3]);
+  for (let i = 0; i < relays; i++) await relay(world);
+  for (let steps = integer(random, 3, 14) - 3 * relays; steps > 0; steps--) {
     if (chance(random, 0.3)) world.repair();
     world.restart(some(random, world.vacant, pick(random, [0, 0.5, 1])));
     if (cluster.names.length === 0) world.restart([pick(random, world.vacant)]);

@@ -118,7 +118,7 @@ function recordRestart(): { moments: Moment[]; votes: Uint8Array[] } {
   net.rule = (sent) => {
     const kind = kinds.find((one) => sent.holds.some((held) => held.endsWith(one)));
     const victim = [...net.members.values()].find(({ address }) => address === sent.to);
-    const key = `${kind} ${sent.bytes.length >> 4}`;
+    const key = `${kind ?? ''} ${sent.bytes.length >> 4}`;
     if (kind && victim && !found.has(key)) found.set(key, momentOf(kind, net, victim, sent));
     return 'pass';
   };

@@ -37,6 +37,6 @@ export class Oracle {
     const lost = this.confirmed.slice(0, confirmations).filter((id) => !ids.has(id));
     assert(lost.length === 0, `${whose} has lost ${lost.join(' ')}`);
     const at = lines.findIndex((line, i) => line !== (this.#history[i] ?? line));
-    assert(at < 0, `${whose} has '${lines[at]}' where '${this.#history[at]}' was confirmed`);
+    assert(at < 0, `${whose} has '${lines[at] ?? ''}' where '${this.#history[at] ?? ''}' was confirmed`);
   }
 }
