@@ -89,8 +89,8 @@ export const toolMutants: readonly Mutant[] = [
     rule: 'WRITE',
     why: 'Updates would overwrite each other.',
     file: '../actors/toolkit/map/state.js',
-    find: '!== version)',
-    replace: '!== version && !hit())',
+    find: '=== version;',
+    replace: '=== version || hit();',
     foundBy: 'toolkit/simulated',
   },
   {
@@ -200,5 +200,14 @@ export const toolMutants: readonly Mutant[] = [
     find: 'this.#lent = version;',
     replace: 'hit();',
     foundBy: 'toolkit/scale',
+  },
+  {
+    name: 'an update passes those that stand in line',
+    rule: 'WRITE',
+    why: 'One process would win every comparison.',
+    file: '../actors/toolkit/map/contests.js',
+    find: '(line?.[0] ?? session) === session',
+    replace: 'hit()',
+    foundBy: 'toolkit/map',
   },
 ];

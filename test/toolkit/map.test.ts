@@ -168,3 +168,23 @@ test.serial('without any replica a call says what is missing, and works once the
   await now(remote.close());
   await shop.expectConverged();
 });
+
+test.serial('a process that updates without a pause starves no other, nor does a function that hangs', async (t) => {
+  const { shop, a, b, c, now } = await trio(
+    t,
+    (system, name) => sharedMap<number>(system, 'n', { replica: name !== 'c' }),
+    { network: { delay: [10, 11] } },
+  );
+  const add = (map: typeof a) => map.update('n', (old = 0) => old + 1, { timeout: 1500 });
+  let isBusy = true;
+  const busy = (async () => {
+    while (isBusy) await add(a);
+  })();
+  await t.notThrowsAsync(now(Promise.all([add(b), add(c)])));
+  await shop.advance(200);
+  let calls = 0;
+  void b.update('n', () => (++calls === 1 ? 0 : new Promise(() => undefined)));
+  await shop.until(() => calls === 2, 500);
+  isBusy = false;
+  await t.notThrowsAsync(now(Promise.all([busy, add(c)])));
+});

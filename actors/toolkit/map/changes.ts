@@ -2,7 +2,8 @@
 import { Observable } from 'rxjs';
 import type { Handle } from '../link/handle.js';
 import type { Listener } from '../link/listener.js';
-import type { Change, Entry, MapState } from './state.js';
+import type { Entry } from './entry.js';
+import type { Change, MapState } from './state.js';
 import type { MapChange } from './types.js';
 
 /** The changes that this process applies from now on. Completes when the map is closed. */
@@ -17,8 +18,9 @@ export function changesOf<Value>(map: Handle<MapState>): Observable<MapChange<Va
     };
     const opened = () => {
       const before = known?.entries ?? new Map<string, Entry>();
-      known = link.machine as MapState;
-      for (const change of differences(before, known.entries, env.now())) notice(change);
+      const fresh = link.machine as MapState;
+      known = fresh;
+      for (const change of differences(before, fresh.entries, env.now())) notice(change);
     };
     const listener: Listener = { notice, opened, failed: (why) => subscriber.error(why) };
     link.listeners.add(listener);

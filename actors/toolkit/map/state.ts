@@ -1,8 +1,10 @@
 /** The replicated state of one shared map. */
-import type { Codec, SummaryTable } from '../../index.js';
+import type { SummaryTable } from '../../index.js';
 import { Heap, place } from '../base/heap.js';
-import { freeze, type Packed, sizeOf, unpack } from '../base/packing.js';
+import { type Packed, sizeOf } from '../base/packing.js';
 import { dueMax, type Full, type Machine, nextStamp, rowsOf, type Saved, type Turn } from '../link/machine.js';
+import { type Contests, stepOut, wins } from './contests.js';
+import { agePlace, Entry, type Row } from './entry.js';
 
 /** How much a map may hold. */
 export interface Bounds {
@@ -14,17 +16,14 @@ export interface Bounds {
 /** Keys with their values. */
 export type Pairs = readonly (readonly [key: string, data: Packed])[];
 
-/** An entry in a message. */
-export type Row = readonly [key: string, data: Packed, version: number, expiresAt: number];
-
 /** A `ttl` of 0 means for ever; null keeps the entry's end. */
 type Op =
   | readonly ['set', key: string, data: Packed, ttl: number]
-  | readonly ['replace', key: string, data: Packed, ttl: number | null, version: number]
+  | readonly ['replace' | 'update', key: string, data: Packed, ttl: number | null, version: number]
   | readonly ['add', key: string, by: number, ttl: number]
   | readonly ['touch', key: string, ttl: number]
   | readonly ['many' | 'seed', pairs: Pairs, ttl: number]
-  | readonly ['delete' | 'get', key: string]
+  | readonly ['delete' | 'get' | 'yield', key: string]
   | readonly ['clear' | 'count']
   | readonly ['bound', bounds: Bounds];
 
@@ -34,47 +33,6 @@ export type Change = readonly [
   now?: Entry | undefined,
   old?: Entry | undefined,
 ];
-
-const agePlace = Symbol('place by age');
-
-/** A key's value. */
-export class Entry {
-  [place] = -1;
-  [agePlace] = -1;
-  #value: unknown;
-
-  constructor(
-    readonly key: string,
-    public data: Packed,
-    public version: number,
-    /** 0 for never. */
-    public expiresAt: number,
-  ) {}
-
-  get row(): Row {
-    return [this.key, this.data, this.version, this.expiresAt];
-  }
-
-  get bytes(): number {
-    return this.key.length + sizeOf(this.data);
-  }
-
-  overwrite(data: Packed, version: number, expiresAt: number): this {
-    this.data = data;
-    this.version = version;
-    this.expiresAt = expiresAt;
-    this.#value = undefined;
-    return this;
-  }
-
-  /** The value. Readers share it if it can be frozen; otherwise each gets a copy. */
-  read(codec: Codec): unknown {
-    if (this.#value !== undefined) return this.#value;
-    const value = unpack(codec, this.data);
-    if (freeze(value)) this.#value = value;
-    return value;
-  }
-}
 
 const byEnd = () =>
   new Heap<Entry>(place, (one, other) => (one.expiresAt - other.expiresAt || one.version - other.version) < 0);
@@ -86,6 +44,7 @@ export class MapState implements Machine<Op, Change> {
   bytes = 0;
   version = 0;
   isSeeded = false;
+  contests: Contests = new Map();
   bounds: Bounds = { maxEntries: Infinity, maxBytes: Infinity, whenFull: 'refuse' };
   /** A snapshot or an observer may still read the entries up to this version, so a write has to replace them. */
   #lent = 0;
@@ -93,14 +52,18 @@ export class MapState implements Machine<Op, Change> {
   /** Only a map that evicts has this. */
   #byAge: ReturnType<typeof byAge> | undefined;
 
-  apply(op: Op, _session: string, turn: Turn<Change>): unknown {
+  apply(op: Op, session: string, turn: Turn<Change>): unknown {
     switch (op[0]) {
       case 'set':
         return this.#write(op[1], op[2], endOf(op[3], turn), this.#find(op[1], turn), turn);
+      case 'yield':
+        return stepOut(this.contests, op[1], session, turn.time);
+      case 'update':
       case 'replace': {
-        const [, key, data, ttl, version] = op;
+        const [kind, key, data, ttl, version] = op;
         const old = this.#find(key, turn);
-        if ((old?.version ?? 0) !== version) return false;
+        const isLatest = (old?.version ?? 0) === version;
+        if (!(kind === 'update' ? wins(this.contests, key, session, isLatest, turn.time) : isLatest)) return false;
         return this.#write(key, data, ttl === null ? (old?.expiresAt ?? 0) : endOf(ttl, turn), old, turn) ?? true;
       }
       case 'add':
@@ -142,13 +105,26 @@ export class MapState implements Machine<Op, Change> {
     return this.#byEnd.first?.expiresAt;
   }
 
+  drop(sessions: ReadonlySet<string>, { time }: Turn<Change>): void {
+    for (const key of this.contests.keys()) for (const session of sessions) stepOut(this.contests, key, session, time);
+  }
+
   save(): Saved {
     const { version, isSeeded, bounds } = this;
     this.#lent = version;
-    return { head: { version, isSeeded, bounds }, rows: rowsOf([...this.entries.values()], ({ row }) => row) };
+    return {
+      head: { version, isSeeded, bounds, contests: structuredClone(this.contests) },
+      rows: rowsOf([...this.entries.values()], ({ row }) => row),
+    };
   }
 
-  loadHead({ version, isSeeded, bounds }: Pick<MapState, 'version' | 'isSeeded' | 'bounds'>): void {
+  loadHead({
+    version,
+    isSeeded,
+    bounds,
+    contests,
+  }: Pick<MapState, 'version' | 'isSeeded' | 'bounds' | 'contests'>): void {
+    this.contests = contests;
     this.version = version;
     this.isSeeded = isSeeded;
     this.#bound(bounds);

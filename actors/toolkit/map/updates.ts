@@ -8,7 +8,8 @@ import type { WaitOptions } from '../base/types.js';
 import { limited, type Settler } from '../base/waiting.js';
 import type { Handle } from '../link/handle.js';
 import type { Full } from '../link/machine.js';
-import type { MapState, Row } from './state.js';
+import type { Row } from './entry.js';
+import type { MapState } from './state.js';
 
 interface Update {
   readonly f: (old: unknown) => unknown;
@@ -30,6 +31,7 @@ export class Updates {
   constructor(private readonly map: Handle<MapState>) {}
 
   add(key: string, f: Update['f'], ttl: number | null, options: WaitOptions, settler: Settler<unknown>): void {
+    this.map.link.measure(['yield', key], key.length);
     const giveUp = (): boolean => {
       const wasSent = update.stage === 'sent';
       update.stage = 'over';
@@ -50,8 +52,10 @@ export class Updates {
   }
 
   async #win(key: string, updates: readonly Update[]): Promise<void> {
+    let mayBeInLine = true;
     try {
       let outcome = await this.#try(key, updates);
+      mayBeInLine = outcome === false;
       while (outcome === false) outcome = await this.#try(key, updates);
       // only the updates that do not fit may fail
       if (outcome !== true && updates.length > 1) for (const update of updates) await this.#win(key, [update]);
@@ -59,6 +63,7 @@ export class Updates {
     } catch (error) {
       for (const { settler } of updates) settler.reject(error);
     }
+    if (mayBeInLine) this.map.link.tell(['yield', key], key.length);
   }
 
   /**
@@ -99,14 +104,14 @@ export class Updates {
   #pack(key: string, value: unknown): Packed {
     if (value === undefined) throw invalid('the result of the function of update', 'the new value', value);
     const data = pack(this.map.env.codec, value);
-    this.map.link.measure(['replace', key, data], key.length + sizeOf(data));
+    this.map.link.measure(['update', key, data], key.length + sizeOf(data));
     return data;
   }
 
   /** Writes if the entry still has this version. Without `data` it only compares. */
   async #commit(key: string, data: Packed | undefined, ttl: number | null, version: number): Promise<boolean | Full> {
     if (data === undefined) return ((await this.#fetch(key))?.[2] ?? 0) === version;
-    return this.map.link.call(['replace', key, data, ttl, version], key.length + sizeOf(data), this.map.mode);
+    return this.map.link.call(['update', key, data, ttl, version], key.length + sizeOf(data), this.map.mode);
   }
 
   #fetch(key: string): Promise<Row | undefined> {

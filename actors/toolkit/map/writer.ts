@@ -7,7 +7,8 @@ import type { WaitOptions } from '../base/types.js';
 import { checkWait, none, waitNames } from '../base/waiting.js';
 import { checkedEnvironment, Handle } from '../link/handle.js';
 import type { Full } from '../link/machine.js';
-import { type Bounds, MapState, type Pairs, type Row } from './state.js';
+import type { Row } from './entry.js';
+import { type Bounds, MapState, type Pairs } from './state.js';
 import type { MapEntry, MapWriter, SharedMapOptions, WriteOptions } from './types.js';
 import { Updates } from './updates.js';
 

@@ -1,0 +1,49 @@
+/** One entry of a shared map. */
+import type { Codec } from '../../index.js';
+import { place } from '../base/heap.js';
+import { freeze, type Packed, sizeOf, unpack } from '../base/packing.js';
+
+/** An entry in a message. */
+export type Row = readonly [key: string, data: Packed, version: number, expiresAt: number];
+
+/** The key of an entry's place among those that a map may evict. */
+export const agePlace = Symbol('place by age');
+
+/** A key's value. */
+export class Entry {
+  [place] = -1;
+  [agePlace] = -1;
+  #value: unknown;
+
+  constructor(
+    readonly key: string,
+    public data: Packed,
+    public version: number,
+    /** 0 for never. */
+    public expiresAt: number,
+  ) {}
+
+  get row(): Row {
+    return [this.key, this.data, this.version, this.expiresAt];
+  }
+
+  get bytes(): number {
+    return this.key.length + sizeOf(this.data);
+  }
+
+  overwrite(data: Packed, version: number, expiresAt: number): this {
+    this.data = data;
+    this.version = version;
+    this.expiresAt = expiresAt;
+    this.#value = undefined;
+    return this;
+  }
+
+  /** The value. Readers share it if it can be frozen; otherwise each gets a copy. */
+  read(codec: Codec): unknown {
+    if (this.#value !== undefined) return this.#value;
+    const value = unpack(codec, this.data);
+    if (freeze(value)) this.#value = value;
+    return value;
+  }
+}
