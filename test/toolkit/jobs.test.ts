@@ -20,9 +20,9 @@ function sleepers(options: JobsOptions = {}, begun: JobContext[] = []) {
 
 test.serial('the least busy process gets a job, up to its concurrency', async (t) => {
   const { a, c, now } = await trio(t, sleepers({ concurrency: 2 }));
-  c.add(5000);
+  void c.add(5000);
   for (const name of ['b1', 'c1', 'b1', 'c1']) t.is(await now(c.add(1).done), name);
-  times(9, () => a.add(5000));
+  void times(9, () => a.add(5000));
   t.deepEqual(await now(a.counts()), { delayed: 0, waiting: 4, running: 6, done: 4, failed: 0 });
   t.deepEqual(
     a.explain().summary?.map(({ rows }) => [...rows].length),

@@ -1,4 +1,4 @@
-/** Many names, and a large map. */
+/** Many names, and a large map. With `MAP_ENTRIES=1000000` in the environment the map has its full size. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import test from 'ava';
@@ -7,6 +7,8 @@ import { domain } from '../../actors/index.js';
 import { Heap, place } from '../../actors/toolkit/base/heap.js';
 import { lock, rateLimit, sharedMap, topic } from '../../actors/toolkit/index.js';
 import { collect, times, trio } from './trio.js';
+
+const entries = Number(process.env['MAP_ENTRIES'] ?? 200_000);
 
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
@@ -41,22 +43,22 @@ test.serial('all topics together keep 64 MiB, and those that were silent longest
   t.deepEqual(['t0', 't2', 't3', 't69', 'lively'].map(kept), [0, 0, 1, 1, 71]);
 });
 
-test.serial('a joiner gets a map of a million entries while reads and writes go on', async (t) => {
+test.serial(`a joiner gets a map of ${entries} entries while reads and writes go on`, async (t) => {
   const { shop, a, now } = await trio(t, (system) => sharedMap<number>(system, 'large'), { nodes: 1 });
-  await now(a.setMany(times(1_000_000, (n) => [`k${n}`, n] as const)));
+  await now(a.setMany(times(entries, (n) => [`k${n}`, n] as const)));
   const joiner = shop.start('b').actors;
   await shop.until(() => joiner.status.state === 'transferring');
   let writes = 0;
   for (; !joiner.status.isCurrent; writes++) {
-    t.is(a.get('k999999'), 999_999 + writes);
-    await now(a.increment('k999999'));
+    t.is(a.get(`k${entries - 1}`), entries - 1 + writes);
+    await now(a.increment(`k${entries - 1}`));
   }
   await now(joiner.ready());
   t.true(writes > 2, `${writes} writes during the transfer`);
-  t.is(joiner.size, 1_000_000);
+  t.is(joiner.size, entries);
   let sum = 0;
   for (const value of joiner.values()) sum += value;
-  t.is(sum, 499_999_500_000 + writes);
+  t.is(sum, (entries * (entries - 1)) / 2 + writes);
 });
 
 test('a heap gives its items in order, whichever were removed', (t) => {

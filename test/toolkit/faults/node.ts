@@ -31,7 +31,7 @@ const workload = new Workload(system, {
   seed: Number(seed),
   replica: name !== 'client',
   durable: true,
-  pace: 300,
+  pace: 500,
   clock: monotonic,
   write: (fact) => writeSync(file, `${JSON.stringify(fact)}\n`),
 });

@@ -8,7 +8,6 @@ import type { Fact } from './facts.js';
 import type { Command } from './node.js';
 
 const program = fileURLToPath(new URL('node.js', import.meta.url));
-const names = ['a', 'b', 'c', 'client'];
 
 class Crew {
   readonly #domain = freshDomain();
@@ -28,7 +27,7 @@ class Crew {
     if (signal === 'SIGKILL') await exited;
   }
 
-  async tell(command: Command, some = names): Promise<void> {
+  async tell(command: Command, some = [...this.#processes.keys()]): Promise<void> {
     const tellOne = (each: EventProcess) => {
       each.child.stdin?.write(`${command}\n`);
       return each.event(({ event }) => event === command, command, each.events.length);
@@ -50,7 +49,7 @@ const faults: readonly (readonly [Action, Action])[] = [
 ];
 
 /** Plays so many faults, and returns the facts. After every eighth, all processes are killed at once. */
-export async function playReal(stage: Stage, count: number): Promise<Fact[]> {
+export async function playReal(stage: Stage, count: number, names = ['a', 'b', 'c', 'client']): Promise<Fact[]> {
   const crew = new Crew(stage);
   // processes that start at once on a busy machine may found two domains
   crew.start('a');
