@@ -2,7 +2,7 @@
 import type { Ref } from 'nact';
 import { checkFunction, checkOptions } from '../base/checks.js';
 import { thrownText } from '../base/errors.js';
-import type { Tool } from '../base/types.js';
+import type { Tool, ToolOptions } from '../base/types.js';
 import { ignore, none } from '../base/waiting.js';
 import { Handle } from '../link/handle.js';
 import { claimsOf, lockKind, type Use } from './claims.js';
@@ -17,10 +17,7 @@ import type { LockState } from './state.js';
  * leader(system, 'nightly', light).subscribe(console.log);
  * ```
  */
-export interface LeaderOptions {
-  /** With false, this process holds no state and goes through a process that does. Default true. */
-  readonly replica?: boolean | undefined;
-}
+export type LeaderOptions = Pick<ToolOptions, 'replica'>;
 
 /**
  * What the function of {@link whileLeader} gets.
