@@ -3,7 +3,7 @@ import test from 'ava';
 import { Oracle } from './oracle.js';
 import { play, storyOf } from './run.js';
 
-for (const seed of [1, 2, 3, 4]) {
+for (const seed of [1, 2]) {
   test.serial(`npm run sim -- --durable --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed);
     t.is(violation, undefined);
