@@ -72,6 +72,7 @@ export class KeyvStore extends EventEmitter {
     return this.#namespace;
   }
 
+  /** Keyv sets this when it takes the store. */
   set namespace(namespace: string | undefined) {
     this.#namespace = namespace;
     // each Keyv first listens for errors, which tells another Keyv from one that changes its namespace
