@@ -68,21 +68,30 @@ async function simulate(folder: string, args: readonly string[]): Promise<Summar
 /** Whether a test file of a folder passes. */
 async function passes(folder: string, file: string, title = ''): Promise<boolean> {
   const ava = path.join(folder, 'node_modules/ava/entrypoints/cli.mjs');
-  const child = spawn(process.execPath, [ava, '--timeout=5m', `--match=${title}*`, `test/${file}.test.js`], {
-    cwd: folder,
-    stdio: 'ignore',
-  });
+  const child = spawn(
+    process.execPath,
+    [ava, '--timeout=5m', '--fail-fast', `--match=${title}*`, `test/${file}.test.js`],
+    {
+      cwd: folder,
+      stdio: 'ignore',
+    },
+  );
   const timer = setTimeout(() => child.kill('SIGKILL'), patience);
   const [code] = (await once(child, 'exit')) as [number | null];
   clearTimeout(timer);
   return code === 0;
 }
 
+/** Whether each test passes without a mutant. Many mutants name the same test. */
+const cleanRuns = new Map<string, Promise<boolean>>();
+
 /** Runs the test that is to find it, with and without the mutant. */
 async function tryTest(mutant: Mutant, clean: string, file: string): Promise<Outcome> {
   const folder = prepare(mutant);
   try {
-    if (!(await passes(clean, file, mutant.title))) return { kind: 'not found', why: `test/${file} fails without it` };
+    const key = `${file} ${mutant.title ?? ''}`;
+    if (!cleanRuns.has(key)) cleanRuns.set(key, passes(clean, file, mutant.title));
+    if (!(await cleanRuns.get(key))) return { kind: 'not found', why: `test/${file} fails without it` };
     if (await passes(folder, file, mutant.title)) return { kind: 'not found', why: `test/${file} passes` };
     return { kind: 'failed', file };
   } finally {
