@@ -14,7 +14,6 @@
  */
 import { incarnationOf, nodeId } from '../ids.js';
 import type { Found } from './found.js';
-import type { Authorize } from './authorizing.js';
 import type { DecreeNumber, DomainId, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
 import { createInstance } from './consensus.js';
 import type { Instance } from './consensus.js';
@@ -23,54 +22,13 @@ import { createDetector, never } from './detector.js';
 import type { Detector, Signals } from './detector.js';
 import { peersMax } from '../limits.js';
 import type { ControlMessage } from './messages.js';
-import type { Versions } from './protocol.js';
 import { createRandom, draw } from './random.js';
 import type { Random } from './random.js';
 import { nodeByIncarnation } from './state.js';
-import type { Change, Decree, DomainState, GroupSettings, NodeInfo, Rules } from './state.js';
+import type { Change, Decree, DomainState, GroupSettings, NodeInfo } from './state.js';
 import { createLedger, type Ledger } from './restart/ledger.js';
 import type { Estate } from './restart/estate.js';
-
-/** The identity of a node, and how long it waits for others. */
-export interface MembershipOptions {
-  /** The node's name, which no other living node of the domain has. */
-  readonly name: string;
-  readonly incarnation: Incarnation;
-  /** The address at which others reach this node by unicast. */
-  readonly address: string;
-  /** A node that has multicast nothing for this long sends a heartbeat. */
-  readonly heartbeat: Millis;
-  /** Other nodes suspect a node that they have not heard for this long. */
-  readonly timeout: Millis;
-  /** The timeout grows up to this for a node that was silent or late before, or if this node was late itself. */
-  readonly timeoutMax: Millis;
-  /** A node that hears of no domain for this long founds one. */
-  readonly discovery: Millis;
-  /** A node waits this long where the system cannot tell whether a process is there that merely stands still. */
-  readonly discoveryMax: Millis;
-  /** This node joins no group before the domain has had this many nodes. */
-  readonly minimumNodes: number;
-  /** The weight of this node, which counts beside the number of nodes. */
-  readonly weight: number;
-  /** See {@link NodeInfo}. */
-  readonly process: string;
-  readonly metadata: string;
-  readonly publicKey: string;
-  readonly versions: Versions;
-  readonly authorize: Authorize;
-  /**
-   * Draws a number that a joiner has to repeat, which shows that the joiner is at its address. If null, joiners need
-   * not show that.
-   */
-  readonly challenge: (() => number) | null;
-  /** How the domain decides. Nodes that differ in these two options do not get into one domain. */
-  readonly quorum: Rules['quorum'];
-  readonly minimumWeight: number;
-  /** True if this node founds a domain at once, whatever else is there, because an operator has said so. */
-  readonly founds: boolean;
-  /** The seed of the few random choices. */
-  readonly seed: number;
-}
+import type { MembershipOptions } from './options.js';
 
 /**
  * What the next life of a node does after an operator has ended this one: `found` founds the domain anew, `join` joins

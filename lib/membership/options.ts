@@ -1,0 +1,65 @@
+/** The options of a node that the control plane reads. */
+import type { Incarnation, Millis } from '../ids.js';
+import type { Authorize } from './authorizing.js';
+import type { Versions } from './protocol.js';
+import type { Rules } from './state.js';
+
+/** The identity of a node, and how long it waits for others. */
+export interface MembershipOptions {
+  /** The node's name, unique among the living of the domain. */
+  readonly name: string;
+  readonly incarnation: Incarnation;
+  /** The address at which this node's transport receives unicasts and streams. */
+  readonly address: string;
+  /** A node that has sent nothing for this long sends a heartbeat. */
+  readonly heartbeat: Millis;
+  /** A node that was not heard for this long is suspected. */
+  readonly timeout: Millis;
+  /**
+   * The longest silence before a node is suspected. `timeout` grows up to this if the node was silent for long before,
+   * or if that node or this one says that its event loop comes late.
+   */
+  readonly timeoutMax: Millis;
+  /** How long a node looks for a domain before it founds one. */
+  readonly discovery: Millis;
+  /** How long it looks where the system cannot tell whether there is a process that merely stands still. */
+  readonly discoveryMax: Millis;
+  /** No group forms before this many nodes are in. */
+  readonly minimumNodes: number;
+  /** This node's weight, a whole number. `minimumWeight` bounds the sum of the weights in a domain. */
+  readonly weight: number;
+  /**
+   * A text that tells this process from all others of its machine, for nodes that can ask the system whether the
+   * process lives; '' if there is none.
+   */
+  readonly process: string;
+  /** What this node says of itself, for the `authorize` of the others. */
+  readonly metadata: string;
+  /**
+   * The public key by which this node agrees on secrets with the others; '' if it has none. Either all nodes of a
+   * domain have one, or none has.
+   */
+  readonly publicKey: string;
+  /** The versions of the protocol that this node can speak. */
+  readonly versions: Versions;
+  /** Decides which nodes may join. */
+  readonly authorize: Authorize;
+  /**
+   * Draws a number above zero that nobody can guess. A node that wants to join has to repeat the number, and so shows
+   * that it is at the address that it gives.
+   *
+   * Null: no node has to do so. That is right under a key, which proves the address already, and within one machine.
+   */
+  readonly challenge: (() => number) | null;
+  /** The rule that says which nodes may decide for the domain; the same at all nodes. */
+  readonly quorum: Rules['quorum'];
+  /**
+   * A domain that weighs more than this never shrinks to this weight or below. A whole number of halves, the same at
+   * all nodes.
+   */
+  readonly minimumWeight: number;
+  /** True if the node founds its domain at once, without a look at others, because an operator has forced it on. */
+  readonly founds: boolean;
+  /** The seed for the few things that the node draws by chance (who retries first). */
+  readonly seed: number;
+}
