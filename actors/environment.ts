@@ -29,6 +29,10 @@ export interface Environment {
   readonly after: (millis: number, run: () => void) => () => void;
   /** Writes a warning to the node's log. Warnings of one `kind` are limited to one a second. */
   readonly warn: (kind: string, message: string) => void;
+  /** The same for an error. */
+  readonly error: (kind: string, message: string) => void;
+  /** True if this node is in a domain of which it hears no quorum. */
+  readonly isCutOff: () => boolean;
   /** True if the actor or one above it has stopped, or if the node leaves its domain or has left it. */
   readonly isStopped: () => boolean;
   /** Calls `run` just before `isStopped` becomes true, while members can still send. The result cancels the call. */
@@ -67,6 +71,8 @@ function create(host: Host, ref: Ref<never>): Environment {
     now: () => host.runtime.wall(),
     after: (millis, run) => after(host, millis, run),
     warn: (kind, message) => host.notes.note('warn', kind, message, {}),
+    error: (kind, message) => host.notes.note('error', kind, message, {}),
+    isCutOff: () => host.domain.value !== undefined && host.life.core?.quorate === false,
     isStopped: () =>
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),
     onStop: (run) => onStop(host, line, run),

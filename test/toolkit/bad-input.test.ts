@@ -59,6 +59,8 @@ test.serial('a bad call fails alone', async (t) => {
     [() => sharedMap(a, 'z', { initial: [['k', 'long']], maxBytes: 2 }).ready(), /maxBytes is 2/],
     [() => lock(a, 'x').acquire({ timeout: -1 }), /timeout.*-1/],
     [() => topic(a, 'x.*').publish(1), /without wildcards/],
+    [() => topic(a, 'x/#').subscribe(), /'prices.>'/],
+    [() => sharedMap(shop.node('b').system, 'x', { replica: false, durable: true }).set('k', 1), /lack durable/],
     [() => topic(a, 'x.>.y'), /last word/],
     [() => topic(a, 'x').subscribe(bad(() => 1)), /subscribe\(\).subscribe\(f\)/],
     [() => jobs(a, 'x').add(1, { priority: NaN }), /priority/],

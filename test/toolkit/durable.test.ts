@@ -62,3 +62,16 @@ test.serial('a durable tool needs a directory', async (t) => {
   const { a } = await trio(t, (system) => system, { nodes: 1 });
   t.throws(() => open(a, 'a'), { name: 'InvalidOption', message: /needs a directory/ });
 });
+
+test.serial('calls that may wait outlast a long time without a replica', async (t) => {
+  const { shop, a, b, now } = await trio(t, (system) => system, { ...onDisk, nodes: 2 });
+  jobs(a, 'mails', { durable: true });
+  const queue = jobs(b, 'mails', { replica: false, whileWedged: 'queue' });
+  const { done } = await now(queue.add(1));
+  await shop.leave('a');
+  await shop.until(() => !queue.status.isCurrent);
+  const later = queue.add(2);
+  await shop.advance(11_000);
+  jobs(shop.start('a').system, 'mails', (n: number) => n, { durable: true });
+  t.deepEqual(await now(Promise.all([done, later.done])), [1, 2]);
+});

@@ -1,6 +1,6 @@
 /** `jobs` in the test kit. */
 import test from 'ava';
-import type { Ref } from 'nact';
+import { type Ref, spawnStateless, stop } from 'nact';
 import { environment } from '../../actors/index.js';
 import { type JobContext, jobs, type JobsOptions } from '../../actors/toolkit/index.js';
 import { times, trio } from './trio.js';
@@ -115,7 +115,24 @@ test.serial('close waits for running jobs, and its timeout hands them on', async
   t.is(await done, 'a1');
 });
 
-test.serial('a result that cannot be sent fails its job', async (t) => {
-  const { a, fails } = await trio(t, (system) => jobs(system, 'odd', () => Symbol('odd')));
+test.serial('a result that cannot be sent fails its job, which does not run again', async (t) => {
+  const { a, now, fails } = await trio(t, (system) => jobs(system, 'odd', () => Symbol('odd'), { attempts: 3 }));
   await fails(a.add(null).done, 'JobFailed', /NotEncodable/);
+  t.like(await now(a.failed()), [{ attempt: 1 }]);
+});
+
+test.serial('the stop of a parent aborts its jobs, and a job that loses too many processes fails', async (t) => {
+  const { shop, a, b, c, now, fails } = await trio(t, (system) => system);
+  const begun: JobContext[] = [];
+  const parent = spawnStateless(a, () => undefined, 'parent');
+  sleepers({ maxCrashes: 1 }, begun)(parent, 'a');
+  const { done } = jobs(c, 'sleep').add(1e6);
+  await shop.expectConverged();
+  const copy = { ...begun[0] };
+  stop(parent);
+  t.true(copy.signal?.aborted);
+  await now(sleepers({ keep: 5 }, begun)(b, 'b').ready());
+  await shop.until(() => begun.length === 2);
+  shop.crash('b');
+  await fails(done, 'JobFailed', /maxCrashes/);
 });

@@ -35,7 +35,7 @@ for (const replica of [true, false]) {
       const { shop, a, c, now } = await trio(t, (system, name) =>
         lock(system, 'till', { replica: replica || name !== 'c' }),
       );
-      const hold = await now(c.acquire());
+      const hold = { ...(await now(c.acquire())) };
       const next = a.acquire();
       if (fault === 'partition') shop.partition(['c']);
       else await (fault === 'close' ? now(c.close()) : shop[fault]('c'));

@@ -188,3 +188,27 @@ test.serial('a process that updates without a pause starves no other, nor does a
   isBusy = false;
   await t.notThrowsAsync(now(Promise.all([busy, add(c)])));
 });
+
+test.serial('writes to a key apply in the order of their calls, and ready and close wait for them', async (t) => {
+  const { a, b, now, fails } = await trio(t, (system) => sharedMap<number>(system, 'n'));
+  const add = () => a.update('x', (old = 0) => old + 1);
+  const hung = a.update('x', () => new Promise(() => undefined), { timeout: 50 });
+  const calls = Promise.all([add(), add(), a.delete('x'), add(), a.ready().then(() => a.get('x'))]);
+  await fails(hung, 'WaitTimedOut');
+  t.deepEqual(await now(calls), [1, 2, true, 1, 1]);
+  await now(Promise.all([add(), a.clear(), a.setMany(times(2500, (n) => [`k${n}`, 0])), a.set('k2400', 1), a.close()]));
+  await now(b.ready());
+  t.deepEqual([b.size, b.get('k2400')], [2500, 1]);
+});
+
+test.serial('during a cut no first call and no close hangs, and the log reports a state that is lost', async (t) => {
+  const { shop, a, b, now, fails } = await trio(t, (system) => system);
+  const patient = sharedMap(a, 'all', { whileWedged: 'queue' });
+  await now(Promise.all([sharedMap(a, 'alone').set('k', 1), patient.ready(), sharedMap(b, 'all').ready()]));
+  shop.partition(['a']);
+  await now(Promise.all([t.throwsAsync(patient.update('k', () => 1)), patient.close()]));
+  for (const replica of [true, false]) await fails(sharedMap(a, 'new', { replica }).set('k', 1), 'GroupWedged');
+  await now(sharedMap(b, 'alone').ready());
+  shop.heal();
+  await shop.until(() => shop.log.some((line) => /error 'tools.map.alone' has lost/.test(line)), 5000);
+});

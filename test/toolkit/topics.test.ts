@@ -77,3 +77,13 @@ test.serial('a process without a replica is sent only what it has subscribed to'
   subscription.unsubscribe();
   t.false(await forwarded());
 });
+
+test.serial('a subscriber gets what is published while its process joins', async (t) => {
+  const { shop, a, b, now } = await trio(t, (system) => system);
+  await now(topic(a, 'n').publish(0));
+  await shop.advance(20);
+  const seen = collect(topic(b, 'n').subscribe());
+  await now(topic(a, 'n').publish(1));
+  await shop.expectConverged();
+  t.deepEqual(seen, [1]);
+});

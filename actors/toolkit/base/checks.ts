@@ -56,3 +56,12 @@ export function checkChoice(name: string, value: unknown, choices: readonly unkn
 export function checkFunction(name: string, value: unknown): void {
   if (typeof value !== 'function') throw invalid(name, 'a function', value);
 }
+
+/** The limits that the options name, so that those of other processes stay. Undefined if there are none. */
+export function onlyGiven<T extends object>(
+  limits: T,
+  options: { readonly [Name in keyof T]?: unknown },
+): Partial<T> | undefined {
+  const given = Object.entries(limits).filter(([name]) => options[name as keyof T] !== undefined);
+  return given.length > 0 ? (Object.fromEntries(given) as Partial<T>) : undefined;
+}

@@ -46,7 +46,7 @@ export interface ToolStatus {
   readonly state: GroupStatus;
   /** False until this process has the state, while it knows that it is cut off, and after the end. */
   readonly isCurrent: boolean;
-  /** The present if `isCurrent`. Otherwise the time of the last message that was applied here, or 0. */
+  /** The time of the last message or view that this replica has applied, or 0. It lacks nothing from before. */
   readonly asOf: number;
 }
 

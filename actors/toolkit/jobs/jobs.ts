@@ -1,7 +1,7 @@
 /** `jobs`. */
 import type { Ref } from 'nact';
 import { domain, NotAMember } from '../../index.js';
-import { checkCount, checkFunction, checkMillis, checkName, checkOptions, invalid } from '../base/checks.js';
+import { checkCount, checkFunction, checkMillis, checkName, checkOptions, invalid, onlyGiven } from '../base/checks.js';
 import { nextNumber } from '../base/numbers.js';
 import { pack, sizeOf, unpack } from '../base/packing.js';
 import type { WaitOptions } from '../base/types.js';
@@ -16,7 +16,7 @@ import { Worker } from './worker.js';
 
 const kind = { noun: 'jobs', create: () => new JobState() };
 const termNames = ['attempts', 'backoff', 'delay', 'priority'];
-const boundNames = ['maxBacklog', 'maxBytes', 'keep'] as const;
+const boundNames = ['maxBacklog', 'maxBytes', 'keep', 'maxCrashes'];
 const optionNames = [...toolNames, ...termNames, ...boundNames, 'concurrency', 'durable'];
 const addNames = [...waitNames, ...termNames, 'id'];
 
@@ -137,10 +137,15 @@ class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, Result>
     });
   }
 
+  protected override parentStopped(why: Error): void {
+    super.parentStopped(why);
+    this.#worker?.cut(why);
+  }
+
   protected override async settled(): Promise<void> {
     await this.#worker?.retire();
     await this.link.drained();
-    this.#results.failed(new NotAMember(this.link.group, `${this.title} was closed; the job goes on without it`));
+    this.#results.end(new NotAMember(this.link.group, `${this.title} was closed; the job goes on without it`));
   }
 
   /** Sends a job. The wait for its result begins with the group's answer, ahead of any notice that follows. */
@@ -209,14 +214,16 @@ function termsOf(usual: Terms, given: JobTerms): Terms {
 }
 
 /** Undefined if the options give no limit, so that those of other processes stay. */
-function boundsOf(options: JobsOptions): Bounds | undefined {
+function boundsOf(options: JobsOptions): Partial<Bounds> | undefined {
   const {
     maxBacklog = boundsDefault.maxBacklog,
     maxBytes = boundsDefault.maxBytes,
+    maxCrashes = boundsDefault.maxCrashes,
     keep = boundsDefault.keep,
   } = options;
   checkCount('maxBacklog', maxBacklog);
   checkCount('maxBytes', maxBytes);
   checkCount('keep', keep, 0);
-  return boundNames.some((name) => options[name] !== undefined) ? { maxBacklog, maxBytes, keep } : undefined;
+  checkCount('maxCrashes', maxCrashes);
+  return onlyGiven({ maxBacklog, maxBytes, keep, maxCrashes }, options);
 }

@@ -21,6 +21,8 @@ export interface JobRecord {
   /** How often it has begun, and how often it has thrown. */
   attempt: number;
   failures: number;
+  /** How often its process was lost. */
+  crashes: number;
   /** The key of the worker that runs it, or ''. */
   worker: string;
   /** The sessions that wait for its end. */
@@ -50,10 +52,11 @@ export interface Bounds {
   readonly maxBacklog: number;
   readonly maxBytes: number;
   readonly keep: number;
+  readonly maxCrashes: number;
 }
 
 /** The limits of a queue for which no process gives any. */
-export const boundsDefault: Bounds = { maxBacklog: 100_000, maxBytes: 256 * 1024 * 1024, keep: 10_000 };
+export const boundsDefault: Bounds = { maxBacklog: 100_000, maxBytes: 256 * 1024 * 1024, keep: 10_000, maxCrashes: 10 };
 
 /** Adds a job. */
 export type Add = readonly [
@@ -67,7 +70,7 @@ export type Add = readonly [
 ];
 
 /** Reports the end of an attempt. One that was `interrupted` does not count as a failure. */
-export type End = readonly ['end', id: string, how: 'done' | 'threw' | 'interrupted', outcome: Packed];
+export type End = readonly ['end', id: string, how: 'done' | 'threw' | 'unsendable' | 'interrupted', outcome: Packed];
 
 /** Asks without changing anything. */
 export type Query =
@@ -82,7 +85,7 @@ export type Op =
   | Query
   | readonly ['watch' | 'remove' | 'retry', id: string]
   | readonly ['work', worker: number, concurrency: number]
-  | readonly ['bound', bounds: Bounds];
+  | readonly ['bound', bounds: Partial<Bounds>];
 
 /** `run` goes to a worker, `over` to those who wait for a job. */
 export type Notice =
@@ -103,6 +106,7 @@ export function rowOf(job: JobRecord): JobRow {
     dueAt,
     attempt,
     failures,
+    crashes,
     worker,
     watchers,
     outcome,
@@ -119,6 +123,7 @@ export function rowOf(job: JobRecord): JobRow {
     dueAt,
     attempt,
     failures,
+    crashes,
     worker,
     watchers,
     outcome,

@@ -41,7 +41,12 @@ export class Results implements Listener {
     this.#waiting.delete(id);
   }
 
+  /** A job outlasts a time without a replica if it is on disk, so its callers wait on. */
   failed(why: Error): void {
+    if (this.link.over) this.end(why);
+  }
+
+  end(why: Error): void {
     for (const settlers of this.#waiting.values()) for (const settler of settlers) settler.reject(why);
     this.#waiting.clear();
   }

@@ -44,7 +44,7 @@ export class JobState implements Machine<Op, Notice> {
       case 'work':
         return this.#employ(session, op[1], op[2]);
       case 'bound':
-        return void (this.bounds = op[1]);
+        return void (this.bounds = { ...this.bounds, ...op[1] });
       case 'get':
       case 'list':
       case 'counts':
@@ -81,12 +81,12 @@ export class JobState implements Machine<Op, Notice> {
     return this.#shelves.delayed.first?.dueAt;
   }
 
-  drop(sessions: ReadonlySet<string>): void {
+  drop(sessions: ReadonlySet<string>, turn: Turn<Notice>): void {
     for (const { key, session } of this.workers.values()) if (sessions.has(session)) this.workers.delete(key);
     const stays = (session: string) => !sessions.has(session);
     for (const job of this.jobs.values()) {
       if (!job.watchers.every(stays)) job.watchers = job.watchers.filter(stays);
-      if (job.stage === 'running' && !this.workers.has(job.worker)) this.#requeue(job);
+      if (job.stage === 'running' && !this.workers.has(job.worker)) this.#takeBack(job, turn);
     }
   }
 
@@ -130,6 +130,7 @@ export class JobState implements Machine<Op, Notice> {
       dueAt: turn.time + delay,
       attempt: 0,
       failures: 0,
+      crashes: 0,
       worker: '',
       watchers: [session],
       outcome: '',
@@ -166,7 +167,7 @@ export class JobState implements Machine<Op, Notice> {
     job.worker = '';
     job.outcome = outcome;
     if (how === 'done') return this.#finish(job, 'done', turn);
-    if (++job.failures >= job.attempts) return this.#finish(job, 'failed', turn);
+    if (++job.failures >= job.attempts || how === 'unsendable') return this.#finish(job, 'failed', turn);
     const pause = job.backoff * 2 ** Math.min(job.failures - 1, 32);
     job.dueAt = turn.time + Math.min(pause, Math.max(backoffMax, job.backoff));
     this.#shelves.put(job, 'delayed');
@@ -180,6 +181,15 @@ export class JobState implements Machine<Op, Notice> {
     const kept = this.#shelves[stage];
     while (kept.size > this.bounds.keep || this.#shelves.bytes[stage] > keptBytesMax)
       this.#forget(kept.first as JobRecord);
+  }
+
+  /** A job may be what kills its processes, so it is not handed on for ever. */
+  #takeBack(job: JobRecord, turn: Turn<Notice>): void {
+    this.#requeue(job);
+    if (++job.crashes < this.bounds.maxCrashes) return;
+    this.#shelves.takeOff(job);
+    job.outcome = `its process was lost ${job.crashes} times, which is maxCrashes`;
+    this.#finish(job, 'failed', turn);
   }
 
   #requeue(job: JobRecord): void {
@@ -206,7 +216,7 @@ export class JobState implements Machine<Op, Notice> {
     if (job?.stage !== 'failed') return false;
     const full = this.#refusal(job);
     if (full) return full;
-    job.failures = 0;
+    job.failures = job.crashes = 0;
     job.dueAt = time;
     this.#requeue(job);
     return true;

@@ -22,7 +22,7 @@ export interface JobTerms {
 }
 
 /**
- * Options of {@link jobs}. The terms are defaults for `add`. The last process that gives limits sets them for all.
+ * Options of {@link jobs}. The terms are defaults for `add`. The last process that gives a limit sets it for all.
  *
  * @example
  * ```ts
@@ -39,6 +39,8 @@ export interface JobsOptions extends ToolOptions, JobTerms {
   readonly maxBytes?: number | undefined;
   /** The queue remembers so many jobs that are done, and as many that failed, each within 64 MiB. Default 10,000. */
   readonly keep?: number | undefined;
+  /** A job has failed when so many processes were lost while they ran it. Default 10. */
+  readonly maxCrashes?: number | undefined;
   /** Keeps the queue in the node's `directory`. `add` resolves when the job is on all disks. Default false. */
   readonly durable?: boolean | undefined;
 }

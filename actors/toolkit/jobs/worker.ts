@@ -66,12 +66,23 @@ export class Worker implements Listener {
       if (link.session === session) link.tell(['end', id, how, outcome], id.length + sizeOf(outcome));
     };
     this.#running.set(attempt, session);
+    let hasReturned = false;
     try {
-      report('done', pack(env.codec, await f(unpack(env.codec, data), attempt)));
+      const context = {
+        id,
+        attempt: attempt.attempt,
+        get signal() {
+          return attempt.signal;
+        },
+      };
+      const result = await f(unpack(env.codec, data), context);
+      hasReturned = true;
+      report('done', pack(env.codec, result));
     } catch (error) {
-      const text = thrownText(error);
-      if (!attempt.loss) env.warn('job', `attempt ${attempt.attempt} at a job of '${link.group}' threw ${text}`);
-      report(attempt.loss ? 'interrupted' : 'threw', text);
+      const text = `${hasReturned ? 'the work is done, but its result cannot be sent: ' : ''}${thrownText(error)}`;
+      if (!attempt.loss) env.warn('job', `attempt ${attempt.attempt} at a job of '${link.group}': ${text}`);
+      if (hasReturned) report('unsendable', text);
+      else report(attempt.loss ? 'interrupted' : 'threw', text);
     }
     this.#running.delete(attempt);
     if (link.session !== session) this.opened();

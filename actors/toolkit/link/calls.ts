@@ -91,9 +91,10 @@ export class Calls {
     reject(this.#unanswered.filter(isRefused), uncertain);
   }
 
-  /** Fails all calls that wait to be sent. */
-  fail(why: Error): void {
-    for (const { settler } of this.takeQueued(() => true)) settler?.reject(why);
+  /** Fails the calls that wait to be sent: all, or all but the operations that may wait. */
+  fail(why: Error, isAll: boolean): void {
+    for (const { settler } of this.takeQueued(({ mode, op }) => isAll || mode !== 'queue' || op === null))
+      settler?.reject(why);
   }
 
   /** Sends an empty operation ahead of the queue. */

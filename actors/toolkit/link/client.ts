@@ -3,7 +3,16 @@
  * The process is a member of a group without messages, whose status says when the process is cut off.
  */
 import { type Ref, spawnStateless, stop } from 'nact';
-import { domain, type Environment, groupRef, type GroupRef, multicast, spawnMember, type View } from '../../index.js';
+import {
+  domain,
+  type Environment,
+  groupRef,
+  type GroupRef,
+  multicast,
+  RequestRefused,
+  spawnMember,
+  type View,
+} from '../../index.js';
 import { nextNumber } from '../base/numbers.js';
 import { ignore } from '../base/waiting.js';
 import { Link } from './link.js';
@@ -31,7 +40,11 @@ export class ClientLink<M extends Machine> extends Link<M> {
   #received = 0;
   #isConfirming = false;
 
-  constructor(env: Environment, group: string) {
+  constructor(
+    env: Environment,
+    group: string,
+    private readonly durable: boolean,
+  ) {
     super(env, group);
     const { system } = env;
     this.#target = groupRef(system, group, { timeout: patienceMillis });
@@ -87,12 +100,19 @@ export class ClientLink<M extends Machine> extends Link<M> {
     };
     const failed = (error: Error) => {
       this.#isGreeting = false;
-      error.message += '; with replica: false, another process must open this tool with a replica';
-      if (this.#lives(node) && this.state === 'active') this.fail(error);
+      if (!(error instanceof RequestRefused))
+        error.message += '; with replica: false, another process must open this tool with a replica';
+      if (this.#lives(node) && this.state === 'active') {
+        this.env.warn('no replica', error.message);
+        this.fail(error, error instanceof RequestRefused);
+      }
       this.env.after(pauseMillis, again);
     };
     this.attempt(() => {
-      multicast(this.#target, ['hello', session, this.#inbox, this.#domainView]).delivered.then(welcomed, failed);
+      multicast(this.#target, ['hello', session, this.#inbox, this.#domainView, this.durable]).delivered.then(
+        welcomed,
+        failed,
+      );
       this.#isGreeting = true;
     }, again);
   }

@@ -163,7 +163,7 @@ export class Handle<M extends Machine> implements Tool {
 
   /** Has `end` called when this object is closed or its parent stops. The result cancels that. */
   during(end: (why: Error) => void): () => void {
-    if (this.#activities.size === 0) this.#unwatch = this.env.onStop(() => void (this.#closing ??= this.#close()));
+    if (this.#activities.size === 0) this.#unwatch = this.env.onStop(() => this.parentStopped(this.#closed()));
     this.#activities.add(end);
     return () => {
       if (this.#activities.delete(end) && this.#activities.size === 0) this.#unwatch();
@@ -175,6 +175,10 @@ export class Handle<M extends Machine> implements Tool {
     this.#listeners.push(listener);
     this.link.listeners.add(listener);
     if (this.link.session !== undefined) listener.opened?.();
+  }
+
+  protected parentStopped(_why: Error): void {
+    this.#closing ??= this.#close();
   }
 
   /** Resolves when the user's functions have returned. Called after the activities were told to end. */

@@ -81,7 +81,7 @@ export abstract class Link<M extends Machine = Machine> {
 
   get status(): ToolStatus {
     const { state, isCurrent } = this;
-    return { state, isCurrent, asOf: isCurrent ? this.env.now() : this.time };
+    return { state, isCurrent, asOf: this.time };
   }
 
   /** Explains the group, with the summary for the tool of this title. */
@@ -151,6 +151,7 @@ export abstract class Link<M extends Machine = Machine> {
 
   /** Follows the member's views and status until it has left. */
   protected follow(): void {
+    this.#watchJoining(false);
     const cancel = this.env.onStop(() => this.stop(new NotAMember(this.group, 'the system has left its domain')));
     events(this.member).subscribe({
       next: (event) => {
@@ -195,9 +196,9 @@ export abstract class Link<M extends Machine = Machine> {
     for (const listener of [...this.listeners]) listener.closed?.();
   }
 
-  /** Fails everything that waits for a session. */
-  protected fail(why: Error): void {
-    this.calls.fail(why);
+  /** Fails what waits for a session. Unless `isFinal`, calls that may wait go on waiting. */
+  protected fail(why: Error, isFinal = true): void {
+    this.calls.fail(why, isFinal);
     for (const listener of [...this.listeners]) listener.failed?.(why);
   }
 
@@ -233,6 +234,14 @@ export abstract class Link<M extends Machine = Machine> {
         void leave(this.member);
       }
     }
+  }
+
+  /** A member without a view is never `wedged`, so until the first session the link asks the node. */
+  #watchJoining(wasCutOff: boolean): void {
+    if (this.session !== undefined || this.cutOff) return;
+    const isCutOff = this.env.isCutOff();
+    if (isCutOff && wasCutOff) this.#cut(this.#wedged('it hears no majority, and so cannot join'));
+    else this.env.after(graceMillis / 4, () => this.#watchJoining(isCutOff));
   }
 
   #schedule(): void {

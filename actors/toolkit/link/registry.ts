@@ -28,12 +28,12 @@ export function openLink<M extends Machine>(
   let opened = links.get(key);
   if (!opened || opened.link.over) {
     const env = environment(system);
-    const link = create ? new ReplicaLink(env, group, create, durable) : new ClientLink<M>(env, group);
+    const link = create ? new ReplicaLink(env, group, create, durable) : new ClientLink<M>(env, group, durable);
     link.listeners.add({ failed: () => link.over && links.get(key)?.link === link && links.delete(key) });
     opened = { link, durable, users: 0 };
     links.set(key, opened);
   }
-  if (create && opened.durable !== durable) {
+  if ((create ?? durable) && opened.durable !== durable) {
     throw invalid('durable', `${opened.durable}, as where this process first opened '${group}'`, durable);
   }
   opened.users += 1;

@@ -22,6 +22,9 @@ import type { Encoded } from './operations.js';
 import { type Letter, type Message, type Note, type Outlet, type Shared, Step } from './sessions.js';
 import { emptyState, restore, snapshot } from './snapshots.js';
 
+const lossText =
+  'has lost its earlier state, confirmed writes included: all its replicas were excluded, and it began anew; ' +
+  'open the tool in every process at its start';
 const uniformly = { uniform: true };
 /** The least time between two messages that only move the time, in milliseconds. */
 const tickMillisMin = 2;
@@ -30,6 +33,7 @@ const tickMillisMin = 2;
 export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   protected readonly member: GroupRef<Message>;
   #shared: Shared<M> | undefined;
+  #origin: string | undefined;
   #isOldest = false;
   #notes: Note[] = [];
   /** Notes that wait for the disks, oldest first. */
@@ -65,6 +69,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
       summary: ({ machine }) => machine.summary(env.now(), this.explained),
       whileWedged: 'queue',
       durable,
+      accept: ({ message }) => durable || message[0] !== 'hello' || !message[4] || 'its replicas lack durable: true',
     });
     this.follow();
     const watching = domain(env.system).views.subscribe((view) => {
@@ -91,7 +96,9 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   }
 
   protected viewed({ members, rank }: View): void {
-    const { machine, sessions, clients } = this.#shared as Shared<M>;
+    const { machine, origin, sessions, clients } = this.#shared as Shared<M>;
+    if ((this.#origin ?? origin) !== origin) this.env.error(`loss ${this.group}`, `'${this.group}' ${lossText}`);
+    this.#origin = origin;
     this.machine = machine;
     this.members = members.length;
     this.#isOldest = rank === 0;

@@ -30,7 +30,7 @@ type Batch = readonly [
 /** A message to a tool's group. */
 export type Message =
   | Batch
-  | readonly [kind: 'hello', session: string, ref: Ref<Letter>, domainView: number]
+  | readonly [kind: 'hello', session: string, ref: Ref<Letter>, domainView: number, durable: boolean]
   | readonly [kind: 'end', sessions: readonly string[]]
   | readonly [kind: 'tick'];
 
@@ -62,6 +62,8 @@ export function weightOf(value: unknown): number {
 /** The whole state. */
 export interface Shared<M extends Machine = Machine> {
   readonly machine: M;
+  /** The first session ever. A group that has begun anew has another one. */
+  origin: string | undefined;
   /** The number of each session's last batch. */
   readonly sessions: Map<string, number>;
   readonly clients: Map<string, Client>;
@@ -116,6 +118,7 @@ export class Step implements Turn<unknown> {
     this.#end(gone.length === ofMembers.length ? [...sessions.keys()] : gone);
     const served = new Set(ofMembers.filter((session) => sessions.has(session)).map(nodeOf));
     for (const member of members) if (!served.has(member.id)) sessions.set(`${member.id}@${id}`, 0);
+    this.state.origin ??= [...sessions.keys()][0];
     machine.advance?.(this);
   }
 

@@ -7,12 +7,12 @@ type Head = Omit<Shared, 'machine'> & { readonly head: unknown };
 const pageRows = 500;
 
 /** The state as of this call. The group goes on while the pages are read. */
-export function snapshot({ machine, sessions, clients }: Shared): Iterable<unknown> {
+export function snapshot({ machine, origin, sessions, clients }: Shared): Iterable<unknown> {
   const { head, rows } = machine.save();
   const copies = [...clients].map(
     ([session, client]) => [session, { ...client, notes: client.notes.slice() }] as const,
   );
-  return pagesOf({ head, sessions: new Map(sessions), clients: new Map(copies) }, rows);
+  return pagesOf({ head, origin, sessions: new Map(sessions), clients: new Map(copies) }, rows);
 }
 
 function* pagesOf(head: Head, rows: Iterable<unknown>): Iterable<unknown> {
@@ -24,7 +24,7 @@ function* pagesOf(head: Head, rows: Iterable<unknown>): Iterable<unknown> {
 
 /** The state of a new group. */
 export function emptyState<M extends Machine>(machine: M): Shared<M> {
-  return { machine, sessions: new Map(), clients: new Map() };
+  return { machine, origin: undefined, sessions: new Map(), clients: new Map() };
 }
 
 /** Reads a snapshot into an empty machine. */
@@ -34,9 +34,9 @@ export async function restore<M extends Machine>(machine: M, pages: AsyncIterabl
     if (Array.isArray(page)) {
       for (const row of page) machine.loadRow(row as never);
     } else {
-      const { head, sessions, clients } = page as Head;
+      const { head, origin, sessions, clients } = page as Head;
       machine.loadHead(head as never);
-      state = { machine, sessions, clients };
+      state = { machine, origin, sessions, clients };
     }
   }
   return state;

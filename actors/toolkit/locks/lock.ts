@@ -98,6 +98,14 @@ export function lock(parent: Ref<never>, name: string, options: LockOptions = {}
 class OpenHold implements Hold {
   readonly #use: Use;
   readonly fence: number;
+  declare readonly lost: AbortSignal;
+  /** A property of each hold, so that a copy of the hold has it too. */
+  static readonly #lost = {
+    enumerable: true,
+    get(this: OpenHold) {
+      return this.#use.signal;
+    },
+  };
 
   constructor(
     use: Use,
@@ -105,10 +113,7 @@ class OpenHold implements Hold {
   ) {
     this.#use = use;
     this.fence = use.grant.fence;
-  }
-
-  get lost(): AbortSignal {
-    return this.#use.signal;
+    Object.defineProperty(this, 'lost', OpenHold.#lost);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

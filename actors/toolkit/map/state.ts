@@ -17,7 +17,7 @@ export interface Bounds {
 export type Pairs = readonly (readonly [key: string, data: Packed])[];
 
 /** A `ttl` of 0 means for ever; null keeps the entry's end. */
-type Op =
+export type Op =
   | readonly ['set', key: string, data: Packed, ttl: number]
   | readonly ['replace' | 'update', key: string, data: Packed, ttl: number | null, version: number]
   | readonly ['add', key: string, by: number, ttl: number]
@@ -25,7 +25,7 @@ type Op =
   | readonly ['many' | 'seed', pairs: Pairs, ttl: number]
   | readonly ['delete' | 'get' | 'yield', key: string]
   | readonly ['clear' | 'count']
-  | readonly ['bound', bounds: Bounds];
+  | readonly ['bound', bounds: Partial<Bounds>];
 
 /** What has happened to a key. */
 export type Change = readonly [
@@ -89,7 +89,7 @@ export class MapState implements Machine<Op, Change> {
       case 'clear':
         return this.#clear(turn);
       case 'bound':
-        return this.#bound(op[1]);
+        return this.#bound({ ...this.bounds, ...op[1] });
     }
   }
 

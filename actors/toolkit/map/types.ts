@@ -3,7 +3,7 @@ import type { Observable } from 'rxjs';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 
 /**
- * Options of {@link sharedMap}. The limits hold for the whole map; the last process that gives any sets them.
+ * Options of {@link sharedMap}. The limits hold for the whole map; the last process that gives one sets it.
  *
  * @example
  * ```ts
@@ -96,7 +96,7 @@ export interface MapWriter<Value> extends Tool {
   replace(key: string, value: Value, version: number, options?: WriteOptions): Promise<boolean>;
   /**
    * Writes what `f` makes of a copy of the value, and resolves with that. Calls `f` again if another write came first.
-   * Without any `ttl`, the entry keeps its end.
+   * Without any `ttl`, the entry keeps its end. Later writes wait for the update, so `f` must not await a write to this map.
    */
   update(key: string, f: (old: Value | undefined) => Value | Promise<Value>, options?: WriteOptions): Promise<Value>;
   /** Adds `by` (default 1) to a number, and resolves with the sum. A new entry starts at 0; an old one keeps its end. */

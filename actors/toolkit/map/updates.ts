@@ -9,6 +9,7 @@ import { limited, type Settler } from '../base/waiting.js';
 import type { Handle } from '../link/handle.js';
 import type { Full } from '../link/machine.js';
 import type { Row } from './entry.js';
+import type { Sequence } from './sequence.js';
 import type { MapState } from './state.js';
 
 interface Update {
@@ -17,6 +18,8 @@ interface Update {
   readonly settler: Settler<unknown>;
   stage: 'waiting' | 'sent' | 'over';
   result?: unknown;
+  /** Ends the wait for its function. */
+  abandon?: () => void;
 }
 
 /** So many updates share a write at most. */
@@ -24,31 +27,30 @@ const sharingMax = 1000;
 
 /** The updates of one map object that have not won yet. */
 export class Updates {
-  readonly #byKey = new Map<string, Update[]>();
-  /** One promise for each key that has updates. */
-  readonly working = new Set<Promise<void>>();
+  /** The updates that wait for their turn together, by their place in the sequence. */
+  readonly #waiting = new WeakMap<Promise<unknown>, Update[]>();
 
-  constructor(private readonly map: Handle<MapState>) {}
+  constructor(
+    private readonly map: Handle<MapState>,
+    private readonly sequence: Sequence,
+  ) {}
 
   add(key: string, f: Update['f'], ttl: number | null, options: WaitOptions, settler: Settler<unknown>): void {
     this.map.link.measure(['yield', key], key.length);
     const giveUp = (): boolean => {
       const wasSent = update.stage === 'sent';
       update.stage = 'over';
+      update.abandon?.();
       return wasSent;
     };
     const update: Update = { f, ttl, stage: 'waiting', settler: limited(this.map, options, settler, giveUp) };
-    const queue = this.#byKey.get(key) ?? [];
-    queue.push(update);
-    if (this.#byKey.has(key)) return;
-    this.#byKey.set(key, queue);
-    const work: Promise<void> = this.#work(key, queue).then(() => void this.working.delete(work));
-    this.working.add(work);
-  }
-
-  async #work(key: string, queue: Update[]): Promise<void> {
-    while (queue.length > 0) await this.#win(key, queue.splice(0, sharingMax));
-    this.#byKey.delete(key);
+    const before = this.sequence.before(key);
+    const others = before && this.#waiting.get(before);
+    // a list is empty once its turn has come
+    if (others?.length && others.length < sharingMax) return void others.push(update);
+    const updates = [update];
+    this.sequence.add(key, () => this.#win(key, updates.splice(0)));
+    this.#waiting.set(this.sequence.before(key) as Promise<unknown>, updates);
   }
 
   async #win(key: string, updates: readonly Update[]): Promise<void> {
@@ -79,9 +81,10 @@ export class Updates {
     let data = row?.[1];
     let ttl: number | null = null;
     for (const update of updates) {
+      if (update.stage === 'over') return false;
       try {
         const result = update.f(data === undefined ? undefined : unpack(env.codec, data));
-        update.result = result instanceof Promise ? await result : result;
+        update.result = result instanceof Promise ? await unlessAbandoned(update, result) : result;
         data = this.#pack(key, update.result);
         ttl = update.ttl ?? ttl;
       } catch (error) {
@@ -117,4 +120,11 @@ export class Updates {
   #fetch(key: string): Promise<Row | undefined> {
     return this.map.link.call(['get', key], key.length, this.map.mode);
   }
+}
+
+function unlessAbandoned(update: Update, result: Promise<unknown>): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    update.abandon = () => resolve(undefined);
+    result.then(resolve, reject);
+  });
 }

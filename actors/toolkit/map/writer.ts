@@ -1,14 +1,16 @@
 /** The calls of a map that go through its group. */
 import type { Ref } from 'nact';
 import { type Codec, InvalidOption } from '../../index.js';
-import { checkChoice, checkCount, checkFunction, checkKey, checkMillis, invalid } from '../base/checks.js';
+import { checkChoice, checkCount, checkFunction, checkKey, checkMillis, invalid, onlyGiven } from '../base/checks.js';
 import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
 import type { WaitOptions } from '../base/types.js';
-import { checkWait, none, waitNames } from '../base/waiting.js';
+import { checkWait, none, type Settler, waitNames } from '../base/waiting.js';
 import { checkedEnvironment, Handle } from '../link/handle.js';
 import type { Full } from '../link/machine.js';
 import type { Row } from './entry.js';
-import { type Bounds, MapState, type Pairs } from './state.js';
+import { LateWrite, type Part, sendParts } from './late-writes.js';
+import { Sequence } from './sequence.js';
+import { type Bounds, MapState, type Op } from './state.js';
 import type { MapEntry, MapWriter, SharedMapOptions, WriteOptions } from './types.js';
 import { Updates } from './updates.js';
 
@@ -18,16 +20,11 @@ const writeNames = [...waitNames, 'ttl'];
 const stepEntries = 1000;
 const stepSize = 1024 * 1024;
 
-/** Entries that are written in one step. */
-interface Part {
-  readonly pairs: Pairs;
-  readonly size: number;
-}
-
 /** See the top of this file. */
 export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> {
   readonly #ttl: number | null;
-  readonly #updates: Updates = new Updates(this);
+  readonly #sequence = new Sequence();
+  readonly #updates: Updates = new Updates(this, this.#sequence);
   /** Set if the initial entries did not fit. */
   #unseeded: Full | undefined;
 
@@ -63,17 +60,25 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
   async setMany(entries: Iterable<readonly [string, Value]>, options: WriteOptions = none): Promise<void> {
     const ttl = this.#check('setMany', '', options) ?? 0;
     const { codec, messageBytesMax } = this.env;
-    const unwanted = new AbortController();
-    const { signal } = unwanted;
-    const write = async () => {
-      for (const { pairs, size } of partsOf(codec, entries, stepEntries, Math.min(stepSize, messageBytesMax / 4))) {
-        if (!signal.aborted) this.unlessFull(await this.call(['many', pairs, ttl], size, { signal }));
-      }
-    };
-    await this.within(options, write(), () => {
-      unwanted.abort();
-      return true;
+    const parts = partsOf(codec, entries, stepEntries, Math.min(stepSize, messageBytesMax / 4));
+    const first = parts.next().value;
+    this.admit();
+    if (!first) return;
+    await new Promise<void>((resolve, reject) => {
+      const write = new LateWrite<void>(this, options, { resolve, reject }, this.mode);
+      this.#sequence.add(undefined, () => sendParts(write, first, parts, ttl));
     });
+  }
+
+  /** A write waits for the earlier updates of its key, and for an earlier `setMany`. */
+  override send<T>(op: Op | null, size: number, options: WaitOptions, settler: Settler<T>, mode = this.mode): void {
+    if (this.#sequence.isEmpty || op?.[0] === 'get' || op?.[0] === 'count')
+      return super.send(op, size, options, settler, mode);
+    this.admit(mode);
+    const write = new LateWrite(this, options, settler, mode);
+    const task = () => void write.send(op, size, write.settler);
+    if (op === null) void this.#sequence.before()?.then(task);
+    else this.#sequence.add(typeof op[1] === 'string' ? op[1] : undefined, task);
   }
 
   async replace(key: string, value: Value, version: number, options: WriteOptions = none): Promise<boolean> {
@@ -133,7 +138,8 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
   }
 
   protected override async settled(): Promise<void> {
-    if (!this.link.cutOff) await Promise.all(this.#updates.working);
+    if (this.link.cutOff || this.#sequence.isEmpty) return;
+    await Promise.race([this.#sequence.before(), new Promise((cut) => this.listen({ cut }))]);
   }
 
   /** Checks the arguments of a call, and returns its `ttl`. */
@@ -144,7 +150,7 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
   }
 
   /** Tells the group the limits and the initial entries. Each session does so, because the group may have begun anew. */
-  #introduce(bounds: Bounds | undefined, seed: Part | undefined): void {
+  #introduce(bounds: Partial<Bounds> | undefined, seed: Part | undefined): void {
     const { link } = this;
     const seeding = ['seed', seed?.pairs ?? [], this.#ttl ?? 0] as const;
     link.measure(seeding, seed?.size ?? 0);
@@ -168,16 +174,21 @@ function ttlOf(ttl: number | undefined): number | null {
   return ttl;
 }
 
-function boundsOf(options: SharedMapOptions<unknown>): Bounds | undefined {
+function boundsOf(options: SharedMapOptions<unknown>): Partial<Bounds> | undefined {
   const { maxEntries = Infinity, maxBytes = Infinity, whenFull = 'refuse' } = options;
   checkCount('maxEntries', maxEntries);
   checkCount('maxBytes', maxBytes);
   checkChoice('whenFull', whenFull, ['refuse', 'evict']);
-  return (options.maxEntries ?? options.maxBytes) === undefined ? undefined : { maxEntries, maxBytes, whenFull };
+  return onlyGiven({ maxEntries, maxBytes, whenFull }, options);
 }
 
 /** Checks and packs entries, one part at a time. */
-function* partsOf(codec: Codec, entries: Iterable<unknown>, entriesMax: number, sizeMax: number): Iterable<Part> {
+function* partsOf(
+  codec: Codec,
+  entries: Iterable<unknown>,
+  entriesMax: number,
+  sizeMax: number,
+): Generator<Part, undefined> {
   const wanted = 'pairs of key and value, such as a Map or the result of Object.entries';
   if (!(Symbol.iterator in Object(entries))) throw invalid('the entries', wanted, entries);
   const pairs = new Map<string, Packed>();
@@ -190,12 +201,12 @@ function* partsOf(codec: Codec, entries: Iterable<unknown>, entriesMax: number, 
     // the 4 stands for the pair's own bytes in the message
     const more = key.length + sizeOf(data) + 4;
     if (pairs.size >= entriesMax || (size > 0 && size + more > sizeMax)) {
-      yield { pairs: [...pairs], size };
+      yield { pairs: [...pairs], size, isLast: false };
       pairs.clear();
       size = 0;
     }
     pairs.set(key, data);
     size += more;
   }
-  if (size > 0) yield { pairs: [...pairs], size };
+  if (size > 0) yield { pairs: [...pairs], size, isLast: true };
 }

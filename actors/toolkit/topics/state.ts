@@ -8,8 +8,8 @@ import { isPattern, Patterns } from './patterns.js';
 /** A published message. Numbers grow across all topics. */
 export type Post = readonly [number: number, topic: string, data: Packed];
 
-/** Where a subscription begins: with so many kept messages, or after the message with this number. */
-export type Start = { readonly last: number } | { readonly after: number };
+/** Where a subscription begins: with so many kept messages before the number `since`, or after the message with this number. */
+export type Start = { readonly last: number; readonly since: number } | { readonly after: number };
 
 /** Kept messages for a subscription that begins or resumes. */
 export interface Backlog {
@@ -77,12 +77,14 @@ export class TopicState implements Machine<Op, Post> {
 
   /** The kept messages from a start on; the latest ones if they exceed `sizeMax`. */
   backlog(pattern: string, start: Start, sizeMax = Infinity): Backlog {
-    const { last = Infinity, after = 0 } = start as { last?: number; after?: number };
-    const histories = last === 0 ? [] : this.#matching(pattern);
-    const all = histories
-      .flatMap(({ posts }) => posts.slice(-last).filter((post): post is Post => post !== null && post[0] > after))
-      .sort((one, other) => one[0] - other[0])
-      .slice(-last);
+    const { last = Infinity, since = Infinity, after = 0 } = start as { last?: number; since?: number; after?: number };
+    const histories = last === 0 && since > this.number ? [] : this.#matching(pattern);
+    const kept = histories
+      .flatMap(({ posts }) =>
+        posts.slice(since > this.number ? -last : 0).filter((post): post is Post => post !== null && post[0] > after),
+      )
+      .sort((one, other) => one[0] - other[0]);
+    const all = kept.slice(Math.max(0, kept.findLastIndex(([number]) => number < since) + 1 - last));
     let size = 0;
     const cut = all.findLastIndex(([, topic, data]) => (size += topic.length + sizeOf(data) + 8) > sizeMax);
     const mayBeForgotten = this.forgotten > after && !this.topics.has(pattern);

@@ -9,6 +9,8 @@ import type { Backlog, Post, TopicState } from './state.js';
 export interface Subscription {
   readonly pattern: string;
   readonly last: number;
+  /** Messages from this number on were published while the subscriber's process was still joining. */
+  readonly since: number;
   /** The subscriber has had what it wants up to this number. Undefined until it has begun. */
   after: number | undefined;
   next(post: Post): void;
@@ -66,8 +68,8 @@ class Subscriptions implements Listener {
 
   #begin(subscription: Subscription): void {
     const { link } = this;
-    const { pattern, last, after } = subscription;
-    const start = after === undefined ? { last } : { after };
+    const { pattern, last, since, after } = subscription;
+    const start = after === undefined ? { last, since } : { after };
     const take = ({ posts, number, hasGap }: Backlog) => {
       if (!this.#byPattern.get(pattern)?.has(subscription)) return;
       subscription.after = number;

@@ -7,6 +7,7 @@ import { pack, sizeOf, unpack } from '../base/packing.js';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 import { checkWait, none } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';
+import { nextStamp } from '../link/machine.js';
 import { isPattern } from './patterns.js';
 import { type Post, TopicState } from './state.js';
 import { type Subscription, subscriptionsOf } from './subscriptions.js';
@@ -133,6 +134,8 @@ class OpenTopic<Message> extends Handle<TopicState> implements Topic<Message> {
 
   #observe<T>(options: SubscribeOptions, read: (post: Post) => T): Observable<T> {
     if (typeof options === 'function') throw invalid('a subscription', 'written as subscribe().subscribe(f)', options);
+    if (/(^|[./])[+#]([./]|$)/.test(this.name))
+      throw invalid('a pattern', "written as 'prices.*' or 'prices.>'", this.name);
     checkOptions('subscribe', options, ['last', 'onGap']);
     const warn = () => this.env.warn('gap', `a subscriber of ${this.title} may have missed messages`);
     const { last = 0, onGap = warn } = options;
@@ -149,7 +152,8 @@ class OpenTopic<Message> extends Handle<TopicState> implements Topic<Message> {
         }
       };
       const next = (post: Post) => subscriber.next(read(post));
-      const subscription: Subscription = { pattern: this.name, last, after: undefined, next, gap, fail };
+      const since = this.link.session === undefined ? nextStamp(0, this.env.now()) : Infinity;
+      const subscription: Subscription = { pattern: this.name, last, since, after: undefined, next, gap, fail };
       subscriber.add(this.during(() => subscriber.complete()));
       subscriptionsOf(this.link).add(subscription);
       return () => subscriptionsOf(this.link).delete(subscription);
