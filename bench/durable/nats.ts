@@ -31,7 +31,7 @@ export const nats: Contender = {
   clients: { '@nats-io/transport-node': 3, '@nats-io/jetstream': 3 },
   needs: () => ({ version: [2, 10], feature: 'sync_interval' }),
   confirms: (members) =>
-    `JetStream publish with \`sync_interval: always\`: synced at ${members === 1 ? 'the server' : 'a majority'}`,
+    `JetStream publish with \`sync_interval: always\`: ${members === 1 ? 'synced at the server' : 'in the log of a majority'}`,
   argumentsOf({ folder, port, peerPort }, { members }) {
     const routes = members.map((member) => `nats://127.0.0.1:${member.peerPort}`);
     const config = {
