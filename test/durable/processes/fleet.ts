@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { buildSync } from 'esbuild';
 import { chance, type Random } from '../../../transport/simulation/random.js';
 import { startEventProcess, type Event, type EventProcess } from '../../harness/event-process.js';
 import { startMember, type MemberProcess } from '../../harness/member-process.js';
@@ -30,7 +31,22 @@ export interface Seat {
   process: EventProcess | undefined;
 }
 
-const program = fileURLToPath(new URL('counting-node.js', import.meta.url));
+/** Puts the counting node into one file, from which it starts in a fraction of the time. Returns its path. */
+function bundleInto(folder: string): string {
+  const outfile = path.join(folder, 'counting-node.mjs');
+  buildSync({
+    entryPoints: [fileURLToPath(new URL('counting-node.js', import.meta.url))],
+    outfile,
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    external: ['cbor-extract'],
+    // the library looks for some packages from its own place
+    define: { 'import.meta.url': JSON.stringify(import.meta.url) },
+    banner: { js: `const require = (await import('node:module')).createRequire(${JSON.stringify(import.meta.url)});` },
+  });
+  return outfile;
+}
 
 /** Sends a command to a counting node, and waits for its answer. */
 export function command(node: EventProcess, word: 'load' | 'pause' | 'audit'): Promise<Event> {
@@ -44,6 +60,7 @@ export class Fleet {
   readonly all: EventProcess[] = [];
   /** The running node of the previous release. */
   older: MemberProcess | undefined;
+  readonly #program: string;
   readonly #domain = freshDomain();
   readonly #key = randomBytes(32).toString('hex');
 
@@ -52,6 +69,7 @@ export class Fleet {
     readonly setup: Setup,
     readonly random: Random,
   ) {
+    this.#program = bundleInto(stage.folder);
     this.seats = ['a', 'b', 'c'].map((name) => {
       const directory = path.join(stage.folder, setup.isApart ? `data-${name}` : 'data');
       return { directory, name, port: 0, process: undefined };
@@ -82,7 +100,7 @@ export class Fleet {
       ...(setup.hasKey ? { key: this.#key, rekey: true } : {}),
     };
     const assignment: Assignment = { serial, options, mesh };
-    seat.process = startEventProcess(stage, name, process.execPath, [program, JSON.stringify(assignment)]);
+    seat.process = startEventProcess(stage, name, process.execPath, [this.#program, JSON.stringify(assignment)]);
     seat.process.child.stdin?.write('load\n');
     this.all.push(seat.process);
     return seat.process;

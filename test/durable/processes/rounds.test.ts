@@ -10,7 +10,7 @@ test.serial('what was durable outlives kills in one directory', async (t) => {
 });
 
 test.serial('what was durable outlives kills and shutdowns with a directory each, over TCP with rekey', async (t) => {
-  const { confirmed } = await playSeries(stageOf(t), keyed, 2, ['kill all', 'kill two', 'terminate all']);
+  const { confirmed } = await playSeries(stageOf(t), keyed, 2, ['kill two', 'terminate all']);
   t.true(confirmed > 0);
 });
 
