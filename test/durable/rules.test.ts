@@ -101,7 +101,7 @@ scenario('P6: a process of any name takes over all folders', { nodes: 'a1 a2 a3'
 scenario('P6: nobody founds a domain beside a neighbour with votes', { nodes: 'a1' }, async (t, cluster) => {
   cluster.domain.partition(['a1']);
   cluster.start('a2');
-  t.false(await confirms(cluster, 'a2'));
+  t.false(await cluster.within(4000, () => cluster.host('a2').life.domain !== undefined));
   cluster.domain.heal();
   await cluster.bringUp();
 });
