@@ -125,6 +125,7 @@ scenario('P8: a node that has left waits for those that stayed', { nodes: 'a b' 
   await cluster.domain.leave('b');
   cluster.start('a');
   t.false(await confirms(cluster, 'a'));
+  t.is(cluster.host('a').life.domain, undefined);
   t.regex(cluster.domain.log.join('\n'), /missing: b#2.*podManagementPolicy: Parallel/);
   await cluster.bringUp('b');
 });
