@@ -18,6 +18,8 @@ export interface Disk {
   votes: Uint8Array | undefined;
   /** The latest journal of each group. The next one waits until it is closed. */
   readonly journals: Map<string, Journal>;
+  /** Groups take turns to look at the directory, since each look blocks the event loop. */
+  lastTurn: Promise<unknown>;
 }
 
 /** A log that a member has found in its folder, and has read to its end or to the damage. */
@@ -37,6 +39,8 @@ export interface OpenLog {
 /** Whom a journal tells of its disk. */
 export interface JournalListener {
   synced(progress: Pick<NodeEvent & { kind: 'synced' }, 'view' | 'position' | 'bytes'>): void;
+  /** The last position that the actor's function has taken in this stay. */
+  applied(): number;
   /** Called once. The journal writes nothing more. */
   failed(error: unknown): void;
 }
@@ -60,6 +64,10 @@ export class Journal {
   atFirstView: 'snapshot' | 'publish' | undefined;
   /** The log takes no snapshot before it has this many messages, because the last snapshot has failed. */
   snapshotFrom = 0;
+  /** The last position that all members have on disk. */
+  durable = 0;
+  /** Positions at which the function threw, and which the log does not name yet. */
+  readonly thrown: number[] = [];
   isSurveying = false;
   isOver = false;
   #isDraftWhole = false;
@@ -163,6 +171,12 @@ export class Journal {
     while (this.#isDirty && !this.#hasFailed) {
       const log = this.#isDraftWhole ? this.draft : this.current;
       if (!log?.cursor.view) break;
+      this.write({
+        kind: 'progress',
+        applied: this.listener.applied(),
+        thrown: this.thrown.splice(0),
+        durable: this.durable,
+      });
       const progress = { view: log.cursor.view.id, position: log.cursor.position, bytes: this.#bytes };
       this.#bytes = 0;
       this.#isDirty = false;

@@ -28,6 +28,7 @@ import { takeState } from './restore.js';
 import { faulted } from './supervision.js';
 import { takeView, viewTaken } from './taking-views.js';
 import { giveStates } from './durable/catching-up.js';
+import { noteThrown } from './durable/recovering.js';
 
 /**
  * Handles one item. An error goes to the supervisor, and the returned promise resolves when the supervisor has decided.
@@ -49,6 +50,7 @@ export function attempt(member: Member, item: Taken): Promise<void> | undefined 
       if (message === undecodable) {
         if (item.kind === 'delivery') {
           account(member, item);
+          noteThrown(member, item);
           excuse(member, item, 'it cannot read the message');
           noteLeftOut(member, item, 'unreadable');
         }
@@ -84,6 +86,7 @@ function handleInternal(member: Member, item: Delivery): void {
 
 function crash(member: Member, item: Taken, message: unknown, error: unknown): Promise<void> {
   const threw = `its function threw: ${error instanceof Error ? error.message : textOf(error)}`;
+  if (item.kind === 'delivery' || item.kind === 'view') noteThrown(member, item.kind === 'view' ? item.view : item);
   // with an `onCrash`, that function may still answer the query
   const refuse = item.kind === 'delivery' && !member.behavior.isSupervised ? querierOf(member, item) : undefined;
   if (item.kind === 'delivery') {

@@ -10,7 +10,7 @@ import type { Disk } from '../host/journal.js';
 export async function openDisk(host: Host, directory: string): Promise<void> {
   const { domain, name } = host.options;
   const folder = await openFolder(host.runtime.files, { directory, domain, name });
-  host.disk = { folder, votes: undefined, journals: new Map() };
+  host.disk = { folder, votes: undefined, journals: new Map(), lastTurn: Promise.resolve() };
   if (host.phase !== 'opening') await folder.close();
 }
 

@@ -25,6 +25,11 @@ export interface Cursor {
   /** The messages after the snapshot, and their bytes. */
   messages: number;
   messageBytes: number;
+  /** The writer's function has taken all up to this position, and threw at none but these. */
+  applied: Position;
+  readonly thrown: Set<Position>;
+  /** The last position that the writer knew to be durable. */
+  durable: Position;
   /** The requests that were served, by client. */
   readonly served: Map<NodeId, { floor: number; readonly numbers: Set<number> }>;
 }
@@ -32,7 +37,7 @@ export interface Cursor {
 /** The cursor before the first record. */
 export function createCursor(): Cursor {
   const counts = { records: 0, snapshotBytes: 0, messages: 0, messageBytes: 0 };
-  const place = { view: null, position: 0, time: 0, order: 0 };
+  const place = { view: null, position: 0, time: 0, order: 0, applied: 0, thrown: new Set<Position>(), durable: 0 };
   return { domain: null, codec: '', owner: null, hasSnapshot: false, served: new Map(), ...place, ...counts };
 }
 
@@ -54,6 +59,11 @@ export function advance(cursor: Cursor, record: LogRecord): void {
       return enterView(cursor, record.view, record.isOwn);
     case 'messages':
       return passMessages(cursor, record);
+    case 'progress':
+      cursor.applied = Math.max(cursor.applied, record.applied);
+      cursor.durable = Math.max(cursor.durable, record.durable);
+      for (const position of record.thrown) cursor.thrown.add(position);
+      return;
     default:
       return assertNever(record);
   }

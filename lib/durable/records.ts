@@ -71,6 +71,8 @@ const logRecord = union({
     request: nullable(struct({ client, number: uint(), lowest: uint(), repeated: bool })),
     firstBytes: uint(),
   }),
+  /** The actor has come as far as `applied`, and since the last such record its function threw at these positions. */
+  progress: struct({ applied: position, thrown: list(position, Infinity), durable: position }),
 });
 
 /** A record, and the bytes that follow its fields. */

@@ -95,7 +95,12 @@ export function durableInstall(
   const before = copy?.history ?? { domain: domainOf(node), view: target.id, generation: 0, forced: 0 };
   // the logs that are given up may be any number of generations ahead, but none is ahead of the clock
   const generation = Math.max(before.generation + 1, isForced ? Math.floor(node.wall + node.now) : 0);
-  const history = { ...before, generation, forced: isForced ? generation : before.forced };
+  const history = {
+    ...before,
+    generation,
+    forced: isForced ? generation : before.forced,
+    resumedAt: copy?.end.position ?? 0,
+  };
   return { ...record, founder, loud: isForced && copy === null, transfers, durable: { history, resumed: copy, older } };
 }
 
@@ -129,7 +134,10 @@ export function noteObstacle(node: Node, group: Group, obstacle: Obstacle | null
   if (obstacle.lost.length > 0) group.items.push({ kind: 'irreplaceable', lives: obstacle.lost });
   if (node.now < keeping.warnAt) return;
   keeping.warnAt = node.now + restartToldEvery;
-  const remedy = obstacle.missing.length > 0 ? startThem : 'Start a node that has one, or restore a backup';
+  const remedy =
+    obstacle.missing.length > 0
+      ? `${startThem}. If one runs already, let it spawn the group`
+      : 'Start a node that has one, or restore a backup';
   log(node, 'warn', `'${group.name}' waits for ${spellWait(resumeWait(node, obstacle))}. ${remedy}`, {
     group: group.name,
   });

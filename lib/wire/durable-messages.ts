@@ -21,6 +21,8 @@ export const historyForm = struct({
   generation: uint(),
   /** The last generation that an operator has forced; 0 if there is none. */
   forced: uint(),
+  /** The position from which this generation went on. */
+  resumedAt: uint<Position>(),
 });
 /** See {@link historyForm}. */
 export type History = Of<typeof historyForm>;

@@ -17,6 +17,7 @@ import {
   type Context,
   type GroupRef,
   type ReplicatedProps,
+  DiskFailed,
 } from '../../actors/index.js';
 import { testDomain, type TestDomain } from '../../actors/testkit/index.js';
 
@@ -197,4 +198,50 @@ test('a node that waits for the folders of others leaves at once', async (t) => 
   const from = shop.now;
   await shop.leave('c');
   t.true(shop.now - from < 500);
+});
+
+test('a function that throws at a message that it once took stops the node, and the message survives', async (t) => {
+  let isBroken = false;
+  const shop = await open(t, 1, (lines, line) => {
+    if (isBroken || line === 'poison') throw new Error('no database');
+    return append(lines, line);
+  });
+  for (const line of ['poison', 'tea']) await put(shop, line);
+  isBroken = true;
+  await t.throwsAsync(afterPowerCut(shop), { instanceOf: DiskFailed, message: /position 2, .*no database/ });
+  await shop.until(() => shop.nodes.length === 0);
+  isBroken = false;
+  t.deepEqual(await afterPowerCut(shop), ['tea']);
+});
+
+test('a joiner whose log leads to another state than the others have fetches theirs', async (t) => {
+  const ballast = 'x'.repeat(100_000);
+  const shop = await open(t, 3, (lines, line, ctx) => append(lines, ctx.recovering ? 'wrong' : line), {
+    initialState: [ballast],
+  });
+  await put(shop, 'tea');
+  shop.crash('c');
+  await put(shop, 'rice');
+  shop.start('c');
+  t.deepEqual((await linesOf(shop, 'c')).slice(1), ['tea', 'rice']);
+  t.regex(shop.log.join('\n'), /fetches the whole state/);
+  await shop.expectConverged();
+});
+
+test('a log with durable messages that a restored folder lacks is set aside, with an error', async (t) => {
+  const shop = await testDomain({
+    groups: { directory: 'data' },
+    spawn: (system) => spawnReplicated(system, append, 'lines', { initialState: [], durable: true }),
+  });
+  await shop.until(leave(shop.node('c').actors));
+  await put(shop, 'tea');
+  const rollBack = shop.disk('a').backUp();
+  for (const line of ['rice', 'salt']) await put(shop, line);
+  shop.losePower();
+  rollBack();
+  for (const name of ['a', 'c']) shop.start(name);
+  t.deepEqual(await linesOf(shop), ['tea']);
+  shop.start('b');
+  await shop.until(() => shop.log.some((line) => /b error .* were durable, and are only in .*aside/.test(line)));
+  t.throws(() => shop.stop(), { message: /DURABLE/ });
 });

@@ -27,7 +27,7 @@ import {
 
 const domain = 'a#101' as DomainId;
 const members = [{ node: 'a#101' as NodeId, joined: 4 }];
-const history = { domain, view: 4, generation: 1, forced: 0 };
+const history = { domain, view: 4, generation: 1, forced: 0, resumedAt: 0 };
 const view = {
   history,
   domain,

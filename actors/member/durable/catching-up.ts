@@ -15,6 +15,7 @@ import { withHead } from '../state-head.js';
 import { startInstead, startSnapshots } from '../transfer.js';
 import { oldLogOf } from './old-logs.js';
 import { recoverFrom } from './recovering.js';
+import { checksumOf, encodesBeside } from './snapshots.js';
 
 type ViewItem = Extract<GroupItem, { kind: 'view' }>;
 type StateItem = Extract<GroupItem, { kind: 'state' }>;
@@ -39,8 +40,15 @@ async function giveEither(member: Member, item: ViewItem): Promise<void> {
   const whole: TransferToken[] = [];
   for (const token of item.snapshots) {
     const missed = await missedBy(member, item, token);
-    if (missed) startInstead(member, token, head, stateEncoder(missed, member.host.refs));
-    else whole.push(token);
+    if (!missed) {
+      whole.push(token);
+      continue;
+    }
+    // without a checksum the joiner asks for the whole state, and learns what is wrong with it
+    const sent = checksumOf(member)
+      .catch(() => '')
+      .then((checksum) => startInstead(member, token, head, stateEncoder({ ...missed, checksum }, member.host.refs)));
+    if (!encodesBeside(member)) await sent;
   }
   await startSnapshots(member, whole);
 }
@@ -88,13 +96,13 @@ export function takeMissed(member: Member, journal: Journal, { token, chunk, fir
   reportProgress(member, token, decoder.bytes, last);
   if (!last) return true;
   decoder.finish();
-  const { records, ...older } = values[0] as Missed;
+  const { records, checksum, ...older } = values[0] as Missed & { readonly checksum: string };
   journal.suffix = undefined;
   const log = journal.begin(oldLogOf(journal, older));
   for (const bytes of records) append(log, readRecord(bytes));
   journal.atFirstView = 'publish';
   const run = () => void (member.membership.comparing.omissions = noOmissions(token.view));
   member.mailbox.put({ kind: 'task', run });
-  recoverFrom(member, journal, log);
+  recoverFrom(member, journal, log, checksum);
   return true;
 }

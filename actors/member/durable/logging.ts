@@ -42,6 +42,10 @@ function openJournal(member: Member, { folder, journals }: Disk, schedule: (memb
       synced(progress) {
         if (host.life === life) tell(host, { kind: 'synced', group, ...progress });
       },
+      applied() {
+        const { hasState, discarding, position } = member.membership;
+        return hasState && !discarding && member.rebirths === 0 ? position : 0;
+      },
       failed(error) {
         if (host.life !== life) return;
         // in the mailbox, because the actor may still be busy with an earlier stay
@@ -63,8 +67,10 @@ function take(member: Member, journal: Journal, item: GroupItem): void {
     member.mailbox.put(item);
     return snapshotIfDue(member, journal);
   }
-  if (item.kind === 'durable') removeOldLogs(member, journal);
-  else if (item.kind === 'survey') survey(member, journal, item.domain);
+  if (item.kind === 'durable') {
+    journal.durable = item.position;
+    removeOldLogs(member, journal);
+  } else if (item.kind === 'survey') survey(member, journal, item.domain);
   else if (item.kind === 'status') takeStatus(member, journal, item);
   else takeBeginning(member, journal, item);
   if (member.phase !== 'gone') member.mailbox.put(item);

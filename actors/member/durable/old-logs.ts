@@ -21,11 +21,13 @@ export function survey(member: Member, journal: Journal, domain: DomainId): void
   journal.isSurveying = true;
   journal.later(async () => {
     const { folder, group, life, old } = journal;
+    await takeTurn(member);
     journal.isSurveying = !journal.isOver && !journal.draft && !journal.current;
     if (!journal.isSurveying) return;
     let files = folder.inheritLogs(group);
     if (!files.some((file) => file.life === life.incarnation)) {
       await writeBlank(journal, domain);
+      await takeTurn(member);
       files = folder.inheritLogs(group);
     }
     for (const file of files.filter(({ path }) => !old.has(path))) old.set(file.path, await readOld(member, file));
@@ -33,6 +35,11 @@ export function survey(member: Member, journal: Journal, domain: DomainId): void
     if (journal.isOver || member.host.life !== life || refuseOtherCodec(member, journal)) return;
     tell(member.host, { kind: 'logs', group, logs: [...old.values()].map(({ found }) => found) });
   });
+}
+
+function takeTurn({ host }: Member): Promise<unknown> {
+  const disk = must(host.disk, 'the disk of a durable member');
+  return (disk.lastTurn = disk.lastTurn.then(() => new Promise(setImmediate)));
 }
 
 /** Writes down that this life has no state yet. Without that, nobody could tell it from a life whose log is lost. */
@@ -105,9 +112,16 @@ export function removeOldLogs({ log, group }: Member, journal: Journal): void {
   const useless = [...journal.old.values()].filter(({ file }) => file.life !== journal.life.incarnation);
   journal.old.clear();
   journal.later(async () => {
-    for (const { file, found } of useless) {
-      if (!found.isDamaged && (!found.copy || leadsTo(found.copy.history, history))) await file.remove();
-      else log.warn(`'${group}' goes on without a log, which is now ${await file.setAside()}; you can delete it`);
+    for (const { file, found, cursor } of useless) {
+      const generation = found.copy?.history.generation ?? Infinity;
+      if (found.isDamaged || (found.copy && !leadsTo(found.copy.history, history))) {
+        log.warn(`'${group}' goes on without a log, which is now ${await file.setAside()}; you can delete it`);
+      } else if (generation < history.generation && cursor.durable > history.resumedAt) {
+        const lost = `positions ${history.resumedAt + 1} to ${cursor.durable}`;
+        log.error(
+          `'${group}' went on from an older disk: ${lost} were durable, and are only in ${await file.setAside()}`,
+        );
+      } else await file.remove();
     }
   });
 }

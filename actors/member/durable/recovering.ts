@@ -17,6 +17,9 @@ import { contextOf } from '../context.js';
 import { abandonState, reportProgress, restoreChunk } from '../restore.js';
 import { stateWithout } from '../returned.js';
 import { viewOf } from '../views.js';
+import { stopNode } from './failing.js';
+import { beginRejoin } from '../joining.js';
+import { checksumOf } from './snapshots.js';
 
 /** The actor gives the event loop a turn after this time, in milliseconds. */
 const sliceMillis = 10;
@@ -26,6 +29,9 @@ const stride = 32;
 interface Recovery {
   readonly member: Member;
   readonly journal: Journal;
+  readonly log: OpenLog;
+  /** Set if the function throws at something that it once took. */
+  fault?: string;
   /** For `onTransfer`: the state goes from this node to this node. */
   readonly token: TransferToken;
   /** Views and messages that stand before the snapshot's last chunk; undefined after that chunk. */
@@ -36,25 +42,32 @@ interface Recovery {
   lookIn: number;
 }
 
-/** Has the actor recover what this log holds now, when it comes to this point of its mailbox. */
-export function recoverFrom(member: Member, journal: Journal, log: OpenLog): void {
+/**
+ * Has the actor recover what this log holds now, when it comes to this point of its mailbox. A joiner passes the
+ * checksum of its donor's state, and fetches that state whole if its own log leads to another.
+ */
+export function recoverFrom(member: Member, journal: Journal, log: OpenLog, checksum?: string): void {
   const { records, snapshotBytes, messages } = log.cursor;
   const what = `${snapshotBytes} bytes of state and ${messages} messages`;
   const run = async () => {
     const { membership, stream, group } = member;
     const token = { view: 0, donor: journal.life.id, joiner: journal.life.id };
-    const recovery: Recovery = { member, journal, token, early: [], chunks: 0, bytes: 0, turnAt: 0, lookIn: 1 };
+    const recovery: Recovery = { member, journal, log, token, early: [], chunks: 0, bytes: 0, turnAt: 0, lookIn: 1 };
     emitStatus(stream, 'transferring', `reads ${what} from its disk`);
     membership.isRecovering = membership.isLater = true;
     try {
       await readLog(recovery, log, records);
+      if (checksum !== undefined && !isOver(recovery) && checksum !== (await checksumOf(member)))
+        recovery.fault = 'its log leads to another state than the others have';
     } catch (error) {
-      if (!(error instanceof DiskFailed)) throw error;
-      journal.fail(error);
+      if (error instanceof DiskFailed) journal.fail(error);
+      else if (checksum === undefined) throw error;
+      else recovery.fault = `its snapshot cannot be restored: ${String(error)}`;
     } finally {
       membership.isRecovering = membership.hasState = false;
       membership.view = membership.viewInfo = undefined;
     }
+    if (recovery.fault !== undefined && !journal.isOver) reject(recovery, recovery.fault, checksum !== undefined);
     membership.discarding = isOver(recovery);
     if (membership.discarding) return abandonState(member, 'the member is out of its group');
     membership.hasState = true;
@@ -64,8 +77,21 @@ export function recoverFrom(member: Member, journal: Journal, log: OpenLog): voi
   member.mailbox.put({ kind: 'task', run });
 }
 
-function isOver({ member, journal }: Recovery): boolean {
-  return journal.isOver || member.membership.discarding;
+/** The log has not given the right state. The log stays as it is, so that a corrected program can read it. */
+function reject({ member, log }: Recovery, fault: string, isJoiner: boolean): void {
+  if (!isJoiner)
+    return stopNode(member, new DiskFailed(log.writer.path, `${fault}; correct the function and start again`));
+  member.log.warn(`this replica of '${member.group}' fetches the whole state, because ${fault}`);
+  beginRejoin(member);
+}
+
+/** Notes in the log of a durable member that its function threw at this message or view. */
+export function noteThrown({ host, group, isDurable }: Member, { position }: { readonly position: number }): void {
+  if (isDurable) host.disk?.journals.get(group)?.thrown.push(position);
+}
+
+function isOver({ member, journal, fault }: Recovery): boolean {
+  return fault !== undefined || journal.isOver || member.membership.discarding;
 }
 
 async function readLog(recovery: Recovery, { writer }: OpenLog, records: number): Promise<void> {
@@ -101,11 +127,11 @@ async function takeRecord(recovery: Recovery, record: LogRecord): Promise<void> 
     for (const next of early ?? []) if (!isOver(recovery)) await takeRecord(recovery, next);
   } else if (early) early.push(record);
   else if (record.kind === 'start' && record.within) enterView(member, record.within.view);
-  else if (record.kind === 'view') await skippingFaults(member, applyView, enterView(member, record.view));
+  else if (record.kind === 'view') await skippingFaults(recovery, applyView, enterView(member, record.view));
   else if (record.kind === 'messages') {
     const deliveries = deliveriesOf(record, must(member.membership.viewInfo, 'the view of logged messages'));
     while (deliveries.count > 0) {
-      const pending = skippingFaults(member, applyMessage, takeOne(deliveries));
+      const pending = skippingFaults(recovery, applyMessage, takeOne(deliveries));
       if (pending) await pending;
       if (--recovery.lookIn === 0) await breathe(recovery);
     }
@@ -128,13 +154,25 @@ function enterView({ membership, host, group }: Member, logged: LoggedView): Vie
   return info;
 }
 
-/** Leaves out what the function throws at, as the replicas did. A supervisor that stopped here would do so at every start. */
+/**
+ * Leaves out what the function throws at, as it did the first time. A supervisor that stopped here would do so at every
+ * start. But if the function has once taken the item, leaving it out would lose what was confirmed.
+ */
 function skippingFaults<Item extends { readonly position: number }>(
-  member: Member,
+  recovery: Recovery,
   apply: (member: Member, item: Item) => Promise<void> | undefined,
   item: Item,
 ): Promise<void> | undefined {
+  const { member, log } = recovery;
   const note = (error: unknown): undefined => {
+    const { position } = item;
+    // a view comes after its position
+    const wasTaken = 'members' in item ? position < log.cursor.applied : position <= log.cursor.applied;
+    if (wasTaken && !log.cursor.thrown.has(position)) {
+      recovery.fault ??= `the function throws at position ${position}, which it has taken before: ${String(error)}`;
+      return;
+    }
+    noteThrown(member, item);
     const line = `'${member.group}' leaves out position ${item.position} of its log, as its function threw: ${String(error)}`;
     member.host.notes.note('error', `recovering ${member.group}`, line, { group: member.group });
   };

@@ -2,9 +2,10 @@
  * Snapshots on disk. A snapshot begins a new log at some point of the order. The actor encodes its state when it
  * reaches that point, as it does for a joiner. Meanwhile the old log goes on, and confirms the traffic.
  */
+import { createHash } from 'node:crypto';
 import { servedAt, type Cursor } from '../../../lib/durable/cursor.js';
 import type { LogRecordOf } from '../../../lib/durable/records.js';
-import { snapshotEncoder, stateEncoder } from '../../codec/snapshot.js';
+import { snapshotEncoder, stateEncoder, type SnapshotEncoder } from '../../codec/snapshot.js';
 import type { Member } from '../../host/host.js';
 import { append, type Journal, type OpenLog } from '../../host/journal.js';
 import { headOf, withHead } from '../state-head.js';
@@ -59,24 +60,40 @@ export function beginSnapshot(
   const draft = journal.begin();
   append(draft, { kind: 'start', codec: member.codec.name, ...at });
   const run = () => {
-    const { membership, behavior, phase } = member;
+    const { membership, phase } = member;
     if (journal.isOver || membership.discarding || !membership.hasState) return undefined;
     const written = encode(member, journal, draft)
       .then((isWhole) => void (isWhole && journal.publish(draft)))
       .catch((error: unknown) => drop(member, journal, error));
-    const cannotChange = behavior.snapshot !== undefined || behavior.immutable === true;
-    return cannotChange && phase !== 'leaving' ? undefined : written;
+    return encodesBeside(member) && phase !== 'leaving' ? undefined : written;
   };
   member.mailbox.put({ kind: 'task', run });
 }
 
+/** True if the actor may go on while its state is encoded, because what is encoded cannot change. */
+export function encodesBeside({ behavior }: Member): boolean {
+  return behavior.snapshot !== undefined || behavior.immutable === true;
+}
+
+function encoderOf({ behavior, membership: { state }, host }: Member): SnapshotEncoder {
+  return behavior.snapshot ? snapshotEncoder(behavior.snapshot(state), host.refs) : stateEncoder(state, host.refs);
+}
+
+/** A checksum of the snapshot that the actor's state gives now. */
+export async function checksumOf(member: Member): Promise<string> {
+  const encoder = encoderOf(member);
+  const hash = createHash('sha256');
+  for (;;) {
+    const { chunk, last } = await encoder.next();
+    hash.update(chunk);
+    if (last) return hash.digest('base64');
+    await new Promise(setImmediate);
+  }
+}
+
 /** Writes the state into the draft. False if the stay ends first. */
 async function encode(member: Member, journal: Journal, draft: OpenLog): Promise<boolean> {
-  const { behavior, membership, host } = member;
-  const { state } = membership;
-  const encoder = behavior.snapshot
-    ? snapshotEncoder(behavior.snapshot(state), host.refs)
-    : stateEncoder(state, host.refs);
+  const encoder = encoderOf(member);
   let head: Uint8Array | undefined = headOf(member);
   try {
     for (;;) {

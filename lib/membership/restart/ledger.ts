@@ -65,7 +65,7 @@ function bounded(roll: Roll, groups: number): Roll {
 /** All members of this view have the state on disk. So no member that went before it is ever needed again. */
 export function forgetBefore({ rolls }: Ledger, group: string, view: ViewId): void {
   const former = rolls.get(group)?.former.filter(({ last }) => last >= view) ?? [];
-  rolls.set(group, { former, isWhole: false, forcedAt: 0 });
+  if (rolls.has(group)) rolls.set(group, { former, isWhole: false, forcedAt: 0 });
 }
 
 /** Prepares a ledger for another founding, in which the numbers of this state's views mean nothing. */
