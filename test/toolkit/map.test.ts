@@ -212,3 +212,11 @@ test.serial('during a cut no first call and no close hangs, and the log reports 
   shop.heal();
   await shop.until(() => shop.log.some((line) => /error 'tools.map.alone' has lost/.test(line)), 5000);
 });
+
+test.serial('an update does not spin while another process has its turn', async (t) => {
+  const { shop, a, b, now } = await trio(t, (system, name) => sharedMap(system, 'n', { replica: name === 'a' }));
+  let [slow, quick] = [0, 0];
+  void b.update('n', () => (++slow === 1 ? a.increment('n') : new Promise(() => undefined)));
+  await shop.until(() => slow === 2);
+  await t.notThrowsAsync(now(a.update('n', () => (++quick < 200 ? 0 : Promise.reject(new Error('it spins'))))));
+});

@@ -24,6 +24,9 @@ interface Update {
 
 /** So many updates share a write at most. */
 const sharingMax = 1000;
+/** After so many losses an update pauses between its tries, because another process may take long over its turn. */
+const quickTries = 4;
+const pauseMillisMax = 10;
 
 /** The updates of one map object that have not won yet. */
 export class Updates {
@@ -58,7 +61,10 @@ export class Updates {
     try {
       let outcome = await this.#try(key, updates);
       mayBeInLine = outcome === false;
-      while (outcome === false) outcome = await this.#try(key, updates);
+      for (let losses = 1; outcome === false; losses++) {
+        if (losses > quickTries) await this.#pause(Math.min(losses - quickTries, pauseMillisMax));
+        outcome = await this.#try(key, updates);
+      }
       // only the updates that do not fit may fail
       if (outcome !== true && updates.length > 1) for (const update of updates) await this.#win(key, [update]);
       else this.map.unlessFull(outcome);
@@ -102,6 +108,15 @@ export class Updates {
       else update.settler.resolve(update.result);
     }
     return outcome;
+  }
+
+  #pause(millis: number): Promise<void> {
+    const { env } = this.map.link;
+    return new Promise((resolve) => {
+      if (env.isStopped()) return resolve();
+      const forget = env.onStop(resolve);
+      env.after(millis, () => resolve(forget()));
+    });
   }
 
   #pack(key: string, value: unknown): Packed {
