@@ -88,6 +88,8 @@ export interface Host {
   keys: HeldKeys | undefined;
   /** Set once the node has opened its folder, if it has a directory. */
   disk: Disk | undefined;
+  /** Set if the node stops because its disk has failed. All its members end with this error. */
+  diskFailure?: Error;
   transport: Transport | undefined;
   /**
    * The transport at a new address of this node. Set after the old address has gone, until the node knows that the others go on without its

@@ -236,7 +236,7 @@ function takeStatus(member: Member, status: Member['stream']['status'], why: str
   if (status === 'left' && member.rebirths > 0) return;
   const rejoins = status === 'left' && member.phase === 'rejoining';
   if (status === 'left' && !rejoins) {
-    const reason = member.fault ?? (why || 'it has left');
+    const reason = member.fault ?? member.host.diskFailure?.message ?? (why || 'it has left');
     emitStatus(member.stream, 'left', reason);
     finish(member, new NotAMember(member.group, reason));
     return;

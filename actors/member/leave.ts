@@ -59,8 +59,9 @@ function detach(member: Member): void {
  * Ends a member that has left or will never join. Calls nact's own stop and rejects everything that waits for the
  * member.
  */
-export function finish(member: Member, why: Error, status: 'left' | 'excluded' = 'left'): void {
+export function finish(member: Member, cause: Error, status: 'left' | 'excluded' = 'left'): void {
   if (member.phase === 'gone') return;
+  const why = cause instanceof NotAMember ? (member.host.diskFailure ?? cause) : cause;
   detach(member);
   member.phase = 'gone';
   member.gone = why;

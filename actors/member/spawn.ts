@@ -146,7 +146,7 @@ function spawnGroup(
   if (claimed?.includes(group) === false)
     throw new InvalidOption(`groups({ groups }) says that this node enters only ${claimed.join(', ')}: add '${group}'`);
   if (host.phase === 'leaving' || host.phase === 'left' || host.phase === 'refused') {
-    throw new NotAMember(group, 'the system has left its domain');
+    throw host.diskFailure ?? new NotAMember(group, 'the system has left its domain');
   }
   checkDurable(host, kind, group, props);
   const queueLengthMax = queueLengthMaxOf(host, props);

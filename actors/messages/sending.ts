@@ -116,9 +116,9 @@ export function sendMarker(member: Member): number {
 
 /** Throws if the member cannot send a multicast of this order now. */
 function checkReady(member: Member, order: Order): void {
-  const { outbox, group, phase } = member;
+  const { outbox, group, phase, host } = member;
   if (phase === 'gone') throw member.gone ?? new NotAMember(group, 'it has left');
-  if (phase === 'leaving') throw new NotAMember(group, member.fault ?? 'it is leaving');
+  if (phase === 'leaving') throw new NotAMember(group, member.fault ?? host.diskFailure?.message ?? 'it is leaving');
   refuseWedged(member);
   if (order !== member.order && member.settings.kind === 'replicated') checkFloor(member, order);
   if (outbox.last - outbox.accepted >= member.queueLengthMax) throw full(member);

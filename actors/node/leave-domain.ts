@@ -57,7 +57,7 @@ export function endHost(host: Host, error: Error | undefined): void {
   announceStop(host.system);
   host.phase = error ? 'refused' : 'left';
   host.runtime.cancel(host.timer);
-  const why = error?.message ?? 'the node left its domain';
+  const why = (error ?? host.diskFailure)?.message ?? 'the node left its domain';
   for (const member of [...host.successors.values(), ...host.members.values()]) {
     finish(member, error ?? new NotAMember(member.group, why));
   }

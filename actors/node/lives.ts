@@ -150,5 +150,6 @@ export function startVoting(host: Host): void {
 /** Ends a node that cannot keep its votes. To the others it looks like a crash. */
 export function stopForDisk(host: Host, error: Error): void {
   host.log.error(`${host.life.id} stops, because it cannot keep its votes: ${error.message}`);
+  host.diskFailure ??= error;
   endHost(host, error);
 }

@@ -20,6 +20,7 @@ export function stopNode(member: Member, error: Error): void {
   const { host, group, log, outbox } = member;
   if (member.phase === 'gone') return;
   log.error(`${host.life.id} stops, because it cannot keep '${group}' on disk: ${error.message}`);
+  host.diskFailure ??= error;
   member.fault = error.message;
   member.membership.discarding = true;
   tell(host, { kind: 'leave-group', group, abort: true });
