@@ -52,9 +52,32 @@ export function headOf(files: FileSystem, path: string): Head | undefined {
   return unlessGone(path, () => decodeHead(path, startOf(files, path)));
 }
 
+/** The paths of all logs and files of votes in these folders. */
+export function dataIn(folders: readonly Listing[]): string[] {
+  return folders.flatMap(({ path, names }) => names.filter(isData).map((name) => join(path, name)));
+}
+
 /** The paths of all files of votes in these folders. */
 export function votesIn(folders: readonly Listing[]): string[] {
   return folders.flatMap(({ path, names }) => names.filter(isVotes).map((name) => join(path, name)));
+}
+
+/**
+ * An error for each directory within this one that has folders of the domain's nodes, as after a copy that went one
+ * level too deep. Without a domain, any counts. What cannot be read does not count: `lost+found`, for example.
+ */
+export function nestedCopies(files: FileSystem, directory: string, domain: string | undefined): DiskFailed[] {
+  const isOfDomain = (file: string): boolean => {
+    const head = ifPossible(() => headOf(files, file));
+    return head !== undefined && head.domain === (domain ?? head.domain);
+  };
+  const why =
+    `it holds folders of nodes one level too deep, where no node of '${directory}' reads them; ` +
+    `to use their state, name it as the directory; otherwise move it out of '${directory}'`;
+  return guarded(directory, () => files.list(directory))
+    .map((name) => join(directory, name))
+    .filter((path) => dataIn(ifPossible(() => nodeFolders(files, path)) ?? []).some(isOfDomain))
+    .map((path) => new DiskFailed(path, why));
 }
 
 /** Throws unless a node of this domain and release can use all that the directory holds. Damage is found later. */
@@ -65,11 +88,13 @@ export function checkDirectory(files: FileSystem, directory: string, domain: str
   }
   guarded(directory, () => files.checkRights(directory));
   for (const folder of nodeFolders(files, directory)) {
-    const paths = folder.names.filter(isData).map((name) => join(folder.path, name));
+    const paths = dataIn([folder]);
     for (const path of [folder.path, ...paths]) unlessGone(path, () => files.checkRights(path));
     for (const path of paths) {
       const head = headOf(files, path);
       if (head) checkDomain(path, head, domain);
     }
   }
+  const [nested] = nestedCopies(files, directory, domain);
+  if (nested) throw nested;
 }

@@ -11,11 +11,11 @@ import { readVotes as decodeVotes, type Votes } from '../../lib/membership/resta
 import type { DomainState } from '../../lib/membership/state.js';
 import { Malformed } from '../../lib/wire/bytes.js';
 import type { Copy } from '../../lib/wire/durable-messages.js';
-import { headOf, isNodeFolder, nodeFolders, votesIn, type Listing } from '../disk/directory.js';
+import { dataIn, headOf, isNodeFolder, nestedCopies, nodeFolders, votesIn, type Listing } from '../disk/directory.js';
 import { damage, failure, guarded } from '../disk/failures.js';
 import { checkDomain, frameBytes, recordsOffset } from '../disk/format.js';
 import { readLog, type LogIdentity } from '../disk/log-reader.js';
-import { escapeName, isData, logName, parseLogName } from '../disk/names.js';
+import { escapeName, logName, parseLogName } from '../disk/names.js';
 import { systemFiles as files } from '../disk/system-files.js';
 import { readVotes } from '../disk/votes.js';
 import { DiskFailed } from '../types/disk-failed.js';
@@ -49,10 +49,13 @@ export async function survey(directory: string): Promise<Survey> {
   for (let tries = 1; ; tries += 1) {
     const found: Survey = { path, folders: foldersAt(path), domain: undefined, votes: [], logs: [], faults: [] };
     const paths = dataIn(found.folders);
-    if (paths.length === 0)
-      throw new DiskFailed(path, "it holds no votes and no logs; name a node's option directory, or a folder in it");
+    if (paths.length === 0) {
+      const why = "it holds no votes and no logs; give the path that the nodes have as their 'directory'";
+      throw nestedCopies(files, path, undefined)[0] ?? new DiskFailed(path, why);
+    }
     await checkFiles(found, paths);
     checkComplete(found, paths);
+    found.faults.push(...nestedCopies(files, path, found.domain));
     if (found.faults.length === 0 || tries === triesMax || dataIn(foldersAt(path)).join() === paths.join())
       return found;
   }
@@ -61,10 +64,6 @@ export async function survey(directory: string): Promise<Survey> {
 function foldersAt(path: string): Listing[] {
   const listing = { path, names: guarded(path, () => files.list(path)) };
   return isNodeFolder(files, listing) ? [listing] : nodeFolders(files, path);
-}
-
-function dataIn(folders: readonly Listing[]): string[] {
-  return folders.flatMap(({ path, names }) => names.filter(isData).map((name) => join(path, name)));
 }
 
 async function checkFiles(found: Survey, paths: readonly string[]): Promise<void> {

@@ -84,12 +84,15 @@ function linesOf(
       ].map((cell) => printable(String(cell))),
     );
   const head = ['group', 'position', 'view', 'members', 'snapshot', 'messages since', 'size', 'file'];
-  const view = lastView ? `last view ${lastView.number} with ${lastView.nodes.join(', ')}` : 'no view in the votes';
+  const view = lastView
+    ? `last view ${lastView.number} with ${lastView.nodes.join(', ')}`
+    : 'no file here says which nodes it had';
+  const noLogs = ok ? 'No group is kept here. Only groups with durable: true have a log.' : 'No log can be used.';
   const verdict = ok ? 'All records are whole.' : `Files that are damaged, missing or unusable: ${faults.length}.`;
   return [
     printable(`domain ${domain ?? '(unknown)'}: ${view}`),
     '',
-    ...(rows.length > 0 ? columns([head, ...rows], { right: new Set([1, 2, 4, 5, 6]) }) : ['There is no whole log.']),
+    ...(rows.length > 0 ? columns([head, ...rows], { right: new Set([1, 2, 4, 5, 6]) }) : [noLogs]),
     ...setAside.map((file) => printable(`${relative(path, file)} was set aside; no node uses it.`)),
     '',
     paintFor(process.stdout)(ok ? 'good' : 'bad', verdict),

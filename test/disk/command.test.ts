@@ -97,11 +97,18 @@ test('damaged and missing files are named, and the status is 1', async (t) => {
   t.regex((await survey(join(folder, 'b'))).faults.join(), /logs, but no votes/);
 });
 
+test('a second copy within the first is a fault', async (t) => {
+  const { folder } = stageOf(t);
+  for (const to of [folder, join(folder, 'My data')]) cpSync(directory, to, { recursive: true });
+  t.regex((await survey(folder)).faults.join(), /My data': .*one level too deep/);
+});
+
 test('wrong arguments get an error with the remedy', async (t) => {
   await t.throwsAsync(linesOf(directory, '--group', 'tea'), { message: /status 1: .*give --group one of 'stock'/ });
   await t.throwsAsync(linesOf(directory, '--messages'), { message: /status 2: .*works only with --group/ });
   await t.throwsAsync(survey(join(directory, 'nowhere')), { message: /does not exist; correct the path/ });
-  await t.throwsAsync(survey(stage.folder), { message: /holds no votes and no logs/ });
+  await t.throwsAsync(survey(stageOf(t).folder), { message: /holds no votes and no logs/ });
+  await t.throwsAsync(survey(stage.folder), { message: /data': .*one level too deep/ });
   await t.throwsAsync(loadFunctions(moduleOf('shop'), 'f', []), { message: /give --export one of apply, onView/ });
   await t.throwsAsync(loadFunctions('nowhere.js', 'f', []), { message: /there is no module 'nowhere.js'/ });
 });

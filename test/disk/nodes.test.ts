@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
 import { markOffsets, recordsOffset } from '../../actors/disk/format.js';
-import { DiskFailed, leaveDomain } from '../../actors/index.js';
+import { DiskFailed, leaveDomain, read, spawnReplicated } from '../../actors/index.js';
 import { crc32 } from '../../transport/sealing/crc32.js';
 import { run } from '../harness/commands.js';
 import { stageOf } from '../harness/stage.js';
@@ -58,6 +58,17 @@ test.serial('damage to the only log stops the node with file, offset and remedy,
   await Promise.all(tries);
 });
 
+test.serial('the other members of a node that stops for one log name that log', async (t) => {
+  const { directory, copyWith } = await killedShops(t, ['a']);
+  const node = startShop(copyWith(logIn(directory), new Uint8Array()), 'a');
+  const spawnOther = () => spawnReplicated(node.system, (sum: number) => sum, 'other', { initialState: 0 });
+  const other = spawnOther();
+  const error = await t.throwsAsync(node.state(), { instanceOf: DiskFailed });
+  t.throws(spawnOther, { is: error });
+  await leaveDomain(node.system);
+  await t.throwsAsync(read(other, String), { is: error });
+});
+
 test.serial('a log that is put back after such a stop brings the state back', async (t) => {
   const { directory, expected } = await killedShops(t, ['a']);
   const log = logIn(directory);
@@ -86,6 +97,8 @@ test('a directory that cannot be used gives a clear error at start, and nothing 
   newer.writeUInt16LE(2, 14);
   newer.writeUInt32LE(crc32(newer.subarray(12, newer.readUInt16LE(12))), 8);
   const ofNewer = copyWith(logIn(directory), newer);
+  const twice = `${directory}-twice`;
+  for (const to of [twice, join(twice, 'data')]) cpSync(directory, to, { recursive: true });
   const before = hashesIn(join(directory, '..'));
   for (const [path, domain, message] of [
     [ofNewer, 'shop', /newer format 2.*upgrade nact-groups/],
@@ -93,10 +106,13 @@ test('a directory that cannot be used gives a clear error at start, and nothing 
     [logIn(directory), 'shop', /not a directory/],
     [join(logIn(directory), 'below'), 'shop', /not a directory/],
     [join(directory, 'a'), 'shop', /folder of one node; name the directory above/],
+    [join(directory, '..'), 'shop', /data': .*one level too deep.*name it as the directory/],
+    [twice, 'shop', /twice.data': .*one level too deep/],
   ] as const) {
     await t.throwsAsync(stateIn(path, 'z', domain), { instanceOf: DiskFailed, message });
   }
   t.deepEqual(hashesIn(join(directory, '..')), before);
+  t.like(await stateIn(join(directory, '..'), 'z', 'bank'), { sales: 0 }, 'another domain may lie further down');
 });
 
 test.serial('a directory without rights gives a clear error at start', async (t) => {
