@@ -97,7 +97,7 @@ Commands on standard input, one a line:
   burn MS                       block the event loop for this long
   stop                          stop all running sends
   stat                          print counters
-  exit                          leave the domain and end
+  exit                          wait up to 10 s for earlier commands, leave the domain and end
 
 With --directory, all messages go in total order, and send, say and set are done when all members have them on disk.
 A line 'waiting' names the nodes for which a restart waits, and what force would give up.`;

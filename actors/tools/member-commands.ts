@@ -3,13 +3,15 @@ import { domain, explain, leave, multicast, read, type Order } from '../index.js
 import { errorText } from './error-text.js';
 import { runAsk, parseAsk, type AskResult } from './member-ask.js';
 import { runSend, parseSend, type SendResult } from './member-send.js';
-import { spawnMember, exit, type Session } from './member-session.js';
+import { spawnMember, drain, exit, type Session } from './member-session.js';
 import { stateDigest } from './member-state.js';
 
 /** Runs the command in a line of input, and prints its result. */
 export async function run(session: Session, line: string): Promise<void> {
   const [command = '', ...words] = line.split(/\s+/);
   const rest = line.slice(command.length).trim();
+  // a command after `exit` must not overtake it
+  if (session.drained) await session.drained;
   try {
     const result = await execute(session, command, words, rest);
     if (result) session.print({ event: 'done', command, ok: true, ...result });
@@ -75,6 +77,7 @@ async function execute(session: Session, command: string, words: string[], rest:
       return { ...standing, ...own.statistics(), keys: own.keys.ids, own: { queued, unstable, mailbox }, waiting };
     }
     case 'exit':
+      await (session.drained ??= drain(session));
       session.print({ event: 'done', command, ok: true });
       await exit(session);
       return undefined;

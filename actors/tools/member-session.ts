@@ -1,4 +1,5 @@
 /** The member that `nact-groups member` runs: its start, its leave, and the events that it prints. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { start } from 'nact';
 import { domain, explain, leaveDomain, spawnReplicated, status, views, type GroupRef } from '../index.js';
 import { errorText } from './error-text.js';
@@ -21,6 +22,9 @@ export interface MemberCommand extends NodeFlags {
 /** After so many milliseconds a graceful leave is given up. */
 const leaveMillisMax = 15_000;
 
+/** How long the command `exit` waits for earlier commands, in milliseconds. Without a quorum they may never end. */
+const drainMillisMax = 10_000;
+
 /** A running member. */
 export interface Session {
   readonly options: MemberCommand;
@@ -30,6 +34,8 @@ export interface Session {
   slow: number;
   /** True once the member was told to exit. */
   exiting: boolean;
+  /** Set by the command `exit`. Resolves when the commands before it have had their time. */
+  drained?: Promise<unknown>;
   hasFailed: boolean;
   /** Functions that end running sends. */
   readonly stops: Set<() => void>;
@@ -91,6 +97,12 @@ export function fail(session: Session, error: unknown): void {
   if (!session.hasFailed) process.stderr.write(`error: ${errorText(error)}\n`);
   session.hasFailed = true;
   session.end(1);
+}
+
+/** Ends running sends, and waits a limited time for the commands so far. */
+export function drain({ stops, running }: Session): Promise<unknown> {
+  for (const stop of stops) stop();
+  return Promise.race([Promise.all(running), sleep(drainMillisMax)]);
 }
 
 /** Leaves the domain and ends the command. */

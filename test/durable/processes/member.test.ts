@@ -30,6 +30,12 @@ test.serial('a restarted member names the node that it waits for, and force brin
     again.events.some(({ event }) => event === 'say'),
     'recovery prints no old texts',
   );
+
+  again.command('exit');
+  await again.exited;
+  const script = start('b');
+  const [got, , late] = await Promise.all(['get color', 'exit', 'set color red'].map((line) => script.run(line)));
+  t.like([got, late], [{ value: 'green' }, { ok: false }], 'exit waits for earlier commands only');
 });
 
 test.serial('a member ends with an error if its directory vanishes, or cannot be used', async (t) => {
