@@ -69,11 +69,17 @@ function isRef(where: object): where is Ref<never> {
 
 function sharedNode(options: GroupsOptions): Shared {
   const { domain } = options;
+  const misplaced = mapOptionNames.find((key) => Object.hasOwn(options, key));
+  if (misplaced !== undefined) {
+    throw new InvalidOption(`'${misplaced}' is no option of the node: give it to a store in its second argument`);
+  }
   const node = nodes.get(domain) ?? { system: start(groups(options)), options: { ...options }, leases: new Set() };
   nodes.set(domain, node);
   const keys = Object.keys(options) as (keyof GroupsOptions)[];
   const other = keys.find((key) => !isDeepStrictEqual(options[key], node.options[key]));
   if (other === undefined) return node;
+  // names an unknown key. Without their values, the options cannot fail for what only the first adapter has given
+  groups({ ...Object.fromEntries(keys.map((key) => [key, undefined])), domain, name: domain });
   throw new InvalidOption(
     `an earlier adapter has joined domain '${domain}' with another '${other}': give all adapters the same options object`,
   );

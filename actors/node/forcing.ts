@@ -28,7 +28,9 @@ export function forceOn(host: Host, nodes: readonly string[]): Promise<void> {
   });
   const forcing = { ...unwatched(), timer };
   host.forcing = forcing;
-  host.log.error(`an operator continues domain '${host.options.domain}' without a quorum, with ${names.join(', ')}`);
+  host.log.warn(
+    `an operator asks to continue domain '${host.options.domain}' without a quorum, with ${names.join(', ')}`,
+  );
   tell(host, { kind: 'force', nodes: names });
   return forcing.promise;
 }

@@ -136,7 +136,7 @@ export function noteObstacle(node: Node, group: Group, obstacle: Obstacle | null
   keeping.warnAt = node.now + restartToldEvery;
   const remedy =
     obstacle.missing.length > 0
-      ? `${startThem}. If one runs already, let it spawn the group`
+      ? `${startThem}. If one runs already, let it spawn the group. If their logs are lost, restore a backup`
       : 'Start a node that has one, or restore a backup';
   log(node, 'warn', `'${group.name}' waits for ${spellWait(resumeWait(node, obstacle))}. ${remedy}`, {
     group: group.name,

@@ -19,7 +19,7 @@ import { membershipIn, nodeByIncarnation, sameSettings } from './state.js';
 import type { Change, DomainState, GroupSettings, NodeInfo } from './state.js';
 import { reasonOf } from './authorizing.js';
 import { encodeUtf8 } from '../wire/utf8.js';
-import { codecOf, durableMark } from './restart/marks.js';
+import { codecOf, durableMark, isDurable } from './restart/marks.js';
 
 /**
  * Wants to be in a group. If this node is still in the group from a previous life, that life ends first. So does a life
@@ -108,9 +108,16 @@ function refuseDifferentSettings(m: Membership, state: DomainState, out: Outputs
     out.push({
       kind: 'group-refused',
       group,
-      why: `the group is ${spell(agreed)}, this member wants ${spell(settings)}`,
+      why: `the group is ${spell(agreed)}, this member wants ${spell(settings)}${durableRemedy(agreed, settings)}`,
     });
   }
+}
+
+function durableRemedy(agreed: GroupSettings, wanted: GroupSettings): string {
+  if (isDurable(agreed) === isDurable(wanted)) return '';
+  return isDurable(agreed)
+    ? '; give all members durable: true'
+    : '; leave out durable: true here, or use a new group in which all members have it';
 }
 
 function spell({ kind, order, codec }: GroupSettings): string {

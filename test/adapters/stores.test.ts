@@ -33,6 +33,8 @@ test.serial('adapters share one node, which leaves with the last of them', async
   const counts = new RateLimitStore({ domain: 'd' });
   const refused = (message: RegExp) => ({ instanceOf: InvalidOption, message });
   t.throws(() => new KeyvStore({ domain: 'd', rekey: true }), refused(/another 'rekey'/));
+  t.throws(() => new KeyvStore({ domain: 'd', durable: true } as never), refused(/'durable'.*second argument/));
+  t.throws(() => new KeyvStore({ domain: 'd', dir: 'x' } as never), refused(/no option 'dir'.*directory/));
   t.throws(() => new KeyvStore('redis://localhost' as never), refused(/{ domain: 'name' }.*redis:/));
   t.throws(() => new SessionStore({ domain: 'd' }, { ttl: -1 }), refused(/ttl .*-1/));
   t.throws(() => new RateLimitStore({ domain: 'd' }, { prefix: 'x' } as never), refused(/'prefix'.*name/));

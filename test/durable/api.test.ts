@@ -78,7 +78,10 @@ for (const nodes of [1, 2]) {
     const shop = await open(t, nodes);
     await shop.until(leave(shop.node('a').actors));
     const other = spawnReplicated(shop.node('a').system, append, 'lines', { initialState: [] });
-    await t.throwsAsync(shop.until(read(other, String)), { instanceOf: GroupRefused, message: /durable/ });
+    await t.throwsAsync(shop.until(read(other, String)), {
+      instanceOf: GroupRefused,
+      message: /give all members durable: true/,
+    });
   });
 }
 

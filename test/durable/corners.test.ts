@@ -34,7 +34,7 @@ scenario('P4: a log that an operator has given up never wins again', { nodes: 'a
   cluster.domain.losePower();
   cluster.domain.disk('c').syncDelay = [50, 50];
   await cluster.bringUp('a', 'b', 'c');
-  t.regex(cluster.domain.log.join('\n'), /a warn 'g' goes on without a log, which is now/);
+  t.regex(cluster.domain.log.join('\n'), /a warn 'g' has set a log of another history aside as .* only copy/);
 });
 
 for (const [stranger, what] of [

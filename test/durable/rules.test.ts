@@ -167,7 +167,7 @@ scenario('P10: the older history wins over a larger domain', { nodes: 'a' }, asy
   cluster.start('b', 'c');
   await cluster.domain.expectConverged();
   await cluster.bringUp('a');
-  t.regex(cluster.domain.log.join('\n'), /b warn 'g' goes on without a log, which is now/);
+  t.regex(cluster.domain.log.join('\n'), /b warn 'g' has set a log of another history aside as .* still durable/);
 });
 
 scenario('P10: no state replaces the log of an older history', { nodes: 'a' }, async (t, cluster) => {

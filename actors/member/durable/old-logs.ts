@@ -115,7 +115,11 @@ export function removeOldLogs({ log, group }: Member, journal: Journal): void {
     for (const { file, found, cursor } of useless) {
       const generation = found.copy?.history.generation ?? Infinity;
       if (found.isDamaged || (found.copy && !leadsTo(found.copy.history, history))) {
-        log.warn(`'${group}' goes on without a log, which is now ${await file.setAside()}; you can delete it`);
+        const what = found.isDamaged ? 'a damaged log' : 'a log of another history';
+        log.warn(
+          `'${group}' has set ${what} aside as ${await file.setAside()}, and is still durable. That file may be ` +
+            'the only copy of some confirmed messages: keep it until you know that the state lacks nothing',
+        );
       } else if (generation < history.generation && cursor.durable > history.resumedAt) {
         const lost = `positions ${history.resumedAt + 1} to ${cursor.durable}`;
         log.error(
