@@ -86,8 +86,7 @@ function read(bytes: Uint8Array, length: number, refCodec: RefCodec, reader: Rea
     // the type declarations lack the parameter `end`
     const { decoder } = reader as { decoder: { decode(bytes: Uint8Array, end: number): unknown } };
     if (buffers === undefined || refCodec.bytesOnly) return decoder.decode(bytes, length);
-    const tagged = withTags(bytes, length, buffers);
-    return decoder.decode(tagged, tagged.length);
+    return decoder.decode(withTags(bytes, length, buffers), length + tagBytes * buffers.length);
   } catch (error) {
     throw error instanceof NotDecodable
       ? error
@@ -130,19 +129,22 @@ revive(Tag.negativeBigInt, isBytes, (bytes) => -1n - magnitude(bytes));
 const bufferTag = 40_107;
 revive(bufferTag, isBytes, ({ buffer, byteOffset, length }) => Buffer.from(buffer, byteOffset, length));
 
-/** A copy of the bytes with a tag before each item that begins at one of these places. */
+const tagBytes = 3;
+
+/** The bytes with a tag before each item that begins at one of these places. Short values stay in the scratch array. */
 function withTags(bytes: Uint8Array, length: number, places: readonly number[]): Uint8Array {
-  const tagged = new Uint8Array(length + 3 * places.length);
-  let from = 0;
-  let to = 0;
-  for (const place of places) {
-    tagged.set(bytes.subarray(from, place), to);
-    to += place - from;
-    tagged.set([0xd9, bufferTag >> 8, bufferTag & 0xff], to);
-    to += 3;
-    from = place;
+  const needed = length + tagBytes * places.length;
+  const tagged = bytes === scratch && needed <= scratch.length ? scratch : new Uint8Array(needed);
+  if (tagged !== bytes) tagged.set(bytes.subarray(0, length));
+  for (let i = places.length - 1, end = length; i >= 0; i--) {
+    const place = places[i] as number;
+    const at = place + tagBytes * i;
+    tagged.copyWithin(at + tagBytes, place, end);
+    tagged[at] = 0xd9;
+    tagged[at + 1] = bufferTag >> 8;
+    tagged[at + 2] = bufferTag & 0xff;
+    end = place;
   }
-  tagged.set(bytes.subarray(from, length), to);
   return tagged;
 }
 

@@ -56,7 +56,7 @@ export function encodeWith(table: StructureTable, value: unknown, refs: RefCodec
 
 /** Like {@link decodeValue}, also for the results of {@link encodeWith}. Throws {@link NotDecodable}. */
 export function decodeWith(table: StructureTable, bytes: Uint8Array, refs: RefCodec): unknown {
-  const [first] = bytes;
+  const first = bytes[0];
   if (first !== Marker.record && first !== Marker.records) return decodeValue(bytes, refs);
   const cursor = { bytes, at: 1 };
   const epoch = readVarint(cursor);
