@@ -13,9 +13,13 @@ import { trace, type Node } from '../state/node.js';
 import type { View } from '../state/view.js';
 
 /** Notes multicasts that the runner is about to write. */
-export function noteUnsynced(keeping: Keeping, { payloadBytes, fromRank, view, message, count }: Deliveries): void {
+export function noteUnsynced(
+  keeping: Keeping,
+  { payloadBytes, fromRank, view, message, count, position, request }: Deliveries,
+): void {
   keeping.unsyncedBytes += payloadBytes;
   if (fromRank === view.rank) keeping.ownDelivered = message + count - 1;
+  if (fromRank !== view.rank || request !== null) keeping.awaited = position + count - 1;
 }
 
 /** This member's own disk has come further. */
@@ -26,8 +30,11 @@ export function takeSynced(node: Node, group: Group, { view, position, bytes }: 
   keeping.syncedView = view;
   node.dirty.add(group);
   if (view !== current.view.id) return;
+  const before = keeping.synced[current.rank] as number;
   keeping.synced[current.rank] = position + 1;
-  if (current.size > 1) current.ackNow = true;
+  // news of this member's own multicasts can wait a moment for its next frame
+  if (current.size > 1 && before <= keeping.awaited) current.ackNow = true;
+  else if (current.size > 1) current.owesSynced = true;
 }
 
 /** Another member says how far it has synced in the current view. */

@@ -58,7 +58,7 @@ function rowOf(node: Node, group: Group, state: ViewState, lagging: readonly Ran
  * acknowledgement.
  */
 export function acknowledge(node: Node, group: Group, state: ViewState): void {
-  let owed = isPaused(node, group) !== state.pausedSent;
+  let owed = state.owesSynced || isPaused(node, group) !== state.pausedSent;
   let isMuch = false;
   for (let rank = 0; rank < state.size; rank++) {
     owed ||= state.stability.received(state.rank, rank) !== state.rowSent[rank];

@@ -39,6 +39,7 @@ export function noteRowSent(state: ViewState): void {
   state.bytesSinceRow.fill(0);
   state.ackAt = Infinity;
   state.ackNow = false;
+  state.owesSynced = false;
 }
 
 /** A window as it stands in a frame's flags, rounded down. */

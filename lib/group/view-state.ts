@@ -39,6 +39,7 @@ export function createViewState(view: View, info: ViewInfo, rank: Rank, arena: A
     receivedAt: -Infinity,
     ackAt: Infinity,
     ackNow: false,
+    owesSynced: false,
     rowAsked: false,
     askedInVain: new Set(),
     paused: new Uint8Array(size),

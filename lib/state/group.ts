@@ -132,6 +132,8 @@ export interface ViewState {
   owesSince: Millis;
   ackAt: Millis;
   ackNow: boolean;
+  /** True if this member's disk has come further since its last frame or row. */
+  owesSynced: boolean;
   /** Another member has asked for this member's row. Earlier rows may be lost, so this member sends the whole row again. */
   rowAsked: boolean;
   /** Members that multicasts may not reach: this member sends them its row by other ways as well. */

@@ -36,6 +36,8 @@ export interface Keeping {
   durable: Position;
   /** The last multicast of this member that it has delivered. */
   ownDelivered: MessageNumber;
+  /** The last position whose sender or client waits for this member's disk. */
+  awaited: Position;
   /** The position that has to be durable before this member leaves; null while it has more to send. */
   leavesAt: Position | null;
   readonly answers: Queue<HeldAnswer>;
@@ -57,6 +59,7 @@ export function createKeeping(lastMessage: MessageNumber): Keeping {
     durableView: 0,
     durable: 0,
     ownDelivered: lastMessage,
+    awaited: 0,
     leavesAt: null,
     answers: new Queue(),
     lastChunks: [],
