@@ -1,7 +1,7 @@
 /** What the objects that users get have in common: options, calls with a signal and a timeout, and their end. */
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
-import { environment, type Environment, type Explanation, NotAMember } from '../../index.js';
+import { environment, type Environment, type Explanation, NotAMember, DiskFailed } from '../../index.js';
 import { checkChoice, checkName, invalid } from '../base/checks.js';
 import { ToolFull } from '../base/errors.js';
 import type { Tool, ToolOptions, ToolStatus, WaitOptions } from '../base/types.js';
@@ -185,6 +185,7 @@ export class Handle<M extends Machine> implements Tool {
   protected async settled(): Promise<void> {}
 
   #closed(): Error {
+    if (this.link.over instanceof DiskFailed) return this.link.over;
     return new NotAMember(this.link.group, `${this.title} is closed, or its parent has stopped; open it again`);
   }
 
