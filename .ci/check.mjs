@@ -166,8 +166,7 @@ async function checkAll() {
   const beside = [checks([lint, format, importRules, ...others, dependencies]), ava(computing, env, yielding)];
   // the trials compare measured figures with limits, so only work that yields runs beside them
   await ava(trials, env);
-  await ava(realTime, env);
-  await Promise.all([check(...installed), ...beside]);
+  await Promise.all([ava(realTime, env), check(...installed), ...beside]);
 }
 
 mkdirSync('dist', { recursive: true });

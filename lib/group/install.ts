@@ -6,10 +6,9 @@
  * multicasts in the same order and ends at the same position. A member that does not has met a bug and stops.
  */
 import { type Node, log, trace } from '../state/node.js';
-import type { MemberInfo, ViewInfo } from '../events.js';
+import type { ViewInfo } from '../events.js';
 import type { DomainId, Position } from '../ids.js';
 import { assert, must } from '../assert.js';
-import { nameOf } from '../ids.js';
 import type { GroupMember, LeaveCause } from '../membership/state.js';
 import { deliverRest } from './delivery.js';
 import type { InstallRecord } from '../wire/flush-messages.js';

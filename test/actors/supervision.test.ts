@@ -201,7 +201,8 @@ test.serial(
       dispatch(a, 1);
       const asked = ask(a, 13, { replies: 'all', timeout: 60_000 });
       await t.throwsAsync(asked, { instanceOf: AskFailed, message: /its function threw: thirteen/ });
-      const queried = query(b as Ref<number>, () => 13, 60_000);
+      // nact's timer keeps the process alive for this long
+      const queried = query(b as Ref<number>, () => 13, 10_000);
       await t.throwsAsync(queried, { instanceOf: AskFailed, message: /its function threw: thirteen/ });
       await multicast(b, 2).stable;
       const c = spawnReplicated(system(t, hub, `c-${group}`, { logger, domain: group }), f, group, {

@@ -8,9 +8,9 @@ import { apply, copy, emptyBoard } from '../../actors/tools/demo-board.js';
 import { builtInFunction, loadFunctions } from '../../actors/tools/disk-functions.js';
 import { jsonPieces } from '../../actors/tools/disk-json.js';
 import { survey } from '../../actors/tools/disk-survey.js';
-import { runCli } from '../harness/commands.js';
+import { runCli, run } from '../harness/commands.js';
 import { isActive, startMember } from '../harness/member-process.js';
-import { openStage, stageOf } from '../harness/stage.js';
+import { openStage, stageOf, cli } from '../harness/stage.js';
 import { system } from '../harness/systems.js';
 import { freshDomain } from '../harness/waiting.js';
 import { flipped, hashesIn } from './folders.js';
@@ -29,7 +29,8 @@ test.after('no byte has changed', (t) => {
 });
 
 async function linesOf(...args: readonly string[]): Promise<{ event: string; value: unknown }[]> {
-  const { code, stdout, stderr } = await runCli('disk', ...args);
+  // not from the bundle, which cannot load a user's module
+  const { code, stdout, stderr } = await run(process.execPath, [cli, 'disk', ...args]);
   if (code !== 0 || stderr !== '') throw new Error(`status ${code}: ${stderr}`);
   return stdout
     .trimEnd()
