@@ -7,6 +7,7 @@ import { leaveDomain } from '../../../actors/index.js';
 import { survey } from '../../../actors/tools/disk-survey.js';
 import { root, stageOf } from '../../harness/stage.js';
 import { salesOf, sell, startShop, stateIn } from '../shops.js';
+import { useTools } from './tools.js';
 
 const here = join(root, 'test/disk/kept');
 
@@ -24,5 +25,8 @@ for (const archive of readdirSync(here).filter((name) => name.endsWith('.tar.gz'
     t.deepEqual((await node.state()).views, ['a', 'ab', 'abc', 'z']);
     await leaveDomain(node.system);
     t.is((await stateIn(directory)).sales, state.sales + 1);
+    const { entries, ...counts } = await useTools(join(folder, 'tools'), 'c');
+    t.deepEqual(Object.fromEntries(entries), { a: { tea: 'a' }, b: { tea: 'b' }, c: { tea: 'c' }, starts: 3 });
+    t.deepEqual(counts, { waiting: 3, used: 3 });
   });
 }

@@ -7,12 +7,16 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { openStage, root } from '../../harness/stage.js';
 import { salesOf, writeShops } from '../shops.js';
+import { useTools } from './tools.js';
 
 const [name] = process.argv.slice(2);
 if (name === undefined) throw new Error('give the name of the archive, such as format-2');
 const stage = openStage('kept');
 const state = await writeShops(join(stage.folder, 'data'), ['a', 'b', 'c']);
 writeFileSync(join(stage.folder, 'state.json'), JSON.stringify(salesOf(state)));
-const archive = execFileSync('tar', ['-czf', '-', 'data', 'state.json'], { cwd: stage.folder });
+// the first use ends up in the snapshots, the second in the messages
+await useTools(join(stage.folder, 'running'), 'a');
+await useTools(join(stage.folder, 'running'), 'b', join(stage.folder, 'tools'));
+const archive = execFileSync('tar', ['-czf', '-', 'data', 'tools', 'state.json'], { cwd: stage.folder });
 stage.clear(false);
 writeFileSync(join(root, 'test/disk/kept', `${name}.tar.gz`), archive, { flag: 'wx' });
