@@ -20,7 +20,7 @@ const system = start(groups({ domain: process.env['DOMAIN'] ?? 'search', name })
 
 const end = new AbortController();
 process.once('SIGTERM', () => end.abort());
-const ended = once(end.signal, 'abort');
+const ended = once(end.signal, 'abort').then(() => undefined);
 
 const search = spawnReplicated(
   system,
@@ -51,11 +51,15 @@ function next({ done }: Search): number | undefined {
 }
 
 while (!end.signal.aborted) {
-  const { piece, left, found } = await read(search, (state) => ({
+  const reading = read(search, (state) => ({
     piece: next(state),
     left: all.length - state.done.size,
     found: state.found,
   }));
+  // a read waits for the state, which never comes to a joiner that is cut off
+  const now = await Promise.race([reading, ended]);
+  if (now === undefined) break;
+  const { piece, left, found } = now;
   if (left === 0) {
     console.log(`found: ${[...found].sort((a, b) => a - b).join(' ')}`);
     // stay, so that later members get the result

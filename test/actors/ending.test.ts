@@ -17,7 +17,7 @@ const dockerMillis = 10_000;
 
 /** Stops a program. Resolves with how many milliseconds that took, to the end of the process. */
 async function millisToEnd({ child }: Running, signal: NodeJS.Signals): Promise<number> {
-  const ended = once(child, 'exit');
+  const ended = once(child, 'exit', { signal: AbortSignal.timeout(3 * dockerMillis) });
   const from = performance.now();
   child.kill(signal);
   await ended;
