@@ -83,6 +83,8 @@ scenario('P5: a log with another order is not continued', { nodes: 'a b c', ball
   cluster.domain.heal();
   await cluster.bringUp('a');
   t.is(cluster.domain.check().contaminated.length, 1);
+  // the checksum of the state would repair it, but only after the wrong log was on disk
+  t.notRegex(cluster.domain.log.join('\n'), /fetches the whole state/);
 });
 
 scenario('P6: a process of any name takes over all folders', { nodes: 'a1 a2 a3' }, async (t, cluster) => {
