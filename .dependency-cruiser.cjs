@@ -34,7 +34,7 @@ module.exports = {
     ...upwards('actors', ['types', 'disk', 'codec', 'queues', 'host', 'messages', 'member', 'node', 'inspector', '.']),
     ...upwards('lib', [
       ...['wire', 'membership', 'keying', 'trace', 'links', 'multicasts'],
-      ...['state', 'letters', 'requests', 'durable', 'group', 'looking', 'node'],
+      ...['state', 'letters', 'requests', 'durable', 'group', 'looking', 'node', 'sides'],
     ]),
     {
       name: 'lib-words-below-rooms',

@@ -22,6 +22,7 @@ import { InvalidOption, NotAMember } from './types/errors.js';
 import type { GroupRef } from './types/group-ref.js';
 import type { MulticastOptions, Receipt } from './types/multicasts.js';
 import type { ReadContext, ReadOptions } from './types/reading.js';
+import { coreOf } from '../lib/state/node.js';
 
 /**
  * Sends a message to the whole group, including the member on this node. If the ref comes from {@link groupRef}, the
@@ -165,7 +166,7 @@ export function flush(ref: GroupRef<never>): Promise<void> {
   flushes.set(flushesBegun, done);
   const event = { kind: 'flush', group, token: flushesBegun } as const;
   // a member that is not in its group yet holds events back: the flush keeps its place behind them
-  if (member.phase === 'waiting' || member.phase === 'rejoining') member.held.push(event);
+  if (member.phase === 'waiting' || member.phase === 'rejoining' || member.merging?.isHolding) member.held.push(event);
   else tell(host, event);
   return done.promise;
 }
@@ -200,16 +201,17 @@ export function leave(ref: GroupRef<never>): Promise<void> {
 export function explain(ref: GroupRef<never>): Explanation {
   const member = memberOf(ref);
   const { outbox, stream, host } = member;
+  const core = host.life.core && coreOf(host.life.core, member.group);
   const queued = outbox.last - outbox.accepted;
   const unstable = outbox.accepted - outbox.stable;
   // the core already counts these as stable; the member's actor has not been told yet
-  const received = Math.max((host.life.core?.groups.get(member.group)?.stableMessage ?? 0) - outbox.stable, 0);
+  const received = Math.max((core?.groups.get(member.group)?.stableMessage ?? 0) - outbox.stable, 0);
   const mailbox = member.mailbox.length;
   const waiting: string[] = [];
   if (host.phase === 'opening') waiting.push('the transport is not open yet');
   const obstacle = host.life.rekeying?.obstacle ?? null;
   if (obstacle !== null) waiting.push(obstacle);
-  for (const { what, who, millis } of host.life.core ? explainCore(host.life.core, member.group) : []) {
+  for (const { what, who, millis } of core ? explainCore(core, member.group) : []) {
     const seconds = Math.floor(millis / 1000);
     waiting.push(`${what}: ${who.join(', ')}${seconds > 0 ? `, for ${seconds} s` : ''}`);
   }

@@ -131,6 +131,8 @@ export interface FoundLog {
 export type DurableItem =
   /** Look at the group's logs, and begin one for this life. A `logs` event is the answer. */
   | { readonly kind: 'survey'; readonly domain: DomainId; readonly isFirst: boolean }
+  /** The last item of a membership in a divisible group. The actor keeps its state for a merge, and joins anew. */
+  | { readonly kind: 'homecoming'; readonly why: string }
   /** The logs of these lives are damaged, and no other log has their state. */
   | { readonly kind: 'irreplaceable'; readonly lives: readonly Incarnation[] }
   /** In place of `found`: the group goes on from the end of this log of the member. */

@@ -481,3 +481,15 @@ export const resumeToldAfter = 2000;
 export const timeoutsToHearNeighbour = 8;
 /** A node that waits looks this often for folders of processes that have died, in milliseconds. */
 export const inheritEvery = 300;
+
+/** Foundings of which a node remembers that it has parted from them. No packet of an older one is still under way. */
+export const partingsMax = 256;
+
+/** Bytes of the states that a member brings back from a side. Every member holds them in memory during the merge. */
+export const carriedBytesMax = 512 * 1024 * 1024;
+
+/** Senders and sides that a divisible group remembers as parts of its state. */
+export const ancestorsMax = 4096;
+
+/** Lost members that the view of a divisible group names, the latest ones. */
+export const missingMax = 128;

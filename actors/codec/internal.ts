@@ -18,6 +18,8 @@ export const kindVerdict = 4;
 const kindMessage = 2;
 /** A user's message with its trace: see trace-context.ts. */
 export const kindTraced = 5;
+/** The states that a member brings back from its side of a cut: see member/merging/. */
+export const kindCarried = 6;
 
 /** A payload for members. */
 export function internal(kind: number, body: Uint8Array): Uint8Array {

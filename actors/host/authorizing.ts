@@ -28,7 +28,10 @@ export function authorizeFor(host: Host): Authorize {
 /** The reason to refuse a request from a node that is not a member of the group; null to let it in. */
 export function objectionTo(host: Host, group: string, client: string): string | null {
   if (host.options.authorize === undefined) return null;
-  const found = host.life.domain?.nodes.find(({ id }) => id === client);
+  const { core, domain } = host.life;
+  const found = [...(domain?.nodes ?? []), ...(core?.cut.side?.core.domain?.nodes ?? [])].find(
+    ({ id }) => id === client,
+  );
   if (found === undefined) return 'its node is not in the domain';
   const { name, id, address } = found;
   const claims = claimsFrom(found.metadata) ?? { metadata: {}, groups: undefined };

@@ -28,6 +28,7 @@ import type { GroupStream } from './observables.js';
 import type { ResolvedOptions } from './options.js';
 import type { Runtime, Timer } from './runtime.js';
 import type { Disk } from './journal.js';
+import type { Merging } from './merging.js';
 
 /** A `query` to an actor of another node that waits for its answer. */
 export interface RemoteQuery {
@@ -258,6 +259,8 @@ export interface Member {
   /** True if the member keeps the state on disk: see member/durable/. */
   readonly isDurable: boolean;
   readonly snapshotEvery: number | undefined;
+  /** Set if the group goes on at both sides of a cut: see member/merging/. */
+  readonly merging: Merging | undefined;
   membership: Membership;
   /** The member's state before the node's present life. Set until the member has a state again. */
   former: Former | undefined;
@@ -331,3 +334,8 @@ export function wake(host: Host): void {
 }
 
 const wakeUp = { type: 'wake' } as const;
+
+/** True if what the member sends goes to the core at once. Otherwise it waits in `held`. */
+export function isSending({ phase, merging }: Member): boolean {
+  return phase === 'member' && merging?.isHolding !== true;
+}

@@ -10,6 +10,7 @@ import type { Feed } from '../codec/feed.js';
 import type { SnapshotDecoder } from '../codec/snapshot.js';
 import { createTable, type StructureTable } from '../codec/structures.js';
 import type { Member as ViewMember, View } from '../types/views.js';
+import type { Ancestry } from './merging.js';
 
 /** One stay of a member in its group. */
 export interface Membership {
@@ -39,6 +40,8 @@ export interface Membership {
   /** The shapes of objects in the group's messages; undefined if the user gave the group a codec. */
   readonly structures: StructureTable | undefined;
   readonly comparing: Comparing;
+  /** Only in a group that goes on at both sides of a cut. */
+  ancestry: Ancestry | undefined;
 }
 
 /** A transfer of the group's state from another member to this one. */
@@ -114,6 +117,7 @@ export function firstMembership(hasCodec: boolean): Membership {
     isLater: false,
     consumed: 0,
     incoming: undefined,
+    ancestry: undefined,
     structures: hasCodec ? undefined : createTable(),
     comparing: { digests: new Map(), isBehind: false, omissions: noOmissions(0) },
   };

@@ -25,6 +25,8 @@ import {
   renumber,
 } from '../queues/receipts.js';
 import { endRequest } from '../queues/requests.js';
+import { stopHolding } from './merging/offering.js';
+import type { Merging } from '../host/merging.js';
 
 /** A multicast on its way to the core. */
 type Multicast = Extract<NodeEvent, { kind: 'multicast' }>;
@@ -65,6 +67,14 @@ export function takeHeld(member: Member): NodeEvent[] {
   const { outbox, host } = member;
   const before = lastBeforeHeld(member);
   const held = member.held.splice(0);
+  if (member.merging && (member.merging.isHolding || member.merging.carried.length > 0 || member.flushes.size > 0)) {
+    const ofUser = new Set(outbox.waiting.between(1, outbox.last).map(({ number }) => number));
+    const kept = held.filter((event) => isMulticast(event) && (event.ask !== undefined || ofUser.has(event.message)));
+    return holdAll(member, member.merging, outbox, [
+      ...neverSent(member, outbox.accepted + 1, before, host.life.id),
+      ...kept,
+    ]);
+  }
   if (Math.max(outbox.accepted, outbox.unsent) >= before) return held;
   const left = neverSent(member, outbox.accepted + 1, before, host.life.id);
   return moveAll(member, outbox, [...left, ...held]);
@@ -78,6 +88,8 @@ export function carryOver(member: Member, former: Outbox, node: NodeId): NodeEve
   const isCurrent = member.host.members.get(member.group) === member;
   const before = isCurrent ? former.accepted : lastBeforeHeld({ ...member, outbox: former });
   member.held = [];
+  if (member.merging && isCurrent)
+    return holdAll(member, member.merging, former, neverSent(member, before + 1, former.last, node, former));
   const left = member.behavior.restore && isCurrent ? [] : neverSent(member, before + 1, former.last, node, former);
   return moveAll(member, former, left);
 }
@@ -146,6 +158,27 @@ function neverSent(member: Member, from: number, to: number, node: NodeId, forme
     }
   }
   return events;
+}
+
+/**
+ * Holds the events back behind an empty multicast, which keeps a place for the states of a side (X8). Open flushes
+ * follow them. Returns what the member sends at once: nothing.
+ */
+function holdAll(member: Member, merging: Merging, former: Outbox, events: readonly NodeEvent[]): NodeEvent[] {
+  const { group } = member;
+  const place: Multicast = {
+    kind: 'multicast',
+    group,
+    message: 0,
+    payload: new Uint8Array(0),
+    order: 'total',
+    uniform: false,
+  };
+  const flushes = [...member.flushes.keys()].map((token) => ({ kind: 'flush', group, token }) as const);
+  stopHolding(member, merging);
+  merging.isHolding = true;
+  member.held = moveAll(member, former, [place, ...events, ...flushes]);
+  return [];
 }
 
 /** Gives the events new numbers in the member's current outbox. */

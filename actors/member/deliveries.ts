@@ -16,6 +16,7 @@ import { noteFifoApplied } from './comparing/omissions.js';
 import { contextOf, directOf } from './context.js';
 import { lendToDirect } from './custody.js';
 import { stateWithout } from './returned.js';
+import { noteMulticast } from './merging/ancestry.js';
 
 /**
  * Called when the member is done with a delivery. Updates the credit for senders, the position and, for a multicast of
@@ -26,6 +27,7 @@ export function account(member: Member, item: Delivery): void {
   member.membership.time = Math.max(member.membership.time, item.time);
   if (item.position > 0) {
     member.membership.position = item.position;
+    if (member.merging && !isInternal(item)) noteMulticast(member, item);
     if (member.digests.every > 0 && !isInternal(item)) noteApplied(member, item);
   }
   if (item.from.id === member.outbox.node) {

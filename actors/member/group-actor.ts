@@ -43,6 +43,8 @@ export function enqueue(member: Member, items: readonly GroupItem[]): void {
       // noted at once, because the limit of the queue depends on it, even while the actor is busy
       if (item.kind === 'progress') noteAccepted(member.outbox, item.accepted);
       else if (item.kind === 'failed') noteAccepted(member.outbox, item.first - 1 + item.maybeDelivered);
+      // the core takes no more multicasts of this membership
+      if (item.kind === 'homecoming' && member.phase === 'member') member.phase = 'rejoining';
       if (member.isDurable) logAndPut(member, item, schedule);
       else member.mailbox.put(item);
     }

@@ -4,7 +4,7 @@
  */
 import { assertNever } from '../../lib/assert.js';
 import type { Delivery } from '../../lib/events.js';
-import { kindDigest, kindOf, kindVerdict } from '../codec/internal.js';
+import { kindDigest, kindOf, kindVerdict, kindCarried } from '../codec/internal.js';
 import { foundTable, openTable } from '../codec/structures.js';
 import { isPromise } from '../host/calls.js';
 import type { Member } from '../host/host.js';
@@ -22,13 +22,16 @@ import { endVerdictsOf, noteLeftOut, noteViewThrown, takeVerdicts, tellVerdicts 
 import { account, deliver, direct } from './deliveries.js';
 import { textOf } from './fault-log.js';
 import { found, rememberFormer } from './founding.js';
-import { endMembership, joinAgain, renewMembership } from './joining.js';
+import { endMembership, joinAgain, renewMembership, comeHome } from './joining.js';
 import { beginLeave, finish } from './leave.js';
 import { takeState } from './restore.js';
 import { faulted } from './supervision.js';
 import { takeView, viewTaken } from './taking-views.js';
 import { giveStates } from './durable/catching-up.js';
 import { noteThrown } from './durable/recovering.js';
+import { takeCarried, foundWith } from './merging/merge.js';
+import { carryState } from './merging/carried.js';
+import { noteView } from './merging/ancestry.js';
 
 /**
  * Handles one item. An error goes to the supervisor, and the returned promise resolves when the supervisor has decided.
@@ -41,6 +44,8 @@ export function attempt(member: Member, item: Taken): Promise<void> | undefined 
         if (item.kind === 'delivery') account(member, item);
         return undefined;
       }
+      if (member.merging && item.kind === 'delivery' && isInternal(item) && kindOf(item.payload) === kindCarried)
+        return crashIfRejected(member, item, undefined, takeCarried(member, member.merging, item));
       if (item.kind === 'delivery' && (isInternal(item) || item.request?.repeated)) {
         account(member, item);
         if (!item.request) handleInternal(member, item);
@@ -150,6 +155,7 @@ export function apply(
         });
       }
       if (structures) openTable(structures, item.view.id);
+      if (member.merging) noteView(member, item.view);
       endDigestsOf(member, item.view);
       // a plain member gets all messages from its first view on
       if (member.settings.kind === 'plain' && !member.membership.viewInfo)
@@ -167,7 +173,10 @@ export function apply(
       if (structures) foundTable(structures);
       if (member.settings.kind === 'plain') return undefined;
       member.membership.founder = true;
+      // a transfer that broke off may have brought the ancestry of another state
+      member.membership.ancestry = undefined;
       sendDispatched(member);
+      if (member.merging?.carried.length) return foundWith(member, member.merging);
       if (item.loud && !member.former?.hadState) {
         member.log.error(
           `no member with the state of '${member.group}' is left, if there ever was one; it starts from the initial state`,
@@ -198,8 +207,11 @@ export function apply(
       noteEnd(member, item);
       return undefined;
     case 'reborn':
+      if (member.merging) return carryState(member, member.merging).then(() => takeRebirth(member, item));
       takeRebirth(member, item);
       return undefined;
+    case 'homecoming':
+      return member.merging && carryState(member, member.merging).then(() => takeHomecoming(member, item.why));
     case 'over':
       finish(member, item.why, item.status);
       return undefined;
@@ -224,11 +236,19 @@ export function apply(
 /** The node has begun a new life. All later items in the mailbox belong to that life. */
 function takeRebirth(member: Member, undelivered: Undelivered): void {
   const why = 'its node was excluded and has begun a new life';
-  rememberFormer(member, undelivered);
+  if (!member.merging) rememberFormer(member, undelivered);
   member.rebirths -= 1;
   // ends also the flushes that began since: they are about deliveries of the life that is over
   endMembership(member, why);
   renewMembership(member);
+}
+
+/** The member's side has ended, and the member has kept its state. */
+function takeHomecoming(member: Member, why: string): void {
+  member.membership.hasState = false;
+  if (member.phase === 'leaving') finish(member, new NotAMember(member.group, member.fault ?? 'it has left'));
+  // in a new life of its node the member has joined already
+  else if (member.phase === 'rejoining' && member.rebirths === 0) comeHome(member, why);
 }
 
 function takeStatus(member: Member, status: Member['stream']['status'], why: string): void {
@@ -243,6 +263,11 @@ function takeStatus(member: Member, status: Member['stream']['status'], why: str
   }
   // the member is about to leave because its state is wrong, so it must not appear as ready
   if (status === 'active' && member.membership.discarding) return;
+  const { merging } = member;
+  const awaitsMerge =
+    merging !== undefined && merging.carried.length > 0 && (status === 'active' || status === 'changing');
+  if (merging) merging.status = awaitsMerge ? { status, why } : undefined;
   if (rejoins) joinAgain(member);
+  else if (awaitsMerge) emitStatus(member.stream, 'transferring', 'the state of its side waits for the merge');
   else emitStatus(member.stream, status, why);
 }

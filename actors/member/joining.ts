@@ -17,7 +17,7 @@ export function join(member: Member): void {
   // comes first, because it reads messages that were encoded in the last membership
   const held = takeHeld(member);
   renewMembership(member);
-  const after = member.outbox.last - held.filter(({ kind }) => kind === 'multicast').length;
+  const after = member.outbox.last - [...held, ...member.held].filter(({ kind }) => kind === 'multicast').length;
   closeUnsent(member.outbox);
   tell(host, { kind: 'join-group', group, settings, after });
   for (const event of held) tell(host, event);
@@ -65,13 +65,22 @@ export function joinAgain(member: Member): void {
   });
 }
 
+/** Joins again at once, because this member's side of a cut has ended. */
+export function comeHome(member: Member, why: string): void {
+  endTransfers(member, why);
+  endMembership(member, why);
+  emitStatus(member.stream, 'joining', why);
+  join(member);
+}
+
 /** Ends what waits for a membership that is over: a `restore`, and flushes, which spoke of what was delivered in it. */
 export function endMembership(member: Member, why: string): void {
   const { membership, stream, group } = member;
   membership.view = membership.viewInfo = stream.view = undefined;
   abandonState(member, why);
   failUnconfirmed(member.outbox, why);
-  endToldFlushes(member, new NotAMember(group, why));
+  // after a cut they wait for the merge instead
+  if (!member.merging) endToldFlushes(member, new NotAMember(group, why));
 }
 
 /**

@@ -18,6 +18,7 @@ import { endFlushes } from './flushes.js';
 import { join } from './joining.js';
 import { endTransfers, forgoState } from './restore.js';
 import { failUnconfirmed } from '../queues/receipts.js';
+import { abandonSide, release } from './merging/offering.js';
 
 /**
  * Begins to leave. `fault` says why the member cannot go on with its state. If it is given, the member throws away what
@@ -33,6 +34,7 @@ export function beginLeave(member: Member, fault?: string): void {
     if (member.phase === 'leaving') tell(host, { kind: 'leave-group', group, abort: true });
   }
   if (member.phase === 'leaving' || member.phase === 'gone') return;
+  release(member);
   const { phase } = member;
   member.phase = 'leaving';
   if (discard || !hasToSend(member)) forgoState(member);
@@ -65,6 +67,7 @@ export function finish(member: Member, cause: Error, status: 'left' | 'excluded'
   detach(member);
   member.phase = 'gone';
   member.gone = why;
+  if (member.merging) abandonSide(member, member.merging);
   if (member.fault !== undefined) member.host.faults.set(member.group, member.fault);
   const { actor, host, stream, group } = member;
   if (stream.status !== status) emitStatus(stream, status, why.message);
@@ -117,6 +120,7 @@ export function wrapAncestors(member: Member): void {
  * member.
  */
 export function leaveWithNode(member: Member): void {
+  release(member);
   if (member.phase === 'member') {
     member.phase = 'leaving';
     if (!hasToSend(member)) forgoState(member);

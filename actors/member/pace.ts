@@ -8,6 +8,7 @@
 import { isBehind, isDispensable } from '../../lib/looking/inspect.js';
 import type { Member } from '../host/host.js';
 import { beginRejoin } from './joining.js';
+import { coreOf } from '../../lib/state/node.js';
 
 /** How often the member is checked within `behindMax`. */
 const looks = 8;
@@ -22,7 +23,7 @@ export function watchPace(member: Member): void {
   const look = (): void => {
     if (member.phase === 'gone') return;
     runtime.after(behindMax / looks, look, 'background');
-    const { core } = host.life;
+    const core = host.life.core && coreOf(host.life.core, group);
     if (member.phase !== 'member' || !member.membership.hasState || core === undefined || !isBehind(core, group)) {
       since = undefined;
       return;

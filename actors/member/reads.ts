@@ -8,6 +8,8 @@ import { sentBefore } from '../queues/receipts.js';
 /** Runs the reads that need not wait any more. */
 export function answerReads(member: Member): void {
   if (member.waiters.length === 0 || !member.membership.hasState || member.membership.discarding) return;
+  // until the merge, the state lacks what this member has seen at its side
+  if (member.merging && member.merging.carried.length > 0) return;
   const waiters = member.waiters;
   member.waiters = [];
   for (const waiter of waiters) {

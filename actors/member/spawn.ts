@@ -28,6 +28,8 @@ import { watchPace } from './pace.js';
 import { beginsUndefined } from './returned.js';
 import { keepingState, resetMember } from './supervision.js';
 import { durableMark } from '../../lib/membership/restart/marks.js';
+import { mergingFor } from './merging/settings.js';
+import { divisibleMark } from '../../lib/membership/side-marks.js';
 
 const groupOrders: readonly GroupOrder[] = ['fifo', 'causal', 'total'];
 
@@ -82,7 +84,16 @@ export function spawnMember<State, Msg, Answer = unknown>(
 type AnyProps = CommonProps<unknown, unknown> &
   Pick<
     ReplicatedProps<unknown, unknown>,
-    'snapshot' | 'summary' | 'onTransfer' | 'immutable' | 'durable' | 'snapshotEvery' | 'digests' | 'digest'
+    | 'snapshot'
+    | 'summary'
+    | 'onTransfer'
+    | 'immutable'
+    | 'durable'
+    | 'snapshotEvery'
+    | 'digests'
+    | 'digest'
+    | 'whenCut'
+    | 'merge'
   > &
   Loose;
 /** Props that differ between the two kinds of members, or whose types only the user knows. */
@@ -114,6 +125,8 @@ const propNames = Object.keys({
   digests: 1,
   durable: 1,
   snapshotEvery: 1,
+  whenCut: 1,
+  merge: 1,
   digest: 1,
 } satisfies Record<keyof ReplicatedProps<unknown, unknown> | keyof MemberProps<unknown, unknown>, 1>);
 
@@ -148,6 +161,7 @@ function spawnGroup(
   if (host.phase === 'leaving' || host.phase === 'left' || host.phase === 'refused') {
     throw host.diskFailure ?? new NotAMember(group, 'the system has left its domain');
   }
+  const merging = mergingFor(host, kind, group, props);
   checkDurable(host, kind, group, props);
   const queueLengthMax = queueLengthMaxOf(host, props);
   const earlier = host.members.get(group);
@@ -164,7 +178,7 @@ function spawnGroup(
     }),
   );
   const actor = host.system.find(ref) as NactActor;
-  const member = createMember(host, kind, order, f, group, { ...props, queueLengthMax }, actor, ref);
+  const member = createMember(host, kind, order, f, group, { ...props, queueLengthMax, merging }, actor, ref);
   cell.member = member;
   patchActor(member);
   wrapAncestors(member);
@@ -206,7 +220,7 @@ function createMember(
   order: GroupOrder,
   f: Behavior['f'],
   group: string,
-  props: AnyProps & { readonly queueLengthMax: number },
+  props: AnyProps & Pick<Member, 'queueLengthMax' | 'merging'>,
   actor: NactActor,
   ref: NactRef,
 ): Member {
@@ -228,7 +242,11 @@ function createMember(
     initialStateFunc: props.initialStateFunc as Behavior['initialStateFunc'],
   };
   const isDurable = props.durable === true;
-  const settings = { kind, order, codec: isDurable ? codec.name + durableMark : codec.name };
+  const settings = {
+    kind,
+    order,
+    codec: codec.name + (isDurable ? durableMark : '') + (props.merging ? divisibleMark : ''),
+  };
   const state = kind === 'plain' ? initialState({ behavior, settings, actor }) : undefined;
   // the member reports the error when it takes its first view; this only avoids an unhandled rejection
   if (isPromise(state)) void state.then(undefined, () => undefined);
@@ -246,6 +264,7 @@ function createMember(
     },
     isDurable,
     snapshotEvery: props.snapshotEvery,
+    merging: props.merging,
     former: undefined,
     rebirths: 0,
     behavior,

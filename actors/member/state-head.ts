@@ -1,20 +1,29 @@
 /**
  * The head of a state transfer, at the start of the first chunk: its length, and the structures that the group has
  * agreed on. A plain member sends no state, but it sends the head too.
+ *
+ * In a group that goes on at both sides of a cut, the ancestry of the state follows, with a length of its own.
  */
 import { packTable, unpackTable } from '../codec/structures.js';
 import type { Member } from '../host/host.js';
 import { NotDecodable } from '../types/errors.js';
+import { asContents, asNames } from './merging/ancestry.js';
+import { decode } from '../codec/decoder.js';
+import { encode } from '../codec/encoder.js';
+import { noRefs } from '../codec/wire-format.js';
 
 const lengthBytes = 4;
 
 /** Returns the head with the current structures. */
 export function headOf({ membership }: Member): Uint8Array {
-  const { structures } = membership;
-  const table = structures ? packTable(structures) : new Uint8Array(0);
-  const bytes = new Uint8Array(lengthBytes + table.length);
-  new DataView(bytes.buffer).setUint32(0, table.length);
-  bytes.set(table, lengthBytes);
+  const { structures, ancestry } = membership;
+  const table = withLength(structures ? packTable(structures) : new Uint8Array(0));
+  return ancestry ? withHead(table, withLength(encode([ancestry.contents, ancestry.missing], noRefs))) : table;
+}
+
+function withLength(block: Uint8Array): Uint8Array {
+  const bytes = withHead(new Uint8Array(lengthBytes), block);
+  new DataView(bytes.buffer).setUint32(0, block.length);
   return bytes;
 }
 
@@ -27,11 +36,20 @@ export function withHead(head: Uint8Array, chunk: Uint8Array): Uint8Array {
 }
 
 /** Takes in the head of a first chunk and returns the rest. Throws {@link NotDecodable}. */
-export function takeHead({ membership }: Member, chunk: Uint8Array): Uint8Array {
-  const { structures } = membership;
+export function takeHead({ membership, merging }: Member, chunk: Uint8Array): Uint8Array {
+  const [table, rest] = firstBlock(chunk);
+  if (membership.structures) unpackTable(membership.structures, table);
+  if (!merging) return rest;
+  const [block, state] = firstBlock(rest);
+  const said = decode(block, noRefs);
+  const [contents, missing] = Array.isArray(said) ? (said as unknown[]) : [];
+  membership.ancestry = { contents: asContents(contents), missing: asNames(missing), senders: [] };
+  return state;
+}
+
+function firstBlock(chunk: Uint8Array): [block: Uint8Array, rest: Uint8Array] {
   const view = new DataView(chunk.buffer, chunk.byteOffset, chunk.length);
   const end = lengthBytes + (chunk.length < lengthBytes ? Infinity : view.getUint32(0));
   if (end > chunk.length) throw new NotDecodable('the head of the state is cut off');
-  if (structures) unpackTable(structures, chunk.subarray(lengthBytes, end));
-  return chunk.subarray(end);
+  return [chunk.subarray(lengthBytes, end), chunk.subarray(end)];
 }

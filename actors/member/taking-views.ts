@@ -12,15 +12,16 @@ import { memberMaker } from '../messages/references.js';
 import { noteViewApplied } from './comparing/omissions.js';
 import { contextOf } from './context.js';
 import { viewOf } from './views.js';
+import { offerInTurn } from './merging/offering.js';
 
 /** Makes the view the current one and calls `onView`. Returns a promise if `onView` does. */
 export function takeView(member: Member, info: ViewInfo): Promise<void> | undefined {
   const { host } = member;
-  const view = viewOf(info, memberMaker(host, member.group));
+  const view = viewOf(info, memberMaker(host, member.group), member.membership.ancestry?.missing);
   member.membership.view = view;
   member.membership.viewInfo = info;
   member.membership.me = view.members[view.rank];
-  member.membership.isLater = host.laterNodes.hasAll(info.members);
+  member.membership.isLater = member.merging !== undefined || host.laterNodes.hasAll(info.members);
   member.membership.position = info.position;
   member.membership.time = Math.max(member.membership.time, info.time);
   const { onView } = member.behavior;
@@ -49,6 +50,7 @@ export function viewTaken(member: Member): void {
   if (!view) return;
   traceDigest(member, view.id);
   emitView(member.stream, view);
+  if (member.merging) offerInTurn(member, member.merging);
 }
 
 /** A larger state gets no digest in the trace, because the digest would hold up the view for too long. In bytes. */

@@ -4,7 +4,7 @@ import { spellCause } from '../../lib/looking/causes.js';
 import type { Departure, Member, View } from '../types/views.js';
 
 /** Returns the view for users. `memberOf` makes a member with its ref. */
-export function viewOf(info: ViewInfo, memberOf: (info: MemberInfo) => Member): View {
+export function viewOf(info: ViewInfo, memberOf: (info: MemberInfo) => Member, missing?: readonly string[]): View {
   const members = info.members.map(memberOf);
   const joined = info.joined.map((joiner) => members.find((member) => member.id === joiner.id) ?? memberOf(joiner));
   const left = info.left.map(({ member, cause }): Departure => ({ ...memberOf(member), cause }));
@@ -18,6 +18,7 @@ export function viewOf(info: ViewInfo, memberOf: (info: MemberInfo) => Member): 
     left: Object.freeze(left),
     cause: causeOf(info),
     primary: info.primary,
+    ...(missing && { missing }),
     previous: info.previous === null ? null : String(info.previous),
   });
 }

@@ -10,7 +10,7 @@ import { nameOf, type NodeId } from '../../lib/ids.js';
 import { guard } from '../host/calls.js';
 import { AskFailed, AskTimedOut, cannotReply, InvalidOption, notYet, RequestRefused } from '../types/errors.js';
 import { memberOf } from '../host/registry.js';
-import type { Member, Sending } from '../host/host.js';
+import { type Member, type Sending, isSending } from '../host/host.js';
 import { checkKeys } from '../host/options.js';
 import { memberMaker, outsideOf } from './references.js';
 import { readReply } from './replies.js';
@@ -80,7 +80,7 @@ function askAsMember(member: Member, message: unknown, options: AskOptions): Ask
     sendAsk(member, message, order, uniform, { number, replies, until }, asking.span?.context);
     asking.span?.sent(`${host.life.id}:${number}`);
     openRequest(requests, asking);
-    if (member.phase !== 'member' || !host.life.core) asking.watch(number, true);
+    if (!isSending(member) || !host.life.core) asking.watch(number, true);
   });
 }
 
@@ -172,7 +172,7 @@ class Asking implements Pending {
     const { life, runtime } = this.target.host;
     this.timer = runtime.after(Math.min(this.timeout, timeoutMax), () => {
       // the core knows of it, and ends it with a list of the members that have not replied
-      if (life.core?.asks.open.has(number)) return;
+      if (life.core?.asks.open.has(number) || life.core?.cut.side?.core.asks.open.has(number)) return;
       endRequest(life.requests, number, { outcome: 'timeout', missing: [], maybeDone, why: 'its time is up' });
     });
   }

@@ -9,7 +9,7 @@ import type { Delivery } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import type { Order } from '../../lib/membership/state.js';
 import { MessageTooLarge } from '../types/errors.js';
-import type { Host, Member } from '../host/host.js';
+import { type Host, type Member, isSending } from '../host/host.js';
 import { copyAmong, copyOf, sharedOf } from '../codec/pool.js';
 import { bodyOf, guarded, kindOf, kindStructure, unguarded } from '../codec/internal.js';
 import { copyTable, createTable, define, type StructureTable } from '../codec/structures.js';
@@ -29,7 +29,7 @@ export function encodePayload(member: Member, message: unknown, order: Order): U
 
 /** True if all members will have this table of structures when they get a message that is sent now. */
 function canAllRead(member: Member, structures: StructureTable): boolean {
-  return structures.epoch > 0 && member.membership.hasState && member.phase === 'member' && member.rebirths === 0;
+  return structures.epoch > 0 && member.membership.hasState && isSending(member) && member.rebirths === 0;
 }
 
 /**

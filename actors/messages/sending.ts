@@ -6,7 +6,7 @@ import type { Order } from '../../lib/membership/state.js';
 import { wedgedFor } from '../../lib/looking/inspect.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, NotEncodable, OrderTooWeak } from '../types/errors.js';
 import { guard } from '../host/calls.js';
-import { tell, type Host, type Member } from '../host/host.js';
+import { tell, type Host, type Member, isSending } from '../host/host.js';
 import { internal, kindStructure } from '../codec/internal.js';
 import { encodePayload } from './payload.js';
 import { classOf, createOutbox, nextNumber, queuedBytes, type Outbox } from '../queues/receipts.js';
@@ -55,8 +55,8 @@ function commit(member: Member, message: unknown, order: Order, uniform: boolean
 }
 
 /** Keeps a message until it is stable. If it fails, the member's `restore` gets it in the list of messages that were not sent. */
-function keep({ behavior, outbox }: Member, number: number, message: unknown): void {
-  if (behavior.restore) outbox.kept.push({ number, message });
+function keep({ behavior, outbox, merging }: Member, number: number, message: unknown): void {
+  if (behavior.restore && !merging) outbox.kept.push({ number, message });
 }
 
 /** Sends the other members definitions for the structures that occur often in messages. If the queue is too full now, tries again later. */
@@ -149,13 +149,13 @@ type Carried = Pick<Extract<NodeEvent, { kind: 'multicast' }>, 'ask' | 'request'
 
 /** Numbers a multicast and hands it to the core. While the member is not in its group, the multicast waits. */
 function hand(member: Member, payload: Uint8Array, order: Order, uniform: boolean, carried?: Carried): number {
-  const { host, outbox, group, phase } = member;
+  const { host, outbox, group } = member;
   const queued = queuedBytes(outbox);
   if (queued > 0 && queued + payload.length > host.options.queueBytesMax) throw full(member);
   const number = nextNumber(outbox, payload.length, classOf(order, uniform));
   const plain: NodeEvent = { kind: 'multicast', group, message: number, payload, order, uniform };
   const event = carried ? { ...plain, ...carried } : plain;
-  if (phase === 'member') tell(host, event);
+  if (isSending(member)) tell(host, event);
   else member.held.push(event);
   host.meter?.sent(member, number);
   return number;

@@ -55,7 +55,9 @@ export function restart(host: Host, why: string, forced?: Forced): void {
   const { core } = old;
   old.core = undefined;
   // after a bug the core may have sent multicasts without having reported it
-  for (const { name, acceptedMessage } of core?.groups.values() ?? [])
+  for (const { name, acceptedMessage } of [core, core?.cut.side?.core].flatMap((one) => [
+    ...(one?.groups.values() ?? []),
+  ]))
     noteAccepted(outboxOf(host, name), acceptedMessage);
   old.rekeying?.close();
   for (const member of [...host.members.values()]) {
@@ -76,7 +78,7 @@ export function restart(host: Host, why: string, forced?: Forced): void {
   const leaving = [...host.members.values()].filter(({ phase }) => phase === 'leaving');
   for (const member of [...host.members.values(), ...host.successors.values()]) {
     endTransfers(member, why);
-    endFlushes(member, new NotAMember(member.group, why));
+    if (!member.merging) endFlushes(member, new NotAMember(member.group, why));
     if (member.phase !== 'leaving') beginAgain(member, old.id);
   }
   // comes last, because the end of a member makes its successor join
@@ -111,9 +113,9 @@ function undelivered(member: Member): Omit<Undelivered, 'forced'> {
   };
 }
 
-function noteUndelivered({ group, behavior, log }: Member, unsent: number, uncertain: number): void {
+function noteUndelivered({ group, behavior, log, merging }: Member, unsent: number, uncertain: number): void {
   const doubt = 'may or may not be delivered by the others';
-  if (behavior.restore && unsent + uncertain > 0) {
+  if (behavior.restore && !merging && unsent + uncertain > 0) {
     log.warn(`${unsent} multicasts of '${group}' were not sent, ${uncertain} ${doubt}; its 'restore' gets them`);
     return;
   }

@@ -1,6 +1,6 @@
 /** Opens a node's transport when it starts, and again when the node's address has changed. */
 import { isLater } from '../../lib/looking/inspect.js';
-import { turnAway } from '../../lib/node/node.js';
+import { turnAway } from '../../lib/sides/node.js';
 import type { Transport, TransportHandlers } from '../../transport/transport.js';
 import { noteAllocated } from '../codec/scavenging.js';
 import { type Host, tell, wake } from '../host/host.js';

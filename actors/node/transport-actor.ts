@@ -8,7 +8,8 @@
  * heard.
  */
 import { gauge } from '../../lib/looking/inspect.js';
-import { nextTick, type Node, ready, step } from '../../lib/node/node.js';
+import { nextTick, ready, step } from '../../lib/sides/node.js';
+import type { Node } from '../../lib/state/node.js';
 import { maybeCollect } from '../codec/scavenging.js';
 import { type Host, wake } from '../host/host.js';
 import type { TraceWriter } from '../host/trace-writer.js';

@@ -10,6 +10,7 @@ import type { Host, Member } from '../host/host.js';
 import { queuedBytes } from '../queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
 import { observe, type Counted, type Observe, type Tally } from './tally.js';
+import { coreOf } from '../../lib/state/node.js';
 
 /** One value of one series. */
 export interface Reading {
@@ -105,7 +106,7 @@ export class Readings {
   #ofMember({ host, group, outbox, mailbox, membership }: Member): Reading[] {
     const attributes = attributesOf(host, group);
     const { core } = host.life;
-    const { unstableBytes, behind } = core ? holding(core, group) : { unstableBytes: 0, behind: 0 };
+    const { unstableBytes, behind } = core ? holding(coreOf(core, group), group) : { unstableBytes: 0, behind: 0 };
     return [
       { metric: metrics.members, value: membership.view?.members.length ?? 0, attributes },
       { metric: metrics.behind, value: behind, attributes },

@@ -11,6 +11,7 @@ export function missing(hosts: readonly Host[]): string | undefined {
   for (const host of hosts) {
     const { life, phase, inbox } = host;
     if (phase !== 'running' || !life.core || !life.domain) return `${life.id} is not in the domain`;
+    if (life.core.cut.side) return `${life.id} is still at its side of a cut`;
     const { number, nodes } = life.domain;
     const inDomain = nodes.map(({ id }) => id);
     if (!isSame(inDomain, ids)) return `${life.id} has a domain of ${inDomain.join(', ')}`;

@@ -268,6 +268,18 @@ export interface ReplicatedProps<State, Msg> extends CommonProps<State, Msg> {
    */
   readonly snapshotEvery?: number | undefined;
   /**
+   * Who goes on when the network is cut. With `'both'` each side does, and {@link merge} makes one state of theirs
+   * afterwards (docs/cuts.md). All members have to say the same. Default `'majority'`.
+   */
+  readonly whenCut?: 'majority' | 'both' | undefined;
+  /**
+   * Returns one state for two sides that meet again. All members call it at the same position, once for each other side.
+   *
+   * Both states contain what happened before the cut, so take unions and maxima, not sums. If the actor has a `restore`,
+   * that function makes `other`, and must leave the present state alone.
+   */
+  readonly merge?: ((state: State, other: State, ctx: Context<Msg>) => State | Promise<State>) | undefined;
+  /**
    * Returns the digest of a state: text of up to 128 characters that is the same for equal states and different for
    * others. Default: a SHA-256 of the whole state, for states of up to 1 MiB. That takes some milliseconds, during
    * which the node does nothing else.

@@ -62,10 +62,15 @@ export interface View {
    */
   readonly cause: string;
   /**
-   * Always true, because a member sees only views of the domain's majority. A member that is cut off from the majority
-   * has the status `wedged`.
+   * False at a side of a cut that has no quorum. Only a group with `whenCut: 'both'` has such views. The members of other
+   * groups have the status `wedged` there.
    */
   readonly primary: boolean;
+  /**
+   * Only with `whenCut: 'both'`: the names of the members that were lost and have not come back. If there are any, this
+   * view may be only one part of the group, since nobody can tell a crash from a cut.
+   */
+  readonly missing?: readonly string[];
   /** The id of this member's view before this one; null for its first view. */
   readonly previous: string | null;
 }

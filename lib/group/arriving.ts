@@ -24,6 +24,8 @@ import { readHead } from '../multicasts/request-head.js';
 import type { ReceivedMulticasts } from '../multicasts/pending.js';
 import type { Group, ViewState } from '../state/group.js';
 import type { Stream } from '../multicasts/stream.js';
+import { isDivisible } from '../membership/side-marks.js';
+import { carriedBytesMax } from '../limits.js';
 
 const place = { start: 0, end: 0 };
 
@@ -65,13 +67,21 @@ export function scan(node: Node, group: Group, state: ViewState, rank: Rank, chu
       if (rank === state.sequencer) assign(state, readPairs(payload, state.size), seqno);
     } else if (kind === RecordKind.dependencies) state.dependenciesRead[rank] = readPairs(payload, state.size);
     else if (kind === RecordKind.time) stream.time = readTime(payload);
-    else if (rank !== state.rank) takeFragment(node, stream, payload);
+    else if (rank !== state.rank) takeFragment(node, group, stream, payload);
   }
   if (open !== null) takeMulticasts(node, group, state, open);
 }
 
-function takeFragment({ options: { allocate, messageBytesMax } }: Node, stream: Stream, fragment: Uint8Array): void {
+function takeFragment(
+  { options: { allocate, messageBytesMax } }: Node,
+  group: Group,
+  stream: Stream,
+  fragment: Uint8Array,
+): void {
   if (stream.partial !== null) addFragment(stream.partial, fragment, allocate);
+  // the states of a side travel as one multicast
+  else if (isDivisible(group.settings))
+    stream.partial = beginAssembly(fragment, Math.max(messageBytesMax, 2 * carriedBytesMax), allocate);
   else stream.partial = beginAssembly(fragment, messageBytesMax, allocate);
 }
 

@@ -38,7 +38,7 @@ export function followDecree(
   group.joined = me.joined;
   // others may need this member's state in the new view: it asks to leave again when they have the state
   if (group.leaving === 'asked' && group.settings.kind === 'replicated') group.leaving = 'draining';
-  addTarget(node, group, viewOf(state, nodes));
+  addTarget(node, group, viewOf(state, nodes, must(node.domain, 'the state that is followed').id));
   updateStatus(node, group);
 }
 

@@ -29,6 +29,7 @@ import { isDurable } from '../membership/restart/marks.js';
 import { createKeeping, type Keeping } from '../state/keeping.js';
 import { confirm } from '../durable/confirming.js';
 import { askForLogs } from '../durable/resuming.js';
+import { isDivisible } from '../membership/side-marks.js';
 
 /** A group that this node wants to be in; `lastMessage` continues the numbers of an earlier membership. */
 export function createGroup(name: string, settings: GroupSettings, lastMessage: number): Group {
@@ -68,6 +69,7 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     futureBytes: 0,
     early: [],
     earlyBytes: 0,
+    partedAt: 0,
     items: [],
     status: null,
     why: '',
@@ -78,7 +80,7 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
 export function takeMulticast(node: Node, group: Group, event: NodeEvent & { kind: 'multicast' }): void {
   const { messageBytesMax, queueLengthMax } = node.options;
   assert(event.message === group.lastMessage + 1, 'multicasts are numbered without a gap');
-  assert(event.payload.length <= messageBytesMax, 'a multicast is within its limit');
+  assert(event.payload.length <= messageBytesMax || isDivisible(group.settings), 'a multicast is within its limit');
   assert(group.queue.length <= queueLengthMax, 'the queue is within its limit');
   group.lastMessage = event.message;
   const { message, order, ask, request } = event;

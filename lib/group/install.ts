@@ -7,7 +7,7 @@
  */
 import { type Node, log, trace } from '../state/node.js';
 import type { ViewInfo } from '../events.js';
-import type { DomainId, Position } from '../ids.js';
+import type { Position } from '../ids.js';
 import { assert, must } from '../assert.js';
 import type { GroupMember, LeaveCause } from '../membership/state.js';
 import { deliverRest } from './delivery.js';
@@ -22,6 +22,7 @@ import { openWindow } from './window.js';
 import { type View, rankIn } from '../state/view.js';
 import { openKeeping } from '../durable/confirming.js';
 import { infoOf } from '../durable/records.js';
+import { isSide } from '../membership/side-marks.js';
 
 /**
  * Installs a target as its install record says. `position` is the position at which the cut must end; null where nobody
@@ -58,7 +59,7 @@ export function install(
   const waited = group.replica;
   const snapshots = beginTransfers(node, group, target, record, rank);
   const isSequel = waited.kind === 'present' || waited === group.replica;
-  const view = describe(node, group, target, record, rank, isSequel ? before : null);
+  const view = describe(group, target, record, rank, isSequel ? before : null);
   group.lastInstall = { ...record, position: group.position, time: group.time };
   group.current = createViewState(target, view, rank, node.arena);
   group.targets = group.targets.filter(({ id }) => id > target.id);
@@ -102,14 +103,7 @@ export function noteStable(node: Node, group: Group, message: number): void {
   group.stableMessage = Math.max(group.stableMessage, message);
 }
 
-function describe(
-  node: Node,
-  group: Group,
-  target: View,
-  record: InstallRecord,
-  rank: number,
-  before: ViewState | null,
-): ViewInfo {
+function describe(group: Group, target: View, record: InstallRecord, rank: number, before: ViewState | null): ViewInfo {
   const members = target.members.map(infoOf);
   // when a group resumes, all members of the log's last view have failed, and all members of this view are new
   const causes = record.durable?.resumed ? null : group.departed;
@@ -117,14 +111,14 @@ function describe(
     id: target.id,
     group: group.name,
     groupId: group.id,
-    domain: node.domain?.id ?? ('' as DomainId),
+    domain: target.domain,
     members,
     rank,
     joined: members.filter(({ joined }) => joined > record.base || causes === null),
     left: (record.durable?.resumed?.members ?? before?.view.members ?? [])
       .filter((member) => rankIn(target, member) === undefined)
       .map((member) => ({ member: infoOf(member), cause: causes?.get(memberKey(member)) ?? 'failed' })),
-    primary: true,
+    primary: !isSide(target.domain),
     previous: before ? before.view.id : null,
     position: group.position,
     time: group.time,

@@ -14,6 +14,7 @@ import { serve } from '../requests/serving.js';
 import type { Group } from '../state/group.js';
 import { noteUnsynced } from '../durable/confirming.js';
 import { diskWait, spellWait } from '../durable/resuming.js';
+import { isDivisible } from '../membership/side-marks.js';
 
 /** Hands an item to the actor, after everything before it. */
 export function emit(node: Node, group: Group, item: GroupItem): void {
@@ -52,7 +53,7 @@ function traceView(node: Node, view: ViewInfo): void {
     prev: view.previous === null ? null : String(view.previous),
     joined: view.joined.map(({ id }) => id),
     left: view.left.map(({ member, cause }) => [member.id, cause]),
-    dom: node.domain?.id ?? '',
+    dom: view.domain,
   });
 }
 
@@ -88,7 +89,10 @@ export function updateStatus(node: Node, group: Group): void {
   const wait = diskWait(node, group.keeping);
   if (wait) setStatus(node, group, 'joining', `waits for ${spellWait(wait)}`);
   else if (!group.current) setStatus(node, group, 'joining', 'waits for its first view');
-  else if (!node.quorate) setStatus(node, group, 'wedged', lackOf(node.membership));
+  else if (!node.quorate && isDivisible(group.settings)) {
+    const status = group.replica.kind === 'present' ? 'changing' : 'transferring';
+    setStatus(node, group, status, 'the network is cut, and this side is about to go on by itself');
+  } else if (!node.quorate) setStatus(node, group, 'wedged', lackOf(node.membership));
   else if (group.replica.kind === 'transferring') {
     setStatus(node, group, 'transferring', 'the state is on its way');
   } else if (group.wedged) setStatus(node, group, 'changing', 'a view is being installed');

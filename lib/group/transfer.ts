@@ -44,7 +44,7 @@ export function assignTransfers(
     .filter((rank) => rank !== founder && !has(rank))
     .map((joiner) => {
       const waitsFor = reports.get(must(target.members[joiner], 'member').node)?.waitsFor;
-      const donor = waitsFor ? target.ranks.get(waitsFor.donor) : undefined;
+      const donor = waitsFor && waitsFor.view > group.partedAt ? target.ranks.get(waitsFor.donor) : undefined;
       if (waitsFor && donor !== undefined && donors.includes(donor) && founder === null) {
         return { joiner, donor, view: waitsFor.view };
       }
@@ -202,6 +202,7 @@ export function receiveState(
     receiveTaken(node, group, from, message);
     return true;
   }
+  if (message.view <= group.partedAt) return true;
   if (message.view > (group.current?.view.id ?? 0)) {
     if (group.earlyBytes >= earlyBytesMax) return false;
     group.early.push({ from, message, payload });

@@ -71,6 +71,7 @@ function maySend(node: Node, group: Group, state: ViewState): boolean {
 function mayMulticast(node: Node, group: Group, state: ViewState): boolean {
   if (group.queue.length === 0 || group.replica.kind !== 'present' || !node.quorate) return false;
   if (state.barrier !== 'none') return false;
+  if (node.isHalted) return false;
   return !state.paused.includes(1) && !isPaused(node, group);
 }
 

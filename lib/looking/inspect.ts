@@ -11,6 +11,8 @@ import type { LeaveCause } from '../membership/state.js';
 import type { Node } from '../state/node.js';
 import { Malformed, Reader } from '../wire/bytes.js';
 import { Section, readHeader, readSection } from '../wire/packet.js';
+import { sideMessage } from '../wire/side-messages.js';
+import { isDivisible } from '../membership/side-marks.js';
 
 /** What a node buffers. All numbers are zero when nothing is under way. */
 export interface Gauge {
@@ -118,7 +120,7 @@ export function isDispensable(node: Node, name: string): boolean {
 /** What a wedged member waits for; null if the member is not wedged, or has no view yet. */
 export function wedgedFor(node: Node, name: string): string | null {
   const group = node.groups.get(name);
-  return group?.current && !node.quorate ? lackOf(node.membership) : null;
+  return group?.current && !node.quorate && !isDivisible(group.settings) ? lackOf(node.membership) : null;
 }
 
 /** A node of the domain, as this one hears it. */
@@ -260,6 +262,8 @@ function describeSection(kind: number, r: Reader): string {
       return 'question';
     case Section.shown:
       return 'shown';
+    case Section.side:
+      return sideMessage.read(r).kind;
     default:
       return 'malformed';
   }

@@ -19,6 +19,7 @@ import { isStronger, readSeasoning, strengthOf, winsOver, readKeeping } from './
 import type { DomainState } from './state.js';
 import { draw } from './random.js';
 import { holdsOut, voidVotes } from './restart/giving-up.js';
+import { isDivisible } from './side-marks.js';
 
 const nothing = new Uint8Array(0);
 const padding = new Uint8Array(helloPaddingBytes);
@@ -146,7 +147,9 @@ export function yieldToStronger(m: Membership, now: Millis, out: Outputs): void 
       continue;
     }
     const why = `the domain ${id} of the same name, with ${size} nodes, goes on instead of ${m.state.id}`;
-    log(out, 'warn', `${why}; of a group that both have, the state of ${m.state.id} is dropped`);
+    const loses =
+      m.state.groups.size === 0 || [...m.state.groups.values()].some(({ settings }) => !isDivisible(settings));
+    log(out, 'warn', loses ? `${why}; of a group that both have, the state of ${m.state.id} is dropped` : why);
     voidVotes(m, m.state, 'ended');
     out.push({ kind: 'excluded', why, state: m.state });
     end(m, m.leavingSince === null ? { kind: 'restart', why } : { kind: 'left' }, out);

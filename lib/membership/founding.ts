@@ -20,7 +20,7 @@ export function foundDomain(m: Membership, now: Millis, out: Outputs): void {
   const { name, incarnation, address, weight, process, metadata, publicKey, versions } = m.options;
   const version = versions.most;
   const founder = { id: m.id, name, incarnation, address, weight, process, metadata, publicKey, version, joined: 1 };
-  const id = m.id as string as DomainId;
+  const id = m.options.founding ?? (m.id as string as DomainId);
   const state: DomainState = { id, number: 1, rules: rulesOf(m), version, nodes: [founder], groups: new Map() };
   enter(m, state, [], now, out);
 }

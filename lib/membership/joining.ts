@@ -6,7 +6,7 @@
  */
 import type { Found } from './found.js';
 import type { Millis } from '../ids.js';
-import { end, jittered, log, unicast, wake } from './control.js';
+import { end, jittered, log, unicast, wake, domainTag } from './control.js';
 import type { Membership, Outputs, Phase, Sighting } from './control.js';
 import { sayHello } from './discovery.js';
 import { rulesOf } from './founding.js';
@@ -15,7 +15,7 @@ import { datagramsInVain, heartbeatsHeardFor, joiningToldAfter } from '../limits
 import type { ControlMessageOf } from './messages.js';
 import { membersHeard } from './probation.js';
 import { versionMax } from './protocol.js';
-import { nodeOf } from './state.js';
+import { nodeOf, isInGroup, type DomainState } from './state.js';
 import { takeLegacy } from './restart/legacy.js';
 
 type Joining = Phase & { readonly kind: 'joining' };
@@ -155,5 +155,12 @@ export function onExpired(m: Membership, message: ControlMessageOf<'expired'>, o
 /** The domain has let this node in. A state without this node is an old one, and means nothing. */
 export function onWelcome(m: Membership, message: ControlMessageOf<'welcome'>, now: Millis, out: Outputs): void {
   if (m.phase.kind !== 'joining' || message.state.id !== m.phase.domain) return;
+  if (isOfEarlierStay(m, message.state)) return;
   if (nodeOf(message.state, m.id) !== undefined) takeLegacy(m, { ...message, ledger: createLedger() }, now, out);
+}
+
+/** True if the state of a side names this node for a stay that is over, whose promises it has forgotten (X2). */
+function isOfEarlierStay({ options: { stays }, id }: Membership, state: DomainState): boolean {
+  if (stays === undefined) return false;
+  return isInGroup(state, id) || (nodeOf(state, id)?.joined ?? 0) <= (stays.get(domainTag(state.id)) ?? 0);
 }

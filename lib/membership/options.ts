@@ -1,5 +1,5 @@
 /** The options of a node that the control plane reads. */
-import type { Incarnation, Millis } from '../ids.js';
+import type { Incarnation, Millis, DomainId, DecreeNumber } from '../ids.js';
 import type { Authorize } from './authorizing.js';
 import type { Versions } from './protocol.js';
 import type { Rules } from './state.js';
@@ -60,6 +60,10 @@ export interface MembershipOptions {
   readonly minimumWeight: number;
   /** True if the node founds its domain at once, without a look at others, because an operator has forced it on. */
   readonly founds: boolean;
+  /** Only for the core of a side: the id of the side, should this core found one. */
+  readonly founding?: DomainId;
+  /** Only for the core of a side: the last state of each founding that this incarnation was in before, by tag. */
+  readonly stays?: ReadonlyMap<number, DecreeNumber>;
   /** The seed for the few things that the node draws by chance (who retries first). */
   readonly seed: number;
 }

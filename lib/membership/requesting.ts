@@ -20,6 +20,7 @@ import type { Change, DomainState, GroupSettings, NodeInfo } from './state.js';
 import { reasonOf } from './authorizing.js';
 import { encodeUtf8 } from '../wire/utf8.js';
 import { codecOf, durableMark, isDurable } from './restart/marks.js';
+import { isDivisible } from './side-marks.js';
 
 /**
  * Wants to be in a group. If this node is still in the group from a previous life, that life ends first. So does a life
@@ -108,12 +109,13 @@ function refuseDifferentSettings(m: Membership, state: DomainState, out: Outputs
     out.push({
       kind: 'group-refused',
       group,
-      why: `the group is ${spell(agreed)}, this member wants ${spell(settings)}${durableRemedy(agreed, settings)}`,
+      why: `the group is ${spell(agreed)}, this member wants ${spell(settings)}${remedyFor(agreed, settings)}`,
     });
   }
 }
 
-function durableRemedy(agreed: GroupSettings, wanted: GroupSettings): string {
+function remedyFor(agreed: GroupSettings, wanted: GroupSettings): string {
+  if (isDivisible(agreed) !== isDivisible(wanted)) return '; give all members the same whenCut';
   if (isDurable(agreed) === isDurable(wanted)) return '';
   return isDurable(agreed)
     ? '; give all members durable: true'

@@ -185,3 +185,8 @@ export function membershipIn(group: GroupState | undefined, id: NodeId): GroupMe
 export function hasPublicKeys({ nodes }: DomainState): boolean {
   return nodes[0]?.publicKey !== '';
 }
+
+/** True if the node is a member of any group. */
+export function isInGroup({ groups }: DomainState, id: NodeId): boolean {
+  return [...groups.values()].some((group) => membershipIn(group, id) !== undefined);
+}

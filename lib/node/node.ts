@@ -44,6 +44,7 @@ import { type Node, log, trace } from '../state/node.js';
 import { forceGroups } from '../durable/resuming.js';
 import { updateStatus } from '../group/replica.js';
 import { inherit, readVotes, votesToKeep } from '../membership/restart/votes.js';
+import { createCut } from '../state/cut.js';
 
 export { turnAway } from './inbound.js';
 export type { Node } from '../state/node.js';
@@ -62,6 +63,8 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     membership: createMembership(options, now),
     outputs: [],
     quorate: true,
+    isHalted: false,
+    cut: createCut(options.domain),
     domain: null,
     sources: new Map(),
     addresses: new Map(),

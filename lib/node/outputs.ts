@@ -26,6 +26,7 @@ import { type Node, log, trace } from '../state/node.js';
 import { addBesides, addSection, byMulticast, overStream, sectionBytesMax, speak, toNode } from '../links/outbox.js';
 import { Writer } from '../wire/bytes.js';
 import { Section } from '../wire/packet.js';
+import { isDivisible, isSide } from '../membership/side-marks.js';
 
 /** Carries out the outputs of the control plane. To be called whenever a part of that plane has run. */
 export function carryOut(node: Node): void {
@@ -126,10 +127,12 @@ function refuseGroup(node: Node, name: string): void {
 }
 
 function endAll(node: Node, status: 'left' | 'excluded', why: string): void {
-  for (const group of node.groups.values()) endGroup(node, group, status, why);
+  // divisible groups outlast an exclusion, and the requests of a side outlast the side: see `sides/closing.ts`
+  for (const group of node.groups.values())
+    if (status === 'left' || !isDivisible(group.settings)) endGroup(node, group, status, why);
   // what the waiting letters follow may be lost, and nobody would know
   for (const link of node.links.values()) link.letters.held.clear();
-  endAllAsks(node, why);
+  if (node.options.founding === undefined) endAllAsks(node, why);
 }
 
 function updateQuorate(node: Node): void {
@@ -190,7 +193,7 @@ function traceDomain(node: Node, before: DomainState | null, state: DomainState,
     v: String(state.number),
     k: state.number,
     m: state.nodes.map(({ id }) => id),
-    primary: true,
+    primary: !isSide(state.id),
     prev: before ? String(before.number) : null,
     joined: state.nodes.filter(({ joined }) => joined > (before?.number ?? state.number - 1)).map(({ id }) => id),
     left: [...left],

@@ -51,7 +51,8 @@ function takeItems(group: Group): GroupItem[] {
   return items;
 }
 
-function retire(node: Node, group: Group): void {
+/** Takes a group out of the node. */
+export function retire(node: Node, group: Group): void {
   for (const { message } of group.early) noteLostState(node, message);
   node.lastMessages.set(group.name, group.lastMessage);
   node.timed.delete(group);

@@ -320,6 +320,8 @@ export interface Group {
     readonly payload: Uint8Array;
   }[];
   earlyBytes: number;
+  /** The state from which this member has last parted, or 0. Transfers up to that view have lost their links (X3). */
+  partedAt: number;
   /** Items that the actor gets at the end of the batch. */
   items: GroupItem[];
   status: (GroupItem & { kind: 'status' })['status'] | null;

@@ -23,6 +23,7 @@ import type { PacketOutbox } from '../links/outbox.js';
 import type { Asks } from './asks.js';
 import type { TraceRecord } from '../trace/format.js';
 import type { Pieces } from '../wire/pieces.js';
+import type { Cut } from './cut.js';
 
 /** A node. Only the core may use its fields. */
 export interface Node {
@@ -37,6 +38,9 @@ export interface Node {
   outputs: MembershipOutput[];
   /** True if the nodes that can be heard are a quorum. Without a quorum this node sends nothing new. */
   quorate: boolean;
+  /** True if this core runs a side that is ending. It sends nothing new then, either. */
+  isHalted: boolean;
+  readonly cut: Cut<Node>;
   /** The state of the domain as last installed, null before. */
   domain: DomainState | null;
   /** The nodes of the domain, by the incarnation in the packets' headers. */
@@ -107,3 +111,9 @@ export function log(
 }
 
 type LogLevel = (Effect & { kind: 'log' })['level'];
+
+/** The core that runs this node's member of a group: that of its side during a cut, and otherwise its own. */
+export function coreOf(node: Node, group: string): Node {
+  const core = node.cut.side?.core;
+  return core?.groups.has(group) ? core : node;
+}

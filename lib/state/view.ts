@@ -4,12 +4,14 @@
  * A member is a node *and* the decree by which it joined. A node that leaves and comes back is another member. Such a
  * member does not count as a survivor of the earlier view, and nobody expects anything of it.
  */
-import type { NodeId, Rank, ViewId } from '../ids.js';
+import type { NodeId, Rank, ViewId, DomainId } from '../ids.js';
 import type { GroupMember, GroupState } from '../membership/state.js';
 
 /** The agreed members of a group, oldest first. */
 export interface View {
   readonly id: ViewId;
+  /** The founding whose decree made the view. A side may still install a view of the founding that it has parted from. */
+  readonly domain: DomainId;
   readonly members: readonly GroupMember[];
   /** Rank by node. */
   readonly ranks: ReadonlyMap<NodeId, Rank>;
@@ -18,9 +20,10 @@ export interface View {
 }
 
 /** The view that a group's state describes, in a domain of these nodes. */
-export function viewOf(group: GroupState, nodes: ReadonlySet<NodeId>): View {
+export function viewOf(group: GroupState, nodes: ReadonlySet<NodeId>, domain: DomainId): View {
   return {
     id: group.view,
+    domain,
     members: group.members,
     ranks: new Map(group.members.map((member, rank) => [member.node, rank])),
     nodes,

@@ -16,7 +16,10 @@ import type { LeaveCause, Order } from '../membership/state.js';
  * console.log(shop.trace.filter(isDelivery).length);
  * ```
  */
-export type TraceRecord =
+export type TraceRecord = {
+  /** Only in records of a node's side of a cut: the side's id, or '' while the node looks for a side. */
+  readonly side?: string;
+} & (
   | { readonly e: 'start'; readonly domain: string; readonly protocol: 1 }
   /** `dom` names the founding that a `$domain` number or a group's view belongs to. */
   | {
@@ -118,6 +121,47 @@ export type TraceRecord =
       readonly got: readonly string[];
       readonly missing: readonly string[];
     }
+  /** The node goes on in a new side, from state `k` of the founding or side `from`. */
+  | { readonly e: 'part'; readonly from: string; readonly k: number }
+  /** A delivery at the end of a membership in a divisible group, to which no other member has agreed. */
+  | {
+      readonly e: 'transitional';
+      readonly g: string;
+      readonly id: string;
+      readonly v: string;
+      readonly h: string;
+      readonly pos: number;
+    }
+  /** The member keeps its state of this point for a merge, under the name `c`. */
+  | {
+      readonly e: 'carry';
+      readonly g: string;
+      readonly c: string;
+      readonly dom: string;
+      readonly v: string;
+      readonly pos: number;
+    }
+  /** The member calls `merge` with the state `c`, whose last view had the members with the names `m`. */
+  | {
+      readonly e: 'merge';
+      readonly g: string;
+      readonly c: string;
+      readonly dom: string;
+      readonly v: string;
+      readonly pos: number;
+      readonly m: readonly string[];
+    }
+  /** The member drops its state `c`, because the group's state of this point contains it. */
+  | {
+      readonly e: 'contained';
+      readonly g: string;
+      readonly c: string;
+      readonly dom: string;
+      readonly v: string;
+      readonly pos: number;
+    }
+  /** The member gives up the state `c`, and its log says so. */
+  | { readonly e: 'unmerged'; readonly g: string; readonly c: string; readonly why: string }
   | { readonly e: 'suspect'; readonly who: string; readonly why?: string }
   /** Without `g`: all groups at once. */
   | { readonly e: 'leave'; readonly g?: string }
@@ -133,7 +177,8 @@ export type TraceRecord =
       readonly reassembly: number;
       readonly rss: number;
       readonly lagMs: number;
-    };
+    }
+);
 
 /**
  * A record as it stands in a trace.

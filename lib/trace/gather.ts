@@ -109,6 +109,12 @@ function take(history: History, process: Process, record: Traced, at: number): v
       return void process.gauges.push(record);
     case 'start':
     case 'diverged':
+    case 'part':
+    case 'transitional':
+    case 'carry':
+    case 'merge':
+    case 'contained':
+    case 'unmerged':
     case 'suspect':
     case 'leave':
       return;

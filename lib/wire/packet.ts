@@ -31,6 +31,8 @@ export const Section = {
   /** A question of an onlooker outside the domain, and the answer: see `looking/showing.ts`. */
   question: 11,
   shown: 12,
+  /** The beginning and the end of a side: see `side-messages.ts`. */
+  side: 13,
 } as const;
 
 /** Who speaks, to whom, in which state. */

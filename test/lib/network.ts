@@ -447,6 +447,7 @@ function take(net: Network, actor: Actor, group: string, item: GroupItem, answer
       actor.stable = item.stable;
       return;
     case 'direct':
+    case 'homecoming':
     case 'survey':
     case 'irreplaceable':
     case 'resume':

@@ -188,6 +188,12 @@ function goldenLine(stage: Stage, record: Traced): string | undefined {
     case 'stable':
     case 'hash':
     case 'diverged':
+    case 'part':
+    case 'transitional':
+    case 'carry':
+    case 'merge':
+    case 'contained':
+    case 'unmerged':
     case 'ask':
     case 'answered':
     case 'asked':

@@ -3,6 +3,7 @@
  * release 0.1.0 passes on unchanged. So nodes of that release stay in the domain, and cannot join a durable group.
  */
 import type { GroupSettings, NodeInfo } from '../state.js';
+import { isDivisible, divisibleMark } from '../side-marks.js';
 
 /** Ends the metadata, which is JSON, of every node later than release 0.1.0. */
 export const laterMark = ' ';
@@ -28,5 +29,6 @@ export function isDurable({ codec }: GroupSettings): boolean {
 
 /** The name of the group's codec, without the mark. */
 export function codecOf(settings: GroupSettings): string {
+  if (isDivisible(settings)) return settings.codec.slice(0, -divisibleMark.length);
   return isDurable(settings) ? settings.codec.slice(0, -durableMark.length) : settings.codec;
 }

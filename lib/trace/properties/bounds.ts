@@ -4,7 +4,7 @@ import { finding, violate } from '../finding.js';
 import type { History, Of } from '../history.js';
 
 /** What a `gauge` record measures. */
-export type GaugeField = Exclude<keyof Of<'gauge'>, 'e' | 't' | 'p'>;
+export type GaugeField = Exclude<keyof Of<'gauge'>, 'e' | 'side' | 't' | 'p'>;
 /** The largest value that each gauge may show. A gauge that is left out has no bound. */
 export type GaugeLimits = { readonly [F in GaugeField]?: number | undefined };
 

@@ -1,0 +1,42 @@
+/** What a member of a group with `whenCut: 'both'` holds. Plain data: the functions are in member/merging/. */
+import type { GroupStatus } from '../../lib/events.js';
+import type { Timer } from './runtime.js';
+
+/**
+ * What has gone into a state: the last multicast of each sender, and each side or founding that has had a view. A sender
+ * counts anew in each of its stays, so that its numbers have no gaps. Insertion order is age.
+ */
+export type Contents = Map<string, number>;
+
+/** The part of a group's state that the library keeps. It is the same at all members. */
+export interface Ancestry {
+  contents: Contents;
+  /** The names of members that were lost and have not come back. */
+  missing: readonly string[];
+  /** The keys in `contents` of this view's members, by rank, as far as they have sent something. */
+  senders: string[];
+}
+
+/** The last state of a side that has ended. */
+export interface Carried {
+  /** Names this state in traces. */
+  readonly id: string;
+  /** The names of the members of its last view. */
+  readonly members: readonly string[];
+  readonly contents: Contents;
+  readonly chunks: readonly Uint8Array[];
+}
+
+/** A member's part in merges. */
+export interface Merging {
+  /** The user's `merge`. */
+  readonly merge: (state: unknown, other: unknown, ctx: unknown) => unknown;
+  /** The states that this member has brought along and that the group's state does not contain yet, oldest first. */
+  carried: readonly Carried[];
+  /** True while the member holds its multicasts back. The first of them is empty, and keeps a place for the states. */
+  isHolding: boolean;
+  /** Set while the member waits for an older member of its side to send the same states. */
+  timer: Timer | undefined;
+  /** The status that the member shows once its states are merged. */
+  status: { readonly status: GroupStatus; readonly why: string } | undefined;
+}

@@ -1,0 +1,68 @@
+/** Keeps track of what has gone into a state, so that no side is merged twice and none is left out (X7). */
+import { createHash } from 'node:crypto';
+import type { Delivery, ViewInfo } from '../../../lib/events.js';
+import { ancestorsMax, missingMax } from '../../../lib/limits.js';
+import type { Member } from '../../host/host.js';
+import type { Ancestry, Contents } from '../../host/merging.js';
+import { NotDecodable } from '../../types/errors.js';
+
+/** The ancestry of the member's present state. */
+export function ancestryOf({ membership }: Member): Ancestry {
+  return (membership.ancestry ??= { contents: new Map(), missing: [], senders: [] });
+}
+
+function keyOf(text: string): string {
+  return createHash('sha256').update(text).digest('base64url').slice(0, 16);
+}
+
+/** Makes an entry the youngest. If an old one is forgotten for it, the worst that can happen is a needless merge. */
+function raise(contents: Contents, key: string, number: number): void {
+  const highest = Math.max(number, contents.get(key) ?? 0);
+  contents.delete(key);
+  contents.set(key, highest);
+  const [oldest = ''] = contents.keys();
+  if (contents.size > ancestorsMax) contents.delete(oldest);
+}
+
+/** Notes a view, before a joiner gets the state for it: the joiner does not know who has left. */
+export function noteView(member: Member, { domain, groupId, members, left }: ViewInfo): void {
+  const ancestry = ancestryOf(member);
+  ancestry.senders = [];
+  raise(ancestry.contents, keyOf(`${domain} ${groupId}`), 1);
+  const lost = left.filter(({ cause }) => cause !== 'left').map((one) => one.member.name);
+  const missing = new Set([...ancestry.missing, ...lost]);
+  for (const { name } of members) missing.delete(name);
+  ancestry.missing = Object.freeze([...missing].slice(-missingMax));
+}
+
+/** Notes a multicast of the user. */
+export function noteMulticast(member: Member, { from, fromRank, message, view }: Delivery): void {
+  const { contents, senders } = ancestryOf(member);
+  const key = senders[fromRank];
+  if (key !== undefined) contents.set(key, message);
+  else raise(contents, (senders[fromRank] = keyOf(`${view.domain} ${from.id} ${from.joined}`)), message);
+}
+
+/** True if everything that has gone into `other` has gone into `own`. */
+export function contains(own: Contents, other: Contents): boolean {
+  for (const [key, number] of other) if ((own.get(key) ?? 0) < number) return false;
+  return true;
+}
+
+/** Notes that a state was merged into the member's. */
+export function noteMerged(member: Member, other: Contents): void {
+  for (const [key, number] of other) raise(ancestryOf(member).contents, key, number);
+}
+
+/** Checks contents that another member has sent. Throws {@link NotDecodable}. */
+export function asContents(value: unknown): Contents {
+  if (value instanceof Map && [...value].every(([key, last]) => typeof key === 'string' && typeof last === 'number'))
+    return value as Contents;
+  throw new NotDecodable('malformed ancestry of a state');
+}
+
+/** Checks names that another member has sent. Throws {@link NotDecodable}. */
+export function asNames(value: unknown): readonly string[] {
+  if (Array.isArray(value) && value.every((name) => typeof name === 'string')) return value;
+  throw new NotDecodable('malformed names of members');
+}

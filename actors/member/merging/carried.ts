@@ -1,0 +1,98 @@
+/** The last state of a side as bytes, which a member keeps until its group has merged them. */
+import { carriedBytesMax } from '../../../lib/limits.js';
+import { bodyOf, internal, kindCarried } from '../../codec/internal.js';
+import { snapshotDecoder, snapshotEncoder, stateEncoder } from '../../codec/snapshot.js';
+import type { Member } from '../../host/host.js';
+import { textOf } from '../../host/logging.js';
+import type { Carried, Merging } from '../../host/merging.js';
+import { NotDecodable } from '../../types/errors.js';
+import { ancestryOf, asContents, asNames, contains } from './ancestry.js';
+import { decode } from '../../codec/decoder.js';
+import { encode } from '../../codec/encoder.js';
+import { noRefs } from '../../codec/wire-format.js';
+
+/** Keeps the member's state, whose membership has ended. Never rejects: the log says if the state cannot be kept. */
+export async function carryState(member: Member, merging: Merging): Promise<void> {
+  const { membership, host, group } = member;
+  const { hasState, discarding, viewInfo: view, position: pos } = membership;
+  if (!hasState || discarding || !view) return;
+  const { contents } = ancestryOf(member);
+  const earlier = merging.carried.filter((one) => !contains(contents, one.contents));
+  const members = view.members.map(({ name }) => name);
+  const id = `${membership.me?.id} ${view.domain} ${view.id}`;
+  host.life.trace?.record({ e: 'carry', g: group, c: id, dom: view.domain, v: String(view.id), pos });
+  try {
+    const used = earlier.flatMap(({ chunks }) => chunks).reduce((sum, { length }) => sum + length, 0);
+    merging.carried = [...earlier, { id, members, contents, chunks: await chunksOf(member, carriedBytesMax - used) }];
+  } catch (error) {
+    reportLoss(member, { id, members }, `it cannot be sent: ${textOf(error)}`);
+  }
+}
+
+async function chunksOf(
+  { behavior: { snapshot }, membership: { state }, host }: Member,
+  room: number,
+): Promise<Uint8Array[]> {
+  const encoder = snapshot ? snapshotEncoder(snapshot(state), host.refs) : stateEncoder(state, host.refs);
+  const chunks: Uint8Array[] = [];
+  for (let bytes = 0; ; await new Promise(setImmediate)) {
+    const { chunk, last } = await encoder.next();
+    chunks.push(chunk);
+    bytes += chunk.length;
+    if (bytes > room) {
+      encoder.cancel();
+      throw new RangeError(`a merge takes at most ${carriedBytesMax} bytes; divide the state among several groups`);
+    }
+    if (last) return chunks;
+  }
+}
+
+/** Says in the log and in the trace that this member gives up the state of a side (X9). */
+export function reportLoss(
+  { log, group, host }: Member,
+  { id, members }: Pick<Carried, 'id' | 'members'>,
+  why: string,
+): void {
+  log.error(`the state that '${group}' had at the side of ${members.join(', ')} is not merged: ${why}`);
+  host.life.trace?.record({ e: 'unmerged', g: group, c: id, why });
+}
+
+/** Makes a state of its own from the bytes, through the user's `restore` if there is one. */
+export async function stateOf({ behavior: { restore }, host, group }: Member, { chunks }: Carried): Promise<unknown> {
+  const decoder = snapshotDecoder(host.refs);
+  const batches: unknown[][] = [];
+  for (const chunk of chunks) {
+    if (batches.length > 0) await new Promise(setImmediate);
+    batches.push(decoder.push(chunk));
+  }
+  decoder.finish();
+  const snapshot = decoder.iterable ? valuesIn(batches) : batches.flat()[0];
+  if (restore) return restore(snapshot, { previous: undefined, unsent: [], uncertain: [] });
+  if (decoder.iterable) throw new NotDecodable(`the state of '${group}' comes as an iterable: it needs a 'restore'`);
+  return snapshot;
+}
+
+async function* valuesIn(batches: readonly unknown[][]): AsyncIterable<unknown> {
+  for (const batch of batches) {
+    yield* batch;
+    await new Promise(setImmediate);
+  }
+}
+
+/** The payload of the multicast that brings states to the group. */
+export function packCarried(carried: readonly Carried[]): Uint8Array {
+  const fields = carried.map(({ id, members, contents, chunks }) => [id, members, contents, chunks]);
+  return internal(kindCarried, encode(fields, noRefs));
+}
+
+/** The states in such a payload. Throws {@link NotDecodable}. */
+export function unpackCarried(payload: Uint8Array): Carried[] {
+  const all = decode(bodyOf(payload), noRefs);
+  if (!Array.isArray(all)) throw new NotDecodable('malformed states of a side');
+  return all.map((one: unknown) => {
+    const [id, members, contents, chunks] = Array.isArray(one) ? (one as unknown[]) : [];
+    if (typeof id !== 'string' || !Array.isArray(chunks) || !chunks.every((chunk) => chunk instanceof Uint8Array))
+      throw new NotDecodable('malformed state of a side');
+    return { id, members: asNames(members), contents: asContents(contents), chunks };
+  });
+}

@@ -1,0 +1,67 @@
+/** Calls the user's `merge` for the states that a member has brought back from its side. */
+import type { Delivery } from '../../../lib/events.js';
+import { call } from '../../host/calls.js';
+import type { Member } from '../../host/host.js';
+import { textOf } from '../../host/logging.js';
+import type { Carried, Merging } from '../../host/merging.js';
+import { contextOf } from '../context.js';
+import { account } from '../deliveries.js';
+import { ancestryOf, contains, noteMerged } from './ancestry.js';
+import { reportLoss, stateOf, unpackCarried } from './carried.js';
+import { offerInTurn, dropContained } from './offering.js';
+import { must } from '../../../lib/assert.js';
+
+/**
+ * Merges each state of a multicast that the group's state does not contain. Rejects with the first error, after it has
+ * tried all. A state at which `merge` throws is not tried again: it would throw each time, at every member.
+ */
+export async function takeCarried(member: Member, merging: Merging, item: Delivery): Promise<void> {
+  const errors: unknown[] = [];
+  member.membership.position = item.position;
+  for (const other of unpackCarried(item.payload)) {
+    if (contains(ancestryOf(member).contents, other.contents)) continue;
+    try {
+      await mergeOne(member, merging, item, other);
+    } catch (error) {
+      reportLoss(member, other, `its merge failed: ${textOf(error)}`);
+      errors.push(error);
+    }
+    noteMerged(member, other.contents);
+    dropContained(member, merging);
+  }
+
+  offerInTurn(member, merging);
+  if (errors.length > 0) throw errors[0];
+  account(member, item);
+}
+
+async function mergeOne(member: Member, { merge }: Merging, item: Delivery, other: Carried): Promise<void> {
+  const { membership, host, group, log } = member;
+  const from = membership.view?.members[item.fromRank];
+  const state = await stateOf(member, other);
+  if (!from || member.phase === 'gone') return;
+  const { id: c, members: m } = other;
+  const { domain: dom, id: v } = item.view;
+  host.life.trace?.record({ e: 'merge', g: group, c, m, dom, v: String(v), pos: item.position });
+  host.life.trace?.flush();
+  const merged = await call(
+    member,
+    merge,
+    membership.state,
+    state,
+    contextOf(member, item, from, item.mine, undefined),
+  );
+  if (merged === undefined) throw new TypeError('merge returned nothing: return the merged state');
+  membership.state = merged;
+  log.info(`'${group}' has merged the state of the side of ${m.join(', ')}`);
+}
+
+/** Gives the founder of a group the last state that it has brought along. */
+export async function foundWith(member: Member, merging: Merging): Promise<void> {
+  const { membership } = member;
+  const carried = must(merging.carried.at(-1), 'a carried state');
+
+  membership.state = await stateOf(member, carried);
+  membership.hasState = true;
+  noteMerged(member, carried.contents);
+}

@@ -1,0 +1,27 @@
+/** Checks the props `whenCut` and `merge`. */
+import { inspect } from 'node:util';
+import type { Host } from '../../host/host.js';
+import type { Merging } from '../../host/merging.js';
+import { InvalidOption } from '../../types/errors.js';
+
+/** The props that matter here, as a caller without types may give them. */
+type Given = Readonly<Partial<Record<'whenCut' | 'merge' | 'order' | 'durable', unknown>>>;
+
+/** A new member's part in merges; undefined unless it goes on at both sides. Throws {@link InvalidOption}. */
+export function mergingFor({ options }: Host, kind: string, group: string, props: Given): Merging | undefined {
+  const { whenCut = 'majority', merge, order = 'total', durable } = props;
+  if (whenCut !== 'majority' && whenCut !== 'both')
+    throw new InvalidOption(`whenCut must be 'majority' or 'both', not ${inspect(whenCut)}`);
+  if (merge !== undefined && props.whenCut === undefined)
+    throw new InvalidOption(`merge needs whenCut: 'both'; without it only the majority of '${group}' goes on`);
+  if (whenCut === 'majority') return undefined;
+  const needs = (what: string) => new InvalidOption(`'${group}' has whenCut: 'both', which needs ${what}`);
+  if (kind !== 'replicated') throw needs('spawnReplicated: plain members have no common state to merge');
+  if (typeof merge !== 'function')
+    throw needs(`a function merge(state, other, ctx), not ${inspect(merge)}: otherwise one side's work would be lost`);
+  if (order !== 'total') throw needs(`the order 'total', not ${inspect(order)}`);
+  if (durable === true) throw needs('a group without durable: true, since a log on disk holds only one history');
+  if (options.rekey) throw needs('a domain without rekey: true, since only a quorum can draw a group key');
+  if (!options.rejoin) throw needs('a node that comes back after a cut: leave out rejoin: false');
+  return { merge: merge as Merging['merge'], carried: [], isHolding: false, timer: undefined, status: undefined };
+}
