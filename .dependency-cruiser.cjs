@@ -46,10 +46,18 @@ module.exports = {
     },
     { ...only('lib-is-pure', { path: '^lib/' }, ['^lib/'], { builtins: false }), comment: 'lib imports only itself' },
     {
-      ...only('transport', { path: '^transport/' }, ['^transport/', '^lib/'], { builtins: true }),
+      ...only('transport', { path: '^transport/', pathNot: '^transport/nats/' }, ['^transport/', '^lib/'], {
+        builtins: true,
+      }),
       comment: 'transport imports lib and node:* only',
     },
-    ...upwards('transport', ['.', 'sealing', 'simulation', 'connections', 'udp', 'finding', 'mesh', 'tcp']),
+    {
+      ...only('nats', { path: '^transport/nats/' }, ['^transport/', '^lib/', packages('@nats-io/transport-node')], {
+        builtins: true,
+      }),
+      comment: "the NATS transport may also use NATS's client",
+    },
+    ...upwards('transport', ['.', 'sealing', 'simulation', 'connections', 'udp', 'finding', 'mesh', 'tcp', 'nats']),
     {
       name: 'transport-kinds-apart',
       comment: 'UDP multicast and the simulated network stand alone: what others need too lies in a room below them',

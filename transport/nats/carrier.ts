@@ -1,0 +1,158 @@
+/** Carries packets between the nodes of a domain: seals, cuts and publishes them, and the reverse. Any packet may get lost. */
+import { datagramBacklogBytesMax } from '../../lib/limits.js';
+import { formatAddress, parseAddress, type Endpoint } from '../addresses.js';
+import type { Keyring } from '../keyring.js';
+import type { Reporter } from '../reporter.js';
+import { isUnderKey } from '../sealing/frame.js';
+import { SealedDatagrams } from '../sealing/sealed-datagrams.js';
+import type { Client } from './client.js';
+import { payloadBytesMin, type NatsSettings } from './nats-options.js';
+import { Cutter, Joiner } from './pieces.js';
+import type { Interest, Session } from './session.js';
+import { PacketKind, writeSignal, type Signal, type Signalling } from './signals.js';
+import { addressOf, domainSubject, drawId, idOf } from './subjects.js';
+import { Uplink } from './uplink.js';
+
+/** What a carrier needs. */
+export interface CarrierOptions {
+  readonly client: Client;
+  readonly settings: NatsSettings;
+  readonly domain: string;
+  readonly keyring: Keyring | undefined;
+  readonly reporter: Reporter;
+}
+
+/** What a carrier tells, never from inside a call. */
+export interface CarrierEvents {
+  /** A packet came; its bytes are the receiver's. */
+  packet(bytes: Uint8Array, from: string): void;
+  /** The server knew no subscriber for the signal with this number. No key protects this word. */
+  bounced(number: number): void;
+  /** This node has lost its server. */
+  lost(why: string): void;
+}
+
+/** Stands for all nodes, in place of an id. */
+export const all = 'all';
+
+/** The packets of one node. */
+export class Carrier implements Signalling {
+  readonly id = drawId();
+  readonly address = addressOf(this.id);
+  /** How the domain's subjects begin. */
+  readonly subject: string;
+  readonly #options: CarrierOptions;
+  readonly #uplink: Uplink;
+  readonly #sealed: SealedDatagrams | undefined;
+  readonly #cutter = new Cutter(this.id);
+  readonly #joiner = new Joiner();
+  readonly #counts = { dropped: 0, 'not authentic': 0, 'seen before': 0, 'not proven yet': 0 };
+  #events: CarrierEvents | undefined;
+  #number = 0;
+
+  constructor(options: CarrierOptions) {
+    const { settings, domain, keyring } = options;
+    this.#options = options;
+    this.subject = domainSubject(settings.subject, domain);
+    this.#uplink = new Uplink({ ...options, interest: this.#interest() });
+    const send = (parts: readonly Uint8Array[], to: Endpoint | null): void =>
+      this.#publish((to && idOf(formatAddress(to.host, to.port))) ?? all, parts);
+    this.#sealed = keyring && new SealedDatagrams({ keyring, domain, own: parseAddress(this.address), send });
+  }
+
+  /** Connects, and greets the other nodes. Rejects if no server serves this node. */
+  async open(events: CarrierEvents): Promise<Session> {
+    const session = await this.#uplink.open((why) => events.lost(why));
+    this.#events = events;
+    this.#sealed?.greet();
+    return session;
+  }
+
+  /** Sends a datagram to an id or to {@link all}, unless too much waits for the server. Keeps none of its bytes. */
+  datagram(id: string, bytes: Uint8Array): void {
+    if ((this.#uplink.session?.backlog ?? 0) > datagramBacklogBytesMax) this.#counts.dropped += 1;
+    else this.#carry(id, Buffer.concat([Uint8Array.of(PacketKind.datagram), bytes]));
+  }
+
+  nextNumber(): number {
+    return ++this.#number;
+  }
+
+  send(to: string, signal: Signal): void {
+    const id = idOf(to);
+    if (id !== undefined) this.#carry(id, writeSignal(signal, id));
+  }
+
+  ask(to: string, signal: Signal): void {
+    const id = idOf(to);
+    if (id === undefined) setImmediate(() => this.#events?.bounced(signal.number));
+    else this.#carry(id, writeSignal(signal, id), `${this.subject}.${this.id}.${signal.number}`);
+  }
+
+  /** Counts for the transport's statistics. */
+  statistics(): Record<string, number> {
+    return {
+      datagramsDropped: this.#counts.dropped,
+      datagramsDamaged: this.#joiner.damaged,
+      datagramsNotAuthentic: this.#counts['not authentic'],
+      datagramsSeenBefore: this.#counts['seen before'],
+      datagramsNotProven: this.#counts['not proven yet'],
+      sendersProven: this.#sealed?.provenCount ?? 0,
+      serversLost: this.#uplink.losses,
+    };
+  }
+
+  /** Says farewell, and closes the connection. */
+  close(): Promise<void> {
+    this.#events = undefined;
+    this.#carry(all, Uint8Array.of(PacketKind.farewell));
+    return this.#uplink.close();
+  }
+
+  #interest(): Interest {
+    const [common, own] = [`${this.subject}.${all}`, `${this.subject}.${this.id}`];
+    const take = (bytes: Uint8Array): void => this.#take(bytes);
+    const bounce = (_: Uint8Array, subject: string): void =>
+      this.#events?.bounced(Number(subject.slice(own.length + 1)));
+    return { publications: [common, own], subscriptions: { [common]: take, [own]: take, [`${own}.*`]: bounce } };
+  }
+
+  #carry(id: string, packet: Uint8Array, reply?: string): void {
+    const sealed = this.#sealed;
+    if (id === this.id) setImmediate(() => this.#events?.packet(new Uint8Array(packet), this.address));
+    else if (sealed === undefined) this.#publish(id, [packet], reply);
+    else this.#publish(id, id === all ? sealed.sealMulticast(packet) : sealed.sealUnicast(packet), reply);
+  }
+
+  #publish(id: string, parts: readonly Uint8Array[], reply?: string): void {
+    const { session } = this.#uplink;
+    if (session === undefined || session.payloadBytesMax < payloadBytesMin) {
+      this.#counts.dropped += 1;
+      return;
+    }
+    const bytesMax = Math.min(session.payloadBytesMax, this.#options.settings.payloadBytesMax);
+    for (const piece of this.#cutter.cut(parts, bytesMax)) session.publish(`${this.subject}.${id}`, piece, reply);
+  }
+
+  #take(message: Uint8Array): void {
+    if (this.#events === undefined || message.length === 0) return;
+    const joined = this.#joiner.join(message);
+    if (joined === null) return;
+    const { id, frame } = joined;
+    if (this.#sealed === undefined) {
+      if (isUnderKey(frame)) this.#refuse(id, 'it is under a key, and this node has none');
+      else this.#events.packet(new Uint8Array(frame), addressOf(id));
+      return;
+    }
+    const opened = this.#sealed.open(frame);
+    if (opened.kind === 'datagram') this.#events.packet(opened.bytes, opened.from);
+    if (opened.kind !== 'refused') return;
+    if (opened.why === 'not authentic') this.#refuse(id, 'it is under no key of this domain');
+    else this.#counts[opened.why] += 1;
+  }
+
+  #refuse(id: string, why: string): void {
+    this.#counts['not authentic'] += 1;
+    this.#options.reporter.report('not-authentic', `message from ${addressOf(id)}: ${why}; dropped`);
+  }
+}

@@ -1,0 +1,131 @@
+/** One connection to one NATS server, from the subscriptions to its end. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { NatsConnection, ServerInfo } from '@nats-io/transport-node';
+import { silentMillisMax } from '../../lib/limits.js';
+import { within } from '../patience.js';
+import { loginMillisMax } from './client.js';
+import { payloadBytesMin, type Server } from './nats-options.js';
+
+/** What a node hears and says on every connection. */
+export interface Interest {
+  /** Subjects, each with the function that takes its messages. The bytes stay the client's. */
+  readonly subscriptions: Readonly<Record<string, (bytes: Uint8Array, subject: string) => void>>;
+  /** Subjects to which the node must be allowed to publish. Their subscribers ignore empty messages. */
+  readonly publications: readonly string[];
+}
+
+const tickMillis = 1000;
+/** After so many bytes the session asks the server to confirm them. */
+const confirmBytes = 256 * 1024;
+
+/** A connection on which the server has let the node in. */
+export class Session {
+  readonly server: Server;
+  /** Resolves when the connection is over, with the reason if one is known. */
+  readonly ended: Promise<unknown>;
+  readonly #connection: NatsConnection;
+  /** The client forgets this when the connection ends. */
+  #info: ServerInfo | undefined;
+  #fault: Error | undefined;
+  #published = 0;
+  #asked = 0;
+  #confirmed = 0;
+  #silentTicks = 0;
+
+  constructor(connection: NatsConnection, server: Server) {
+    this.server = server;
+    this.#connection = connection;
+    this.#info = connection.info;
+    const timer = setInterval(() => this.#tick(), tickMillis).unref();
+    this.ended = connection.closed().then((error) => {
+      clearInterval(timer);
+      return this.#fault ?? error;
+    });
+    void this.#watchErrors();
+  }
+
+  /** The server's `max_payload`. */
+  get payloadBytesMax(): number {
+    return (this.#connection.info ?? this.#info)?.max_payload ?? payloadBytesMin;
+  }
+
+  /** Bytes that the server may not have taken yet. */
+  get backlog(): number {
+    return this.#published - this.#confirmed;
+  }
+
+  /** The servers of this one's cluster, as it announces them. They get the same credentials, so TLS stays a demand. */
+  get cluster(): Server[] {
+    const info = this.#info;
+    const tls = this.server.tls ?? (info?.tls_required === true ? {} : undefined);
+    return (info?.connect_urls ?? []).map((address) => ({ ...this.server, address, tls }));
+  }
+
+  /** Subscribes, and tries the permissions. If the server objects, closes the connection and rejects. */
+  async begin({ subscriptions, publications }: Interest): Promise<void> {
+    for (const [subject, take] of Object.entries(subscriptions)) {
+      this.#connection.subscribe(subject, {
+        callback: (error, message) => {
+          this.#silentTicks = 0;
+          if (error === null) take(message.data, message.subject);
+        },
+      });
+    }
+    for (const subject of publications) this.publish(subject, new Uint8Array(0));
+    if (this.payloadBytesMax < payloadBytesMin) {
+      this.#fail(new Error(`its max_payload is ${this.payloadBytesMax}: set at least ${payloadBytesMin}`));
+    }
+    if (!(await this.roundTrip())) this.#fail(new Error('it did not confirm the subscriptions'));
+    // the server's objections came before its answer, but the client hands them over later
+    await nextTurn();
+    if (this.#fault !== undefined) throw this.#fault;
+  }
+
+  /** Publishes bytes that nobody will change. If nobody subscribes, the server may say so on the subject `reply`. */
+  publish(subject: string, bytes: Uint8Array, reply = ''): void {
+    if (this.#connection.isClosed()) return;
+    this.#connection.publish(subject, bytes, { reply });
+    this.#published += subject.length + bytes.length;
+    if (this.#published - this.#asked >= confirmBytes) void this.#confirm();
+  }
+
+  /** Resolves with true when the server has everything so far, and with false if it does not say so in time. */
+  roundTrip(): Promise<boolean> {
+    return within(loginMillisMax, Promise.race([this.#confirm(), this.ended.then(() => false)]), false);
+  }
+
+  /** Closes the connection at once. */
+  close(): Promise<void> {
+    return this.#connection.close();
+  }
+
+  async #confirm(): Promise<boolean> {
+    const published = (this.#asked = this.#published);
+    try {
+      await this.#connection.flush();
+    } catch {
+      return false;
+    }
+    this.#confirmed = published;
+    this.#silentTicks = 0;
+    return true;
+  }
+
+  /** A stall of this process counts as one tick, so that the node leaves no server whose answer lies unread. */
+  #tick(): void {
+    this.#info = this.#connection.info ?? this.#info;
+    this.#silentTicks += 1;
+    if (this.#silentTicks * tickMillis < silentMillisMax) void this.#confirm();
+    else this.#fail(new Error(`silent for ${silentMillisMax / 1000} s`));
+  }
+
+  /** Any error ends the session: a server that withdraws a permission drops the subscription for good. */
+  async #watchErrors(): Promise<void> {
+    for await (const status of this.#connection.status()) if (status.type === 'error') this.#fail(status.error);
+  }
+
+  #fail(error: Error): void {
+    this.#fault ??= error;
+    void this.close();
+  }
+}

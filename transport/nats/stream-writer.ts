@@ -1,0 +1,100 @@
+/** The writing end of one stream over NATS. It sends nothing twice: a loss ends the stream, and the core repeats. */
+import { silentMillisMax } from '../../lib/limits.js';
+import { Queue } from '../../lib/queue.js';
+import { messageHeaderBytes, writeMessages } from '../connections/messages.js';
+import { keepAsking, PacketKind, type Signalling } from './signals.js';
+
+/** How often each stream is looked at. A stall of this process counts as one tick. */
+export const tickMillis = 1000;
+/** So many ticks without a word of the other end break a stream. */
+export const silentTicksMax = silentMillisMax / tickMillis;
+
+/** Bytes of a stream in one packet. */
+const chunkBytesMax = 60_000;
+/** Bytes that may be under way. A server drops a subscriber for which too much waits, by default 64 MiB. */
+const windowBytes = 4 * 1024 * 1024;
+
+/** A stream to one address. */
+export class StreamWriter {
+  readonly to: string;
+  readonly number: number;
+  /** True once the reader has answered. */
+  isUp = false;
+  /** Ticks since the reader's last word, and since the last message. */
+  silentTicks = 0;
+  idleTicks = 0;
+  readonly #signalling: Signalling;
+  readonly #opening: NodeJS.Timeout;
+  readonly #chunks = new Queue<Uint8Array>();
+  #messages: Uint8Array[] = [];
+  /** Offsets in the stream: taken ≤ sent ≤ written. */
+  #written = 0;
+  #sent = 0;
+  #taken = 0;
+  #isStopped = false;
+
+  constructor(signalling: Signalling, to: string) {
+    this.to = to;
+    this.number = signalling.nextNumber();
+    this.#signalling = signalling;
+    this.#opening = keepAsking(signalling, to, { kind: PacketKind.open, number: this.number, offset: 0 });
+  }
+
+  /** True if messages may be lost with the stream. */
+  get hasMessages(): boolean {
+    return this.#written > 0;
+  }
+
+  /** Bytes that the reader has not confirmed. */
+  get backlog(): number {
+    return this.#isStopped ? 0 : this.#written - this.#taken;
+  }
+
+  /** Adds a message. Those of one turn of the event loop travel together. */
+  write(bytes: Uint8Array): void {
+    if (this.#isStopped) return;
+    this.idleTicks = 0;
+    this.#written += messageHeaderBytes + bytes.length;
+    if (this.#messages.push(bytes) === 1) process.nextTick(() => this.#pack());
+  }
+
+  /** The reader has the stream up to this offset. */
+  confirm(offset: number): void {
+    if (offset < this.#taken || offset > this.#sent) return;
+    clearInterval(this.#opening);
+    this.isUp = true;
+    this.silentTicks = 0;
+    this.#taken = offset;
+    this.#send();
+  }
+
+  /** Tells the reader how far the stream has come, so that a loss of the last bytes shows too. */
+  check(): void {
+    if (this.isUp) this.#signalling.ask(this.to, { kind: PacketKind.bytes, number: this.number, offset: this.#sent });
+  }
+
+  /** Sends nothing more. */
+  stop(): void {
+    this.#isStopped = true;
+    clearInterval(this.#opening);
+  }
+
+  #pack(): void {
+    writeMessages(this.#messages, (bytes) => {
+      for (let at = 0; at < bytes.length; at += chunkBytesMax)
+        this.#chunks.push(bytes.subarray(at, at + chunkBytesMax));
+    });
+    this.#messages = [];
+    this.#send();
+  }
+
+  #send(): void {
+    while (this.isUp && !this.#isStopped && this.#sent - this.#taken < windowBytes) {
+      const bytes = this.#chunks.first;
+      if (bytes === undefined) return;
+      this.#chunks.shift();
+      this.#signalling.send(this.to, { kind: PacketKind.bytes, number: this.number, offset: this.#sent, bytes });
+      this.#sent += bytes.length;
+    }
+  }
+}

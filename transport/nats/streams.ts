@@ -1,0 +1,187 @@
+/**
+ * Streams over NATS. NATS loses messages without a word whenever a connection or a route breaks, even while both nodes keep
+ * their servers. So the two ends count the bytes themselves.
+ *
+ * Invariants:
+ * - A reader hands on a beginning of the stream: nothing after a gap, and nothing of a stream that a newer one replaced.
+ * - The writer learns of each loss: the reader says so, the server knows no reader, or the reader stays silent.
+ * - A break of both directions is told once.
+ * - A tether is a stream without messages. Its break says that the peer is out of reach, not that it is dead.
+ */
+import { guestsMax, silentMillisMax, streamBacklogBytesMax } from '../../lib/limits.js';
+import { MessageReader } from '../connections/messages.js';
+import { Backoff, within } from '../patience.js';
+import type { TransportHandlers } from '../transport.js';
+import { PacketKind, type Signal, type Signalling } from './signals.js';
+import { silentTicksMax, StreamWriter, tickMillis } from './stream-writer.js';
+
+/** A stream that is no tether ends after so many ticks without a message, since each costs two packets a tick. */
+const idleTicksMax = 60;
+const silent = `silent for ${silentMillisMax / 1000} s`;
+
+interface Reader {
+  readonly number: number;
+  readonly messages: MessageReader;
+  offset: number;
+  silentTicks: number;
+  /** True if a break of the other direction was told, and the writer has said nothing since. */
+  isTold: boolean;
+}
+
+interface Tether {
+  readonly backoff: Backoff;
+  /** Time left until the next attempt, in milliseconds. */
+  wait: number;
+}
+
+/** The streams of one node, to and from any number of addresses. */
+export class NatsStreams {
+  readonly #signalling: Signalling;
+  readonly #writers = new Map<string, StreamWriter>();
+  readonly #readers = new Map<string, Reader>();
+  readonly #tethers = new Map<string, Tether>();
+  readonly #timer = setInterval(() => this.#tick(), tickMillis).unref();
+  /** Undefined from the call of `close` on. */
+  #handlers: Pick<TransportHandlers, 'stream' | 'streamDown'> | undefined;
+  #drained: (() => void) | undefined;
+
+  constructor(signalling: Signalling, handlers: Pick<TransportHandlers, 'stream' | 'streamDown'>) {
+    this.#signalling = signalling;
+    this.#handlers = handlers;
+  }
+
+  /** Sends a message on the stream to this address. */
+  write(to: string, bytes: Uint8Array): void {
+    const writer = this.#writerTo(to);
+    writer.write(bytes);
+    if (writer.backlog <= streamBacklogBytesMax) return;
+    writer.stop();
+    setImmediate(() => this.#break(writer, `more than ${streamBacklogBytesMax} bytes wait for it`));
+  }
+
+  /** Bytes for this address that it has not confirmed. */
+  backlog(to: string): number {
+    return this.#writers.get(to)?.backlog ?? 0;
+  }
+
+  /** Keeps streams to these addresses open. */
+  tether(addresses: readonly string[]): void {
+    for (const to of this.#tethers.keys()) if (!addresses.includes(to)) this.#tethers.delete(to);
+    for (const to of addresses.filter((each) => !this.#tethers.has(each))) {
+      this.#tethers.set(to, { backoff: new Backoff(tickMillis, silentMillisMax), wait: 0 });
+      this.#writerTo(to);
+    }
+  }
+
+  /** Takes a signal, if it is about a stream. */
+  take(signal: Required<Signal>, from: string): void {
+    const { kind, number, offset } = signal;
+    const writer = this.#writers.get(from);
+    if (kind === PacketKind.open) this.#accept(number, from);
+    else if (kind === PacketKind.bytes) this.#read(signal, from);
+    else if (kind === PacketKind.end && this.#readers.get(from)?.number === number) this.#readers.delete(from);
+    else if (kind === PacketKind.broken && writer?.number === number) this.#break(writer, 'NATS lost a part of it');
+    else if (kind === PacketKind.taken && writer?.number === number) {
+      writer.confirm(offset);
+      this.#tethers.get(from)?.backoff.reset();
+      this.#noteDrained();
+    }
+  }
+
+  /** The server knew no subscriber for the signal with this number. */
+  bounced(number: number): void {
+    const writer = [...this.#writers.values()].find((each) => each.number === number);
+    if (writer !== undefined) this.#break(writer, 'the NATS server knows no way there');
+  }
+
+  /** This node has lost its server, and with it whatever was under way. */
+  lost(why: string): void {
+    for (const writer of [...this.#writers.values()]) this.#break(writer, why);
+  }
+
+  /** Ends both directions with a node that has left, or that is silent. */
+  gone(from: string, why: string): void {
+    const writer = this.#writers.get(from);
+    const isUntold = this.#readers.get(from)?.isTold === false;
+    this.#readers.delete(from);
+    if (writer !== undefined) this.#break(writer, why, isUntold || writer.isUp);
+    else if (isUntold) this.#handlers?.streamDown(from, why, true);
+  }
+
+  /** Waits a while for the readers to confirm what was written. Calls no handler any more. */
+  async close(): Promise<void> {
+    this.#handlers = undefined;
+    this.#tethers.clear();
+    const drained = new Promise<void>((resolve) => (this.#drained = resolve));
+    this.#noteDrained();
+    await within(silentMillisMax, drained, undefined);
+    clearInterval(this.#timer);
+    this.lost('closed');
+  }
+
+  #noteDrained(): void {
+    if (this.#drained && [...this.#writers.values()].every(({ backlog }) => backlog === 0)) this.#drained();
+  }
+
+  #writerTo(to: string): StreamWriter {
+    const writer = this.#writers.get(to) ?? new StreamWriter(this.#signalling, to);
+    this.#writers.set(to, writer);
+    return writer;
+  }
+
+  #break(writer: StreamWriter, why: string, wasUp = writer.isUp): void {
+    const { to } = writer;
+    if (this.#writers.get(to) !== writer) return;
+    this.#writers.delete(to);
+    writer.stop();
+    const [reader, tether] = [this.#readers.get(to), this.#tethers.get(to)];
+    if (reader !== undefined && wasUp) reader.isTold = true;
+    if (tether !== undefined) tether.wait = tether.backoff.next();
+    this.#noteDrained();
+    if (wasUp || writer.hasMessages) this.#handlers?.streamDown(to, why, wasUp);
+  }
+
+  #accept(number: number, from: string): void {
+    const former = this.#readers.get(from);
+    if (former === undefined ? this.#readers.size >= guestsMax : former.number > number) return;
+    if (former?.number !== number) {
+      this.#readers.set(from, { number, messages: new MessageReader(), offset: 0, silentTicks: 0, isTold: false });
+    }
+    this.#signalling.send(from, { kind: PacketKind.taken, number, offset: 0 });
+  }
+
+  #read({ number, offset, bytes }: Required<Signal>, from: string): void {
+    const reader = this.#readers.get(from);
+    if (reader?.number !== number || reader.offset !== offset) {
+      return this.#signalling.send(from, { kind: PacketKind.broken, number, offset });
+    }
+    reader.offset += bytes.length;
+    reader.silentTicks = 0;
+    reader.isTold = false;
+    const fault = reader.messages.push(bytes, (message) => this.#handlers?.stream(message, from));
+    if (fault === null) this.#signalling.send(from, { kind: PacketKind.taken, number, offset: reader.offset });
+    else this.gone(from, `it broke the protocol: ${fault}`);
+  }
+
+  #tick(): void {
+    for (const writer of [...this.#writers.values()]) this.#look(writer);
+    for (const [from, reader] of this.#readers) {
+      if (++reader.silentTicks <= silentTicksMax) continue;
+      // a stream in the other direction finds out by itself whether the peer is there
+      if (this.#writers.get(from)?.isUp === true) this.#readers.delete(from);
+      else this.gone(from, silent);
+    }
+    for (const [to, tether] of this.#tethers) {
+      tether.wait -= tickMillis;
+      if (tether.wait <= 0) this.#writerTo(to);
+    }
+  }
+
+  #look(writer: StreamWriter): void {
+    const { to, number } = writer;
+    if (++writer.silentTicks > silentTicksMax) return this.#break(writer, silent);
+    if (++writer.idleTicks < idleTicksMax || writer.backlog > 0 || this.#tethers.has(to)) return writer.check();
+    this.#writers.delete(to);
+    this.#signalling.send(to, { kind: PacketKind.end, number, offset: 0 });
+  }
+}

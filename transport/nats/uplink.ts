@@ -1,0 +1,119 @@
+/**
+ * Keeps a node connected to one of its servers, for as long as it runs.
+ *
+ * The client could reconnect by itself. But it waits until a silent server has taken all that was written, tells nobody
+ * why an attempt failed, and does not renew a subscription that a server once denied.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { TransportError } from '../errors.js';
+import { Backoff } from '../patience.js';
+import type { Reporter } from '../reporter.js';
+import { explain, logIn, type Client } from './client.js';
+import type { NatsSettings, Server } from './nats-options.js';
+import { Session, type Interest } from './session.js';
+
+/** Pauses between rounds of attempts. The nodes of a restarted server must all be back well within a detector's timeout. */
+const pauseMillisMin = 20;
+const pauseMillisMax = 250;
+
+/** What an uplink needs. */
+export interface UplinkOptions {
+  readonly client: Client;
+  readonly settings: NatsSettings;
+  readonly interest: Interest;
+  readonly reporter: Reporter;
+}
+
+/** A node's way into NATS. */
+export class Uplink {
+  /** Undefined while the node has no server. */
+  session: Session | undefined;
+  /** How often the node has lost its server. */
+  losses = 0;
+  readonly #options: UplinkOptions;
+  readonly #closing = new AbortController();
+
+  constructor(options: UplinkOptions) {
+    this.#options = options;
+  }
+
+  /** Connects. Rejects with a {@link TransportError} if no server serves the node. Later, calls `lost` for each loss. */
+  async open(lost: (why: string) => void): Promise<Session> {
+    const session = await this.#tryEach(shuffled(this.#options.settings.servers));
+    if (typeof session === 'string') throw new TransportError(session);
+    void this.#keep(session, lost);
+    return session;
+  }
+
+  /** Gives the server what was published, and closes the connection. */
+  async close(): Promise<void> {
+    const { session } = this;
+    this.#closing.abort();
+    await session?.roundTrip();
+    await session?.close();
+  }
+
+  #isClosed(): boolean {
+    return this.#closing.signal.aborted;
+  }
+
+  async #keep(first: Session, lost: (why: string) => void): Promise<void> {
+    let session: Session | undefined = first;
+    while (session !== undefined && !this.#isClosed()) {
+      this.session = session;
+      const why = `lost ${this.#blame(session.server, await session.ended)}`;
+      this.session = undefined;
+      if (this.#isClosed()) return;
+      this.losses += 1;
+      this.#options.reporter.report('nats-lost', `${why}; this node connects again`);
+      lost(why);
+      session = await this.#replace(session);
+    }
+    await session?.close();
+  }
+
+  /** Tries all known servers until one serves the node or the uplink is closed. */
+  async #replace({ server: lost, cluster }: Session): Promise<Session | undefined> {
+    const { settings, reporter } = this.#options;
+    const others = new Map(shuffled(settings.servers).map((server) => [server.address, server]));
+    // announced addresses come last: they may belong to a network that this node cannot reach
+    const announced = shuffled(cluster).filter(({ address }) => !others.has(address) && address !== lost.address);
+    others.delete(lost.address);
+    const backoff = new Backoff(pauseMillisMin, pauseMillisMax);
+    let reported = '';
+    while (!this.#isClosed()) {
+      const session = await this.#tryEach([...others.values(), lost, ...announced]);
+      if (typeof session !== 'string') return session;
+      if (session !== reported) reporter.report('nats-refused', `${session}; this node keeps trying`);
+      reported = session;
+      await sleep(backoff.next());
+    }
+    return undefined;
+  }
+
+  /** A session with the first server that serves the node; or a text with the fault of each. */
+  async #tryEach(servers: readonly Server[]): Promise<Session | string> {
+    const { client, interest } = this.#options;
+    const faults: string[] = [];
+    for (const server of servers) {
+      try {
+        const session = new Session(await logIn(client, server, this.#closing.signal), server);
+        await session.begin(interest);
+        return session;
+      } catch (error) {
+        faults.push(this.#blame(server, error));
+      }
+    }
+    return `cannot use ${faults.join('; ')}`;
+  }
+
+  #blame({ address }: Server, error: unknown): string {
+    return `NATS server ${address}: ${explain(this.#options.client, error, this.#options.settings.subject)}`;
+  }
+}
+
+/** The same servers in a random order, so that nodes spread over them. */
+function shuffled(servers: readonly Server[]): Server[] {
+  const drawn = servers.map((server) => ({ server, rank: Math.random() }));
+  return drawn.sort((a, b) => a.rank - b.rank).map(({ server }) => server);
+}
