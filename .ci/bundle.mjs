@@ -9,12 +9,17 @@ import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { Script } from 'node:vm';
 
+/** Packages that stay out of the bundle, since few processes load them. */
+const external = ['@nats-io/transport-node'];
+
 /** V8 caches the code of scripts, and a script has neither `import` nor `import.meta`. This plugin replaces both. */
 const asScript = {
   name: 'as-script',
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /^[^.]/ }, ({ path: name, kind }) =>
-      isBuiltin(name) && kind !== 'require-call' ? { path: name, namespace: 'builtin' } : undefined,
+      (isBuiltin(name) || external.includes(name)) && kind !== 'require-call'
+        ? { path: name, namespace: 'builtin' }
+        : undefined,
     );
     onLoad({ filter: /./, namespace: 'builtin' }, ({ path: name }) => ({
       contents: `module.exports = require(${JSON.stringify(name)});`,
@@ -43,6 +48,7 @@ export async function bundleCli() {
     keepNames: true,
     banner: { js: "(async function (require) { 'use strict';" },
     footer: { js: '})' },
+    external,
     plugins: [asScript],
   });
   return outfile;

@@ -16,7 +16,7 @@ import { addDisk } from './disk-command.js';
 import { errorText } from './error-text.js';
 import { addKeyCommands } from './key-commands.js';
 import type { runMember } from './member.js';
-import { addMemberFlags, addNodeFlags, directoryPath } from './node-flags.js';
+import { addMemberFlags, addNatsFlags, addNodeFlags, directoryPath } from './node-flags.js';
 import { misplacedFlag, type TransportFlags } from './transport-flags.js';
 import type { runWatch } from './watch.js';
 
@@ -54,7 +54,7 @@ function program(done: Done): Command {
 }
 
 function addDemo(cli: Command, done: Done): void {
-  cli
+  const demo = cli
     .command('demo')
     .description(
       'replicate a stream of events over several processes, kill one, add one, restart all, and compare the results',
@@ -75,10 +75,15 @@ function addDemo(cli: Command, done: Done): void {
       'keep the board here, where the next run finds it (default: a temporary directory)',
       directoryPath,
     )
-    .option('--json', 'print one JSON object a line')
-    .action(async (options: Parameters<typeof runDemo>[0]) =>
-      done((await (await import('./demo.js')).runDemo(options)) ? 0 : failed),
+    .addOption(
+      new Option('--transport <KIND>', 'how the processes reach each other').choices(['udp', 'nats']).default('udp'),
     );
+  addNatsFlags(demo)
+    .option('--json', 'print one JSON object a line')
+    .action(async (options: Parameters<typeof runDemo>[0], command: Command) => {
+      refuseMisplacedFlags(options, command);
+      done((await (await import('./demo.js')).runDemo(options)) ? 0 : failed);
+    });
 }
 
 const memberHelp = `

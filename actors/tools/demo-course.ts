@@ -15,7 +15,7 @@ export function addChild(demo: Demo, name: string): void {
   const args = [demo.directory, name, demo.input.file ?? '', String(demo.total)];
   const child: Child = {
     name,
-    process: fork(file, args, { stdio: ['ignore', 'pipe', 'pipe', 'ipc'] }),
+    process: fork(file, args, { env: demo.env, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] }),
     ready: false,
     alive: true,
     open: new Set(),

@@ -1,9 +1,8 @@
 /**
- * One process of the demo: a nact system with a durable departure board, over UDP multicast. It multicasts the
+ * One process of the demo: a nact system with a durable departure board. It multicasts the
  * events that the parent gives it, and reports which of them are on all disks.
  */
 import { start } from 'nact';
-import { domainMulticast } from '../../transport/addresses.js';
 import {
   digestOf,
   flush,
@@ -15,12 +14,12 @@ import {
   read,
   ready,
   spawnReplicated,
-  udpMulticast,
   views,
   type Receipt,
 } from '../index.js';
 import { apply, copy, emptyBoard, rowsOf, type Board, type BoardMessage } from './demo-board.js';
 import { eventOf, readInput } from './demo-input.js';
+import { demoNetwork } from './demo-network.js';
 import type { Notice, Order } from './demo-protocol.js';
 import { errorText } from './error-text.js';
 
@@ -44,9 +43,7 @@ function notify(notice: Notice): void {
   process.send?.(notice);
 }
 
-// the domain's name is on disk and stays the same, so the address keeps demos apart that run at the same time
-const transport = udpMulticast(domainMulticast(`demo-${process.ppid}`));
-const system = start(groups({ domain: 'nact-groups-demo', name, transport, directory }));
+const system = start(groups({ domain: 'nact-groups-demo', name, directory, ...demoNetwork() }));
 const empty = emptyBoard({ total: 0 });
 let board = empty;
 const flights = spawnReplicated(

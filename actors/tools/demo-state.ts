@@ -29,6 +29,8 @@ export interface Doubt {
 /** The whole demo. */
 export interface Demo {
   readonly directory: string;
+  /** The environment of its processes. */
+  readonly env: NodeJS.ProcessEnv;
   readonly input: DemoInput;
   readonly total: number;
   /** Most events given to a process at a time. */

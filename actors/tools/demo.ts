@@ -1,6 +1,5 @@
 /**
- * `nact-groups demo`: several processes replicate a departure board over UDP multicast, and flights are entered at all
- * of them.
+ * `nact-groups demo`: several processes replicate a departure board, and flights are entered at all of them.
  *
  * After a third of the events the demo kills the coordinator with SIGKILL; after two thirds one more process joins and
  * receives the state. For the events that the killed process had sent without a receipt, the demo asks a survivor
@@ -18,11 +17,13 @@ import { number, openScreen, type Screen } from './demo-screen.js';
 import { type Demo, type Child, send, living, reports } from './demo-state.js';
 import { addChild } from './demo-course.js';
 import { temporaryDirectory } from './demo-directory.js';
+import { demoEnvironment } from './demo-network.js';
 import { restartAll } from './demo-restart.js';
 import { compareBoards, conclude, expectedSums } from './demo-result.js';
+import type { TransportFlags } from './transport-flags.js';
 
 /** Options of the command. */
-export interface DemoCommand {
+export interface DemoCommand extends TransportFlags {
   readonly nodes: number;
   readonly input?: string;
   readonly events?: number;
@@ -47,12 +48,12 @@ export async function runDemo(options: DemoCommand): Promise<boolean> {
   const screen = openScreen(total, options.json ?? false);
   const directory =
     options.directory ?? temporaryDirectory(() => living(demo).forEach((child) => child.process.kill('SIGKILL')));
-  const demo: Demo = createDemo(input, total, screen, directory);
+  const demo: Demo = createDemo(input, total, screen, directory, demoEnvironment(options));
   const names = Array.from({ length: options.nodes }, (_, i) => String.fromCharCode(97 + i));
   const meter = startMeter(demo);
   try {
     const source = `${number(total)} ${input.file === null ? 'made-up flights' : `events from ${path.basename(input.file)}`}`;
-    screen.say(`${source}; ${names.length} processes over UDP multicast`, {
+    screen.say(`${source}; ${names.length} processes over ${options.transport === 'nats' ? 'NATS' : 'UDP multicast'}`, {
       event: 'start',
       total,
       file: input.file,
@@ -78,10 +79,11 @@ export async function runDemo(options: DemoCommand): Promise<boolean> {
   }
 }
 
-function createDemo(input: DemoInput, total: number, screen: Screen, directory: string): Demo {
+function createDemo(input: DemoInput, total: number, screen: Screen, directory: string, env: NodeJS.ProcessEnv): Demo {
   const rangeLength = Math.min(rangeLengthMax, Math.ceil(total / rangesMin));
   return {
     directory,
+    env,
     input,
     total,
     rangeLength,

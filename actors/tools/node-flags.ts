@@ -17,11 +17,11 @@ export interface NodeFlags extends TransportFlags {
 
 /** Adds the flags that `member` and `watch` share. */
 export function addNodeFlags(command: Command): Command {
-  return command
+  command
     .option('--name <NAME>', 'name of this node (default: host name and process id)')
     .addOption(
-      new Option('--transport <KIND>', 'how nodes reach each other: UDP multicast, or a mesh of TCP connections')
-        .choices(['udp', 'tcp'])
+      new Option('--transport <KIND>', 'how nodes reach each other: UDP multicast, a mesh of TCP connections, or NATS')
+        .choices(['udp', 'tcp', 'nats'])
         .default('udp'),
     )
     .option(
@@ -48,6 +48,20 @@ export function addNodeFlags(command: Command): Command {
     )
     .option('--dns <NAME[:PORT]>', 'tcp: name whose DNS records list the nodes: A and AAAA with a port, SRV without')
     .option('--seeds-file <FILE>', 'tcp: file with one HOST:PORT a line; it is read again when it changes');
+  return addNatsFlags(command);
+}
+
+/** Adds the flags of `--transport nats`. */
+export function addNatsFlags(command: Command): Command {
+  return command
+    .option('--servers <URL,...>', 'nats: servers; NATS_USER and NATS_PASSWORD, or NATS_TOKEN, log in there', (text) =>
+      text.split(','),
+    )
+    .option('--subject <PREFIX>', 'nats: how all subjects begin (default: nact-groups)')
+    .option('--creds-file <FILE>', "nats: file with a user's JWT and seed")
+    .option('--tls-ca <FILE>', 'nats: demand TLS, and trust these authorities')
+    .option('--tls-cert <FILE>', 'nats: certificate of this node')
+    .option('--tls-key <FILE>', 'nats: private key of that certificate');
 }
 
 /** Adds the flags of `member` about the domain's rules and this node's weight. */

@@ -83,7 +83,9 @@ test('a flag of the command line has the name of its option, or the guide says w
   const { stdout } = spawnSync(process.execPath, [cli, 'member', '--help'], { encoding: 'utf8' });
   const flags = [...stdout.matchAll(/^ {2}(?:-\w, )?(--[\w-]+)/gm)].map(([, flag = '']) => flag);
   t.true(flags.length > 10);
-  const named = new Set(['groups', 'udpMulticast', 'tcp'].flatMap((owner) => [...(options.get(owner)?.keys() ?? [])]));
+  const named = new Set(
+    ['groups', 'udpMulticast', 'tcp', 'nats'].flatMap((owner) => [...(options.get(owner)?.keys() ?? [])]),
+  );
   const explained = sections.flatMap(({ rows }) => rows.flatMap(({ names }) => names));
   const optionOf = (flag: string) => flag.slice(2).replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
   t.deepEqual(
