@@ -9,6 +9,7 @@ import type { Host } from './hosts.js';
 import type { Event } from '../harness/event-process.js';
 import { isActive, isViewOf, startMember, type MemberProcess } from '../harness/member-process.js';
 import { run } from '../harness/commands.js';
+import { natsFlags, type NatsServer } from '../nats/server.js';
 import { watchStalls, type Stalls } from './stalls.js';
 import { cli, quickCli, type Stage } from '../harness/stage.js';
 import { freshDomain, monotonic } from '../harness/waiting.js';
@@ -96,6 +97,7 @@ export interface Where {
   readonly isLong?: boolean;
   readonly hosts?: readonly Host[];
   readonly over?: Way;
+  readonly servers?: readonly NatsServer[];
   readonly seeds?: readonly string[];
   readonly flags?: (name: string) => readonly string[];
   readonly prefix?: readonly string[];
@@ -128,7 +130,9 @@ export async function openGround(stage: Stage, names: readonly string[], where: 
   const start = (name: string, prefix: readonly string[] = []): MemberProcess => {
     const host = where.hosts?.find((each) => each.name === name);
     const flags = ['--trace', path.join(stage.folder, `${name}.jsonl`), ...(where.flags?.(name) ?? [])];
-    if (host) flags.push('--insecure', ...transportFlags(host, where));
+    const server = where.servers?.[Math.max(0, names.indexOf(name)) % where.servers.length];
+    if (server) flags.push(...natsFlags(stage, server));
+    else if (host) flags.push('--insecure', ...transportFlags(host, where));
     const before = [...(host?.prefix ?? []), ...(where.prefix ?? []), ...prefix];
     // a gate loads the library's modules ahead of the member, which would be in vain with the bundle
     const program = prefix.length > 0 ? cli : quickCli;

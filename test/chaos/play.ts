@@ -1,6 +1,7 @@
 /** Plays a scenario so many times, and says what came of it. */
 import { loadavg } from 'node:os';
 import type { Stage } from '../harness/stage.js';
+import { startCluster } from '../nats/server.js';
 import { openGround, type Span } from './ground.js';
 import { openNetwork } from './hosts.js';
 import type { Scenario } from './scenario.js';
@@ -50,11 +51,17 @@ export async function play(stage: Stage, scenario: Scenario, { isLong, millis, t
   const from = performance.now();
   const names = 'abcdefgh'.slice(0, scenario.members).split('');
   const network = scenario.onHosts ? openNetwork(stage, [...names, ...(scenario.moreHosts ?? [])]) : null;
-  const ground = await openGround(stage, names, { ...scenario, isLong, ...(network ? { hosts: network.hosts } : {}) });
+  const servers = await startCluster(stage, scenario.servers ?? 0, network?.hosts);
+  const ground = await openGround(stage, names, {
+    ...scenario,
+    isLong,
+    servers,
+    ...(network ? { hosts: network.hosts } : {}),
+  });
   let times = 0;
   const isEnough = () => times >= timesMax || (times >= scenario.timesMin && performance.now() - from >= millis);
   while (!isEnough()) {
-    await scenario.play({ ground, names, network, isLong }, times++);
+    await scenario.play({ ground, names, network, servers, isLong }, times++);
     ground.reload();
   }
   const { silences, views, violations, memory, growth, deliveries, foundings } = await ground.conclude();

@@ -278,7 +278,10 @@ const crowd: Scenario = {
 };
 
 /** Nobody has been excluded, and nobody is about to be. */
-async function unchanged(ground: Parameters<Scenario['play']>[0]['ground'], names: readonly string[]): Promise<void> {
+export async function unchanged(
+  ground: Parameters<Scenario['play']>[0]['ground'],
+  names: readonly string[],
+): Promise<void> {
   await ground.together(names);
   for (const name of names) {
     const excluded = ground.members.get(name)?.events.filter(tellsOfExclusion) ?? [];

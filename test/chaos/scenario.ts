@@ -1,4 +1,5 @@
 /** One way in which things go wrong. */
+import type { NatsServer } from '../nats/server.js';
 import type { Ground, Way } from './ground.js';
 import type { Host, Network } from './hosts.js';
 
@@ -13,6 +14,8 @@ export interface Scenario {
   readonly onHosts: boolean;
   /** How hosts reach each other; UDP multicast over IPv4 if nothing is said. */
   readonly over?: Way;
+  /** Over NATS: how many servers form the cluster. On hosts, each of the first hosts has one. */
+  readonly servers?: number;
   /** Hosts beside those of the members. */
   readonly moreHosts?: readonly string[];
   /** Over TCP: what members take for seeds beside all hosts. */
@@ -46,6 +49,8 @@ export interface Stand {
   readonly names: readonly string[];
   /** Null on loopback. */
   readonly network: Network | null;
+  /** Empty unless it is played over NATS. */
+  readonly servers: readonly NatsServer[];
   /** Whether it is played at length, or in the test command. */
   readonly isLong: boolean;
 }

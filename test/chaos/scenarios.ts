@@ -1,5 +1,6 @@
 /** All scenarios, in the order of the table. */
 import { domainScenarios } from './domain-scenarios.js';
+import { natsScenarios } from './nats-scenarios.js';
 import { networkScenarios } from './network-scenarios.js';
 import { pathScenarios } from './path-scenarios.js';
 import { processScenarios } from './process-scenarios.js';
@@ -12,4 +13,5 @@ export const scenarios: readonly Scenario[] = [
   ...networkScenarios,
   ...pathScenarios,
   ...tcpScenarios,
+  ...natsScenarios,
 ];

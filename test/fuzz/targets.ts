@@ -37,6 +37,7 @@ import { SealedDatagrams } from '../../transport/sealing/sealed-datagrams.js';
 import { AcceptingHandshake, ConnectingHandshake } from '../../transport/connections/sealed-greeting.js';
 import { diskFiles } from '../disk/fuzz-target.js';
 import { durableTargets } from '../durable/fuzz-targets.js';
+import { natsPieces } from '../nats/fuzz-target.js';
 import { goodTrace } from '../trace/good.js';
 import { packet } from '../lib/packets.js';
 import { ringOf } from '../transport/keyed.js';
@@ -536,5 +537,6 @@ export const targets: readonly Target[] = [
   lines,
   summaries,
   diskFiles,
+  natsPieces,
   ...durableTargets,
 ];

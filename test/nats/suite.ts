@@ -1,0 +1,23 @@
+/** All tests of the NATS transport: its own, the suite of all transports, and chaos. */
+import test from 'ava';
+import { nats } from '../../actors/nats.js';
+import { firstNatsScenarios } from '../chaos/nats-scenarios.js';
+import { playAll } from '../chaos/play-all.js';
+import { openStage } from '../harness/stage.js';
+import { compliance } from '../transport/compliance.js';
+import { introduced, ringOf, under } from '../transport/keyed.js';
+import './access.js';
+import './carrying.js';
+import './commands.js';
+import { startNats } from './server.js';
+
+const stage = openStage('nats');
+let servers = '';
+test.before(async () => {
+  servers = (await startNats(stage)).address;
+});
+test.after.always(() => stage.clear(false));
+
+compliance({ name: 'nats', network: () => nats({ servers }) });
+compliance({ name: 'nats under a key', network: () => introduced(under(ringOf('a'), nats({ servers }))) });
+playAll(firstNatsScenarios);
