@@ -1,76 +1,83 @@
 /**
- * Bundles the compiled command line for tests, which start it some hundred times. Node.js takes five times as long to
- * load its modules one by one. `test/harness/bundled-cli.ts` runs the bundle.
+ * Bundles the compiled library for the tests, which load it in about a thousand processes. Node.js takes five times as
+ * long to load its modules one by one. `.ci/preload.cjs` makes a process use the bundles.
  */
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { isBuiltin, createRequire } from 'node:module';
+import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire, isBuiltin } from 'node:module';
 import path from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { build } from 'esbuild';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { setFlagsFromString } from 'node:v8';
 import { Script } from 'node:vm';
+import { build } from 'esbuild';
 
-/** Packages that stay out of the bundle, since few processes load them. */
-const external = ['@nats-io/transport-node'];
+const folder = path.resolve('dist/bundle');
+const folders = ['lib', 'transport', 'actors', 'bench'];
+/** Packages of many files that most processes load. ava needs `concordance`. */
+const packages = ['rxjs', 'winston', 'concordance'];
+const wrapper = { banner: { js: '(function (module, exports, require, __dirname, load) {' }, footer: { js: '})' } };
 
 /** V8 caches the code of scripts, and a script has neither `import` nor `import.meta`. This plugin replaces both. */
 const asScript = {
   name: 'as-script',
   setup({ onResolve, onLoad }) {
-    onResolve({ filter: /^[^.]/ }, ({ path: name, kind }) =>
-      (isBuiltin(name) || external.includes(name)) && kind !== 'require-call'
-        ? { path: name, namespace: 'builtin' }
-        : undefined,
-    );
-    onLoad({ filter: /./, namespace: 'builtin' }, ({ path: name }) => ({
-      contents: `module.exports = require(${JSON.stringify(name)});`,
+    // the file that `import` would take, so that tests and library share one copy of each package
+    onResolve({ filter: /^[^./]/ }, ({ path: name }) => ({
+      path: isBuiltin(name) ? name : fileURLToPath(import.meta.resolve(name)),
+      external: true,
     }));
-    onLoad({ filter: /dist.(actors|transport).*\.js$/ }, ({ path: file }) => ({
-      contents: readFileSync(file, 'utf8')
-        .replace(/^#!.*/, '')
-        .replaceAll('import.meta.url', JSON.stringify(pathToFileURL(file))),
-    }));
+    onLoad({ filter: /\.js$/ }, ({ path: file }) => {
+      const url = JSON.stringify(pathToFileURL(file));
+      const source = readFileSync(file, 'utf8');
+      return { contents: source.replaceAll('import.meta.url', url).replace(/\bimport\(/g, `load(${url}, `) };
+    });
   },
 };
 
-/** Writes the bundle, a function that takes `require`, and returns its path. */
-export async function bundleCli() {
-  const folder = path.resolve('dist/bundle');
-  // the cached code of an earlier bundle goes too
-  rmSync(folder, { recursive: true, force: true });
-  mkdirSync(folder);
-  const outfile = path.join(folder, 'cli.js');
-  await build({
-    entryPoints: ['dist/actors/tools/cli.js'],
-    outfile,
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    keepNames: true,
-    banner: { js: "(async function (require) { 'use strict';" },
-    footer: { js: '})' },
-    external,
-    plugins: [asScript],
-  });
-  return outfile;
+/** The compiled modules that others can import. Programs have no exports, and Node.js loads them itself. */
+function libraryModules() {
+  return folders
+    .flatMap((top) => readdirSync(`dist/${top}`, { recursive: true }).map((file) => path.resolve('dist', top, file)))
+    .filter((file) => file.endsWith('.js') && !file.includes('/inspector/page/'))
+    .filter((file) => /^export (?!\{\};)/m.test(readFileSync(file, 'utf8')));
 }
 
-/** The packages that nearly every process of the tests loads. ava needs `concordance`. */
-const packages = ['rxjs', 'winston', 'concordance'];
+/** Writes one script, which runs each module when somebody first asks for it. Returns the modules' exports, by URL. */
+async function bundleLibrary() {
+  const files = libraryModules();
+  const common = { bundle: true, platform: 'node', plugins: [asScript], logLevel: 'error' };
+  const table = files.map((file) => `${JSON.stringify(pathToFileURL(file))}: () => require(${JSON.stringify(file)})`);
+  const outfile = path.join(folder, 'library.js');
+  const stdin = { contents: `'use strict'; module.exports = { ${table.join(', ')} };`, resolveDir: '.' };
+  await build({ ...common, ...wrapper, stdin, outfile });
+  // compiles every function at once, so that the cache has them all
+  setFlagsFromString('--no-lazy');
+  const script = new Script(readFileSync(outfile, 'utf8'), { filename: outfile });
+  setFlagsFromString('--lazy');
+  writeFileSync(`${outfile}.code`, script.createCachedData());
+  const survey = { entryPoints: files, format: 'esm', splitting: true, outdir: folder, write: false, metafile: true };
+  const outputs = Object.values((await build({ ...common, ...survey })).metafile.outputs);
+  const modules = outputs.filter(({ entryPoint }) => entryPoint !== undefined);
+  return Object.fromEntries(modules.map(({ entryPoint, exports }) => [pathToFileURL(entryPoint), exports.join()]));
+}
 
-/** Bundles these packages, after {@link bundleCli}. Returns the option of Node.js by which a process uses the bundles. */
-export async function bundlePackages() {
-  const bundles = {};
-  for (const name of packages) {
-    const main = createRequire(import.meta.url).resolve(name);
-    const outfile = (bundles[main] = path.resolve(`dist/bundle/${name}.js`));
-    const wrapper = { banner: { js: '(function (module, exports, require, __dirname) {' }, footer: { js: '})' } };
-    await build({ entryPoints: [main], outfile, bundle: true, platform: 'node', keepNames: true, ...wrapper });
-    const script = new Script(readFileSync(outfile, 'utf8'), { filename: outfile });
-    // V8 compiles a function at its first call, and caches only what it has compiled
-    const module = { exports: {} };
-    script.runInThisContext()(module, module.exports, createRequire(main), path.dirname(main));
-    writeFileSync(`${outfile}.code`, script.createCachedData());
-  }
-  writeFileSync('dist/bundle/packages.json', JSON.stringify(bundles));
+/** Bundles a package. Returns its main file and the name of the bundle. */
+async function bundlePackage(name) {
+  const main = createRequire(import.meta.url).resolve(name);
+  const outfile = path.join(folder, `${name}.js`);
+  await build({ entryPoints: [main], outfile, bundle: true, platform: 'node', keepNames: true, ...wrapper });
+  const script = new Script(readFileSync(outfile, 'utf8'), { filename: outfile });
+  // V8 compiles a function at its first call, and caches only what it has compiled
+  const module = { exports: {} };
+  script.runInThisContext()(module, module.exports, createRequire(main), path.dirname(main));
+  writeFileSync(`${outfile}.code`, script.createCachedData());
+  return [main, name];
+}
+
+/** Writes all bundles. Returns the option of Node.js by which a process uses them. */
+export async function bundle() {
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder);
+  const mains = Object.fromEntries(await Promise.all(packages.map(bundlePackage)));
+  writeFileSync(path.join(folder, 'contents.json'), JSON.stringify({ mains, modules: await bundleLibrary() }));
   return `--require ${JSON.stringify(path.resolve('.ci/preload.cjs'))}`;
 }

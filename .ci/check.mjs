@@ -12,7 +12,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
-import { bundleCli, bundlePackages } from './bundle.mjs';
+import { bundle } from './bundle.mjs';
 import { lanes } from './lanes.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -149,21 +149,20 @@ const installed = [
 
 /** The variables by which the processes of the tests start from bundles. */
 async function shortcuts() {
-  const cli = await bundleCli();
-  return { NACT_GROUPS_BUNDLE: cli, NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} ${await bundlePackages()}` };
+  return { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} ${await bundle()}` };
 }
 
 async function checkCore() {
   const { computing, realTime } = lanes(true);
+  const env = await shortcuts();
   // fewer random runs than in `npm test`
-  const env = { ...(await shortcuts()), SEEDS: '20' };
-  await Promise.all([checks([importRules]), ava(computing, env, yielding), ava(realTime, env)]);
+  await Promise.all([checks([importRules]), ava(computing, { SEEDS: '20' }, yielding), ava(realTime, env)]);
 }
 
 async function checkAll() {
   const { computing, realTime, trials } = lanes(false);
   const env = await shortcuts();
-  const beside = [checks([lint, format, importRules, ...others, dependencies]), ava(computing, env, yielding)];
+  const beside = [checks([lint, format, importRules, ...others, dependencies]), ava(computing, {}, yielding)];
   // the trials compare measured figures with limits, so only work that yields runs beside them
   await ava(trials, env);
   await Promise.all([ava(realTime, env), check(...installed), ...beside]);

@@ -24,7 +24,8 @@ const has = (file, ...patterns) => patterns.some((pattern) => pattern.test(readF
 
 const isCore = (file) => coreFolders.includes(folderOf(file)) && !has(file, outside);
 const isTrial = (file) => folderOf(file) === 'trials';
-const isComputing = (file) => [...virtualFolders, 'docs'].includes(folderOf(file)) && !has(file, waiting, outside);
+const isComputing = (file) =>
+  [...virtualFolders, 'docs', 'fuzz'].includes(folderOf(file)) && !has(file, waiting, outside);
 const isSharing = (file) => sharingFolders.includes(folderOf(file)) && !has(file, hooks);
 
 /** Replaces the files that share a process by one for each folder, which imports them. */

@@ -1,19 +1,36 @@
 /**
- * Loaded into every process of the tests. It takes packages of hundreds of files from the bundles that `.ci/bundle.mjs`
- * has made, which saves each process a fifth of its start.
+ * Loaded into the processes of the tests in real time. It takes the library and large packages from the bundles that
+ * `.ci/bundle.mjs` has made. A version of Node.js that reads modules in another way loads the files themselves.
  */
-const { readFileSync } = require('node:fs');
+const { promises, readFileSync } = require('node:fs');
 const { createRequire } = require('node:module');
 const path = require('node:path');
 const { Script } = require('node:vm');
 
-/** The bundles, by the main file of their package. */
-const bundles = require('../dist/bundle/packages.json');
-const load = require.extensions['.js'];
+const { mains, modules } = require('../dist/bundle/contents.json');
 
-require.extensions['.js'] = (module, main) => {
-  const filename = bundles[main];
-  if (filename === undefined) return load(module, main);
+/** `import()` as the module at this URL would call it. */
+const load = (url, name) => import(name.startsWith('.') ? new URL(name, url).href : name);
+
+/** Runs a bundle as if it were the file `main`, and returns its exports. */
+function run(name, module, main) {
+  const filename = path.join(__dirname, `../dist/bundle/${name}.js`);
   const script = new Script(readFileSync(filename, 'utf8'), { filename, cachedData: readFileSync(`${filename}.code`) });
-  return script.runInThisContext()(module, module.exports, createRequire(main), path.dirname(main));
-};
+  script.runInThisContext()(module, module.exports, createRequire(main), path.dirname(main), load);
+  return module.exports;
+}
+
+const loadFile = require.extensions['.js'];
+require.extensions['.js'] = (module, main) => (main in mains ? run(mains[main], module, main) : loadFile(module, main));
+
+let library;
+globalThis[Symbol.for('bundled module')] = (url) => (library ??= run('library', { exports: {} }, __filename))[url]();
+
+// Node.js 20 reads the source of an ES module with this function. Its own hooks would cost each process a thread
+const { readFile } = promises;
+promises.readFile = (file, ...rest) =>
+  file instanceof URL && file.href in modules && new Error().stack.includes('node:internal/modules/esm/')
+    ? Promise.resolve(
+        `export const { ${modules[file.href]} } = globalThis[Symbol.for('bundled module')](import.meta.url);`,
+      )
+    : readFile(file, ...rest);

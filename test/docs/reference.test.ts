@@ -25,6 +25,7 @@ declare const key: Key;
 
 /** What the code of each guide has around it, where the text says so or a reader can guess it. */
 const aroundGuides: Readonly<Record<string, string>> = {
+  'cuts.md': '',
   'disk.md': '',
   'errors.md': 'declare const stock: GroupRef<{ readonly sku: string; readonly n: number }>;',
   'inspector.md': around,

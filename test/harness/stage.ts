@@ -15,8 +15,7 @@ export const root = fileURLToPath(new URL('../../..', import.meta.url));
 /** The compiled command line. */
 export const cli = path.join(root, 'dist/actors/tools/cli.js');
 /** The same command line with a quick start, if `npm test` has bundled it. */
-export const quickCli =
-  process.env['NACT_GROUPS_BUNDLE'] === undefined ? cli : fileURLToPath(new URL('./bundled-cli.js', import.meta.url));
+export const quickCli = cli;
 
 /** A folder and processes. */
 export interface Stage {
