@@ -30,6 +30,8 @@ export function account(member: Member, item: Delivery): void {
     if (member.merging && !isInternal(item)) noteMulticast(member, item);
     if (member.digests.every > 0 && !isInternal(item)) noteApplied(member, item);
   }
+  if (member.merging && isInternal(item))
+    member.host.life.trace?.record({ e: 'internal', g: member.group, id: `${item.from.id}:${item.message}` });
   if (item.from.id === member.outbox.node) {
     noteDelivered(member.outbox, item.message, classOf(item.order, item.uniform), item.position);
   }

@@ -64,6 +64,7 @@ function traceDigest(member: Member, v: string): void {
   trace.record({
     e: 'hash',
     g: member.group,
+    ...(member.merging && { dom: member.membership.viewInfo?.domain ?? '' }),
     v,
     pos: member.membership.position,
     h: digestWith(member.host.refs, member.membership.state).slice(0, 16),

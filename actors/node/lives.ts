@@ -75,6 +75,8 @@ export function restart(host: Host, why: string, forced?: Forced): void {
   host.log.warn(`${old.id} starts anew as ${host.life.id}: ${why}; refs that others hold to its actors are dead`);
   old.trace?.close();
   startCore(host);
+  if ([...host.members.values()].some(({ merging }) => merging))
+    host.life.core?.effects.push({ kind: 'trace', record: { e: 'reborn', was: old.id } });
   const leaving = [...host.members.values()].filter(({ phase }) => phase === 'leaving');
   for (const member of [...host.members.values(), ...host.successors.values()]) {
     endTransfers(member, why);

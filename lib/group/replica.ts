@@ -37,12 +37,12 @@ export function pass(node: Node, group: Group, item: GroupItem): void {
     if (group.keeping) noteUnsynced(group.keeping, item);
     if (item.request) serve(node, group, item);
     if (node.options.trace) traceDeliveries(node, group, item);
-  } else if (item.kind === 'view' && node.options.trace) traceView(node, item.view);
+  } else if (item.kind === 'view' && node.options.trace) traceView(node, group, item.view);
   group.items.push(item);
   node.dirty.add(group);
 }
 
-function traceView(node: Node, view: ViewInfo): void {
+function traceView(node: Node, group: Group, view: ViewInfo): void {
   trace(node, {
     e: 'view',
     g: view.group,
@@ -54,6 +54,7 @@ function traceView(node: Node, view: ViewInfo): void {
     joined: view.joined.map(({ id }) => id),
     left: view.left.map(({ member, cause }) => [member.id, cause]),
     dom: view.domain,
+    ...(isDivisible(group.settings) ? { divisible: true } : {}),
   });
 }
 

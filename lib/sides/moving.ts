@@ -9,6 +9,7 @@ import type { Asking } from '../state/asks.js';
 import type { Group } from '../state/group.js';
 import { trace } from '../state/node.js';
 import type { Node } from '../state/node.js';
+import { must } from '../assert.js';
 
 /** The divisible groups in which the core has a member, or wants one. */
 export function divisibleGroups({ groups }: Node): Group[] {
@@ -43,7 +44,13 @@ export function moveGroups(from: Node, to: Node): void {
     fillWindow(to, unstable);
     from.dirty.delete(group);
     retire(from, group);
-    trace(from, { e: 'excluded', g: name, v: String(current?.view.id ?? 0), why: 'it goes on at its side of a cut' });
+    trace(from, {
+      e: 'excluded',
+      g: name,
+      v: String(current?.view.id ?? 0),
+      why: 'it goes on at its side of a cut',
+      to: must(to.options.founding, 'the id of a side'),
+    });
     forgetTheOthers(group, group.id === 0 ? 0 : (from.domain?.number ?? 0));
     to.groups.set(name, group);
     to.dirty.add(group);

@@ -26,6 +26,10 @@ import { uniform } from './properties/uniform.js';
 import * as views from './properties/views.js';
 import { followPasts } from './past.js';
 import { settle } from './settle.js';
+import { ofDomain, ofSides } from './cuts/paths.js';
+import { divisibleIn } from './cuts/replicas.js';
+import { mergeAgreement, mergeAll, mergeOnce } from './properties/merges.js';
+import { sides, transitional } from './properties/sides.js';
 
 /** What the caller knows about the run. */
 export interface CheckOptions {
@@ -82,13 +86,15 @@ export interface Report {
 /**
  * Checks the records of any number of traces. The records of one process must be in the order in which it wrote them;
  * otherwise the order does not matter. Time and memory are linear in the records, for causality also in the members,
- * and for letters also in the groups.
+ * and for letters also in the groups. Each side of a cut and each merge takes another pass over the records of its group.
  */
 export function check(records: readonly Traced[], options: CheckOptions = {}): Report {
-  const history = gather({ records, quiesced: options.quiesced === true, alive: options.alive });
+  const history = gather({ records: ofDomain(records), quiesced: options.quiesced === true, alive: options.alive });
   settle(history);
   const positions = totalPositions(history);
   const findings = checkAll(history, options, positions);
+  for (const run of ofSides(records)) checkSide(run, findings);
+  findings.push(...checkCuts(history, records));
   for (const found of findings) expectHeld(found, options.expect ?? []);
   return {
     ok: findings.every((found) => found.violations.length === 0),
@@ -97,7 +103,7 @@ export function check(records: readonly Traced[], options: CheckOptions = {}): R
     antecedents: byProperty(findings, (found) => found.held),
     contaminated: positions.contaminated,
     untraced: untracedIn(history),
-    records: history.records,
+    records: records.length,
     processes: history.processes.size,
   };
 }
@@ -133,6 +139,30 @@ function checkAll(history: History, options: CheckOptions, positions: Positions)
     afterLeave(history),
     durable(history),
     oneHistory(history),
+  ];
+}
+
+/** Adds what the run of a side shows. The runs share their beginnings, so a violation may be known already. */
+function checkSide(records: readonly Traced[], findings: readonly Finding[]): void {
+  const history = gather({ records, quiesced: false, alive: [] });
+  settle(history);
+  for (const [i, { held, omitted, violations }] of checkAll(history, {}, totalPositions(history)).entries()) {
+    const found = findings[i]!;
+    found.held += held;
+    found.omitted += omitted;
+    for (const { sentence, events } of violations)
+      if (!found.violations.some((known) => known.sentence === sentence)) violate(found, sentence, ...events);
+  }
+}
+
+function checkCuts(history: History, records: readonly Traced[]): Finding[] {
+  const groups = divisibleIn(records);
+  return [
+    sides(records),
+    transitional(groups),
+    mergeAgreement(history, groups),
+    mergeOnce(groups),
+    mergeAll(history, groups, records),
   ];
 }
 

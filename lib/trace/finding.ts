@@ -4,6 +4,9 @@
  */
 import type { Traced } from './format.js';
 
+/** The properties that only groups with `whenCut: 'both'` put to the test. */
+export const cutProperties = ['SIDES', 'TRANSITIONAL', 'MERGE-AGREE', 'MERGE-ONCE', 'MERGE-ALL'] as const;
+
 /**
  * The properties, in the order in which a report lists them. Names after Chockler, Keidar, Vitenberg, ACM CSUR 33(4),
  * 2001.
@@ -37,6 +40,7 @@ export const properties = [
   'AFTER-LEAVE',
   'DURABLE',
   'ONE-HISTORY',
+  ...cutProperties,
 ] as const;
 
 /**

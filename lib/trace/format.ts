@@ -41,6 +41,8 @@ export type TraceRecord = {
       readonly w?: number;
       readonly wmin?: number;
       readonly dom: string;
+      /** Only for a group with `whenCut: 'both'`. */
+      readonly divisible?: boolean;
     }
   | { readonly e: 'blocked'; readonly g: string; readonly v: string }
   | {
@@ -95,7 +97,15 @@ export type TraceRecord = {
       readonly fromDom: string | null;
       readonly forced: boolean;
     }
-  | { readonly e: 'hash'; readonly g: string; readonly v: string; readonly pos: number; readonly h: string }
+  /** `dom`: only for a divisible group, whose sides use the same view ids. */
+  | {
+      readonly e: 'hash';
+      readonly g: string;
+      readonly dom?: string;
+      readonly v: string;
+      readonly pos: number;
+      readonly h: string;
+    }
   /** This replica's state differed from that of the others at a position, so the replica fetches the state anew. */
   | { readonly e: 'diverged'; readonly g: string; readonly v: string; readonly pos: number }
   | { readonly e: 'state-out'; readonly g: string; readonly for: string; readonly v: string; readonly h: string }
@@ -132,11 +142,12 @@ export type TraceRecord = {
       readonly h: string;
       readonly pos: number;
     }
-  /** The member keeps its state of this point for a merge, under the name `c`. */
+  /** The member keeps its state of this point for a merge, under the name `c`. `by`: its id in that view. */
   | {
       readonly e: 'carry';
       readonly g: string;
       readonly c: string;
+      readonly by?: string;
       readonly dom: string;
       readonly v: string;
       readonly pos: number;
@@ -146,6 +157,7 @@ export type TraceRecord = {
       readonly e: 'merge';
       readonly g: string;
       readonly c: string;
+      readonly by?: string;
       readonly dom: string;
       readonly v: string;
       readonly pos: number;
@@ -156,10 +168,25 @@ export type TraceRecord = {
       readonly e: 'contained';
       readonly g: string;
       readonly c: string;
+      readonly by?: string;
       readonly dom: string;
       readonly v: string;
       readonly pos: number;
     }
+  /** The member founds the group with its state `c`. */
+  | {
+      readonly e: 'adopt';
+      readonly g: string;
+      readonly c: string;
+      readonly by?: string;
+      readonly dom: string;
+      readonly v: string;
+      readonly pos: number;
+    }
+  /** This multicast of a divisible group is not the user's, so no merge has to keep it. */
+  | { readonly e: 'internal'; readonly g: string; readonly id: string }
+  /** The node's members of divisible groups go on from its life `was`. */
+  | { readonly e: 'reborn'; readonly was: string }
   /** The member gives up the state `c`, and its log says so. */
   | { readonly e: 'unmerged'; readonly g: string; readonly c: string; readonly why: string }
   | { readonly e: 'suspect'; readonly who: string; readonly why?: string }
@@ -167,7 +194,8 @@ export type TraceRecord = {
   | { readonly e: 'leave'; readonly g?: string }
   | { readonly e: 'left'; readonly g?: string }
   /** This life has ended in the group `g`, or without `g` in all groups at once. */
-  | { readonly e: 'excluded'; readonly g?: string; readonly v: string; readonly why: string }
+  /** `to`: the membership goes on in this side. */
+  | { readonly e: 'excluded'; readonly to?: string; readonly g?: string; readonly v: string; readonly why: string }
   | {
       readonly e: 'gauge';
       readonly unstable: number;

@@ -115,6 +115,9 @@ function take(history: History, process: Process, record: Traced, at: number): v
     case 'merge':
     case 'contained':
     case 'unmerged':
+    case 'adopt':
+    case 'internal':
+    case 'reborn':
     case 'suspect':
     case 'leave':
       return;

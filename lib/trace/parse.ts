@@ -105,6 +105,7 @@ const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, Shape>> } =
     w: 'number?',
     wmin: 'number?',
     dom: 'string?',
+    divisible: 'boolean?',
   },
   blocked: { g: 'string', v: 'string' },
   send: { g: 'string', id: 'string', o: 'string', u: 'boolean', v: 'string|null', h: 'string', r: 'string?' },
@@ -134,7 +135,7 @@ const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, Shape>> } =
     forced: 'boolean',
   },
   stable: { g: 'string', id: 'string' },
-  hash: { g: 'string', v: 'string', pos: 'number', h: 'string' },
+  hash: { g: 'string', dom: 'string?', v: 'string', pos: 'number', h: 'string' },
   diverged: { g: 'string', v: 'string', pos: 'number' },
   'state-out': { g: 'string', for: 'string', v: 'string', h: 'string' },
   'state-in': { g: 'string', from: 'string', v: 'string', h: 'string' },
@@ -145,14 +146,17 @@ const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, Shape>> } =
   asked: { g: 'string', r: 'string', outcome: 'string', got: 'strings', missing: 'strings' },
   part: { side: 'string', from: 'string', k: 'number' },
   transitional: { g: 'string', id: 'string', v: 'string', h: 'string', pos: 'number' },
-  carry: { g: 'string', c: 'string', dom: 'string', v: 'string', pos: 'number' },
-  merge: { g: 'string', c: 'string', dom: 'string', v: 'string', pos: 'number', m: 'strings' },
-  contained: { g: 'string', c: 'string', dom: 'string', v: 'string', pos: 'number' },
+  carry: { g: 'string', c: 'string', by: 'string?', dom: 'string', v: 'string', pos: 'number' },
+  merge: { g: 'string', c: 'string', by: 'string?', dom: 'string', v: 'string', pos: 'number', m: 'strings' },
+  contained: { g: 'string', c: 'string', by: 'string?', dom: 'string', v: 'string', pos: 'number' },
+  adopt: { g: 'string', c: 'string', by: 'string?', dom: 'string', v: 'string', pos: 'number' },
+  internal: { g: 'string', id: 'string' },
+  reborn: { was: 'string' },
   unmerged: { g: 'string', c: 'string', why: 'string' },
   suspect: { who: 'string' },
   leave: { g: 'string?' },
   left: { g: 'string?' },
-  excluded: { g: 'string?', v: 'string', why: 'string' },
+  excluded: { g: 'string?', to: 'string?', v: 'string', why: 'string' },
   gauge: {
     unstable: 'number',
     unstableBytes: 'number',
@@ -172,6 +176,7 @@ function whatIsWrong(value: unknown): string | null {
   const record = value as Record<string, unknown>;
   if (typeof record['t'] !== 'number') return '"t" is not a number';
   if (typeof record['p'] !== 'string') return '"p" is not a string';
+  if ('side' in record && typeof record['side'] !== 'string') return '"side" is not a string';
   if (typeof record['e'] !== 'string') return '"e" is not a string';
   const expected = fields.get(record['e']);
   if (expected === undefined) return `"e" is ${JSON.stringify(record['e'])}, which is no event of a trace`;

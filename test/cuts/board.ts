@@ -92,9 +92,7 @@ export function boardAt(domain: Office, name: string): Promise<Board> {
 /** Ends the cut, checks that all agree, and returns the sorted notes and the number of merges. */
 export async function healed(domain: Office): Promise<[notes: string, merges: number]> {
   domain.heal();
-  await domain.expectConverged().catch((e: Error) => {
-    if (e.name !== 'GuaranteeViolated') throw e;
-  });
+  await domain.expectConverged();
   const { notes, merges } = await boardAt(domain, domain.nodes[0]!.name);
   return [notes.sort().join(' '), merges.length];
 }

@@ -194,6 +194,9 @@ function goldenLine(stage: Stage, record: Traced): string | undefined {
     case 'merge':
     case 'contained':
     case 'unmerged':
+    case 'adopt':
+    case 'internal':
+    case 'reborn':
     case 'ask':
     case 'answered':
     case 'asked':

@@ -4,9 +4,19 @@
  */
 import test from 'ava';
 import { check } from '../../lib/trace/check.js';
-import { properties } from '../../lib/trace/finding.js';
 import type { Traced } from '../../lib/trace/format.js';
-import { deliver, goodOptions, goodTrace, install, letter, multicast, send, write, writing } from './good.js';
+import {
+  deliver,
+  goodOptions,
+  goodTrace,
+  install,
+  letter,
+  multicast,
+  send,
+  write,
+  writing,
+  properties,
+} from './good.js';
 
 const [a, b, c, d] = ['a#1', 'b#2', 'c#3', 'd#4'] as const;
 

@@ -8,6 +8,10 @@
  */
 import type { Traced, TraceRecord } from '../../lib/trace/format.js';
 import type { CheckOptions } from '../../lib/trace/check.js';
+import { cutProperties, properties as all } from '../../lib/trace/finding.js';
+
+/** The properties that the good trace puts to the test. Those of cuts have their traces in test/cuts. */
+export const properties = all.filter((property) => !cutProperties.some((one) => one === property));
 
 /** A record of this kind. */
 export type RecordOf<E extends Traced['e']> = Extract<Traced, { readonly e: E }>;

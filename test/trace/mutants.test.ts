@@ -3,10 +3,9 @@ import test from 'ava';
 import type { CheckOptions } from '../../lib/trace/check.js';
 import { check } from '../../lib/trace/check.js';
 import type { Property } from '../../lib/trace/finding.js';
-import { properties } from '../../lib/trace/finding.js';
 import type { Traced } from '../../lib/trace/format.js';
 import type { RecordOf } from './good.js';
-import { goodOptions, goodTrace } from './good.js';
+import { goodOptions, goodTrace, properties } from './good.js';
 
 /** One way to damage a trace. */
 interface Mutant {

@@ -71,7 +71,14 @@ function digestOfState(member: Member): string {
 
 function traceDigest(member: Member, view: ViewInfo, position: number, h: string): void {
   const { trace } = member.host.life;
-  trace?.record({ e: 'hash', g: member.group, v: String(view.id), pos: position, h });
+  trace?.record({
+    e: 'hash',
+    g: member.group,
+    v: String(view.id),
+    pos: position,
+    h,
+    ...(member.merging && { dom: view.domain }),
+  });
   trace?.flush();
 }
 

@@ -5,6 +5,7 @@ import { ancestorsMax, missingMax } from '../../../lib/limits.js';
 import type { Member } from '../../host/host.js';
 import type { Ancestry, Contents } from '../../host/merging.js';
 import { NotDecodable } from '../../types/errors.js';
+import { traceAt } from './tracing.js';
 
 /** The ancestry of the member's present state. */
 export function ancestryOf({ membership }: Member): Ancestry {
@@ -25,7 +26,11 @@ function raise(contents: Contents, key: string, number: number): void {
 }
 
 /** Notes a view, before a joiner gets the state for it: the joiner does not know who has left. */
-export function noteView(member: Member, { domain, groupId, members, left }: ViewInfo): void {
+export function noteView(member: Member, view: ViewInfo): void {
+  const { domain, groupId, members, left } = view;
+  const { founder, viewInfo } = member.membership;
+  const adopted = founder && !viewInfo ? member.merging?.carried.at(-1) : undefined;
+  if (adopted) traceAt(member, view, view.position, { e: 'adopt', c: adopted.id });
   const ancestry = ancestryOf(member);
   ancestry.senders = [];
   raise(ancestry.contents, keyOf(`${domain} ${groupId}`), 1);

@@ -10,17 +10,18 @@ import { ancestryOf, asContents, asNames, contains } from './ancestry.js';
 import { decode } from '../../codec/decoder.js';
 import { encode } from '../../codec/encoder.js';
 import { noRefs } from '../../codec/wire-format.js';
+import { traceAt } from './tracing.js';
 
 /** Keeps the member's state, whose membership has ended. Never rejects: the log says if the state cannot be kept. */
 export async function carryState(member: Member, merging: Merging): Promise<void> {
-  const { membership, host, group } = member;
+  const { membership } = member;
   const { hasState, discarding, viewInfo: view, position: pos } = membership;
   if (!hasState || discarding || !view) return;
   const { contents } = ancestryOf(member);
   const earlier = merging.carried.filter((one) => !contains(contents, one.contents));
   const members = view.members.map(({ name }) => name);
   const id = `${membership.me?.id} ${view.domain} ${view.id}`;
-  host.life.trace?.record({ e: 'carry', g: group, c: id, dom: view.domain, v: String(view.id), pos });
+  traceAt(member, view, pos, { e: 'carry', c: id });
   try {
     const used = earlier.flatMap(({ chunks }) => chunks).reduce((sum, { length }) => sum + length, 0);
     merging.carried = [...earlier, { id, members, contents, chunks: await chunksOf(member, carriedBytesMax - used) }];

@@ -10,6 +10,7 @@ import { ancestryOf, contains, noteMerged } from './ancestry.js';
 import { reportLoss, stateOf, unpackCarried } from './carried.js';
 import { offerInTurn, dropContained } from './offering.js';
 import { must } from '../../../lib/assert.js';
+import { traceAt } from './tracing.js';
 
 /**
  * Merges each state of a multicast that the group's state does not contain. Rejects with the first error, after it has
@@ -36,14 +37,12 @@ export async function takeCarried(member: Member, merging: Merging, item: Delive
 }
 
 async function mergeOne(member: Member, { merge }: Merging, item: Delivery, other: Carried): Promise<void> {
-  const { membership, host, group, log } = member;
+  const { membership, group, log } = member;
   const from = membership.view?.members[item.fromRank];
   const state = await stateOf(member, other);
   if (!from || member.phase === 'gone') return;
   const { id: c, members: m } = other;
-  const { domain: dom, id: v } = item.view;
-  host.life.trace?.record({ e: 'merge', g: group, c, m, dom, v: String(v), pos: item.position });
-  host.life.trace?.flush();
+  traceAt(member, item.view, item.position, { e: 'merge', c, m });
   const merged = await call(
     member,
     merge,

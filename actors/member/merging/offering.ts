@@ -9,6 +9,7 @@ import type { Merging } from '../../host/merging.js';
 import { emitStatus } from '../../host/observables.js';
 import { ancestryOf, contains } from './ancestry.js';
 import { packCarried, reportLoss } from './carried.js';
+import { traceAt } from './tracing.js';
 
 /** A member waits a timeout for an older member of its side to send the state, and another for each so many chunks. */
 const chunksPerTimeout = 64;
@@ -17,8 +18,7 @@ const chunksPerTimeout = 64;
 export function dropContained(member: Member, merging: Merging): void {
   const { viewInfo: view, position: pos } = member.membership;
   const merged = merging.carried.filter(({ contents }) => contains(ancestryOf(member).contents, contents));
-  const where = { g: member.group, dom: view?.domain ?? '', v: String(view?.id), pos };
-  for (const { id } of merged) member.host.life.trace?.record({ e: 'contained', c: id, ...where });
+  if (view) for (const { id } of merged) traceAt(member, view, pos, { e: 'contained', c: id });
   merging.carried = merging.carried.filter((one) => !merged.includes(one));
 }
 

@@ -165,13 +165,14 @@ function isQuorum(counted: readonly string[], isAmong: (member: string) => boole
   return 2 * stay.length > counted.length;
 }
 
-/** PRIMARY-ONLY: no delivery in a view that is not primary. */
+/** PRIMARY-ONLY: no delivery in a view that is not primary, and none at a side unless the group is divisible. */
 export function primaryOnly(history: History): Finding {
   const found = finding('PRIMARY-ONLY');
   for (const stay of history.stays) {
     found.held += stay.deliveries.length;
-    if (stay.record.primary) continue;
+    const { primary, divisible } = stay.record;
     for (const delivery of stay.deliveries) {
+      if (primary && (delivery.side === undefined || divisible)) continue;
       const sentence = `${processOf(stay).id} delivers ${delivery.id} in view ${delivery.v}, which is not primary`;
       violate(found, sentence, stay.record, delivery);
     }

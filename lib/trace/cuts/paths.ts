@@ -1,0 +1,110 @@
+/**
+ * Makes ordinary runs of a run with sides, so that every property judges each side as it judges a domain.
+ *
+ * The sides form a tree (X1). The run of a side has the records along the path that leads to it. A member that goes
+ * another way ends there, as if it had crashed.
+ */
+import { isSide } from '../../membership/side-marks.js';
+import type { Traced } from '../format.js';
+import type { Of } from '../history.js';
+import { domainGroup } from '../history.js';
+
+/** The way to a side. */
+interface Path {
+  readonly side: string;
+  /** The number of the last state on the path, for each founding and side on it. */
+  readonly limits: ReadonlyMap<string, number>;
+  /** The founding that each process's own core is in. */
+  readonly foundings: ReadonlyMap<string, string>;
+}
+
+/** The run of the nodes' own cores. */
+export function ofDomain(records: readonly Traced[]): readonly Traced[] {
+  if (records.every(({ side }) => side === undefined)) return records;
+  return records.flatMap((record) => {
+    if (record.e === 'hash' && isSide(record.dom ?? '')) return [];
+    if (record.side === undefined || record.e === 'ask') return record;
+    return record.e === 'asked' ? endedElsewhere(record) : [];
+  });
+}
+
+/** A request may move between the cores of its node. The run in which it ends judges its outcome. */
+function endedElsewhere(record: Of<'asked'>): Traced {
+  return { ...record, outcome: 'elsewhere', got: [], missing: [] };
+}
+
+/** The run of each side. */
+export function* ofSides(records: readonly Traced[]): Iterable<readonly Traced[]> {
+  const partings = new Map<string, Of<'part'> | undefined>();
+  const foundings = new Map<string, string>();
+  const groups = new Set<string | undefined>();
+  for (const record of records) {
+    if (record.side !== undefined) {
+      partings.set(record.side, record.e === 'part' ? record : partings.get(record.side));
+      if ('g' in record) groups.add(record.g);
+    } else if (record.e === 'view') foundings.set(record.p, record.dom);
+  }
+  if (partings.size === 0) return;
+  const relevant = records.filter((record) => !('g' in record) || groups.has(record.g));
+  for (const side of partings.keys()) {
+    const limits = new Map([[side, Infinity]]);
+    for (let at = partings.get(side); at && !limits.has(at.from); at = partings.get(at.from)) limits.set(at.from, at.k);
+    yield along({ side, limits, foundings }, relevant);
+  }
+}
+
+function along(path: Path, records: readonly Traced[]): Traced[] {
+  const closing = closingDeliveries(path, records);
+  const unanswered = new Set<string>();
+  return records.flatMap((record) => {
+    if (record.e === 'answered')
+      return unanswered.delete(`${record.p} ${record.r}`) || record.side === path.side ? record : [];
+    const seen = closing.has(record) ? undefined : seenFrom(path, record);
+    if (seen?.e === 'deliver' && seen.r !== undefined) unanswered.add(`${seen.p} ${seen.r}`);
+    return seen ?? [];
+  });
+}
+
+/** The last state on the path of the core that wrote the record; -1 if the path does not lead through that core. */
+function limitOf({ limits, foundings }: Path, { side, p }: Traced): number {
+  const founding = side ?? foundings.get(p);
+  return founding === undefined ? -1 : (limits.get(founding) ?? -1);
+}
+
+/** The deliveries right before a view off the path. Only the members of that view have agreed to them. */
+function closingDeliveries(path: Path, records: readonly Traced[]): Set<Traced> {
+  const closing = new Set<Traced>();
+  const turning = new Set<string>();
+  for (const record of records.toReversed()) {
+    if (!('g' in record)) continue;
+    const member = `${record.p} ${record.g}`;
+    if (record.e === 'view' && record.k > limitOf(path, record)) turning.add(member);
+    else if (['view', 'blocked', 'left', 'excluded'].includes(record.e)) turning.delete(member);
+    else if (record.e === 'deliver' && turning.has(member)) closing.add(record);
+  }
+  return closing;
+}
+
+/** The record as the run of the path has it; undefined if it has no part in that run. */
+function seenFrom(path: Path, record: Traced): Traced | undefined {
+  const limit = limitOf(path, record);
+  const isOwn = record.side === path.side;
+  if (record.e === 'start' || record.e === 'ask' || record.e === 'state-out') return record;
+  if (record.e === 'asked') return isOwn ? record : endedElsewhere(record);
+  if (record.e === 'view') return viewFrom(path, record, limit);
+  if (record.e === 'hash')
+    return record.dom && Number(record.v) <= (path.limits.get(record.dom) ?? -1) ? record : undefined;
+  if (record.e === 'excluded' && record.to !== undefined && path.limits.has(record.to)) return undefined;
+  if (record.e === 'excluded' || record.e === 'left')
+    return isOwn || (limit >= 0 && record.g !== undefined) ? record : undefined;
+  // a multicast may wait in one core and leave from another
+  if ('v' in record) return record.v === null || Number(record.v) <= limit ? record : undefined;
+  return isOwn ? record : undefined;
+}
+
+function viewFrom({ side }: Path, record: Of<'view'>, limit: number): Traced | undefined {
+  const { t, p, g, v, k, primary, divisible = false } = record;
+  if (g === domainGroup) return record.side === side ? { ...record, primary: true } : undefined;
+  if (k <= limit) return { ...record, dom: side, primary: primary || divisible };
+  return limit < 0 ? undefined : { t, p, e: 'excluded', g, v, why: 'it goes another way' };
+}

@@ -1,0 +1,158 @@
+/**
+ * Follows the replicas of divisible groups through all sides. What a state contains is worked out from deliveries,
+ * transfers and calls of `merge`. The members' own bookkeeping (X7) plays no part.
+ */
+import type { Traced } from '../format.js';
+import type { Of } from '../history.js';
+
+/** One membership in a divisible group, from its state to its end. It goes on when its node parts. */
+export interface Replica {
+  readonly process: string;
+  readonly steps: (Of<'view'> | Of<'deliver'> | Of<'transitional'>)[];
+  /** The latest view. */
+  view: Of<'view'>;
+  /** The process that gave the first state; undefined for a founder. */
+  readonly donor: string | undefined;
+  /** The carried states that went into this one, each with the index of its step. */
+  readonly merges: { readonly step: number; readonly record: Of<'merge'> | Of<'adopt'> }[];
+  readonly transmitted: (Of<'send'> | Of<'xmit'>)[];
+  /** The index of the last step that the actor is known to have reached. */
+  reached: number;
+  end: Of<'left'> | Of<'excluded'> | undefined;
+}
+
+/** The state of a replica after a step. */
+export interface Point {
+  readonly replica: Replica;
+  readonly step: number;
+}
+
+/** What the traces say of one divisible group. */
+export interface Divisible {
+  readonly records: Traced[];
+  readonly replicas: Replica[];
+  /** The replica that each process has at the end of its trace. */
+  readonly current: Map<string, Replica>;
+  /** Every step, by process, founding, view and, for a delivery, position. */
+  readonly points: Map<string, Point>;
+  /** The carried states, by their names. */
+  readonly carried: Map<string, Point>;
+  /** The multicasts that the members send each other without the user. */
+  readonly internal: Set<string>;
+}
+
+/** The divisible groups of a run. */
+export function divisibleIn(records: readonly Traced[]): Divisible[] {
+  const byName = new Map<string | undefined, Traced[]>();
+  for (const record of records)
+    if ((record.e === 'view' && record.divisible) || record.e === 'transitional') byName.set(record.g, []);
+  if (byName.size > 0) for (const record of records) if ('g' in record) byName.get(record.g)?.push(record);
+  return [...byName.values()].map(follow);
+}
+
+function follow(records: Traced[]): Divisible {
+  const group: Divisible = {
+    records,
+    replicas: [],
+    current: new Map(),
+    points: new Map(),
+    carried: new Map(),
+    internal: new Set(),
+  };
+  const donors = new Map<string, string>();
+  for (const record of records) takeOfCore(group, donors, record);
+  // an actor lags behind its core, and may write into the trace of its node's next life
+  for (const record of records) takeOfActor(group, record);
+  return group;
+}
+
+function takeOfCore(group: Divisible, donors: Map<string, string>, record: Traced): void {
+  const { p } = record;
+  const replica = group.current.get(p);
+  if (record.e === 'state-in') {
+    donors.set(p, record.from);
+    group.current.delete(p);
+  } else if (record.e === 'view' && record.divisible) {
+    addStep(group, replica ?? begin(group, record, donors.get(p)), record);
+    donors.delete(p);
+  } else if (replica === undefined) return;
+  else if (record.e === 'deliver' || record.e === 'transitional') addStep(group, replica, record);
+  else if ((record.e === 'send' || record.e === 'xmit') && record.v !== null) replica.transmitted.push(record);
+  else if (record.e === 'left' || (record.e === 'excluded' && record.to === undefined)) {
+    replica.end = record;
+    group.current.delete(p);
+  }
+}
+
+function begin({ replicas, current }: Divisible, view: Of<'view'>, donor: string | undefined): Replica {
+  const replica = { process: view.p, view, donor, steps: [], merges: [], transmitted: [], reached: -1, end: undefined };
+  replicas.push(replica);
+  current.set(view.p, replica);
+  return replica;
+}
+
+function addStep({ points }: Divisible, replica: Replica, record: Replica['steps'][number]): void {
+  if (record.e === 'view') replica.view = record;
+  const step = replica.steps.push(record) - 1;
+  const view = `${record.p} ${nameOf(replica.view)}`;
+  if (record.e === 'view') points.set(view, { replica, step });
+  else if (record.pos) points.set(`${view} ${record.pos}`, { replica, step });
+}
+
+function takeOfActor(group: Divisible, record: Traced): void {
+  if (record.e === 'internal') group.internal.add(record.id);
+  if (record.e !== 'carry' && record.e !== 'merge' && record.e !== 'adopt' && record.e !== 'hash') return;
+  const point = pointOf(group, record);
+  if (point === undefined) return;
+  const { replica, step } = point;
+  replica.reached = Math.max(replica.reached, step);
+  if (record.e === 'carry') group.carried.set(record.c, point);
+  else if (record.e !== 'hash') replica.merges.push({ step, record });
+}
+
+/** Names a view among those of all foundings and sides. */
+export function nameOf({ dom, v }: { readonly dom?: string; readonly v: string }): string {
+  return `${dom}/${v}`;
+}
+
+/** The point that an actor speaks of; undefined if its core's trace lacks the view. */
+export function pointOf(
+  { points }: Divisible,
+  record: Of<'carry' | 'merge' | 'adopt' | 'contained' | 'hash'>,
+): Point | undefined {
+  const view = `${'by' in record ? record.by : record.p} ${nameOf(record)}`;
+  return points.get(`${view} ${record.pos}`) ?? points.get(view);
+}
+
+/** What has gone into some states. */
+export interface Content {
+  /** A record of each view and of each multicast of the user, by name and id. */
+  readonly steps: Map<string, Replica['steps'][number]>;
+  /** False if a part comes from a process without a trace. */
+  isKnown: boolean;
+}
+
+/** What these states contain together. An undefined point stands for a state that the traces do not show. */
+export function contentOf(group: Divisible, points: readonly (Point | undefined)[]): Content {
+  const content: Content = { steps: new Map(), isKnown: true };
+  const taken = new Map<Replica, number>();
+  const open = [...points];
+  for (const point of open) {
+    if (point === undefined) {
+      content.isKnown = false;
+      continue;
+    }
+    const { replica, step: last } = point;
+    const first = taken.get(replica) ?? 0;
+    if (first > last) continue;
+    taken.set(replica, last + 1);
+    for (const one of replica.steps.slice(first, last + 1)) {
+      if (one.e === 'view') content.steps.set(nameOf(one), one);
+      else if (!group.internal.has(one.id)) content.steps.set(one.id, one);
+    }
+    if (first === 0 && replica.donor) open.push(group.points.get(`${replica.donor} ${nameOf(replica.steps[0]!)}`));
+    for (const { step, record } of replica.merges)
+      if (step >= first && step <= last) open.push(group.carried.get(record.c));
+  }
+  return content;
+}

@@ -1,0 +1,119 @@
+/** Checks that the members of a divisible group merge alike, that they merge no state twice, and that they lose none. */
+import type { Content, Divisible, Point, Replica } from '../cuts/replicas.js';
+import { contentOf, nameOf, pointOf } from '../cuts/replicas.js';
+import type { Finding } from '../finding.js';
+import { finding, violate } from '../finding.js';
+import type { Traced } from '../format.js';
+import type { History, Of } from '../history.js';
+
+/** The replicas of the correct processes at a quiet end. */
+function finalOnes({ processes }: History, { current }: Divisible): Replica[] {
+  return [...current.values()].filter(({ process }) => processes.get(process)?.correct);
+}
+
+/** MERGE-AGREE: members that go on together from a view have merged the same states at the same positions in it. */
+export function mergeAgreement(history: History, groups: readonly Divisible[]): Finding {
+  const found = finding('MERGE-AGREE');
+  for (const group of groups) {
+    const final = finalOnes(history, group);
+    const firsts = new Map<string, Passage>();
+    for (const passage of group.replicas.flatMap((replica) => passagesOf(replica, final.includes(replica)))) {
+      const { way, view, merges } = passage;
+      const first = firsts.get(way) ?? passage;
+      firsts.set(way, first);
+      if (first !== passage) found.held += merges.length;
+      if (spell(first) === spell(passage)) continue;
+      const both = `${first.view.p} merges ${spell(first)} and ${view.p} merges ${spell(passage)}`;
+      violate(found, `in view ${view.v} of ${view.g}, ${both}`, ...first.merges, ...merges);
+    }
+  }
+  return found;
+}
+
+/** The merges of a member in a view that its actor has finished. */
+interface Passage {
+  /** Names the view and the next one. */
+  readonly way: string;
+  readonly view: Of<'view'>;
+  readonly merges: readonly Of<'merge'>[];
+}
+
+function passagesOf({ steps, merges, reached }: Replica, isFinal: boolean): Passage[] {
+  const views = (isFinal ? steps : steps.slice(0, reached + 1)).filter((step) => step.e === 'view');
+  const all = merges.map(({ record }) => record).filter((record) => record.e === 'merge');
+  return (isFinal ? views : views.slice(0, -1)).map((view, i) => ({
+    way: views
+      .slice(i, i + 2)
+      .map(nameOf)
+      .join(' '),
+    view,
+    merges: all.filter(({ dom, v }) => dom === view.dom && v === view.v),
+  }));
+}
+
+function spell({ merges }: Passage): string {
+  return merges.map(({ c, pos }) => `'${c}' at ${pos}`).join(', ') || 'nothing';
+}
+
+/** MERGE-ONCE: each state that a member merges has a view or a multicast that the member's own state lacks. */
+export function mergeOnce(groups: readonly Divisible[]): Finding {
+  const found = finding('MERGE-ONCE');
+  for (const group of groups) for (const replica of group.replicas) checkNews(found, group, replica);
+  return found;
+}
+
+function checkNews(found: Finding, group: Divisible, replica: Replica): void {
+  const states = replica.merges.map(({ record }) => group.carried.get(record.c));
+  for (const [i, { step, record }] of replica.merges.entries()) {
+    const other = contentOf(group, [states[i]]);
+    if (record.e !== 'merge' || !other.isKnown) continue;
+    found.held += 1;
+    const own = contentOf(group, [{ replica, step: step - 1 }, ...states.slice(0, i)]);
+    if ([...other.steps.keys()].every((key) => own.steps.has(key)))
+      violate(found, `${record.p} merges '${record.c}', which its state contains`, record);
+  }
+}
+
+/**
+ * MERGE-ALL: a member drops a carried state only if its own contains all multicasts of that one. At a quiet end, its state
+ * contains all that it has delivered since it last left the group, in whichever side and life of its node. Neither holds
+ * for a state that a member has reported as `unmerged`.
+ */
+export function mergeAll(history: History, groups: readonly Divisible[], records: readonly Traced[]): Finding {
+  const found = finding('MERGE-ALL');
+  if (groups.length === 0) return found;
+  const formerLives = new Map(records.flatMap((record) => (record.e === 'reborn' ? [[record.p, record.was]] : [])));
+  for (const group of groups) {
+    const reported = group.records.flatMap((one) => (one.e === 'unmerged' ? (group.carried.get(one.c) ?? []) : []));
+    const compare = (owed: (Point | undefined)[], own: Point | undefined, record: Traced): void =>
+      checkContains(found, contentOf(group, owed), contentOf(group, [own, ...reported]), record);
+    for (const record of group.records)
+      if (record.e === 'contained') compare([group.carried.get(record.c)], pointOf(group, record), record);
+    for (const replica of finalOnes(history, group))
+      compare(sinceLeaving(group, replica.process, formerLives).map(endOf), endOf(replica), replica.view);
+  }
+  return found;
+}
+
+function endOf(replica: Replica): Point {
+  return { replica, step: replica.steps.length - 1 };
+}
+
+/** The replicas of a process and its former lives, back to the last time that it left the group. */
+function sinceLeaving(group: Divisible, process: string, formerLives: ReadonlyMap<string, string>): Replica[] {
+  const lives = new Set([process]);
+  for (const life of lives) lives.add(formerLives.get(life) ?? life);
+  const own = [...lives].reverse().flatMap((life) => group.records.filter(({ p }) => p === life));
+  const since = new Set(own.slice(own.findLastIndex(({ e }) => e === 'leave' || e === 'left') + 1));
+  return group.replicas.filter(({ steps }) => since.has(steps[0]!));
+}
+
+function checkContains(found: Finding, owed: Content, own: Content, record: Traced): void {
+  if (!own.isKnown) return;
+  for (const [id, step] of owed.steps) {
+    if (step.e === 'view') continue;
+    found.held += 1;
+    if (own.steps.has(id)) continue;
+    return violate(found, `${record.p} has lost ${id} of ${step.g}, and no member reports that`, step, record);
+  }
+}
