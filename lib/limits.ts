@@ -45,6 +45,10 @@ export const flushRepeat = 40;
 export const flushRepeatOverStream = 4 * flushRepeat;
 /** Once repetitions of a flush message are this far apart, it goes by every way. */
 export const flushRepeatEveryWay = 8 * flushRepeat;
+/** For each so many groups that have work, a node's repetitions wait {@link crowdMillis} longer. */
+export const crowdGroups = 32;
+/** The time that busy nodes need to answer for {@link crowdGroups} groups. */
+export const crowdMillis = 16;
 /** The longest time between two repetitions of a flush message. */
 export const flushRepeatMax = 400;
 /** After this many unanswered requests for a gap, requests and answers go by other ways in turn. */
@@ -240,6 +244,8 @@ export const onlookersMax = 64;
 export const showEvery = 200;
 /** How often a node notes what it waits for, in milliseconds: people read the waiting time in seconds. */
 export const waitsNotedEvery = 1000;
+/** Groups whose waits a node notes at a time. More groups take turns, so that the notes cost a busy node little. */
+export const waitsNotedMax = 256;
 /**
  * A node remembers for this many points in time how much a member's own function still had to take in. The older they
  * are, the further they lie apart.

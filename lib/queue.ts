@@ -1,6 +1,11 @@
 /** A first-in first-out queue on an array: constant time at both ends, without a node per item. */
+
+/** The array of all queues that have had no item yet. Nothing is ever put into it. */
+const unused: never[] = [];
+
+/** A queue, empty at first. */
 export class Queue<T> {
-  #items: T[] = [];
+  #items: T[] = unused;
   #head = 0;
 
   get length(): number {
@@ -23,7 +28,8 @@ export class Queue<T> {
   }
 
   push(item: T): void {
-    this.#items.push(item);
+    if (this.#items === unused) this.#items = [item];
+    else this.#items.push(item);
   }
 
   /** Takes the oldest item out. */
@@ -43,7 +49,7 @@ export class Queue<T> {
   }
 
   clear(): void {
-    this.#items = [];
+    this.#items = unused;
     this.#head = 0;
   }
 

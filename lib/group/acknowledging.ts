@@ -18,6 +18,7 @@ import { acknowledgeWithData } from './transmit.js';
 import { acknowledgedAfter } from './window.js';
 import { Writer } from '../wire/bytes.js';
 import { hasSyncedLess } from '../durable/confirming.js';
+import { crowdDelay } from './crowding.js';
 
 const scratch = new Writer();
 
@@ -88,10 +89,11 @@ export function acknowledge(node: Node, group: Group, state: ViewState): void {
 function lagging(group: Group, state: ViewState): Rank[] {
   const behind: Rank[] = [];
   const blocked = group.queue.length > 0 && !group.wedged;
+  const senders = isAllStable(state) ? 0 : state.size;
   for (let observer = 0; observer < state.size; observer++) {
     if (observer === state.rank) continue;
     let lacks = blocked && state.paused[observer] === 1;
-    for (let sender = 0; sender < state.size && !lacks; sender++) {
+    for (let sender = 0; sender < senders && !lacks; sender++) {
       lacks = state.stability.received(observer, sender) < state.stability.received(state.rank, sender);
     }
     if (lacks || hasSyncedLess(group, state, observer)) behind.push(observer);
@@ -100,13 +102,23 @@ function lagging(group: Group, state: ViewState): Rank[] {
   return behind;
 }
 
+/** True if all members are known to have what this one has. */
+function isAllStable({ size, rank, stability }: ViewState): boolean {
+  for (let sender = 0; sender < size; sender++) {
+    if (stability.stable(sender) < stability.received(rank, sender)) return false;
+  }
+  return true;
+}
+
 /** Reminds all others of what is unstable if nothing has moved for a while, less and less often. */
 export function remind(node: Node, group: Group, state: ViewState): void {
+  // in a large view it takes long to find the members that are behind
+  if (node.now < state.repeatAt && state.repeatAt !== Infinity && !isAllStable(state)) return;
   const behind = lagging(group, state);
   if (behind.length === 0) {
     state.repeatAt = Infinity;
     state.repeatDelay = repeatDelay;
-  } else if (state.repeatAt === Infinity) state.repeatAt = node.now + state.repeatDelay;
+  } else if (state.repeatAt === Infinity) state.repeatAt = node.now + state.repeatDelay + crowdDelay(node);
   else if (node.now >= state.repeatAt) {
     sendRow(node, group, state, behind);
     acknowledgeWithData(node, group, state);
@@ -114,6 +126,6 @@ export function remind(node: Node, group: Group, state: ViewState): void {
       for (const rank of behind) sendRowTo(node, group, state, rank, inVainFlag);
     }
     state.repeatDelay = Math.min(state.repeatDelay * 2, repeatDelayMax);
-    state.repeatAt = node.now + state.repeatDelay;
+    state.repeatAt = node.now + state.repeatDelay + crowdDelay(node);
   }
 }

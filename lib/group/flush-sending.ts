@@ -33,9 +33,12 @@ export function sendToAll(node: Node, group: Group, message: FlushMessage): void
   addSection(node.out, node.out.all, Section.flush, encode(group, message));
 }
 
+const scratch = new Writer();
+
+/** The bytes of a message. They are valid until the next call. */
 function encode(group: Group, message: FlushMessage): Uint8Array {
-  const w = new Writer();
-  w.varint(group.id);
-  flushFormOf(group.keeping !== null).write(w, message);
-  return w.take();
+  scratch.clear();
+  scratch.varint(group.id);
+  flushFormOf(group.keeping !== null).write(scratch, message);
+  return scratch.bytes.subarray(0, scratch.length);
 }

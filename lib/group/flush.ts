@@ -34,6 +34,8 @@ import { freeze } from '../multicasts/stream.js';
 import { assignTransfers } from './transfer.js';
 import { type View, rankIn } from '../state/view.js';
 import { durableInstall, holdingsOf, noteObstacle } from '../durable/resuming.js';
+import { crowdDelay } from './crowding.js';
+import { createViewState } from './view-state.js';
 
 /** A decree has made a new view of the group: it is the target from now on. */
 export function addTarget(node: Node, group: Group, view: View): void {
@@ -74,17 +76,25 @@ export function startFlush(node: Node, group: Group): void {
  */
 function freezeDeparted(group: Group, target: View): void {
   const { current } = group;
-  if (!current) return;
+  if (!current || current.isQuiet) return;
   current.view.members.forEach((member, rank) => {
     if (rankIn(target, member) === undefined) freeze(must(current.streams[rank], 'stream'));
   });
+}
+
+/** Gives a quiet view its own data plane. Must come before anything is sent or received in the view. */
+export function stir(node: Node, group: Group): void {
+  const { current, flush } = group;
+  if (!current?.isQuiet) return;
+  Object.assign(current, createViewState(current.view, current.info, current.rank, node.arena));
+  if (flush) freezeDeparted(group, flush.target);
 }
 
 /** Repeats what this member has to say for the current target, if it is time. */
 export function continueFlush(node: Node, group: Group): void {
   const { flush } = group;
   if (!flush || node.now < flush.repeatAt) return;
-  flush.repeatAt = node.now + flush.repeatDelay;
+  flush.repeatAt = node.now + flush.repeatDelay + crowdDelay(node);
   flush.repeatDelay = Math.min(flush.repeatDelay * 2, flushRepeatMax);
   if (flush.cut && !holdsCut(group)) fetch(node, group);
   else if (flush.cut) sayHaveAll(node, group);
@@ -134,7 +144,7 @@ function onReport(node: Node, group: Group, source: NodeId, message: Report): vo
   if (coordination && message.target === group.flush?.target.id) {
     checkReport(group, group.flush.target, source, message);
     if (!isNewer(coordination.reports.get(source), message)) return;
-    coordination.reports.set(source, { ...message, inVain: false });
+    coordination.reports.set(source, message.inVain ? { ...message, inVain: false } : message);
     coordinate(node, group);
   } else if (group.lastInstall?.target === message.target && group.current?.rank === 0) {
     sendTo(node, group, source, { kind: 'install', record: group.lastInstall }, message.inVain);
@@ -251,9 +261,10 @@ function onCut(node: Node, group: Group, source: NodeId, message: FlushMessage &
   if (!flush || !current || flush.cut || message.target !== flush.target.id || message.base !== current.view.id) return;
   if (source !== flush.target.members[0]?.node || message.cut.length !== current.size) return;
   if (message.holders.length !== current.size || message.holders.some((rank) => rank >= current.size)) return;
+  stir(node, group);
   flush.cut = message;
   flush.repeatDelay = flushRepeat;
-  flush.repeatAt = node.now + flushRepeat;
+  flush.repeatAt = node.now + flushRepeat + crowdDelay(node);
   current.streams.forEach((stream, rank) => {
     stream.known = Math.max(stream.known, must(message.cut[rank], 'cut'));
   });

@@ -12,7 +12,7 @@ import type { GroupSettings } from '../membership/state.js';
 import { Queue } from '../queue.js';
 import { createBacklog } from '../multicasts/backlog.js';
 import { deliverReady } from './delivery.js';
-import { checkCut, continueFlush } from './flush.js';
+import { checkCut, continueFlush, stir } from './flush.js';
 import { noteStable } from './install.js';
 import { askForGaps, repairDue } from './repair.js';
 import { pass, updateStatus } from './replica.js';
@@ -30,6 +30,8 @@ import { createKeeping, type Keeping } from '../state/keeping.js';
 import { confirm } from '../durable/confirming.js';
 import { askForLogs } from '../durable/resuming.js';
 import { isDivisible } from '../membership/side-marks.js';
+import { LazyMap } from '../lazy-map.js';
+import { isPaused } from './rows.js';
 
 /** A group that this node wants to be in; `lastMessage` continues the numbers of an earlier membership. */
 export function createGroup(name: string, settings: GroupSettings, lastMessage: number): Group {
@@ -42,16 +44,16 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     current: null,
     lastInstall: null,
     flush: null,
-    departed: new Map(),
+    departed: new LazyMap(),
     position: 0,
     time: 0,
     unorderedTime: 0,
     replica: { kind: 'absent' },
     keeping: isDurable(settings) ? createKeeping(lastMessage) : null,
-    giving: new Map(),
-    served: new Map(),
+    giving: new LazyMap(),
+    served: new LazyMap(),
     repliesBytes: 0,
-    contacts: new Map(),
+    contacts: new LazyMap(),
     settling: [],
     queue: new Queue(),
     lastMessage,
@@ -112,9 +114,10 @@ export function serveGroup(node: Node, group: Group): void {
   continueFlush(node, group);
   const state = group.current;
   if (group.keeping) serveKeeping(node, group, group.keeping);
-  if (state) serveView(node, group, state);
+  if (state?.isQuiet && (group.queue.length > 0 || isPaused(node, group))) stir(node, group);
+  if (state?.isQuiet === false) serveView(node, group, state);
   if (node.options.trace) traceQueued(node, group);
-  continueGiving(node, group);
+  if (group.giving.size > 0) continueGiving(node, group);
   if (mayGo(node, group)) {
     const hasHeirs = group.leaving === 'draining';
     group.leaving = hasHeirs ? 'asked' : 'aborted';
@@ -171,5 +174,8 @@ function advanceStable(node: Node, group: Group, state: ViewState): void {
 /** The next time at which this group has something to do without an event. */
 export function groupDue(group: Group): number {
   if (group.ended) return Infinity;
-  return Math.min(group.flush?.repeatAt ?? Infinity, group.current ? repairDue(group.current) : Infinity);
+  return Math.min(
+    group.flush?.repeatAt ?? Infinity,
+    group.current?.isQuiet === false ? repairDue(group.current) : Infinity,
+  );
 }

@@ -6,7 +6,7 @@
  * multicasts in the same order and ends at the same position. A member that does not has met a bug and stops.
  */
 import { type Node, log, trace } from '../state/node.js';
-import type { ViewInfo } from '../events.js';
+import type { MemberInfo, ViewInfo } from '../events.js';
 import type { Position } from '../ids.js';
 import { assert, must } from '../assert.js';
 import type { GroupMember, LeaveCause } from '../membership/state.js';
@@ -17,12 +17,13 @@ import { emit, updateStatus } from './replica.js';
 import { forgetGone } from '../requests/serving.js';
 import { type Group, type ViewState, selfIn } from '../state/group.js';
 import { beginTransfers, replayEarly } from './transfer.js';
-import { createViewState } from './view-state.js';
+import { createViewState, quietViewState } from './view-state.js';
 import { openWindow } from './window.js';
 import { type View, rankIn } from '../state/view.js';
 import { openKeeping } from '../durable/confirming.js';
 import { infoOf } from '../durable/records.js';
 import { isSide } from '../membership/side-marks.js';
+import { trimmed } from '../lists.js';
 
 /**
  * Installs a target as its install record says. `position` is the position at which the cut must end; null where nobody
@@ -61,7 +62,8 @@ export function install(
   const isSequel = waited.kind === 'present' || waited === group.replica;
   const view = describe(group, target, record, rank, isSequel ? before : null);
   group.lastInstall = { ...record, position: group.position, time: group.time };
-  group.current = createViewState(target, view, rank, node.arena);
+  const isQuiet = group.future.length === 0 && group.keeping === null;
+  group.current = isQuiet ? quietViewState(target, view, rank) : createViewState(target, view, rank, node.arena);
   group.targets = group.targets.filter(({ id }) => id > target.id);
   forgetDepartures(group, target);
   group.flush = null;
@@ -88,7 +90,7 @@ function closeView(node: Node, group: Group, state: ViewState, target: View, rec
   state.streams.forEach((stream, rank) => {
     assert(stream.received === record.cut[rank], `stream ${rank} is received up to the cut`);
   });
-  deliverRest(node, group, state, target);
+  if (!state.isQuiet) deliverRest(node, group, state, target);
   openWindow(node, must(state.streams[state.rank], 'own stream').unstableBytes);
   noteStable(node, group, group.acceptedMessage);
 }
@@ -103,8 +105,19 @@ export function noteStable(node: Node, group: Group, message: number): void {
   group.stableMessage = Math.max(group.stableMessage, message);
 }
 
+const infos = new WeakMap<GroupMember, MemberInfo>();
+
+/** One description of a member serves all its views, and all groups that it joined by the same decree. */
+function sharedInfoOf(member: GroupMember): MemberInfo {
+  const known = infos.get(member);
+  if (known) return known;
+  const info = infoOf(member);
+  infos.set(member, info);
+  return info;
+}
+
 function describe(group: Group, target: View, record: InstallRecord, rank: number, before: ViewState | null): ViewInfo {
-  const members = target.members.map(infoOf);
+  const members = target.members.map(sharedInfoOf);
   // when a group resumes, all members of the log's last view have failed, and all members of this view are new
   const causes = record.durable?.resumed ? null : group.departed;
   return {
@@ -114,10 +127,12 @@ function describe(group: Group, target: View, record: InstallRecord, rank: numbe
     domain: target.domain,
     members,
     rank,
-    joined: members.filter(({ joined }) => joined > record.base || causes === null),
-    left: (record.durable?.resumed?.members ?? before?.view.members ?? [])
-      .filter((member) => rankIn(target, member) === undefined)
-      .map((member) => ({ member: infoOf(member), cause: causes?.get(memberKey(member)) ?? 'failed' })),
+    joined: trimmed(members.filter(({ joined }) => joined > record.base || causes === null)),
+    left: trimmed(
+      (record.durable?.resumed?.members ?? before?.view.members ?? [])
+        .filter((member) => rankIn(target, member) === undefined)
+        .map((member) => ({ member: infoOf(member), cause: causes?.get(memberKey(member)) ?? 'failed' })),
+    ),
     primary: !isSide(target.domain),
     previous: before ? before.view.id : null,
     position: group.position,
@@ -137,6 +152,7 @@ export function noteDeparture(group: Group, member: GroupMember, cause: LeaveCau
 
 /** Forgets the members that left before this view, since the actor knows of them. Later departures belong to the next view. */
 function forgetDepartures(group: Group, target: View): void {
+  if (group.departed.size === 0) return;
   const present = new Set(target.members.map(memberKey));
   for (const key of group.departed.keys()) if (!present.has(key)) group.departed.delete(key);
 }

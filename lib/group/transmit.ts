@@ -138,7 +138,7 @@ function sendFrame(node: Node, group: Group, state: ViewState): void {
 }
 
 /** The last seqno of each sender that was delivered here. It is the same array for as long as nothing changes. */
-function pastOf(state: ViewState): Float64Array {
+function pastOf(state: ViewState): number[] {
   for (let rank = 0; rank < state.size; rank++) {
     if (rank !== state.rank && state.past[rank] !== state.delivered[rank]) {
       state.past = state.delivered.slice();

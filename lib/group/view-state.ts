@@ -1,5 +1,5 @@
 /** The data plane of a view at its beginning: nothing sent, nothing received. */
-import type { Arena } from '../multicasts/arena.js';
+import { type Arena, createArena } from '../multicasts/arena.js';
 import type { ViewInfo } from '../events.js';
 import type { Rank } from '../ids.js';
 import { repeatDelay } from '../limits.js';
@@ -8,6 +8,8 @@ import { Stability } from '../multicasts/stability.js';
 import type { ViewState } from '../state/group.js';
 import { createStream } from '../multicasts/stream.js';
 import type { View } from '../state/view.js';
+import { LazyMap } from '../lazy-map.js';
+import { zeros } from '../lists.js';
 
 /** A view as it starts. The coordinator is the sequencer. */
 export function createViewState(view: View, info: ViewInfo, rank: Rank, arena: Arena): ViewState {
@@ -15,14 +17,15 @@ export function createViewState(view: View, info: ViewInfo, rank: Rank, arena: A
   return {
     view,
     info,
+    isQuiet: false,
     size,
     rank,
     sequencer: 0,
     streams: view.members.map(() => createStream(arena)),
     stability: new Stability(size),
-    delivered: new Float64Array(size),
+    delivered: zeros(size),
     lastOrdered: 0,
-    dependenciesSent: new Float64Array(size),
+    dependenciesSent: zeros(size),
     dependenciesRead: new Array<null>(size).fill(null),
     runs: new Queue(),
     barrier: 'none',
@@ -30,11 +33,11 @@ export function createViewState(view: View, info: ViewInfo, rank: Rank, arena: A
     unassigned: [],
     causalPending: 0,
     sent: new Queue(),
-    past: new Float64Array(size),
-    rowSent: new Float64Array(size),
+    past: zeros(size),
+    rowSent: zeros(size),
     rowFrom: 0,
-    bytesSinceRow: new Float64Array(size),
-    windows: new Float64Array(size),
+    bytesSinceRow: zeros(size),
+    windows: zeros(size),
     owesSince: Infinity,
     receivedAt: -Infinity,
     ackAt: Infinity,
@@ -42,12 +45,32 @@ export function createViewState(view: View, info: ViewInfo, rank: Rank, arena: A
     owesSynced: false,
     rowAsked: false,
     askedInVain: new Set(),
-    paused: new Uint8Array(size),
+    paused: zeros(size),
     pausedSent: false,
     repeatAt: Infinity,
     repeatDelay,
     resentAt: 0,
-    resent: new Map(),
-    answered: new Map(),
+    resent: new LazyMap(),
+    answered: new LazyMap(),
   };
+}
+
+/** The model of the quiet views of each size. */
+const models = new Map<number, ViewState>();
+/** Sizes that have a model at a time. */
+const modelsMax = 16;
+
+/**
+ * A view that has no data plane of its own until `stir` gives it one. Of thousands of groups, most see no multicast in
+ * most views. The shared parts are frozen, so a write before `stir` throws.
+ */
+export function quietViewState(view: View, info: ViewInfo, rank: Rank): ViewState {
+  let model = models.get(view.members.length);
+  if (model === undefined) {
+    model = createViewState(view, info, rank, createArena(0));
+    for (const part of [...model.streams, ...Object.values(model).filter(Array.isArray)]) Object.freeze(part);
+    if (models.size === modelsMax) models.clear();
+    models.set(model.size, model);
+  }
+  return { ...model, view, info, rank, isQuiet: true };
 }

@@ -8,7 +8,7 @@
  * shares.
  */
 import type { Node } from '../state/node.js';
-import { ackLeastShare, ackShare, senderForgottenAfter } from '../limits.js';
+import { ackLeastShare, ackShare, senderForgottenAfter, crowdGroups } from '../limits.js';
 import type { Group, SendWindow } from '../state/group.js';
 
 /** A window that was not used yet; its limit is set before anything is sent. */
@@ -78,6 +78,18 @@ export function openWindow(node: Node, bytes: number): void {
   const { window, options } = node;
   window.unstable -= bytes;
   window.opened = Math.min(options.windowBytes, window.opened + bytes);
+  if (window.waiting.size > crowdGroups) return wakeFirst(node);
   for (const group of window.waiting) node.dirty.add(group);
   window.waiting.clear();
+}
+
+/** Lets the next waiting group go on, if room is left. Thousands may wait, and an acknowledgement makes room for few. */
+export function wakeNext(node: Node): void {
+  if (node.window.unstable < node.window.limit) wakeFirst(node);
+}
+
+function wakeFirst({ window: { waiting }, dirty }: Node): void {
+  if (waiting.size === 0) return;
+  const [first] = waiting;
+  if (first && waiting.delete(first)) dirty.add(first);
 }

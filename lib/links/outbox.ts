@@ -51,6 +51,8 @@ export interface PacketOutbox {
   version: number;
   readonly all: Packer;
   readonly packers: Map<string, Packer>;
+  /** The last of `packers` that was asked for: thousands of sections in a row may go to one node. */
+  recent: Packer | null;
   /** Finished packets. */
   packets: Effect[];
   readonly counts: Counts;
@@ -88,6 +90,7 @@ export function createPacketOutbox(
     version: 1,
     all: createPacker('multicast', 0, '', datagramBytesMax),
     packers: new Map(),
+    recent: null,
     packets: [],
     counts: { withoutData: 0, acks: 0, payloadBytes: 0, resent: 0 },
     multicastSent: false,
@@ -149,12 +152,15 @@ function packer(
   address: string,
   bytesMax: number,
 ): Packer {
+  const { recent } = out;
+  if (recent?.by === by && recent.destination === destination && recent.address === address) return recent;
   const key = `${by} ${destination} ${address}`;
   let found = out.packers.get(key);
   if (!found) {
     found = createPacker(by, destination, address, bytesMax);
     out.packers.set(key, found);
   }
+  out.recent = found;
   return found;
 }
 
@@ -274,6 +280,7 @@ function finishOpen(out: PacketOutbox): void {
 export function finishAll(out: PacketOutbox): Effect[] {
   finishOpen(out);
   out.packers.clear();
+  out.recent = null;
   const packets = out.packets;
   out.packets = [];
   return packets;

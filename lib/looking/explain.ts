@@ -5,7 +5,7 @@
 import type { Millis, NodeId, Rank } from '../ids.js';
 import { behindSince, noteBacklog } from '../multicasts/backlog.js';
 import type { Group, ViewState } from '../state/group.js';
-import { nakTriesOverDatagrams, waitsNotedEvery } from '../limits.js';
+import { nakTriesOverDatagrams, waitsNotedEvery, waitsNotedMax } from '../limits.js';
 import { missedBy } from '../membership/membership.js';
 import { weightOf } from '../membership/quorum.js';
 import type { DomainState } from '../membership/state.js';
@@ -13,6 +13,7 @@ import { type Node, log } from '../state/node.js';
 import { onAllDisks } from '../durable/confirming.js';
 import { diskWait } from '../durable/resuming.js';
 import { restartWait } from '../membership/restart/presence.js';
+import { hasWishes } from '../membership/wishes.js';
 
 /**
  * One thing for which this node waits, and the nodes on which that depends. Nodes for which it has waited equally long
@@ -48,7 +49,7 @@ export function explain(node: Node, name: string): readonly Waiting[] {
   return waitsOf(node, name).flatMap(({ what, who, keys, since: known }) => {
     const bySince = new Map<Millis, NodeId[]>();
     for (const [i, id] of who.entries()) {
-      const since = known ?? node.waits.noted.get(keys[i] as string) ?? now;
+      const since = known ?? node.waits.noted.get(name)?.get(keys[i] as string) ?? now;
       bySince.set(since, [...(bySince.get(since) ?? []), id]);
     }
     const longestFirst = [...bySince].sort(([one], [other]) => one - other);
@@ -60,11 +61,18 @@ export function explain(node: Node, name: string): readonly Waiting[] {
 export function noteWaits(node: Node, now: Millis): void {
   const { waits } = node;
   if (now < waits.noteAt) return;
-  const noted = new Map<string, Millis>();
-  for (const { name, backlog } of busyGroups(node)) {
+  const noted = new Map<string, ReadonlyMap<string, Millis>>();
+  const busy = busyGroups(node);
+  const turns = Math.ceil(busy.length / waitsNotedMax);
+  waits.turn += 1;
+  for (const [i, { name, backlog }] of busy.entries()) {
     const news = noteBacklog(backlog, now);
     if (news !== null) log(node, 'warn', news, { group: name, bytes: backlog.bytes });
-    for (const { keys } of waitsOf(node, name)) for (const key of keys) noted.set(key, waits.noted.get(key) ?? now);
+    const before = waits.noted.get(name);
+    if (i % turns === waits.turn % turns) {
+      const keys = waitsOf(node, name).flatMap((wait) => wait.keys);
+      noted.set(name, new Map(keys.map((key) => [key, before?.get(key) ?? now])));
+    } else if (before) noted.set(name, before);
   }
   waits.noted = noted;
   waits.noteAt = now + waitsNotedEvery;
@@ -78,7 +86,9 @@ export function busyGroups(node: Node): readonly Group[] {
 
 function isIdle({ status, current, flush, queue, backlog, keeping, position }: Group): boolean {
   if (keeping && onAllDisks(keeping) < position) return false;
-  const isStill = current?.streams.every(({ chunks, ahead }) => chunks.length === 0 && ahead.length === 0) ?? false;
+  const isStill =
+    current !== null &&
+    (current.isQuiet || current.streams.every(({ chunks, ahead }) => chunks.length === 0 && ahead.length === 0));
   const keepsUp = backlog.bytes === 0 && !backlog.isTold;
   return status === 'active' && flush === null && queue.length === 0 && isStill && keepsUp;
 }
@@ -88,7 +98,7 @@ function waitsOf(node: Node, name: string): readonly Wait[] {
   if (!group) return [];
   const waits: Wait[] = [];
   const add: Add = (what, who, mark = what) => {
-    const keys = who.map((id) => `${name} ${id} ${typeof mark === 'string' ? mark : mark(id)}`);
+    const keys = who.map((id) => `${id} ${typeof mark === 'string' ? mark : mark(id)}`);
     if (who.length > 0) waits.push({ what, who, keys });
   };
   explainDisks(node, group, add);
@@ -150,7 +160,7 @@ function explainDomain(node: Node, group: Group, add: Add): void {
   const silent = state.nodes.map(({ id }) => id).filter((id) => answered !== null && !answered.has(id));
   add(`votes on decree ${number}`, silent);
   const [oldest] = state.nodes.filter(({ id }) => !m.suspects.has(id));
-  if (m.wishes.length > 0 && oldest !== undefined && oldest.id !== node.self) {
+  if (hasWishes(m) && oldest !== undefined && oldest.id !== node.self) {
     add('a decree, which is to be proposed by the oldest that can be heard', [oldest.id], `decree ${state.number}`);
   }
 }

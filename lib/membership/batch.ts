@@ -3,10 +3,10 @@
  */
 import type { Millis, NodeId } from '../ids.js';
 import { domainTag, wake } from './control.js';
-import type { Membership, Offer, DecreeRequest } from './control.js';
+import type { Membership, Offer } from './control.js';
 import { changedSince, covers } from './decree-log.js';
 import { applyChange, draftOf } from './decree.js';
-import { isOutdated, sparingHeirs } from './heirs.js';
+import { sparingHeirs } from './heirs.js';
 import { sparingHolders } from './holders.js';
 import { exclusions, isSilentForGood, isSurelyGone } from './judging.js';
 import {
@@ -21,17 +21,22 @@ import { isHeardByAll } from './probation.js';
 import { isQuorum, keepsQuorum, keepsWeight } from './quorum.js';
 import { hasPublicKeys } from './state.js';
 import type { Change, Decree, DomainState, NodeInfo } from './state.js';
+import { inTurns, requestedChanges } from './requested.js';
+import { listsBy } from '../lists.js';
 
 /** The next decree, or null if no waiting change can be made now. */
 export function gather(m: Membership, state: DomainState, now: Millis): Decree | null {
   const requests = requestedChanges(m, state);
   const leaves = bearable(m, state, requests);
   const joiners = joins(m, state, now);
-  const others = sparingHeirs(
-    state,
-    requests.filter((change) => change.kind !== 'leave'),
+  const others = inTurns(
+    sparingHeirs(
+      state,
+      requests.filter((change) => change.kind !== 'leave'),
+    ),
   );
   const gone = sparing(m, state, requests, sparingHolders(m, state, exclusions(m, state, now), now), now);
+  if (requests.length + joiners.length + gone.length === 0) return null;
   // Leavers can wait, and the proposer itself longest. If the nodes that stay are too few to go on without the excluded
   // ones, the leavers first have to help exclude those. If that fails too, the decree takes nobody away.
   const attempts = [
@@ -83,14 +88,18 @@ function sparing(
   gone: readonly (Change & { kind: 'exclude' })[],
   now: Millis,
 ): readonly (Change & { kind: 'exclude' })[] {
+  if (gone.every(({ node }) => isSurelyGone(m, node))) return gone;
   const isGone = (id: NodeId) => gone.some(({ node }) => node === id);
+  const leavers = new Set(requests.flatMap((change) => (change.kind === 'leave' ? [change.node] : [])));
+  const byGroup = listsBy(
+    requests.filter((change) => change.kind === 'group-leave'),
+    ({ group }) => group,
+  );
   const leaves = (id: NodeId, group: string) =>
-    (id === m.id && m.isLeaving) ||
-    requests.some((change) => {
-      if (change.kind === 'leave') return change.node === id;
-      return change.kind === 'group-leave' && change.node === id && change.group === group;
-    });
-  const isAnybodyLeaving = m.isLeaving || requests.some(({ kind }) => kind === 'leave');
+    leavers.has(id) ||
+    (id === m.id && (m.isLeaving || m.wishes.leaves.has(group))) ||
+    byGroup.get(group)?.some(({ node }) => node === id);
+  const isAnybodyLeaving = m.isLeaving || leavers.size > 0;
   const last = new Set<NodeId>();
   for (const { name, members } of state.groups.values()) {
     const staying = members.filter(({ node }) => !leaves(node, name));
@@ -212,32 +221,4 @@ export function isNew(
 ): boolean {
   const joined = (change: Change) => change.kind === 'join' && change.incarnation === incarnation;
   return covers(m.log, seen, state.number) && !changedSince(m.log, seen, joined);
-}
-
-/**
- * The changes that the nodes want, by the nodes' age. The leaves of groups come before the joins, as in the requests.
- */
-function requestedChanges(m: Membership, state: DomainState): readonly (Change & { node: NodeId })[] {
-  return state.nodes.flatMap(({ id }) => {
-    const request = id === m.id ? { at: state.number, changes: m.wishes, leavingSince: null } : m.requests.get(id);
-    return request === undefined ? [] : (stillMeant(m, state, request) as (Change & { node: NodeId })[]);
-  });
-}
-
-/**
- * The changes of a request that still count. A change lapses if a later decree has settled the same matter: then the
- * request came late, or twice.
- */
-function stillMeant(m: Membership, state: DomainState, { at, changes }: DecreeRequest): readonly Change[] {
-  if (at >= state.number) return changes;
-  if (!covers(m.log, at, state.number)) return [];
-  return changes.filter((wish) => {
-    const isTakenBack = wish.kind === 'group-leave' && isOutdated(state.groups.get(wish.group), at);
-    return !isTakenBack && !changedSince(m.log, at, (change) => isSameMatter(wish, change));
-  });
-}
-
-function isSameMatter(a: Change, b: Change): boolean {
-  if (a.kind !== 'group-join' && a.kind !== 'group-leave') return false;
-  return (b.kind === 'group-join' || b.kind === 'group-leave') && a.group === b.group && a.node === b.node;
 }

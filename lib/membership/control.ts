@@ -318,8 +318,8 @@ export interface Membership {
   readonly left: Map<string, DecreeNumber>;
   /** The views in which this node has sent a barrier, by group. */
   readonly barriers: Map<string, ViewId>;
-  /** The changes that would give this node what it wants. */
-  wishes: readonly Change[];
+  /** The groups that this node has to leave and to join to get what it wants: see `wishes.ts`. */
+  readonly wishes: { readonly leaves: Set<string>; readonly joins: Map<string, GroupSettings> };
   /** True if this node knows that the domain has had its minimum of nodes. */
   complete: boolean;
   /** When the user told this node to leave the domain; null if that has not happened. */
@@ -394,7 +394,7 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
     lacking: new Set(),
     left: new Map(),
     barriers: new Map(),
-    wishes: [],
+    wishes: { leaves: new Set(), joins: new Map() },
     complete: false,
     isLeaving: false,
     leavingSince: null,

@@ -11,7 +11,17 @@ import { assert, assertNever } from '../assert.js';
 import { creationsPerDecreeMax, groupIdsPerDecree, groupsMax, joinsPerDecreeMax, nodesMax } from '../limits.js';
 import { versionAfter } from './protocol.js';
 import { sameSettings } from './state.js';
-import type { Change, Decree, DomainState, GroupSettings, GroupState, LeaveCause, NodeInfo } from './state.js';
+import type {
+  Change,
+  Decree,
+  DomainState,
+  GroupMember,
+  GroupSettings,
+  GroupState,
+  LeaveCause,
+  NodeInfo,
+} from './state.js';
+import { trimmed } from '../lists.js';
 
 /** A state on its way to the next. The functions here apply changes to it one by one. */
 export interface Draft {
@@ -21,6 +31,8 @@ export interface Draft {
   readonly version: number;
   nodes: NodeInfo[];
   readonly groups: Map<string, GroupState>;
+  /** The members that this decree makes. All groups that a node enters by it share one. */
+  readonly entrants: Map<NodeId, GroupMember>;
   joins: number;
   creations: number;
 }
@@ -43,6 +55,7 @@ export function draftOf(state: DomainState): Draft {
     version: state.version,
     nodes: [...state.nodes],
     groups: new Map(state.groups),
+    entrants: new Map(),
     joins: 0,
     creations: 0,
   };
@@ -101,9 +114,16 @@ function remove(draft: Draft, id: NodeId): boolean {
   return true;
 }
 
+/** A node as a member that joins by this decree; undefined if the node is not in the domain. */
+function newMember({ nodes, entrants, number }: Draft, id: NodeId): GroupMember | undefined {
+  const info = nodes.find((node) => node.id === id);
+  if (info && !entrants.has(id)) entrants.set(id, { node: info.id, joined: number });
+  return info && entrants.get(id);
+}
+
 function enter(draft: Draft, name: string, id: NodeId, settings: GroupSettings): boolean {
-  if (!draft.nodes.some((node) => node.id === id)) return false;
-  const member = { node: id, joined: draft.number };
+  const member = newMember(draft, id);
+  if (member === undefined) return false;
   const group = draft.groups.get(name);
   if (group === undefined) {
     if (draft.creations >= creationsPerDecreeMax || draft.groups.size >= groupsMax) return false;
@@ -113,7 +133,7 @@ function enter(draft: Draft, name: string, id: NodeId, settings: GroupSettings):
     return true;
   }
   if (!sameSettings(group.settings, settings) || group.members.some(({ node }) => node === id)) return false;
-  draft.groups.set(name, { ...group, view: viewOf(draft), members: [...group.members, member] });
+  draft.groups.set(name, { ...group, view: viewOf(draft), members: group.members.concat(member) });
   return true;
 }
 
@@ -124,7 +144,7 @@ function enter(draft: Draft, name: string, id: NodeId, settings: GroupSettings):
 function withdraw(draft: Draft, name: string, id: NodeId): boolean {
   const group = draft.groups.get(name);
   if (group === undefined || !group.members.some(({ node }) => node === id)) return false;
-  const members = group.members.filter(({ node }) => node !== id);
+  const members = trimmed(group.members.filter(({ node }) => node !== id));
   if (members.length === 0) draft.groups.delete(name);
   else draft.groups.set(name, { ...group, view: viewOf(draft), members });
   return true;
@@ -152,4 +172,14 @@ export function departuresIn({ changes }: Decree): readonly (readonly [NodeId, L
     if (change.kind === 'leave') return [[change.node, 'left']];
     return change.kind === 'exclude' ? [[change.node, change.cause]] : [];
   });
+}
+
+/** The groups that a decree may change. Null if nodes come or go by it, which may concern any group. */
+export function groupsTouchedBy({ changes }: Decree): ReadonlySet<string> | null {
+  const names = new Set<string>();
+  for (const change of changes) {
+    if (!('group' in change)) return null;
+    names.add(change.group);
+  }
+  return names;
 }

@@ -10,6 +10,7 @@ import type { Membership } from './control.js';
 import { heartbeatsToAsk } from '../limits.js';
 import { membershipIn } from './state.js';
 import type { Change, DomainState, GroupState } from './state.js';
+import { listsBy } from '../lists.js';
 
 /** True if a group in which this node is the last member may soon have another one. */
 export function mayHaveHeir(m: Membership, group: string, now: Millis): boolean {
@@ -31,13 +32,16 @@ export function mayHaveHeir(m: Membership, group: string, now: Millis): boolean 
  */
 export function sparingHeirs(state: DomainState, changes: readonly Change[]): readonly Change[] {
   const leaves = changes.filter((change) => change.kind === 'group-leave');
-  const joins = changes.filter((change) => change.kind === 'group-join');
+  if (leaves.length === 0) return changes;
+  const joins = listsBy(
+    changes.filter((change) => change.kind === 'group-join'),
+    ({ group }) => group,
+  );
   const spared = new Set<Change>();
-  for (const name of new Set(leaves.map(({ group }) => group))) {
+  for (const [name, gone] of listsBy(leaves, ({ group }) => group)) {
     const group = state.groups.get(name);
-    const gone = leaves.filter((leave) => leave.group === name);
     if (group?.settings.kind !== 'replicated' || gone.length < group.members.length) continue;
-    const joiners = joins.filter((join) => join.group === name).map(({ node }) => node);
+    const joiners = (joins.get(name) ?? []).map(({ node }) => node);
     if (group.members.length === 1 && joiners.length === 0) continue;
     // a member that joins anew has given up its state
     const oldest = group.members.find(({ node }) => !joiners.includes(node));

@@ -43,7 +43,7 @@ export function sparingHolders(
   gone: readonly (Change & { kind: 'exclude' })[],
   now: Millis,
 ): readonly (Change & { kind: 'exclude' })[] {
-  if (gone.length === 0) return gone;
+  if (gone.every(({ node }) => isSurelyGone(m, node))) return gone;
   const isGone = (id: NodeId) => gone.some(({ node }) => node === id);
   const spared = new Set<NodeId>();
   for (const group of state.groups.values()) {

@@ -8,7 +8,7 @@ import { createInstance } from './consensus.js';
 import { log, peerOf, unicast, wake } from './control.js';
 import type { Membership, Outputs } from './control.js';
 import { append, tail } from './decree-log.js';
-import { applyDecree } from './decree.js';
+import { applyDecree, groupsTouchedBy } from './decree.js';
 import { joinsCountedFor } from '../limits.js';
 import { heartbeatOf } from './heartbeat.js';
 import { noteExclusions } from './probation.js';
@@ -36,7 +36,7 @@ export function enter(m: Membership, state: DomainState, decrees: readonly Decre
   out.push({ kind: 'installed', state, decree: null }, { kind: 'joined' });
   log(out, 'info', 'in the domain', { founding: state.id, number: state.number, size: state.nodes.length });
   tether(m, out);
-  reconsider(m, now, out);
+  reconsider(m, null, now, out);
 }
 
 /** Takes in the next decree. */
@@ -61,7 +61,9 @@ export function learn(m: Membership, decree: Decree, now: Millis, out: Outputs):
   sayGoodbye(m, before, decree, now, out);
   if (m.ledger.rolls.size > 0 && !before.nodes.every(keepsLedger)) giveLedger(m, state, out);
   tether(m, out);
-  reconsider(m, now, out);
+  const touched = groupsTouchedBy(decree);
+  // the ledger may have heard of more durable groups since the last decree
+  reconsider(m, touched && [...touched, ...m.ledger.rolls.keys()], now, out);
 }
 
 /** A node of release 0.1.0 may have let the joiners in, and gives them no ledger. */
@@ -107,8 +109,9 @@ function schedulePush(m: Membership, peer: { pushAt: Millis | null }, now: Milli
 }
 
 function forgetTheGone(m: Membership, before: DomainState, state: DomainState): void {
+  const staying = new Set(state.nodes.map(({ id }) => id));
   for (const { id } of before.nodes) {
-    if (nodeOf(state, id) !== undefined) continue;
+    if (staying.has(id)) continue;
     m.suspects.delete(id);
     m.confirmed.delete(id);
     m.reports.delete(id);

@@ -8,7 +8,7 @@ import { incarnationOf, nameOf, nodeId } from '../ids.js';
 import type { DecreeNumber, DomainId, GroupId, Incarnation, NodeId, ViewId } from '../ids.js';
 import { Malformed, Writer } from '../wire/bytes.js';
 import type { Reader } from '../wire/bytes.js';
-import { blob, bool, list, nullable, oneOf, struct, text, uint, union } from '../wire/schema.js';
+import { blob, bool, list, nullable, oneOf, recurring, struct, text, uint, union } from '../wire/schema.js';
 import type { Codec, Of } from '../wire/schema.js';
 import {
   addressBytesMax,
@@ -39,13 +39,19 @@ const number = uint<DecreeNumber>();
 
 const incarnation: Codec<Incarnation> = atLeastOne(uint<Incarnation>());
 
-const id: Codec<NodeId> = {
-  write: (w, value) => {
-    name.write(w, nameOf(value));
-    incarnation.write(w, incarnationOf(value));
+/** A decree names the same few nodes and settings hundreds of times. */
+const recurringMax = 8;
+
+const id: Codec<NodeId> = recurring(
+  {
+    write: (w, value) => {
+      name.write(w, nameOf(value));
+      incarnation.write(w, incarnationOf(value));
+    },
+    read: (r) => nodeId(name.read(r), incarnation.read(r)),
   },
-  read: (r) => nodeId(name.read(r), incarnation.read(r)),
-};
+  recurringMax,
+);
 
 /** A domain is named by its founder. */
 const domain: Codec<DomainId> = {
@@ -53,11 +59,14 @@ const domain: Codec<DomainId> = {
   read: (r) => id.read(r) as string as DomainId,
 };
 
-const settings: Codec<GroupSettings> = struct({
-  kind: oneOf('replicated', 'plain'),
-  order: oneOf('fifo', 'causal', 'total'),
-  codec: text(groupNameBytesMax),
-});
+const settings: Codec<GroupSettings> = recurring(
+  struct({
+    kind: oneOf('replicated', 'plain'),
+    order: oneOf('fifo', 'causal', 'total'),
+    codec: text(groupNameBytesMax),
+  }),
+  recurringMax,
+);
 
 const weight = uint(weightMax);
 const process = text(processBytesMax);
@@ -76,11 +85,21 @@ const rules: Codec<Rules> = struct({
   timeout: uint(),
 });
 
+/** Written and read by hand, since joins come by the thousand. */
+const groupJoin: Codec<Change & { kind: 'group-join' }> = {
+  write: (w, value) => {
+    groupName.write(w, value.group);
+    id.write(w, value.node);
+    settings.write(w, value.settings);
+  },
+  read: (r) => ({ kind: 'group-join', group: groupName.read(r), node: id.read(r), settings: settings.read(r) }),
+};
+
 const change: Codec<Change> = union({
   join: struct({ name, incarnation, address, weight, process, metadata, publicKey, version }),
   leave: struct({ node: id }),
   exclude: struct({ node: id, cause: oneOf('failed', 'excluded'), dead: bool }),
-  'group-join': struct({ group: groupName, node: id, settings }),
+  'group-join': groupJoin,
   'group-leave': struct({ group: groupName, node: id }),
   'group-barrier': struct({ group: groupName, node: id, view: uint<ViewId>() }),
 });

@@ -9,18 +9,15 @@
 import type { DecreeNumber, Millis, NodeId, ViewId } from '../ids.js';
 import { end, lastResort, log, unicast, wake } from './control.js';
 import type { Membership, Outputs, Sender } from './control.js';
-import { isOutdated } from './heirs.js';
 import { believedProposer } from './judging.js';
-import { changesPerDecreeMax, datagramsInVain, decreeBytesMax, groupNameBytesMax } from '../limits.js';
-import { changeBytes } from './messages.js';
+import { datagramsInVain, groupNameBytesMax, crowdGroups } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
 import { isHeavy } from './quorum.js';
-import { membershipIn, nodeByIncarnation, sameSettings } from './state.js';
+import { membershipIn, nodeByIncarnation } from './state.js';
 import type { Change, DomainState, GroupSettings, NodeInfo } from './state.js';
 import { reasonOf } from './authorizing.js';
 import { encodeUtf8 } from '../wire/utf8.js';
-import { codecOf, durableMark, isDurable } from './restart/marks.js';
-import { isDivisible } from './side-marks.js';
+import { fitting, hasWishes, reviewGroup, wishesOf } from './wishes.js';
 
 /**
  * Wants to be in a group. If this node is still in the group from a previous life, that life ends first. So does a life
@@ -46,7 +43,7 @@ export function joinGroup(
   const held = membershipIn(m.state?.groups.get(group), m.id);
   m.wanted.set(group, { settings, after: Math.max(after, held?.joined ?? 0) });
   m.left.delete(group);
-  reconsider(m, now, out);
+  reconsider(m, [group], now, out);
 }
 
 /**
@@ -57,13 +54,13 @@ export function leaveGroup(m: Membership, group: string, now: Millis, out: Outpu
   const at = hasHeirs ? (m.state?.number ?? 0) : Infinity;
   if (!m.wanted.delete(group) && (m.left.get(group) ?? at) === at) return;
   m.left.set(group, at);
-  reconsider(m, now, out);
+  reconsider(m, [group], now, out);
 }
 
 /** Wants another view to follow this view of a group, because this node has sent a barrier in it. */
 export function endView(m: Membership, group: string, view: ViewId, now: Millis, out: Outputs): void {
   m.barriers.set(group, view);
-  reconsider(m, now, out);
+  reconsider(m, [group], now, out);
 }
 
 /** Notes that this node will leave the domain, and is about to leave its groups first. */
@@ -79,88 +76,28 @@ export function leaveDomain(m: Membership, now: Millis, out: Outputs): void {
   else if (m.phase.kind === 'joining') {
     m.phase.offerAt = now;
     wake(m, now);
-  } else reconsider(m, now, out);
+  } else reconsider(m, [], now, out);
 }
 
-/** Works out which changes this node wants, after a new state or a new want. */
-export function reconsider(m: Membership, now: Millis, out: Outputs): void {
+/** Works out which changes this node wants, after a new state or a new want that touches these groups; null: all. */
+export function reconsider(m: Membership, touched: Iterable<string> | null, now: Millis, out: Outputs): void {
   if (m.state === null || m.phase.kind !== 'member') return;
   const isComplete = m.state.nodes.length >= m.options.minimumNodes && isHeavy(m.state, m.state.nodes);
   m.complete ||= isComplete || m.state.groups.size > 0;
-  refuseDifferentSettings(m, m.state, out);
-  forgetBarriers(m, m.state);
-  forgetLeft(m, m.state);
-  m.wishes = m.leavingSince !== null ? [{ kind: 'leave', node: m.id }] : groupWishes(m, m.state);
-  if (m.wishes.length > 0) {
+  const names =
+    touched ?? new Set([...m.wanted.keys(), ...m.state.groups.keys(), ...m.left.keys(), ...m.barriers.keys()]);
+  const { joins, leaves } = m.wishes;
+  const before = joins.size + leaves.size;
+  for (const name of names) reviewGroup(m, m.state, name, out);
+  // a request that was granted in part was not in vain
+  if (joins.size + leaves.size < before) m.requestTries = 0;
+  // a long request is not sent again for each decree that serves other nodes
+  const isSame = touched !== null && before > crowdGroups && joins.size + leaves.size === before;
+  if (isSame && m.barriers.size === 0 && m.leavingSince === null) return;
+  if (hasWishes(m)) {
     m.requestAt = now;
     wake(m, now);
   }
-}
-
-function refuseDifferentSettings(m: Membership, state: DomainState, out: Outputs): void {
-  for (const [group, { settings }] of m.wanted) {
-    // a durable group is still there when all its members are gone
-    const kept = m.ledger.rolls.has(group)
-      ? ({ kind: 'replicated', order: 'total', codec: codecOf(settings) + durableMark } as const)
-      : undefined;
-    const agreed = state.groups.get(group)?.settings ?? kept;
-    if (agreed === undefined || sameSettings(agreed, settings)) continue;
-    m.wanted.delete(group);
-    out.push({
-      kind: 'group-refused',
-      group,
-      why: `the group is ${spell(agreed)}, this member wants ${spell(settings)}${remedyFor(agreed, settings)}`,
-    });
-  }
-}
-
-function remedyFor(agreed: GroupSettings, wanted: GroupSettings): string {
-  if (isDivisible(agreed) !== isDivisible(wanted)) return '; give all members the same whenCut';
-  if (isDurable(agreed) === isDurable(wanted)) return '';
-  return isDurable(agreed)
-    ? '; give all members durable: true'
-    : '; leave out durable: true here, or use a new group in which all members have it';
-}
-
-function spell({ kind, order, codec }: GroupSettings): string {
-  return `${kind}, ${order}, codec ${codec}`;
-}
-
-/** Forgets the barriers of views that have ended. Whatever ended a view, it has delivered its barriers. */
-function forgetBarriers(m: Membership, state: DomainState): void {
-  for (const [name, view] of m.barriers) {
-    const group = state.groups.get(name);
-    if (group?.view !== view || membershipIn(group, m.id) === undefined) m.barriers.delete(name);
-  }
-}
-
-/** Forgets the leaves of groups that this node is out of. */
-function forgetLeft({ left, id }: Membership, { groups }: DomainState): void {
-  for (const name of left.keys()) if (membershipIn(groups.get(name), id) === undefined) left.delete(name);
-}
-
-/**
- * The changes of groups that this node wants. Leaves come first: a node that wants a new life in a group ends the old
- * one before.
- */
-function groupWishes(m: Membership, state: DomainState): readonly Change[] {
-  const leaves: Change[] = [];
-  const joins: Change[] = [];
-  for (const [name, group] of state.groups) {
-    const held = membershipIn(group, m.id);
-    if (held === undefined) continue;
-    const want = m.wanted.get(name);
-    if (want === undefined && isOutdated(group, m.left.get(name) ?? Infinity)) continue;
-    if (want === undefined || held.joined <= want.after) leaves.push({ kind: 'group-leave', group: name, node: m.id });
-  }
-  for (const [name, { settings }] of m.complete ? m.wanted : []) {
-    if (membershipIn(state.groups.get(name), m.id) !== undefined) continue;
-    joins.push({ kind: 'group-join', group: name, node: m.id, settings });
-  }
-  const barriers = [...m.barriers].map(
-    ([group, view]) => ({ kind: 'group-barrier', group, node: m.id, view }) as const,
-  );
-  return [...leaves, ...joins, ...barriers];
 }
 
 /** Tells the node that can propose it which changes this node wants. */
@@ -168,12 +105,12 @@ export function request(m: Membership, now: Millis, out: Outputs): void {
   if (m.state === null || m.phase.kind !== 'member') return;
   if (m.leavingSince !== null && leaveAlone(m, m.state, m.leavingSince, now, out)) return;
   const proposer = believedProposer(m, m.state);
-  if (m.wishes.length === 0 || proposer.id === m.id) {
+  if (!hasWishes(m) || proposer.id === m.id) {
     m.requestTries = 0;
     return;
   }
   if (now >= m.requestAt) {
-    const changes = fitting(m.wishes);
+    const changes = wishesOf(m);
     m.requestTries += 1;
     const isAgain = m.requestTries > datagramsInVain;
     unicast(proposer, { kind: 'request', domain: m.state.id, at: m.state.number, changes }, out, isAgain);
@@ -199,18 +136,6 @@ function leaveAlone(m: Membership, state: DomainState, since: Millis, now: Milli
   }
   end(m, { kind: 'left' }, out);
   return true;
-}
-
-/** As many of the changes as one decree takes. The others follow when these are done. */
-function fitting(changes: readonly Change[]): readonly Change[] {
-  const chosen: Change[] = [];
-  let bytes = 0;
-  for (const change of changes.slice(0, changesPerDecreeMax)) {
-    bytes += changeBytes(change);
-    if (bytes > decreeBytesMax) break;
-    chosen.push(change);
-  }
-  return chosen;
 }
 
 /** Keeps the latest request of each node. A node may ask only for itself. */
@@ -253,7 +178,7 @@ export function onGroupRefusal(
   if (!m.wanted.has(group) || membershipIn(m.state?.groups.get(group), m.id) !== undefined) return;
   m.wanted.delete(group);
   out.push({ kind: 'group-refused', group, why });
-  reconsider(m, now, out);
+  reconsider(m, [group], now, out);
 }
 
 function concernsOnly(change: Change, id: NodeId): boolean {

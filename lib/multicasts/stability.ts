@@ -7,20 +7,21 @@
  * any order. Merging them by maximum makes that harmless.
  */
 import type { Rank, Seqno } from '../ids.js';
+import { zeros } from '../lists.js';
 
 /** The matrix of one view. */
 export class Stability {
-  readonly #entries: Float64Array;
-  readonly #stable: Float64Array;
+  /** Null while all entries are zero: many views end without a multicast. */
+  #entries: number[] | null = null;
+  readonly #stable: number[];
 
   constructor(readonly size: number) {
-    this.#entries = new Float64Array(size * size);
-    this.#stable = new Float64Array(size);
+    this.#stable = zeros(size);
   }
 
   /** What `observer` is known to have received of `sender`. */
   received(observer: Rank, sender: Rank): Seqno {
-    return this.#entries[observer * this.size + sender] as number;
+    return this.#entries === null ? 0 : (this.#entries[observer * this.size + sender] as number);
   }
 
   /** Up to where `sender`'s stream is stable. */
@@ -30,6 +31,7 @@ export class Stability {
 
   /** Notes that `observer` has received `sender`'s stream up to `seqno`. True if that makes more of the stream stable. */
   raise(observer: Rank, sender: Rank, seqno: Seqno): boolean {
+    this.#entries ??= zeros(this.size * this.size);
     const at = observer * this.size + sender;
     const before = this.#entries[at] as number;
     if (seqno <= before) return false;

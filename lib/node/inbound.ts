@@ -4,7 +4,7 @@
  */
 import type { Millis, NodeId } from '../ids.js';
 import { carryOut } from './outputs.js';
-import { checkCut, receiveFlush } from '../group/flush.js';
+import { checkCut, receiveFlush, stir } from '../group/flush.js';
 import { flushFormOf } from '../wire/flush-messages.js';
 import { receiveData, receiveRow } from '../group/receive.js';
 import { receiveNak } from '../group/repair.js';
@@ -91,7 +91,10 @@ function receiveOnLink(node: Node, source: NodeId, kind: number, r: Reader): voi
   if (!link) return;
   if (kind === Section.linkAck) {
     takeLinkAck(link, r, node.now);
-    for (const group of node.groups.values()) if (group.giving.size > 0) node.dirty.add(group);
+    for (const group of node.donors) {
+      const giving = group.giving.get(source);
+      if (giving && (!giving.complete || link.unacknowledged.length === 0)) node.dirty.add(group);
+    }
     return;
   }
   const message = nextLinkMessage(link, r);
@@ -104,6 +107,7 @@ function receiveForGroup(node: Node, source: NodeId, kind: number, r: Reader): v
     node.dropped.unknown++;
     return;
   }
+  if (kind !== Section.flush) stir(node, group);
   switch (kind) {
     case Section.data:
       receiveData(node, group, source, r.varint(), r);

@@ -27,6 +27,7 @@ import { addBesides, addSection, byMulticast, overStream, sectionBytesMax, speak
 import { Writer } from '../wire/bytes.js';
 import { Section } from '../wire/packet.js';
 import { isDivisible, isSide } from '../membership/side-marks.js';
+import { groupsTouchedBy } from '../membership/decree.js';
 
 /** Carries out the outputs of the control plane. To be called whenever a part of that plane has run. */
 export function carryOut(node: Node): void {
@@ -165,11 +166,14 @@ function followState(node: Node, state: DomainState, decree: Decree | null): voi
   node.effects.push({ kind: 'domain', state });
   updateQuorate(node);
   const nodes = new Set(node.addresses.keys());
-  for (const group of node.groups.values()) {
+  const touched = decree && groupsTouchedBy(decree);
+  const groups = touched ? [...touched].flatMap((name) => node.groups.get(name) ?? []) : [...node.groups.values()];
+  // first, so that each flush knows in what a crowd it begins
+  for (const group of groups) node.dirty.add(group);
+  for (const group of groups) {
     const after = node.membership.wanted.get(group.name)?.after ?? 0;
     followDecree(node, group, state.groups.get(group.name), decree, nodes, after);
     if (group.id !== 0) node.groupsById.set(group.id, group);
-    node.dirty.add(group);
   }
 }
 

@@ -7,14 +7,15 @@ import { reviewAsks } from '../requests/asking.js';
 import { moveLetters, noteLostState } from './letters.js';
 import { carryOut } from './outputs.js';
 import type { Node } from '../state/node.js';
+import { wakeNext } from '../group/window.js';
 
 /** Has the groups do what the steps allow. Returns the items for the members' actors. */
 export function serveGroups(node: Node): Effect[] {
   const deliveries: Effect[] = [];
   for (const group of serveAll(node)) {
     noteLack(node, group);
-    if (groupDue(group) === Infinity) node.timed.delete(group);
-    else node.timed.add(group);
+    if (group.giving.size > 0) node.donors.add(group);
+    else if (node.donors.size > 0) node.donors.delete(group);
     if (group.items.length > 0) {
       deliveries.push({ kind: 'deliver', group: group.name, items: takeItems(group) });
     }
@@ -38,7 +39,10 @@ function serveAll(node: Node): ReadonlySet<Group> {
       serveGroup(node, group);
       if (node.outputs.length > 0) carryOut(node);
       if (group.ended) keepPast(node, group);
+      if (groupDue(group) === Infinity) node.timed.delete(group);
+      else node.timed.add(group);
       served.add(group);
+      if (node.dirty.size === 0) wakeNext(node);
     }
     reviewAsks(node);
   } while (moveLetters(node) || node.dirty.size > 0);
@@ -56,6 +60,7 @@ export function retire(node: Node, group: Group): void {
   for (const { message } of group.early) noteLostState(node, message);
   node.lastMessages.set(group.name, group.lastMessage);
   node.timed.delete(group);
+  node.donors.delete(group);
   node.bequeathing.delete(group);
   if (node.groupsById.get(group.id) === group) node.groupsById.delete(group.id);
   if (node.groups.get(group.name) === group) node.groups.delete(group.name);

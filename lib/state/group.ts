@@ -28,6 +28,7 @@ import type { Stability } from '../multicasts/stability.js';
 import type { Stream } from '../multicasts/stream.js';
 import type { View } from './view.js';
 import type { Keeping } from './keeping.js';
+import type { LazyMap } from '../lazy-map.js';
 
 /**
  * How much this node has under way and may have under way, over all its groups. Each frame counts the kernel's overhead
@@ -81,13 +82,15 @@ export interface Sent {
   readonly seqno: Seqno;
   readonly message: MessageNumber;
   /** The last seqno of each sender that was delivered here when the frame was sent. */
-  readonly past: Float64Array;
+  readonly past: number[];
 }
 
 /** The data plane of one installed view. */
 export interface ViewState {
   readonly view: View;
   readonly info: ViewInfo;
+  /** True while nothing was sent or received in this view. Its streams and rows are shared then: see `view-state.ts`. */
+  readonly isQuiet: boolean;
   readonly size: number;
   /** This member's rank. */
   readonly rank: Rank;
@@ -96,11 +99,11 @@ export interface ViewState {
   readonly streams: readonly Stream[];
   readonly stability: Stability;
   /** Seqno of the last causal or total multicast delivered, by sender. */
-  readonly delivered: Float64Array;
+  readonly delivered: number[];
   /** Seqno of the last causal or total multicast that this member has sent. */
   lastOrdered: Seqno;
   /** What `delivered` held when this member last told the others on what its multicasts depend. */
-  readonly dependenciesSent: Float64Array;
+  readonly dependenciesSent: number[];
   /** Dependencies read from a stream and not yet attached to a multicast, by sender. */
   readonly dependenciesRead: (readonly RankCount[] | null)[];
   /** Total multicasts that have their place in the order and are not delivered yet. */
@@ -118,15 +121,15 @@ export interface ViewState {
   causalPending: number;
   readonly sent: Queue<Sent>;
   /** The latest `past` in `sent`. Frames share it for as long as nothing is delivered. */
-  past: Float64Array;
+  past: number[];
   /** This member's row of the stability matrix, as it last told all others. */
-  readonly rowSent: Float64Array;
+  readonly rowSent: number[];
   /** The rank at which the next frame goes on with the row, if the row is too long for one frame. */
   rowFrom: Rank;
   /** Bytes received from each sender since this member last sent its row. */
-  readonly bytesSinceRow: Float64Array;
+  readonly bytesSinceRow: number[];
   /** The window that each sender says that it has; 0 if it has not said. */
-  readonly windows: Float64Array;
+  readonly windows: number[];
   /** When records of other members last came, since when this member owes an acknowledgement, and when that is due. */
   receivedAt: Millis;
   owesSince: Millis;
@@ -139,7 +142,7 @@ export interface ViewState {
   /** Members that multicasts may not reach: this member sends them its row by other ways as well. */
   readonly askedInVain: Set<Rank>;
   /** 1 for each member whose actor is behind. While there is one, nobody sends. */
-  readonly paused: Uint8Array;
+  readonly paused: number[];
   /** True if this member last told the others that its own actor is behind. */
   pausedSent: boolean;
   /** When this member reminds all others of what is unstable, if nothing moves until then. */
@@ -150,8 +153,8 @@ export interface ViewState {
    * member: see `resendWindow`.
    */
   resentAt: Millis;
-  resent: Map<string, NodeId | 'all'>;
-  answered: Map<NodeId, number>;
+  resent: LazyMap<string, NodeId | 'all'>;
+  answered: LazyMap<NodeId, number>;
 }
 
 /** What the coordinator of a target has heard from the members. */
@@ -262,7 +265,7 @@ export interface Group {
   lastInstall: InstallRecord | null;
   flush: Flush | null;
   /** Why members have left since the current view began, by `node joined`. */
-  departed: Map<string, LeaveCause>;
+  departed: LazyMap<string, LeaveCause>;
   position: Position;
   /** The agreed time at `position`: the latest clock of a sender among the ordered multicasts up to there. */
   time: WallTime;
@@ -272,18 +275,18 @@ export interface Group {
   /** Null unless the group is durable. */
   readonly keeping: Keeping | null;
   /** Transfers of state from this member, by joiner. */
-  readonly giving: Map<NodeId, Giving>;
+  readonly giving: LazyMap<NodeId, Giving>;
   /**
    * What this member remembers of requests from outside the group, by client, and the bytes of the replies that it
    * keeps with them.
    */
-  readonly served: Map<NodeId, Served>;
+  readonly served: LazyMap<NodeId, Served>;
   repliesBytes: number;
   /**
    * Requests that clients have sent this member as their contact, and that its actor has neither let in nor refused
    * yet, by `client:number`.
    */
-  readonly contacts: Map<string, { readonly lowest: number; readonly wantsReply: boolean }>;
+  readonly contacts: LazyMap<string, { readonly lowest: number; readonly wantsReply: boolean }>;
   /** Flushes of the user that have not ended. */
   settling: Settling[];
   readonly queue: Queue<QueuedMulticast>;

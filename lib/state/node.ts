@@ -70,8 +70,10 @@ export interface Node {
   /** Groups with work for the end of the batch, and groups that wait for a time. */
   readonly dirty: Set<Group>;
   readonly timed: Set<Group>;
-  /** What this node waits for, and since when: see looking/explain.ts. The keys of `noted` name each thing. */
-  readonly waits: { noted: ReadonlyMap<string, Millis>; noteAt: Millis };
+  /** Groups whose member here gives its state to a joiner. */
+  readonly donors: Set<Group>;
+  /** What this node waits for, and since when: see looking/explain.ts. `noted` is by group, then by thing. */
+  readonly waits: { noted: ReadonlyMap<string, ReadonlyMap<string, Millis>>; noteAt: Millis; turn: number };
   /** Groups that this node is about to leave as their last member, and since when it has waited for heirs. */
   readonly bequeathing: Map<Group, Millis>;
   leavingDomain: 'no' | 'groups' | 'asked';

@@ -21,13 +21,16 @@ export interface View {
 
 /** The view that a group's state describes, in a domain of these nodes. */
 export function viewOf(group: GroupState, nodes: ReadonlySet<NodeId>, domain: DomainId): View {
-  return {
-    id: group.view,
-    domain,
-    members: group.members,
-    ranks: new Map(group.members.map((member, rank) => [member.node, rank])),
-    nodes,
-  };
+  return { id: group.view, domain, members: group.members, ranks: ranksOf(group.members), nodes };
+}
+
+let lastRanks: View['ranks'] = new Map();
+
+/** The members' ranks. Groups that change together often have the same nodes, and then share one map. */
+function ranksOf(members: readonly GroupMember[]): View['ranks'] {
+  const isSame = lastRanks.size === members.length && members.every(({ node }, rank) => lastRanks.get(node) === rank);
+  if (!isSame) lastRanks = new Map(members.map(({ node }, rank) => [node, rank]));
+  return lastRanks;
 }
 
 /** The member's rank in the view; undefined if the view does not have the node, or has it as a later or earlier member. */

@@ -45,21 +45,83 @@ export function blob(max: number): Codec<Uint8Array> {
       w.varint(value.length);
       w.raw(value);
     },
-    read: (r) => {
-      const length = r.varint();
-      if (length > max) throw new Malformed(`${length} bytes, above ${max}`);
-      return r.raw(length).slice();
-    },
+    read: (r) => readBytes(r, max).slice(),
   };
 }
 
 /** Text of at most `max` bytes in UTF-8. */
 export function text<T extends string = string>(max: number): Codec<T> {
   const bytes = blob(max);
+  // the same text often comes several times in a row, and is then kept once
+  let last = '';
   return {
-    write: (w, value) => bytes.write(w, encodeUtf8(value)),
-    read: (r) => decodeUtf8(bytes.read(r)) as T,
+    write: (w, value) => {
+      if (notAscii.test(value)) return bytes.write(w, encodeUtf8(value));
+      w.varint(value.length);
+      w.reserve(value.length);
+      for (let i = 0; i < value.length; i++) w.bytes[w.length++] = value.charCodeAt(i);
+    },
+    read: (r) => {
+      if (passOverText(r, last)) return last as T;
+      last = decodeUtf8(readBytes(r, max));
+      return last as T;
+    },
   };
+}
+
+const notAscii = /[^\0-\x7f]/;
+
+function readBytes(r: Reader, max: number): Uint8Array {
+  const length = r.varint();
+  if (length > max) throw new Malformed(`${length} bytes, above ${max}`);
+  return r.raw(length);
+}
+
+/**
+ * The same form, for immutable values that come again and again. The codec remembers the bytes of the last `most`
+ * values. So it neither parses nor encodes them again, and all who keep such a value share one.
+ */
+export function recurring<T>(item: Codec<T>, most: number): Codec<T> {
+  const recent: { readonly value: T; readonly bytes: Uint8Array }[] = [];
+  // apart, since a value that was written need not be one that a reader accepts
+  const written: typeof recent = [];
+  let count = 0;
+  let writes = 0;
+  return {
+    write: (w, value) => {
+      for (const known of written) if (known.value === value) return w.raw(known.bytes);
+      const from = w.length;
+      item.write(w, value);
+      written[writes++ % most] = { value, bytes: new Uint8Array(w.bytes.subarray(from, w.length)) };
+    },
+    read: (r) => {
+      for (const { value, bytes } of recent) if (passOver(r, bytes)) return value;
+      const from = r.at;
+      const value = item.read(r);
+      recent[count++ % most] = { value, bytes: new Uint8Array(r.bytes.subarray(from, r.at)) };
+      return value;
+    },
+  };
+}
+
+/** Skips a short ASCII text if it comes next. False if anything else comes. */
+function passOverText(r: Reader, known: string): boolean {
+  const { length } = known;
+  if (length >= Math.min(0x80, r.left) || r.bytes[r.at] !== length) return false;
+  for (let i = length; i > 0; i--) {
+    const code = known.charCodeAt(i - 1);
+    if (code >= 0x80 || r.bytes[r.at + i] !== code) return false;
+  }
+  r.skip(1 + length);
+  return true;
+}
+
+/** Skips these bytes if they come next. False if others come. */
+function passOver(r: Reader, bytes: Uint8Array): boolean {
+  if (bytes.length > r.left) return false;
+  for (let i = bytes.length - 1; i >= 0; i--) if (r.bytes[r.at + i] !== bytes[i]) return false;
+  r.skip(bytes.length);
+  return true;
 }
 
 /** One of a fixed list of words, one byte. */
@@ -84,8 +146,8 @@ export function list<T>(item: Codec<T>, max: number): Codec<readonly T[]> {
     read: (r) => {
       const count = r.varint();
       if (count > max || count > r.left) throw new Malformed(`list of ${count}`);
-      const values: T[] = [];
-      for (let i = 0; i < count; i++) values.push(item.read(r));
+      const values = new Array<T>(count);
+      for (let i = 0; i < count; i++) values[i] = item.read(r);
       return values;
     },
   };
@@ -109,14 +171,14 @@ export type Struct<F> = { readonly [K in keyof F]: Of<F[K]> };
 
 /** An object with just these fields, in this order. */
 export function struct<const F extends CodecTable>(fields: F): Codec<Struct<F>> {
-  const entries = Object.entries<Codec<unknown>>(fields);
+  const entries = Object.entries<Codec<unknown>>(fields).map(([name, codec]) => ({ name, codec }));
   return {
     write: (w, value) => {
-      for (const [name, codec] of entries) codec.write(w, (value as Record<string, unknown>)[name]);
+      for (const { name, codec } of entries) codec.write(w, (value as Record<string, unknown>)[name]);
     },
     read: (r) => {
       const value: Record<string, unknown> = {};
-      for (const [name, codec] of entries) value[name] = codec.read(r);
+      for (const { name, codec } of entries) value[name] = codec.read(r);
       return value as Struct<F>;
     },
   };
@@ -137,7 +199,8 @@ export function union<const V extends CodecTable>(variants: V): Codec<Tagged<V>>
       const kind = kinds[r.u8()];
       if (kind === undefined) throw new Malformed('unknown kind');
       const body = (variants[kind] as Codec<object>).read(r);
-      return { kind, ...body } as unknown as Tagged<V>;
+      // a variant that is read by hand brings its kind along
+      return ('kind' in body ? body : { kind, ...body }) as unknown as Tagged<V>;
     },
   };
 }

@@ -20,8 +20,15 @@ export function encodeUtf8(text: string): Uint8Array {
   return Uint8Array.from(out);
 }
 
+/** A call may have this many arguments in any engine. */
+const shortMax = 1024;
+const isAscii = (byte: number): boolean => byte < 0x80;
+
 /** Decodes bytes that must be UTF-8 in its shortest form. */
 export function decodeUtf8(bytes: Uint8Array): string {
+  // in one piece: a text that is put together letter by letter keeps all its pieces
+  if (bytes.length <= shortMax && bytes.every(isAscii))
+    return Reflect.apply(String.fromCharCode, null, bytes) as string;
   let text = '';
   for (let i = 0; i < bytes.length;) {
     const first = bytes[i++] as number;

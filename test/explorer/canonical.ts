@@ -9,12 +9,26 @@ import { Stability } from '../../lib/multicasts/stability.js';
 import { Queue } from '../../lib/queue.js';
 import { isImmutable } from './copy.js';
 import type { Process } from './process.js';
+import { LazyMap } from '../../lib/lazy-map.js';
 
 const ignored: ReadonlySet<string> = new Set([
   // the same for the whole life
   ...['options', 'habits', 'settings'],
   // follows from the rest, or holds nothing
-  ...['now', 'wall', 'window', 'arena', 'slab', 'groupsById', 'sources', 'timed', 'dirty', 'packers', 'capacity'],
+  ...[
+    'now',
+    'wall',
+    'window',
+    'arena',
+    'slab',
+    'groupsById',
+    'sources',
+    'timed',
+    'donors',
+    'dirty',
+    'packers',
+    'capacity',
+  ],
   // what people are told
   'waits',
   // counters
@@ -100,13 +114,13 @@ function spell(value: unknown, now: number, depth: number): string {
       .map((item) => spell(item, now, depth + 1))
       .sort()
       .join(',')}}`;
-  if (value instanceof Map) return spellMap(value, now, depth);
+  if (value instanceof Map || value instanceof LazyMap) return spellMap(value, now, depth);
   if (value instanceof Stability) return spellMatrix(value);
   return spellFields(value as Fields, now, depth);
 }
 
 /** Nothing depends on the order in which entries came into a map: the core goes by rank. */
-function spellMap(value: ReadonlyMap<unknown, unknown>, now: number, depth: number): string {
+function spellMap(value: Iterable<[unknown, unknown]>, now: number, depth: number): string {
   const entries: string[] = [];
   for (const [key, item] of value) entries.push(`${String(key)}:${spell(item, now, depth + 1)}`);
   return `{${entries.sort().join(',')}}`;

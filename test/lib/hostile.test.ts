@@ -110,8 +110,8 @@ test('a node limits the fragments of an endless multicast, and all members drop 
   const size = [(length & 0x7f) | 0x80, ((length >> 7) & 0x7f) | 0x80, length >> 14];
   const fragment = Uint8Array.of(RecordKind.total | moreFlag, ...size, ...claim, ...new Uint8Array(bytes));
   for (const victim of [b, c]) {
-    const stream = victim.node.groups.get('g')?.current?.streams[0];
     say(net, victim, a, 0, 1, fragment);
+    const stream = victim.node.groups.get('g')?.current?.streams[0];
     t.is(stream?.partial?.bytes.length, defaults.messageBytesMax, 'a claim finds room for what is usual');
     for (let i = 0; i * bytes <= fragmentsBytesMax; i++) say(net, victim, a, 0, 1, fragment);
     t.is(stream?.received, place(victim, 0).received);

@@ -5,6 +5,7 @@
 import { isQuorum } from '../../lib/membership/quorum.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import { World, calm, letters } from './world.js';
+import { hasWishes } from '../../lib/membership/wishes.js';
 
 /** What a run came to. */
 export interface Outcome {
@@ -130,10 +131,7 @@ function settle(w: World, outcome: { wedged: number }): number {
 }
 
 function settledForGood(w: World): boolean {
-  return (
-    w.settled() &&
-    [...w.processes.values()].every(({ membership: m }) => m.suspects.size === 0 && m.wishes.length === 0)
-  );
+  return w.settled() && [...w.processes.values()].every(({ membership: m }) => m.suspects.size === 0 && !hasWishes(m));
 }
 
 /** Whether nobody can be blamed: those who live are no quorum of the domain's latest state, or cannot learn of it. */

@@ -871,11 +871,10 @@ const barriers: readonly Mutant[] = [
     name: 'the wish that a view ends is forgotten with any decree',
     rule: 'D11',
     why: 'A decree that leaves the view as it is does not deliver the barrier, and nobody would ask for one that does.',
-    file: 'membership/requesting.js',
-    find: `    const barriers = [...m.barriers].map(`,
-    replace: `    const wished = new Map(m.barriers);
-    if (hit()) m.barriers.clear();
-    const barriers = [...wished].map(`,
+    file: 'membership/learning.js',
+    find: `    const touched = groupsTouchedBy(`,
+    replace: `    if (hit()) m.barriers.clear();
+    const touched = groupsTouchedBy(`,
   },
   {
     name: 'a wish for the end of a view ends a later one',

@@ -101,14 +101,14 @@ test('a frame carries the time only if its millisecond has changed', (t) => {
   const net = grouped(['a', 'b']);
   const told: number[] = [];
   net.rule = () => 'pass';
-  const stream = at(net, 'b').node.groups.get('g')?.current?.streams[0];
+  const stream = () => at(net, 'b').node.groups.get('g')?.current?.streams[0];
   for (let i = 0; i < 50; i++) {
     multicast(net, 'a', `${i}`);
     if (i % 10 === 9) run(net, 1);
   }
   runUntil(
     net,
-    () => stream?.received === at(net, 'a').node.groups.get('g')?.current?.streams[0]?.received,
+    () => stream()?.received === at(net, 'a').node.groups.get('g')?.current?.streams[0]?.received,
     'b has all',
   );
   const chunks = at(net, 'b').node.groups.get('g')?.current?.streams[0]?.chunks;

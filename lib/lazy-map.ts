@@ -1,0 +1,47 @@
+/** A map for what is empty nearly always. An empty `Map` takes 184 bytes, and each of thousands of groups has many. */
+
+const nothing: ReadonlyMap<never, never> = new Map<never, never>();
+
+/** Works as a `Map`, but has one only while it has entries. A loop may delete entries, but must not add any. */
+export class LazyMap<K, V> {
+  #map: Map<K, V> | undefined;
+
+  get size(): number {
+    return this.#map?.size ?? 0;
+  }
+
+  has(key: K): boolean {
+    return this.#map?.has(key) ?? false;
+  }
+
+  get(key: K): V | undefined {
+    return this.#map?.get(key);
+  }
+
+  set(key: K, value: V): void {
+    (this.#map ??= new Map()).set(key, value);
+  }
+
+  delete(key: K): boolean {
+    if (!this.#map?.delete(key)) return false;
+    if (this.#map.size === 0) this.#map = undefined;
+    return true;
+  }
+
+  clear(): void {
+    this.#map?.clear();
+    this.#map = undefined;
+  }
+
+  keys(): IterableIterator<K> {
+    return (this.#map ?? nothing).keys();
+  }
+
+  values(): IterableIterator<V> {
+    return (this.#map ?? nothing).values();
+  }
+
+  [Symbol.iterator](): IterableIterator<[K, V]> {
+    return (this.#map ?? nothing).entries();
+  }
+}
