@@ -38,6 +38,8 @@ const refused = new NotEncodable('state', 'it cannot be sent');
 
 /** Bytes that are enough for any short value: its tag and a number. */
 const smallBytes = 16;
+/** Room behind each value, for the tags that close and open containers before the next value. */
+const spareBytes = 2 * (depthMax + smallBytes);
 /** Containers with more entries are opened at once. */
 const entriesMax = 4096;
 /** Containers with fewer entries are tried in one go even if the last ones were too large. */
@@ -49,7 +51,7 @@ const notLatin1 = /[^\0-\xff]/;
 /** Writes values. {@link SnapshotWriter.write} runs until it yields, when a chunk is full. */
 export class SnapshotWriter {
   readonly #refs: RefCodec;
-  #bytes = new Uint8Array(chunkBytes + 2 * wholeBytesMax);
+  #bytes = new Uint8Array(2 * spareBytes);
   #view = new DataView(this.#bytes.buffer);
   #at = 0;
   /**
@@ -238,7 +240,7 @@ export class SnapshotWriter {
   /** Throws `overflow` if this many more bytes are too many for a value that is written in one go. */
   #claim(bytes: number): void {
     if (this.#size + bytes > this.#limit) throw overflow;
-    if (this.#at + bytes + smallBytes <= this.#bytes.length) return;
+    if (this.#at + bytes + spareBytes <= this.#bytes.length) return;
     const grown = new Uint8Array(2 * (this.#bytes.length + bytes));
     grown.set(this.#bytes.subarray(0, this.#at));
     this.#bytes = grown;

@@ -74,13 +74,16 @@ export function createTable(): StructureTable {
   return table;
 }
 
+/** The reader of all tables that have no structure yet. */
+const noStructures = createReader([]);
+
 function nothing(): Omit<StructureTable, 'find'> {
   return {
     epoch: 0,
     founding: false,
-    reader: createReader([]),
+    reader: noStructures,
     shapes: [],
-    recent: new Array<Shape | undefined>((structureKeysMax + 1) * recentWays).fill(undefined),
+    recent: [],
     characters: 0,
     candidates: 0,
     rest: 0,
@@ -110,7 +113,9 @@ function known(table: StructureTable, keys: readonly string[]): Shape | undefine
   const recent = table.recent[at];
   if (recent?.keys.length === length && isSame(recent.keys, keys)) return recent;
   const shape = table.shapes[length]?.get(last)?.find((one) => isSame(one.keys, keys));
-  if (shape) table.recent[at] = shape;
+  if (!shape) return undefined;
+  while (table.recent.length < at) table.recent.push(undefined);
+  table.recent[at] = shape;
   return shape;
 }
 
@@ -206,6 +211,7 @@ function isStructure(keys: readonly unknown[]): keys is string[] {
 }
 
 function append(table: StructureTable, keys: readonly string[]): void {
+  if (table.reader === noStructures) table.reader = createReader([]);
   const { structures } = table.reader;
   const shape = known(table, keys);
   if (!hasRoom(table, keys) || (shape && shape.id >= 0)) return;

@@ -13,10 +13,14 @@ import { textOf } from './logging.js';
 
 /** Returns the function with which the core asks whether a node may join the domain or enter a group. */
 export function authorizeFor(host: Host): Authorize {
+  // a node may ask for thousands of groups. Without the user's `authorize`, its claims alone decide
+  let unlimited: string | undefined;
   return (claim) => {
+    if (claim.metadata === unlimited) return null;
     const { id, name, address } = claim;
     const claims = claimsFrom(claim.metadata);
     if (claims === null) return 'its metadata and groups are malformed';
+    if (host.options.authorize === undefined && claims.groups === undefined) unlimited = claim.metadata;
     const node = { name, id, address, ...claims };
     if (claim.kind === 'join') return decide(host, { kind: 'join', node });
     const { group } = claim;

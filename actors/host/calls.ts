@@ -79,6 +79,17 @@ function callTrusted<A, B, C>(member: Member, f: (a: A, b: B, ctx: C) => unknown
   }
 }
 
+/** Runs `f`, which calls the functions of many members. The storage stays on meanwhile, since each switch is slow. */
+export function inOneGo(f: () => void): void {
+  callsOpen += 1;
+  try {
+    f();
+  } finally {
+    callsOpen -= 1;
+    if (callsOpen === 0) calls.disable();
+  }
+}
+
 /** Runs `f` outside of any function's call, so that it may await everything. */
 export function apart<Result>(f: () => Result): Result {
   return calls.getStore() === undefined ? f() : calls.exit(f);

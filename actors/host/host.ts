@@ -29,6 +29,7 @@ import type { ResolvedOptions } from './options.js';
 import type { Runtime, Timer } from './runtime.js';
 import type { Disk } from './journal.js';
 import type { Merging } from './merging.js';
+import type { LazyMap } from '../../lib/lazy-map.js';
 
 /** A `query` to an actor of another node that waits for its answer. */
 export interface RemoteQuery {
@@ -245,7 +246,7 @@ export interface Admission {
   /** True while `accept` decides about a request. */
   busy: boolean;
   /** By client, the last request that was let in or refused for good. */
-  readonly handled: Map<NodeId, number>;
+  readonly handled: LazyMap<NodeId, number>;
 }
 
 /** This node's member of a group. Its {@link Membership} holds what belongs to one stay in the group; the rest lasts longer. */
@@ -313,9 +314,9 @@ export interface Member {
   waiters: Waiter[];
   readonly admission: Admission;
   /** Flushes that have not ended, by token. */
-  readonly flushes: Map<number, Deferred>;
+  readonly flushes: LazyMap<number, Deferred>;
   /** Transfers of the state to new members, by `view/joiner`; undefined for one that ended before it began. */
-  readonly outgoing: Map<string, Outgoing | undefined>;
+  readonly outgoing: LazyMap<string, Outgoing | undefined>;
   /** Set while `restore` reads an iterable. Resolves when that call has ended, and never rejects. */
   restoring: Promise<void> | undefined;
 }

@@ -63,6 +63,11 @@ export function withFields(logger: Logger, fields: object): Logger {
   return typeof (logger as Partial<Logger>).child === 'function' ? logger.child(fields) : logger;
 }
 
+/** False if no transport takes lines of this level. winston would format such a line before it drops it. */
+export function isWritten(logger: Logger, level: string): boolean {
+  return (logger as Partial<Logger>).isLevelEnabled?.(level) ?? true;
+}
+
 /** `time level message key=value ...` */
 function line(info: winston.Logform.TransformableInfo): string {
   const { level, message, timestamp, ...fields } = info;
@@ -75,6 +80,32 @@ function line(info: winston.Logform.TransformableInfo): string {
 
 /** Creates a nact logger that writes to a winston logger. `fields` returns the fields of each line. */
 export function actorLogger(logger: Logger, fields: () => object): ActorLogger {
+  const lazy: object = { [source]: { logger, fields, made: undefined } } satisfies LazyLogger;
+  return Object.defineProperties(lazy, lazyFunctions) as ActorLogger;
+}
+
+const source = Symbol('source');
+
+/** A logger that makes its functions when one is first used. They take a kilobyte, and most actors never log. */
+interface LazyLogger {
+  readonly [source]: { readonly logger: Logger; readonly fields: () => object; made: ActorLogger | undefined };
+}
+
+/** Own properties of each logger, so that users may copy or replace them. */
+const lazyFunctions: PropertyDescriptorMap = Object.fromEntries(
+  ['trace', 'debug', 'info', 'warn', 'error', 'critical', 'event', 'exception', 'metric'].map((name) => {
+    function get(this: LazyLogger): unknown {
+      const own = this[source];
+      return Reflect.get((own.made ??= functionsOf(own.logger, own.fields)), name);
+    }
+    function set(this: LazyLogger, value: unknown): void {
+      Object.defineProperty(this, name, { value, writable: true, enumerable: true, configurable: true });
+    }
+    return [name, { get, set, enumerable: true, configurable: true }];
+  }),
+);
+
+function functionsOf(logger: Logger, fields: () => object): ActorLogger {
   // nact's loggers take any value as a message
   const at = (level: string) => (message: unknown) => void logger.log(level, textOf(message), fields());
   return {

@@ -11,6 +11,7 @@ import type { SnapshotDecoder } from '../codec/snapshot.js';
 import { createTable, type StructureTable } from '../codec/structures.js';
 import type { Member as ViewMember, View } from '../types/views.js';
 import type { Ancestry } from './merging.js';
+import { LazyMap } from '../../lib/lazy-map.js';
 
 /** One stay of a member in its group. */
 export interface Membership {
@@ -61,7 +62,7 @@ export interface Incoming {
 /** The comparison of this replica with the others: see member/comparing/. */
 export interface Comparing {
   /** Digests of the state, by position. */
-  readonly digests: Map<number, Poll<string>>;
+  readonly digests: LazyMap<number, Poll<string>>;
   /** True if the log already says that a member does not send its digests. */
   isBehind: boolean;
   omissions: Omissions;
@@ -87,16 +88,16 @@ export interface Omissions {
   /** This member has seen the multicasts of this view and of later ones. */
   readonly since: number;
   /** The multicasts that this member left out, and why. */
-  readonly leftOut: Map<string, 'unreadable' | 'thrown'>;
+  readonly leftOut: LazyMap<string, 'unreadable' | 'thrown'>;
   /** The verdicts that this member still has to send. */
-  readonly toTell: Map<string, SaidVerdict>;
+  readonly toTell: LazyMap<string, SaidVerdict>;
   /** True while a message with verdicts is under way. The next one waits for it. */
   isTelling: boolean;
-  readonly polls: Map<string, Poll<Verdict>>;
+  readonly polls: LazyMap<string, Poll<Verdict>>;
   /** The last FIFO multicast from each sender that this member has handled, by the sender's rank in the view. */
   fifoDone: number[];
   /** FIFO multicasts that others have a verdict on, but that have not arrived here; with their view. */
-  readonly awaited: Map<string, number>;
+  readonly awaited: LazyMap<string, number>;
   /** The last views for which this member's `onView` has returned a state. */
   readonly viewsApplied: string[];
 }
@@ -119,7 +120,7 @@ export function firstMembership(hasCodec: boolean): Membership {
     incoming: undefined,
     ancestry: undefined,
     structures: hasCodec ? undefined : createTable(),
-    comparing: { digests: new Map(), isBehind: false, omissions: noOmissions(0) },
+    comparing: { digests: new LazyMap(), isBehind: false, omissions: noOmissions(0) },
   };
 }
 
@@ -127,12 +128,12 @@ export function firstMembership(hasCodec: boolean): Membership {
 export function noOmissions(since: number): Omissions {
   return {
     since,
-    leftOut: new Map(),
-    toTell: new Map(),
+    leftOut: new LazyMap(),
+    toTell: new LazyMap(),
     isTelling: false,
-    polls: new Map(),
+    polls: new LazyMap(),
     fifoDone: [],
-    awaited: new Map(),
+    awaited: new LazyMap(),
     viewsApplied: [],
   };
 }

@@ -63,7 +63,7 @@ export interface NactSystem extends NactParent {
 /** Creates a path in the system `name`. nact does not export its class for paths, so this takes it from an existing path. */
 export function pathOf(system: NactSystem, name: string, parts: readonly string[]): ActorPath {
   const Path = system.reference.path.constructor as new (parts: string[], system: string) => ActorPath;
-  return new Path([...parts], name);
+  return new Path(parts.slice(), name);
 }
 
 /** Creates a ref with these fields. It has nact's prototype, so that the codec recognizes it as a ref. */

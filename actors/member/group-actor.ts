@@ -21,6 +21,7 @@ import { apply, attempt } from './items.js';
 import { answerReads } from './reads.js';
 import { continueSnapshot, endSnapshot } from './transfer.js';
 import { logAndPut } from './durable/logging.js';
+import { inOneGo } from '../host/calls.js';
 
 /**
  * A batch ends after this time, in milliseconds, because the transport has to send acknowledgements and signs of life.
@@ -28,6 +29,8 @@ import { logAndPut } from './durable/logging.js';
 const sliceMillis = 5;
 /** While items are quick, the actor looks at the clock only once for this many. */
 const stride = 32;
+/** So many members that get items in one turn are a crowd. */
+const crowd = 16;
 
 const drainToken = { type: 'drain' } as const;
 
@@ -98,13 +101,29 @@ function sendToken({ actor }: Member): void {
  * member gets a token instead if the turn has taken too long, or if nact must see that the actor is busy.
  */
 export function drainFed(host: Host, from: number): void {
+  if (host.fed.length >= crowd) return drainCrowd(host.fed.splice(0));
   for (const member of host.fed.splice(0)) {
     // the same turn may have ended this member
     if (member.phase === 'gone') continue;
-    const isSeen = member.asynchronous || member.actor.shutdownPeriod !== undefined;
-    if (isSeen || host.runtime.now() - from > sliceMillis) sendToken(member);
+    if (isSeen(member) || host.runtime.now() - from > sliceMillis) sendToken(member);
     else void drain(member);
   }
+}
+
+/** True if nact must see that the actor is busy. */
+function isSeen({ asynchronous, actor }: Member): boolean {
+  return asynchronous || actor.shutdownPeriod !== undefined;
+}
+
+/** Has many members handle their items in the next turn of the event loop. A token for each would cost more than that. */
+function drainCrowd(members: readonly Member[]): void {
+  setImmediate(inOneGo, () => {
+    for (const member of members) {
+      if (member.phase === 'gone') continue;
+      if (isSeen(member)) sendToken(member);
+      else void drain(member);
+    }
+  });
 }
 
 /** Handles a batch. nact calls this when the actor gets a token. */

@@ -1,7 +1,7 @@
 /** Spawns a member of a group: an ordinary nact actor, but `dispatch`, `stop` and `reset` act on the group. */
 import { inspect } from 'node:util';
 import { Nobody, type Ref, spawn } from 'nact';
-import type { GroupOrder, GroupSettings } from '../../lib/membership/state.js';
+import { type GroupOrder, type GroupSettings, sameSettings } from '../../lib/membership/state.js';
 import { defaultCodec } from '../codec/codec.js';
 import type { Behavior } from '../host/behavior.js';
 import { isPromise, isRepeating } from '../host/calls.js';
@@ -15,7 +15,7 @@ import { hostOf, logFieldsOf, registerMember } from '../host/registry.js';
 import { createAdmission } from '../messages/admission.js';
 import { outboxOf, send } from '../messages/sending.js';
 import { mayReply } from '../messages/unanswered.js';
-import { unwatched } from '../queues/deferred.js';
+import { LateDeferred } from '../queues/deferred.js';
 import { Mailbox } from '../queues/mailbox.js';
 import { DuplicateMember, GroupFull, GroupWedged, InvalidOption, NotAMember } from '../types/errors.js';
 import type { GroupRef } from '../types/group-ref.js';
@@ -30,6 +30,8 @@ import { keepingState, resetMember } from './supervision.js';
 import { durableMark } from '../../lib/membership/restart/marks.js';
 import { mergingFor } from './merging/settings.js';
 import { divisibleMark } from '../../lib/membership/side-marks.js';
+import { LazyMap } from '../../lib/lazy-map.js';
+import { none } from '../../lib/lists.js';
 
 const groupOrders: readonly GroupOrder[] = ['fifo', 'causal', 'total'];
 
@@ -178,7 +180,7 @@ function spawnGroup(
     }),
   );
   const actor = host.system.find(ref) as NactActor;
-  const member = createMember(host, kind, order, f, group, { ...props, queueLengthMax, merging }, actor, ref);
+  const member = createMember(host, kind, order, f, group, props, { queueLengthMax, merging }, actor, ref);
   cell.member = member;
   patchActor(member);
   wrapAncestors(member);
@@ -220,7 +222,8 @@ function createMember(
   order: GroupOrder,
   f: Behavior['f'],
   group: string,
-  props: AnyProps & Pick<Member, 'queueLengthMax' | 'merging'>,
+  props: AnyProps,
+  { queueLengthMax, merging }: Pick<Member, 'queueLengthMax' | 'merging'>,
   actor: NactActor,
   ref: NactRef,
 ): Member {
@@ -242,11 +245,11 @@ function createMember(
     initialStateFunc: props.initialStateFunc as Behavior['initialStateFunc'],
   };
   const isDurable = props.durable === true;
-  const settings = {
+  const settings = shared({
     kind,
     order,
-    codec: codec.name + (isDurable ? durableMark : '') + (props.merging ? divisibleMark : ''),
-  };
+    codec: codec.name + (isDurable ? durableMark : '') + (merging ? divisibleMark : ''),
+  });
   const state = kind === 'plain' ? initialState({ behavior, settings, actor }) : undefined;
   // the member reports the error when it takes its first view; this only avoids an unhandled rejection
   if (isPromise(state)) void state.then(undefined, () => undefined);
@@ -264,11 +267,11 @@ function createMember(
     },
     isDurable,
     snapshotEvery: props.snapshotEvery,
-    merging: props.merging,
+    merging,
     former: undefined,
     rebirths: 0,
     behavior,
-    queueLengthMax: props.queueLengthMax,
+    queueLengthMax,
     whileWedged: props.whileWedged ?? 'refuse',
     actor,
     ref,
@@ -279,7 +282,7 @@ function createMember(
     blame: undefined,
     phase: 'waiting',
     gone: undefined,
-    left: unwatched(),
+    left: new LateDeferred(),
     outbox: outboxOf(host, group, isDurable),
     held: [],
     mailbox: new Mailbox(),
@@ -294,20 +297,26 @@ function createMember(
     dropped: 0,
     waiters: [],
     admission: createAdmission(),
-    flushes: new Map(),
-    outgoing: new Map(),
+    flushes: new LazyMap(),
+    outgoing: new LazyMap(),
     restoring: undefined,
   };
+}
+
+let lastSettings: GroupSettings | undefined;
+
+/** Groups that are spawned in a row with equal settings share one object, which the core encodes once. */
+function shared(settings: GroupSettings): GroupSettings {
+  if (!lastSettings || !sameSettings(lastSettings, settings)) lastSettings = settings;
+  return lastSettings;
 }
 
 function isAsync(f: unknown): boolean {
   return Object.prototype.toString.call(f) === '[object AsyncFunction]';
 }
 
-function ancestorsOf(actor: NactActor): NactParent[] {
-  const ancestors: NactParent[] = [];
-  for (let at = actor.parent; at; at = at.parent) ancestors.push(at);
-  return ancestors;
+function ancestorsOf({ parent }: NactParent): readonly NactParent[] {
+  return parent ? [parent].concat(ancestorsOf(parent)) : none;
 }
 
 /** Makes nact's functions on this actor act on the group. */

@@ -19,10 +19,11 @@ import { kindOf } from '../codec/internal.js';
 import { textOf } from '../host/logging.js';
 import { decodeRequest } from './payload.js';
 import { passOn } from './sending.js';
+import { LazyMap } from '../../lib/lazy-map.js';
 
 /** The state of a member that has had no requests. */
 export function createAdmission(): Admission {
-  return { waiting: new Queue(), waitingBytes: 0, busy: false, handled: new Map() };
+  return { waiting: new Queue(), waitingBytes: 0, busy: false, handled: new LazyMap() };
 }
 
 /** Queues a request that has arrived, or refuses it for now if too many wait. */

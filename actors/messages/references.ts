@@ -40,7 +40,7 @@ class GroupsRef {
     readonly codec?: Codec,
     readonly timeout = timeoutDefault,
   ) {
-    this.system = { name: host.system.name };
+    this.system = host.system.reference.system;
     this.path = pathOf(host.system, host.system.name, type === 'groups-member' ? [group, name] : [group]);
   }
 }

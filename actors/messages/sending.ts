@@ -173,8 +173,7 @@ function checkFloor(member: Member, order: Order): void {
 export function outboxOf(host: Host, group: string, isDurable = false): Outbox {
   let outbox = host.life.outboxes.get(group);
   if (!outbox) {
-    const { queueLengthMax } = host.options;
-    outbox = createOutbox(host.life.id, group, queueLengthMax, (what, refuse) => guard(host, group, what, refuse));
+    outbox = createOutbox(host.life.id, group, (what, refuse) => guard(host, group, what, refuse));
     host.life.outboxes.set(group, outbox);
   }
   if (isDurable) outbox.unconfirmed ??= new Queue();

@@ -15,6 +15,7 @@ import { noteEncrypted } from './input.js';
 import { endHost } from './leave-domain.js';
 import { conclude, restart, stopForDisk } from './lives.js';
 import { keepVotes } from './folder.js';
+import { isWritten } from '../host/logging.js';
 
 /**
  * Carries out the effects. Stops early if one of them ends this life of the node, because the rest belong to that life.
@@ -130,7 +131,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
  */
 function logEffect(host: Host, { level, message, fields }: Effect & { kind: 'log' }): void {
   if (level === 'warn' && 'from' in fields) host.notes.note(level, message, message, fields);
-  else host.log.log(level, message, fields);
+  else if (isWritten(host.log, level)) host.log.log(level, message, fields);
 }
 
 async function probe(host: Host, transport: Transport, to: string): Promise<void> {

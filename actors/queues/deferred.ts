@@ -22,3 +22,24 @@ export function unwatched(): Deferred {
   made.promise.catch(() => undefined);
   return made;
 }
+
+/** As {@link unwatched}, but it makes its promise on first use. */
+export class LateDeferred implements Deferred {
+  #made: Deferred | undefined;
+
+  get promise(): Promise<void> {
+    return this.#whole().promise;
+  }
+
+  get resolve(): () => void {
+    return this.#whole().resolve;
+  }
+
+  get reject(): (error: Error) => void {
+    return this.#whole().reject;
+  }
+
+  #whole(): Deferred {
+    return (this.#made ??= unwatched());
+  }
+}

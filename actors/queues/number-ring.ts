@@ -3,12 +3,9 @@
  * reused holds them at a fraction of the cost of a Map.
  */
 
-/** Places at first: enough for an occasional sender. */
-const placesMin = 64;
-
 /** Items by number, such as the receipts of an outbox that are still in use. */
 export class NumberRing<Item> {
-  #places: (Item | undefined)[] = new Array<Item | undefined>(placesMin).fill(undefined);
+  #places: (Item | undefined)[] = [];
   /** All items have numbers from `#first` to `#last`. */
   #first = 1;
   #last = 0;
@@ -47,7 +44,7 @@ export class NumberRing<Item> {
   }
 
   #grow(number: number): void {
-    let length = this.#places.length;
+    let length = this.#places.length || 1;
     while (number - this.#first >= length) length *= 2;
     const places = new Array<Item | undefined>(length).fill(undefined);
     for (let n = this.#first; n <= this.#last; n++) places[n & (length - 1)] = this.get(n);

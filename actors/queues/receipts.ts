@@ -13,6 +13,7 @@ import { MulticastFailed, InvalidOption } from '../types/errors.js';
 import { NumberRing } from './number-ring.js';
 import type { Receipt } from '../types/multicasts.js';
 import { WaitingRoom } from './waiting.js';
+import { LazyMap } from '../../lib/lazy-map.js';
 
 /**
  * Number of classes. Multicasts with the same order and uniformity are delivered first in, first out; those of
@@ -56,14 +57,14 @@ export interface Outbox {
   /** By class: the last number in use, and the last that was delivered here. */
   readonly sentByClass: number[];
   readonly deliveredByClass: number[];
-  /** Total bytes up to and including a number, at `number % sizes.length`. */
-  readonly sizes: Float64Array;
+  /** Total bytes up to and including a number, at `number % sizes.length`. It grows with the queue. */
+  sizes: number[];
   /** Receipts that are still in use, oldest first. */
   readonly receipts: NumberRing<OwnReceipt>;
   /** Receipts that are delivered and not durable yet, by position. Undefined unless the group is durable. */
   unconfirmed: Queue<OwnReceipt> | undefined;
   /** nact's senders of own messages, to whom replies go, by number. */
-  readonly senders: Map<number, unknown>;
+  readonly senders: LazyMap<number, unknown>;
   /** The user's multicasts that flow control holds back; a new life may still send them. */
   readonly waiting: WaitingRoom;
   /** Messages that are not stable yet, oldest first, if their member wants to know what was not sent. */
@@ -72,11 +73,8 @@ export interface Outbox {
   readonly guard: Guard;
 }
 
-/**
- * An outbox at the start of a life. `queueLengthMax` is the greatest number of multicasts that flow control can hold
- * back.
- */
-export function createOutbox(node: string, group: string, queueLengthMax: number, guard: Guard): Outbox {
+/** An outbox at the start of a life. */
+export function createOutbox(node: string, group: string, guard: Guard): Outbox {
   return {
     node,
     group,
@@ -87,10 +85,10 @@ export function createOutbox(node: string, group: string, queueLengthMax: number
     unsent: 0,
     sentByClass: new Array<number>(classes).fill(0),
     deliveredByClass: new Array<number>(classes).fill(0),
-    sizes: new Float64Array(queueLengthMax + 1),
+    sizes: [0],
     receipts: new NumberRing(),
     unconfirmed: undefined,
-    senders: new Map(),
+    senders: new LazyMap(),
     waiting: new WaitingRoom(),
     kept: new Queue(),
     guard,
@@ -103,8 +101,14 @@ export function queuedBytes(outbox: Outbox): number {
   return (sizes[last % sizes.length] as number) - (sizes[accepted % sizes.length] as number);
 }
 
+/** Doubles the ring. With two copies in a row, each number finds its total at its new place. */
+function growSizes(outbox: Outbox): void {
+  outbox.sizes = outbox.sizes.concat(outbox.sizes);
+}
+
 /** Assigns the next number. */
 export function nextNumber(outbox: Outbox, bytes: number, kind: number): number {
+  if (outbox.last + 1 - outbox.accepted >= outbox.sizes.length) growSizes(outbox);
   const { sizes } = outbox;
   const before = sizes[outbox.last % sizes.length] as number;
   outbox.last += 1;

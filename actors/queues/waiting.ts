@@ -5,9 +5,7 @@
  * Only their bytes are kept, which the core holds for as long anyway. Numbers count up and the oldest leave first, so
  * an array with reused places is enough: a multicast costs two stores on its way in and one on its way out.
  */
-
-/** Places at first. They double when they are full. */
-const placesMin = 64;
+import { zeros } from '../../lib/lists.js';
 
 /** A multicast that waits. */
 export interface Waiting {
@@ -19,8 +17,8 @@ export interface Waiting {
 
 /** The waiting multicasts. The library's own messages have numbers too, but no place here. */
 export class WaitingRoom {
-  #payloads: (Uint8Array | undefined)[] = new Array<Uint8Array | undefined>(placesMin).fill(undefined);
-  #kinds = new Uint8Array(placesMin);
+  #payloads: (Uint8Array | undefined)[] = [];
+  #kinds: number[] = [];
   /** All entries have numbers from `#first` to `#last`. */
   #first = 1;
   #last = 0;
@@ -64,10 +62,10 @@ export class WaitingRoom {
   }
 
   #grow(number: number): void {
-    let length = this.#payloads.length;
+    let length = this.#payloads.length || 1;
     while (number - this.#first >= length) length *= 2;
     const payloads = new Array<Uint8Array | undefined>(length).fill(undefined);
-    const kinds = new Uint8Array(length);
+    const kinds = zeros(length);
     for (const { number: n, payload, kind } of this.between(this.#first, this.#last)) {
       payloads[n & (length - 1)] = payload;
       kinds[n & (length - 1)] = kind;

@@ -30,6 +30,7 @@ import { GroupFull, NotDecodable } from '../../types/errors.js';
 import { beginLeave } from '../leave.js';
 import { diverged } from './diverged.js';
 import { dropGone, openPoll, resultOf, say } from './polls.js';
+import type { LazyMap } from '../../../lib/lazy-map.js';
 
 /** True if this member takes part in polls: it is in its group, has a state and is not about to drop it. */
 function isHere(member: Member): boolean {
@@ -102,7 +103,7 @@ export function noteViewApplied({ membership }: Member, view: ViewInfo): void {
 /** This is enough, because members report an `onView` that threw right after its view. */
 const viewsRememberedMax = 64;
 
-function forgetOldest(member: Member, map: Map<string, unknown>): void {
+function forgetOldest(member: Member, map: LazyMap<string, unknown>): void {
   if (map.size <= verdictsRememberedMax) return;
   for (const oldest of map.keys()) {
     map.delete(oldest);
