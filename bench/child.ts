@@ -3,6 +3,7 @@
  *
  * It ends with its parent, on any error, and after a time that no trial takes. So no process is left behind.
  */
+import { parentPort } from 'node:worker_threads';
 import type { Tally } from './payload.js';
 import { endTrial, isComplete } from './payload.js';
 import { watchPauses } from './pauses.js';
@@ -39,7 +40,8 @@ export interface Load {
 const pollMillis = 10;
 
 function answer(message: Answer): void {
-  process.send?.(message);
+  if (parentPort) parentPort.postMessage(message);
+  else process.send?.(message);
 }
 
 function fail(error: unknown): void {
@@ -54,7 +56,7 @@ export async function serve(open: (assignment: Assignment) => Promise<Load>): Pr
   try {
     const assignment = assignmentOf<Assignment>();
     const load = await open(assignment);
-    process.on('message', (command: Command) => void obey(load, command).catch(fail));
+    (parentPort ?? process).on('message', (command: Command) => void obey(load, command).catch(fail));
     answer({ kind: 'ready', description: load.description });
     await load.full;
     answer({ kind: 'full' });
@@ -111,10 +113,12 @@ function sample(load: Load, { measuredMillis, multicasts }: Extract<Command, { k
   const from = performance.now();
   const end = () => {
     const used = process.cpuUsage(cpu);
+    // each thread sees the processor time of all
+    const sharers = parentPort ? delivered.length : 1;
     const taken: Sample = {
       millis: performance.now() - from,
       delivered: Array.from(delivered, (count, sender) => count - (before[sender] as number)),
-      cpuSeconds: (used.user + used.system) / 1e6 + (load.otherCpuSeconds?.() ?? 0) - otherCpu,
+      cpuSeconds: (used.user + used.system) / 1e6 / sharers + (load.otherCpuSeconds?.() ?? 0) - otherCpu,
       traffic: difference(load.sent(), sent),
       pauses: endPauses(),
       memoryBefore,

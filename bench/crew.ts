@@ -4,6 +4,8 @@
  * Every wait has a limit. The processes are killed when a crew is dismissed, and when one of them fails.
  */
 import type { ChildProcess } from 'node:child_process';
+import { Worker } from 'node:worker_threads';
+import { isJGroups } from './peers/catalogue.js';
 import { nameOf } from './plan.js';
 import type { Contender, Point } from './plan.js';
 import { isLiving, privateNetwork, startProcess } from './processes.js';
@@ -33,13 +35,37 @@ let crews = 0;
 function fileOf(contender: Contender): string {
   if (contender.kind === 'groups') return './member.js';
   if (contender.kind !== 'peer') return './raw.js';
+  if (isJGroups(contender.peer)) return './peers/jgroups/member.js';
   return contender.peer === 'corosync' ? './peers/corosync.js' : './peers/member.js';
 }
 
 interface Member {
-  readonly child: ChildProcess;
+  readonly child: ChildProcess | Worker;
   readonly answers: Answer[];
   failure: string | undefined;
+}
+
+function launch(assignment: Assignment, execArgv: string[]): Member['child'] {
+  const { contender } = assignment;
+  const url = new URL(fileOf(contender), import.meta.url);
+  return contender.kind === 'groups' && contender.transport === 'threads'
+    ? new Worker(url, { argv: [JSON.stringify(assignment)], execArgv })
+    : startProcess(url, assignment, execArgv);
+}
+
+function send(child: Member['child'], command: Command): void {
+  if (child instanceof Worker) child.postMessage(command);
+  else if (child.connected) child.send(command, () => undefined);
+}
+
+/** Asks a process or thread to end, and kills it if it does not. */
+async function end({ child }: Member): Promise<void> {
+  const isThread = child instanceof Worker;
+  if (isThread ? child.threadId < 0 : !isLiving(child)) return;
+  const timer = setTimeout(() => void (isThread ? child.terminate() : child.kill('SIGKILL')), endMillisMax);
+  send(child, { kind: 'end' });
+  await new Promise((resolve) => child.once('exit', resolve));
+  clearTimeout(timer);
 }
 
 /** Starts a crew. The first process is ready before the others start, so that it is the oldest member. */
@@ -51,21 +77,20 @@ export async function assemble(contender: Contender, point: Point, profiles: str
 
   function start(index: number): void {
     const assignment: Assignment = { contender, point, index, ...network };
-    const file = fileOf(contender);
     const name = `${nameOf(contender)}-${point.values}-${point.bytes}-${point.senders}-${index}.${crews}.cpuprofile`;
     const execArgv = profiles ? ['--cpu-prof', `--cpu-prof-dir=${profiles}`, `--cpu-prof-name=${name}`] : [];
-    const child = startProcess(new URL(file, import.meta.url), assignment, execArgv);
+    const child = launch(assignment, execArgv);
     const member: Member = { child, answers: [], failure: undefined };
     child.on('message', (answer: Answer) => {
       if (answer.kind === 'failed') member.failure ??= answer.why;
       else member.answers.push(answer);
       news();
     });
-    child.on('error', (error) => {
+    child.on('error', (error: Error) => {
       member.failure ??= error.message;
       news();
     });
-    child.on('exit', (code, signal) => {
+    child.on('exit', (code: number | null, signal?: string | null) => {
       member.failure ??= `process ${index} ended with ${code ?? signal ?? 'nothing'}`;
       news();
     });
@@ -102,15 +127,7 @@ export async function assemble(contender: Contender, point: Point, profiles: str
   }
 
   async function dismiss(): Promise<void> {
-    const ends = members
-      .filter(({ child }) => isLiving(child))
-      .map(({ child }) => {
-        const end = new Promise((resolve) => child.once('exit', resolve));
-        const timer = setTimeout(() => child.kill('SIGKILL'), endMillisMax);
-        if (child.connected) child.send({ kind: 'end' } satisfies Command, () => undefined);
-        return end.then(() => clearTimeout(timer));
-      });
-    await Promise.all(ends);
+    await Promise.all(members.map(end));
   }
 
   try {
@@ -123,7 +140,7 @@ export async function assemble(contender: Contender, point: Point, profiles: str
     return {
       description: first?.description ?? '',
       async ask(command, kind, millisMax) {
-        for (const { child } of members) child.send(command);
+        for (const { child } of members) send(child, command);
         return collect(kind, millisMax);
       },
       dismiss,

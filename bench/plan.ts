@@ -15,6 +15,10 @@ export type OrderChoice = (typeof orders)[number];
 export const transports = ['udp', 'tcp'] as const;
 export type TransportChoice = (typeof transports)[number];
 
+/** The same, or `threads`: the members are worker threads of one process, with the default transport. */
+export const ways = [...transports, 'threads'] as const;
+export type Way = (typeof ways)[number];
+
 /**
  * The senders: the oldest member, which sequences the total order; a member that is not the oldest; or all members.
  */
@@ -60,7 +64,7 @@ export type Keyed = boolean | 'rekey';
 export interface GroupsContender {
   readonly kind: 'groups';
   readonly order: OrderChoice;
-  readonly transport: TransportChoice;
+  readonly transport: Way;
   readonly through: ThroughChoice;
   readonly keyed: Keyed;
 }
@@ -102,7 +106,7 @@ export interface Choices {
   readonly senders: readonly SenderChoice[];
   readonly members: readonly number[];
   readonly orders: readonly OrderChoice[];
-  readonly transports: readonly TransportChoice[];
+  readonly transports: readonly Way[];
   readonly throughs: readonly ThroughChoice[];
   /** Without a key, with a key, or with a group key in addition; or several of these. */
   readonly keyed: readonly Keyed[];

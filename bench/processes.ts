@@ -42,6 +42,11 @@ export function startProcess(url: URL, assignment: unknown, execArgv: readonly s
     // sends large arrays of numbers as bytes
     serialization: 'advanced',
   });
+  return adopt(child);
+}
+
+/** Kills a process when this one ends. */
+export function adopt(child: ChildProcess): ChildProcess {
   living.add(child);
   child.once('exit', () => living.delete(child));
   return child;

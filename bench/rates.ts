@@ -18,15 +18,7 @@ import {
 import { openOutput } from './output.js';
 import { lookMillis } from './pauses.js';
 import { messageBytesMin } from './payload.js';
-import {
-  measurementsOf,
-  objectBytes,
-  orders,
-  senderChoices,
-  throughChoices,
-  transports,
-  valueChoices,
-} from './plan.js';
+import { measurementsOf, objectBytes, orders, senderChoices, throughChoices, ways, valueChoices } from './plan.js';
 import type { Choices, Plan } from './plan.js';
 import { plotOf } from './plot.js';
 import type { Report } from './report.js';
@@ -42,7 +34,7 @@ ${commandLine('rates')} [options]
   --sizes 100,1k,10k     bytes of a message (k: 1024, m: 1024 k)
   --values bytes         any of ${valueChoices.join(', ')}: small objects are compared with datagrams of ${objectBytes} bytes
   --orders total         any of ${orders.join(', ')}
-  --transports udp       any of ${transports.join(', ')}
+  --transports udp       any of ${ways.join(', ')}: the last makes the members worker threads of one process
   --senders one          any of ${senderChoices.join(', ')}: the oldest member, another one, or all
   --through multicast    any of ${throughChoices.join(', ')}: the library's function or nact's own
   --members 4            processes; several numbers for several groups
@@ -118,7 +110,7 @@ function readChoices(given: Given): Choices {
     values: list('values', given.values ?? 'bytes', (item) => oneOf('values', item, valueChoices)),
     orders: list('orders', given.orders ?? 'total', (item) => oneOf('orders', item, orders)),
     senders: list('senders', given.senders ?? 'one', (item) => oneOf('senders', item, senderChoices)),
-    transports: list('transports', given.transports ?? 'udp', (item) => oneOf('transports', item, transports)),
+    transports: list('transports', given.transports ?? 'udp', (item) => oneOf('transports', item, ways)),
     throughs: list('through', given.through ?? 'multicast', (item) => oneOf('through', item, throughChoices)),
     members: list('members', given.members ?? '4', (item) => number('members', item, 2, 64, true)),
     keyed: [false, ...(given.key ? [true] : []), ...(given.rekey ? ['rekey' as const] : [])],

@@ -6,6 +6,7 @@
  */
 import { assemble, MeasurementFailed } from './crew.js';
 import { layoutOf } from './datagrams.js';
+import { catalogue } from './peers/catalogue.js';
 import type { Contender, Effort, Plan, Point } from './plan.js';
 import { describePoint, nameOf } from './plan.js';
 import type { Outcome, TrialTimes } from './trial.js';
@@ -64,7 +65,7 @@ export async function runRounds(plan: Plan, { tell, done }: Track): Promise<Resu
 
 /** True if a contender limits the messages under way itself. */
 function hasFlowControl(contender: Contender): boolean {
-  return contender.kind === 'groups' || (contender.kind === 'peer' && contender.peer === 'corosync');
+  return contender.kind === 'groups' || (contender.kind === 'peer' && catalogue[contender.peer].client === null);
 }
 
 function lineOf({ point, contender, failures }: Course, outcome: Outcome | null): string {

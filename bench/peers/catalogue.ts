@@ -1,10 +1,23 @@
 /** Other systems that can be measured: what each needs, and which guarantees of this library's groups it lacks. */
 import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 
+/** The stacks of JGroups 2.12, the last line with `FLUSH`: FIFO or total order, without or with virtual synchrony. */
+const stacks = ['jgroups-fifo', 'jgroups-fifo-flush', 'jgroups-total', 'jgroups-total-flush'] as const;
+export type JGroupsName = (typeof stacks)[number];
+
+/** Where Debian puts JGroups. */
+export const jgroupsJar = '/usr/share/java/jgroups.jar';
+
+/** True for a stack of JGroups. */
+export function isJGroups(name: PeerName): name is JGroupsName {
+  return name.startsWith('jgroups');
+}
+
 /** Names of these systems. */
-export const peers = ['redis-pubsub', 'redis-streams', 'nats', 'zeromq', 'corosync'] as const;
+export const peers = ['redis-pubsub', 'redis-streams', 'nats', 'zeromq', 'corosync', ...stacks] as const;
 export type PeerName = (typeof peers)[number];
 
 /** One system. */
@@ -23,6 +36,9 @@ export interface Peer {
 
 const redis = { command: 'redis-server', args: ['--version'], packages: 'redis-server' };
 const nats = { command: 'nats-server', args: ['--version'], packages: 'nats-server' };
+const java = { commands: [{ command: 'javac', args: ['-version'], packages: 'default-jdk-headless' }], client: null };
+const noFlush = 'survivors of a crash may have delivered different messages';
+const noUniform = 'no uniform order; every side of a partition goes on';
 const noViews = 'nobody knows who is there';
 
 /** All systems. Commands are also searched in Debian's folders for system commands. */
@@ -57,6 +73,10 @@ export const catalogue: Readonly<Record<PeerName, Peer>> = {
     lacks:
       'no state transfer, no uniform (safe) order, none but total order; a daemon on each host; no client for Node.js: measured with one in C',
   },
+  'jgroups-fifo': { ...java, lacks: `order per sender only; ${noFlush}; ${noUniform}` },
+  'jgroups-fifo-flush': { ...java, lacks: `order per sender only; ${noUniform}` },
+  'jgroups-total': { ...java, lacks: `${noFlush}; ${noUniform}` },
+  'jgroups-total-flush': { ...java, lacks: noUniform },
 };
 
 /** Debian's system commands are not in every user's path. */
@@ -68,6 +88,7 @@ export function missing(name: PeerName, modules: string): string[] {
   const packages = commands.flatMap(({ command, args, packages }) =>
     spawnSync(command, args, { env: systemPath }).error === undefined ? [] : [packages],
   );
+  if (isJGroups(name) && !existsSync(jgroupsJar)) packages.push('libjgroups-java');
   return [
     ...(packages.length > 0 ? [`apt-get install --no-install-recommends ${packages.join(' ')}`] : []),
     ...(client !== null && findClient(modules, client.name) === undefined

@@ -10,11 +10,14 @@ import { senderChoices } from '../plan.js';
 import { headOf } from '../report.js';
 import { partsOf, runRounds } from '../rounds.js';
 import { track } from '../track.js';
-import { peers } from './catalogue.js';
+import { isJGroups, peers } from './catalogue.js';
 import type { PeerName } from './catalogue.js';
+import { eventsTable, runEvents } from './events/rounds.js';
+import { compiled } from './jgroups/java.js';
 import { absencesOf, lacksOf, presentOf, rowsOf, tableOf } from './report.js';
 
-/** Outside of the user's project, whose dependencies must not change. */
+const parts = ['rates', 'events'] as const;
+
 /** The folder with the npm packages of other systems, unless the user names one. */
 export const defaultModules = path.join(tmpdir(), 'nact-groups-peers');
 
@@ -24,6 +27,7 @@ ${commandLine('peers')} [options]
 
   --peers ${peers.join(',')}
                          systems to measure; those that are not installed are skipped
+  --parts rates,events   events: latency, view changes, joins and state transfer of four members, beside JGroups
   --modules FOLDER       folder with the npm packages of their clients, by default
                          ${defaultModules}
   --sizes 100,1k         bytes of a message (k: 1024)
@@ -33,17 +37,18 @@ ${commandLine('peers')} [options]
   --seconds 2            measured time of one trial
   --warm-up 1            seconds before that
 ${jsonHelp}
-  --quick                one short round, about a minute
+  --quick                one short round
   --help
 
 The receiver's function counts the messages and touches each one. A lost or repeated message is an error, and so is one out
 of its sender's order. The benchmark starts the servers, on loopback and without data on disk, and counts their CPU time. For
 systems without flow control it limits the messages under way to a window; the best window without a loss counts. corosync
-needs Linux and root.
+needs Linux and root. Java needs about --warm-up 8 to reach its full rate.
 `;
 
 const spec = {
   peers: { type: 'string' },
+  parts: { type: 'string' },
   modules: { type: 'string' },
   sizes: { type: 'string' },
   senders: { type: 'string' },
@@ -64,6 +69,7 @@ const messageBytesMax = 64 * 1024;
 /** The parsed command line. */
 export interface Request {
   readonly chosen: readonly PeerName[];
+  readonly parts: readonly (typeof parts)[number][];
   readonly modules: string;
   readonly points: readonly Point[];
   readonly effort: Plan['effort'];
@@ -82,6 +88,7 @@ export function readRequest(args: readonly string[]): Request | null {
   const senders = list('senders', values.senders ?? 'one', (item) => oneOf('senders', item, senderChoices));
   return {
     chosen: list('peers', values.peers ?? peers.join(','), (item) => oneOf('peers', item, peers)),
+    parts: list('parts', values.parts ?? parts.join(), (item) => oneOf('parts', item, parts)),
     modules: values.modules ?? defaultModules,
     points: senders.flatMap((who) => sizes.map((bytes) => ({ bytes, values: 'bytes', senders: who, members }))),
     effort: {
@@ -98,9 +105,9 @@ export function readRequest(args: readonly string[]): Request | null {
 }
 
 /** Every contender at every point: first the library, then the installed systems. */
-function measurementsOf({ chosen, modules, points }: Request): Measurement[] {
+function measurementsOf({ modules, points }: Request, present: readonly PeerName[]): Measurement[] {
   const library: Contender = { kind: 'groups', order: 'total', transport: 'udp', through: 'multicast', keyed: false };
-  const others = presentOf(chosen, modules).map((peer): Contender => ({ kind: 'peer', peer, modules }));
+  const others = present.map((peer): Contender => ({ kind: 'peer', peer, modules }));
   return points.flatMap((point) => [library, ...others].map((contender) => ({ point, contender })));
 }
 
@@ -116,13 +123,20 @@ export async function run(args: readonly string[]): Promise<number> {
   const absences = absencesOf(chosen, modules);
   const machine = lookAtMachine();
   output.say([headOf(machine, effort), ...absences].join('\n'));
-  const measurements = measurementsOf(request);
-  if (measurements.length === request.points.length) {
+  const present = presentOf(chosen, modules);
+  if (present.length === 0) {
     throw new UsageError(`--peers ${chosen.join(',')}: none of them is installed; run the commands above first`);
   }
-  const plan = { measurements, effort, profiles: undefined };
+  const stacks = present.filter(isJGroups);
+  const hasRates = request.parts.includes('rates');
+  if (stacks.length > 0) compiled();
+  else if (!hasRates) throw new UsageError('--parts events needs JGroups: install it, and name a stack in --peers');
+  const plan = { measurements: hasRates ? measurementsOf(request, present) : [], effort, profiles: undefined };
   const rows = rowsOf(await track(partsOf(plan), (to) => runRounds(plan, to)));
-  output.say(`\n${tableOf(rows)}\n\n${lacksOf(presentOf(chosen, modules))}`);
-  output.write({ command: commandLine('peers', ...args), machine, effort, absences, rows });
-  return rows.some(({ failures }) => failures.length > 0) ? 1 : 0;
+  const events = request.parts.includes('events') ? await runEvents(stacks, effort) : [];
+  if (hasRates) output.say(`\n${tableOf(rows)}`);
+  if (events.length > 0) output.say(`\n${eventsTable(events)}`);
+  output.say(`\n${lacksOf(present)}`);
+  output.write({ command: commandLine('peers', ...args), machine, effort, absences, rows, events });
+  return [...rows, ...events].some(({ failures }) => failures.length > 0) ? 1 : 0;
 }

@@ -10,26 +10,17 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { sendersOf } from '../plan.js';
-import { assignmentOf, endWithParent } from '../processes.js';
-import type { Answer, Assignment, Command, Traffic } from '../protocol.js';
+import type { Assignment } from '../protocol.js';
 import { systemPath } from './catalogue.js';
+import { relay, serveProgram } from './program.js';
 import { startBound } from './server.js';
 
-/** The benchmark does not count what it sends, nor its pauses. */
-const unknown: Traffic = { datagrams: NaN, bytes: NaN, withoutData: NaN, acks: NaN, payloadBytes: NaN };
-const noPauses = { p50: NaN, p99: NaN, p999: NaN, longest: NaN, garbage: NaN };
 /** Packet size of the links, as large as corosync supports. */
 const linkBytesMax = 9000;
 const totemBytesMax = 8900;
 /** The shell prints this when it has a network of its own; then it becomes the program. */
 const apart = 'apart';
-
-function answer(message: Answer): void {
-  process.send?.(message);
-}
 
 function addressOf(index: number): string {
   return `10.79.0.${index + 1}`;
@@ -95,43 +86,6 @@ function prepare(folder: string, members: number): void {
   system('cc', '-O2', '-o', path.join(folder, 'cpg'), source, '-lcpg');
 }
 
-/** A command as a line for the program. */
-function lineOf(command: Exclude<Command, { kind: 'end' }>, isSender: boolean): string {
-  switch (command.kind) {
-    case 'run':
-      return `run ${command.warmUpMillis} ${command.measuredMillis} ${isSender ? 1 : 0}`;
-    case 'stop':
-      return 'stop';
-    case 'drain':
-      return `drain ${command.sent.join(' ')}`;
-  }
-}
-
-/** An answer from a line of the program. */
-function answerOf(line: string): Answer {
-  const [kind = '', ...values] = line.split(' ');
-  const numbers = values.map(Number);
-  switch (kind) {
-    case 'ready':
-      return { kind, description: 'corosync, transport udp' };
-    case 'full':
-      return { kind };
-    case 'measured': {
-      const [millis = NaN, cpuSeconds = NaN, memory = NaN, ...delivered] = numbers;
-      const sample = { millis, cpuSeconds, memory, memoryBefore: NaN, delivered, traffic: unknown, pauses: noPauses };
-      return { kind, sample };
-    }
-    case 'stopped':
-      return { kind, sent: numbers[0] ?? NaN };
-    case 'drained': {
-      const [missing = NaN, misordered = NaN, damaged = NaN, ...delivered] = numbers;
-      return { kind, tallied: { missing, misordered, damaged, delivered }, traffic: unknown };
-    }
-    default:
-      return { kind: 'failed', why: `cpg says: ${line}` };
-  }
-}
-
 /** Starts the program of this process, and serves the parent from then on. */
 function begin(assignment: Assignment): void {
   const { point, index, domain } = assignment;
@@ -141,28 +95,15 @@ function begin(assignment: Assignment): void {
     prepare(folder, point.members);
   }
   const child = startBound(['unshare', '--net', '--mount', 'sh', '-c', scriptOf(folder, assignment)], 'pipe');
-  const { pid, stdin, stdout, stderr } = child;
-  if (pid === undefined || !stdin || !stdout || !stderr) throw new Error('setpriv could not be started');
-  let said = '';
-  stderr.on('data', (data: Buffer) => (said = data.toString().trim()));
-  child.once('exit', (code, signal) => {
-    const why = `cpg ended with ${code ?? signal ?? 'nothing'}: ${said}`;
-    fail(new Error(`${why}; corosync said last: ${lastLineOf(path.join(folder, `log-${index}`))}`));
-  });
-  createInterface(stdout).on('line', (line) => {
-    if (line !== apart) return answer(answerOf(line));
-    link(folder, index, pid);
-    stdin.write('linked\n');
-  });
-  const isSender = sendersOf(point).includes(index);
-  process.on('message', (command: Command) => {
-    if (command.kind !== 'end') {
-      stdin.write(`${lineOf(command, isSender)}\n`);
-      return;
-    }
-    // the program ends when its input does, after its corosync
-    child.removeAllListeners('exit').once('exit', () => process.exit(0));
-    stdin.end();
+  relay(child, assignment, {
+    description: 'corosync, transport udp',
+    lastWords: () => `; corosync said last: ${lastLineOf(path.join(folder, `log-${index}`))}`,
+    takes(line) {
+      if (line !== apart || child.pid === undefined) return false;
+      link(folder, index, child.pid);
+      child.stdin?.write('linked\n');
+      return true;
+    },
   });
 }
 
@@ -170,14 +111,4 @@ function lastLineOf(file: string): string {
   return existsSync(file) ? (readFileSync(file, 'utf8').trim().split('\n').at(-1) ?? '') : '';
 }
 
-function fail(error: unknown): void {
-  answer({ kind: 'failed', why: error instanceof Error ? (error.stack ?? error.message) : String(error) });
-}
-
-endWithParent();
-process.on('uncaughtException', fail);
-try {
-  begin(assignmentOf<Assignment>());
-} catch (error) {
-  fail(error);
-}
+serveProgram(begin);

@@ -12,7 +12,7 @@ import { createTally, numberAt, take } from '../payload.js';
 import { sendersOf } from '../plan.js';
 import type { Assignment, Traffic } from '../protocol.js';
 import { sum } from '../statistics.js';
-import type { PeerName } from './catalogue.js';
+import { isJGroups, type JGroupsName, type PeerName } from './catalogue.js';
 import type { Channel, Setting } from './channel.js';
 import { openNats } from './nats.js';
 import { openAcknowledger, openSender } from './pace.js';
@@ -20,7 +20,7 @@ import { openPubSub, openStreams } from './redis.js';
 import { startServer } from './server.js';
 import { openZeroMq } from './zeromq.js';
 
-const clients: Readonly<Record<Exclude<PeerName, 'corosync'>, (setting: Setting) => Promise<Channel>>> = {
+const clients: Readonly<Record<Exclude<PeerName, 'corosync' | JGroupsName>, (setting: Setting) => Promise<Channel>>> = {
   'redis-pubsub': openPubSub,
   'redis-streams': openStreams,
   nats: openNats,
@@ -42,7 +42,8 @@ function fail(error: unknown): void {
 
 async function open(assignment: Assignment): Promise<Load> {
   const { contender, point, index, port } = assignment;
-  if (contender.kind !== 'peer' || contender.peer === 'corosync') throw new Error('no peer with a client for Node.js');
+  if (contender.kind !== 'peer' || contender.peer === 'corosync' || isJGroups(contender.peer))
+    throw new Error('no peer with a client for Node.js');
   const server = index === 0 ? await startServer(contender.peer, port, fail) : null;
   const senders = sendersOf(point);
   const isSender = senders.includes(index);

@@ -6,6 +6,7 @@ import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { adopt } from '../processes.js';
 import { systemPath } from './catalogue.js';
 import type { PeerName } from './catalogue.js';
 
@@ -36,8 +37,7 @@ const ticksPerSecond = 100;
 export function startBound(command: readonly string[], stdin: 'ignore' | 'pipe'): ChildProcess {
   const args = ['--pdeathsig', 'KILL', ...command];
   const child = spawn('setpriv', args, { stdio: [stdin, 'pipe', 'pipe'], env: systemPath });
-  process.once('exit', () => child.kill('SIGKILL'));
-  return child;
+  return adopt(child);
 }
 
 /** Starts the server of a system and waits until it accepts connections; null if the system has no server. */
