@@ -26,6 +26,8 @@ const roomBytes = 16 + 3 * shortString;
 
 let scratch = Buffer.allocUnsafeSlow(scratchBytes);
 let view = new DataView(scratch.buffer);
+/** The same bytes: a part of a Buffer costs twice as much as a part of a plain array. */
+let plain = new Uint8Array(scratch.buffer);
 let limit = scratch.length - roomBytes;
 let at = 0;
 let items = 0;
@@ -99,7 +101,7 @@ function encodeAlone(
     let from = start;
     if (whole >= 0) from = shortened(epoch);
     else if (!hasRecords) from = inline;
-    return copyOf(scratch, from, end);
+    return copyOf(plain, from, end);
   } catch (error) {
     if (error === again) {
       at = start;
@@ -156,6 +158,7 @@ function grow(bytes: number): void {
   scratch = Buffer.allocUnsafeSlow(bytes);
   old.copy(scratch, 0, 0, at);
   view = new DataView(scratch.buffer);
+  plain = new Uint8Array(scratch.buffer);
   limit = scratch.length - roomBytes;
 }
 

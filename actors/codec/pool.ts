@@ -17,6 +17,8 @@ const pieceBytesMax = 16 * 1024;
 const shortBytes = 64;
 
 let slab = new Uint8Array(0);
+/** The getters `buffer` and `byteOffset` of an array cost as much as a new view, so this file calls them seldom. */
+let slabBuffer = slab.buffer;
 let used = 0;
 
 /** The bytes with one more in front. */
@@ -25,7 +27,7 @@ export function withFirst(first: number, bytes: Uint8Array): Uint8Array {
   const at = reserve(bytes.length + 1);
   slab[at] = first;
   slab.set(bytes, at + 1);
-  return new Uint8Array(slab.buffer, at, bytes.length + 1);
+  return new Uint8Array(slabBuffer, at, bytes.length + 1);
 }
 
 function alone(first: number, bytes: Uint8Array): Uint8Array {
@@ -37,19 +39,24 @@ function alone(first: number, bytes: Uint8Array): Uint8Array {
   return all;
 }
 
-/** The buffer of the last shared bytes. */
-let shared: ArrayBufferLike | undefined;
+/** The last shared bytes. */
+let shared: { readonly bytes: Uint8Array; readonly buffer: ArrayBufferLike; readonly offset: number } | undefined;
 
 /**
  * The bytes from `start` to `end` of a buffer that nobody changes any more. Others share the buffer, so it cannot be
  * transferred.
  */
-export function sharedOf({ buffer, byteOffset }: Uint8Array, start: number, end: number): Uint8Array {
-  if (buffer !== shared) {
-    markAsUntransferable(buffer);
-    shared = buffer;
+export function sharedOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
+  if (shared?.bytes !== bytes) {
+    shared = { bytes, buffer: bytes.buffer, offset: bytes.byteOffset };
+    markAsUntransferable(shared.buffer);
   }
-  return new Uint8Array(buffer, byteOffset + start, end - start);
+  return new Uint8Array(shared.buffer, shared.offset + start, end - start);
+}
+
+/** True if the last call of {@link sharedOf} has given out a part of these bytes. */
+export function isShared(bytes: Uint8Array): boolean {
+  return shared?.bytes === bytes;
 }
 
 /** The last batch of multicasts that was copied, and the place where its bytes begin in the copy. */
@@ -92,7 +99,7 @@ export function copyOf(bytes: Uint8Array, start: number, end: number): Uint8Arra
   const at = reserve(length);
   if (length > shortBytes) slab.set(bytes.subarray(start, end), at);
   else for (let i = 0; i < length; i++) slab[at + i] = bytes[start + i] as number;
-  return new Uint8Array(slab.buffer, at, length);
+  return new Uint8Array(slabBuffer, at, length);
 }
 
 /** The place in the slab for this many bytes. Starts a new slab if they do not fit. */
@@ -101,7 +108,8 @@ function reserve(length: number): number {
     // allocated without zeros, as every byte is written before it is given out
     noteAllocated(slabBytes);
     slab = new Uint8Array(Buffer.allocUnsafeSlow(Math.max(slabBytes, length)).buffer);
-    markAsUntransferable(slab.buffer);
+    slabBuffer = slab.buffer;
+    markAsUntransferable(slabBuffer);
     used = 0;
   }
   used += length;

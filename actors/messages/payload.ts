@@ -10,7 +10,7 @@ import type { NodeId } from '../../lib/ids.js';
 import type { Order } from '../../lib/membership/state.js';
 import { MessageTooLarge } from '../types/errors.js';
 import { type Host, type Member, isSending } from '../host/host.js';
-import { copyAmong, copyOf, sharedOf } from '../codec/pool.js';
+import { copyAmong, copyOf, isShared, sharedOf } from '../codec/pool.js';
 import { bodyOf, guarded, kindOf, kindStructure, unguarded } from '../codec/internal.js';
 import { copyTable, createTable, define, type StructureTable } from '../codec/structures.js';
 import { decodeWith, encodeValue, encodeWith } from '../codec/values.js';
@@ -104,7 +104,7 @@ export function decodeRequest({ membership, codec }: Member, payload: Uint8Array
  * for other nodes. If the transport still has to send the frame, the receiver gets a copy.
  */
 function bytesOf({ host }: Member, { among, end, fromRank, view }: Delivery, start: number): Uint8Array {
-  const isBusy = fromRank === view.rank && host.beingSent.has(among.bytes.buffer);
+  const isBusy = fromRank === view.rank && !isShared(among.bytes) && host.beingSent.has(among.bytes.buffer);
   return isBusy ? copyAmong(among, start, end) : sharedOf(among.bytes, start, end);
 }
 

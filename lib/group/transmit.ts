@@ -50,6 +50,7 @@ const pairBytesMax = 2 + 6;
 const rowEntriesMax = 32;
 /** Spreads seqnos, however far apart those of frames are, over the ranks (Knuth's multiplicative hashing). */
 const turnFactor = 0x9e3779b1;
+const none: readonly RankCount[] = [];
 const scratch = new Writer();
 
 /** Bytes of a frame before its records, at most. */
@@ -163,14 +164,16 @@ function writeRecords(node: Node, group: Group, state: ViewState, w: Writer, pac
     count++;
   }
   const time = wallTime(node);
-  if (time !== state.timeSent && mayMulticast(node, group, state)) {
+  if (!mayMulticast(node, group, state)) return count;
+  if (time !== state.timeSent) {
     writeTime(w, time, scratch);
     state.timeSent = time;
     count++;
   }
-  while (count < countMax - 1 && mayMulticast(node, group, state)) {
-    const next = must(group.queue.first, 'queued multicast');
-    const dependencies = next.order === 'fifo' || next.offset > 0 ? [] : newDependencies(state);
+  // nothing is received or delivered while a frame is written
+  let untold: readonly RankCount[] = newDependencies(state);
+  for (let next = group.queue.first; next && count < countMax - 1; next = group.queue.first) {
+    const dependencies = next.order === 'fifo' || next.offset > 0 ? none : untold;
     const left = next.payload.length - next.offset;
     const space =
       bytesMax - w.length - recordHeaderBytesMax - dependencies.length * pairBytesMax - fragmentHeadBytesMax;
@@ -179,12 +182,13 @@ function writeRecords(node: Node, group: Group, state: ViewState, w: Writer, pac
     if (dependencies.length > 0) {
       writePairs(w, RecordKind.dependencies, dependencies, scratch);
       for (const { rank, count: seqno } of dependencies) state.dependenciesSent[rank] = seqno;
+      untold = none;
       count++;
     }
     const end = left > space ? next.offset + space : next.payload.length;
     writeMulticast(node, group, state, w, next, end);
     count++;
-    if (end < next.payload.length) break;
+    if (end < next.payload.length || next.order === 'barrier') break;
   }
   return count;
 }
@@ -220,6 +224,7 @@ function writeMulticast(
   group.acceptedMessage = next.message;
   group.undelivered++;
   if (next.order === 'barrier') state.barrier = 'sent';
+  if (!node.options.trace) return;
   const v = String(state.view.id);
   if (next.traced) trace(node, { e: 'xmit', g: group.name, id: `${node.self}:${next.message}`, v });
   else traceSend(node, group, next, v);
