@@ -85,6 +85,8 @@ export interface Domain {
    * - `packetsWithoutDataOut`: packets without any part of a message or a state. `acksOut`: those of them that
    *   acknowledge.
    * - `payloadBytesOut`: bytes of all encoded messages and states.
+   * - `packetsToThreads`: packets that went through shared memory. `packetsOffNetwork`: packets that no other process
+   *   needed.
    * - `framesResent`: frames that this node has sent again.
    * - `creditBytes`: bytes that this node may send before one of its own multicasts is stable.
    * - `suspected`: nodes that this node suspects now. `suspicions`: how often it has begun to suspect a node.
@@ -166,6 +168,7 @@ export function statisticsOf(host: Host): Record<string, number> {
     ...(core ? statistics(core) : {}),
     ...host.transport?.statistics(),
     ...host.life.rekeying?.statistics(),
+    ...host.life.shortcut?.counts,
     mailbox,
     dropped,
     queries,

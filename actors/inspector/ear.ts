@@ -25,6 +25,8 @@ export interface HeardView {
   readonly received: Float64Array;
   /** By sender: the last record that was heard. */
   readonly heard: Float64Array;
+  /** By sender: the number of the multicast that comes next; 0 until a record was heard. */
+  readonly nextMessage: Float64Array;
   readonly paused: Uint8Array;
 }
 
@@ -104,6 +106,7 @@ function createView(group: GroupState): HeardView {
     members,
     received: new Float64Array(size <= matrixMembersMax ? size * size : 0),
     heard: new Float64Array(size),
+    nextMessage: new Float64Array(size),
     paused: new Uint8Array(size),
   };
 }
@@ -166,9 +169,11 @@ function hearRecords(
   const last = first + count - 1;
   if (last <= heard) return;
   view.heard[rank] = last;
+  countMissed(group, records, first - heard - 1);
   const sender = view.members[rank] as NodeId;
   eachMulticast(records, ({ message, seqno, order, uniform, bytes }) => {
     if (seqno <= heard) return;
+    view.nextMessage[rank] = message + 1;
     group.multicasts += 1;
     group.bytes += bytes;
     if (!isSampled(ear.sampling, message)) return;
@@ -184,6 +189,18 @@ function hearRecords(
   const own = view.members.indexOf(ear.self);
   // this node itself has all records that came without a gap
   if (own >= 0 && first <= heard + 1) note(ear, group, own, rank, last, t, tell);
+}
+
+/**
+ * Counts the multicasts in the `gap` records before these, and estimates their bytes. A group within one process sends
+ * only samples over the network.
+ */
+function countMissed(group: HeardGroup, { rank, firstMessage, count, bytes }: OverheardRecords, gap: number): void {
+  const next = group.view.nextMessage[rank] as number;
+  group.view.nextMessage[rank] = Math.max(next, firstMessage);
+  if (next === 0 || gap <= 0) return;
+  group.multicasts += Math.max(0, Math.min(gap, firstMessage - next));
+  group.bytes += Math.round((gap * bytes.length) / count);
 }
 
 /** The key of a multicast. Each sender counts its messages separately in each group. */

@@ -40,6 +40,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
       case 'multicast':
         noteEncrypted(host, effect.bytes);
         host.watcher?.packet(effect.bytes);
+        if (host.life.shortcut?.carry(effect.bytes)) break;
         if (!carrier.multicast(effect.bytes)) host.beingSent.add(effect.bytes.buffer);
         break;
       case 'unicast':
@@ -76,6 +77,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
       case 'domain':
         state = effect.state;
         rekeying?.follow(state);
+        host.life.shortcut?.neighbours.follow(state.nodes);
         transport.setNodes(state.nodes.map(({ address }) => address));
         host.domain.next(state);
         break;

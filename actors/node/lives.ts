@@ -35,6 +35,7 @@ export async function conclude(host: Host, status: 'left' | 'excluded', error: E
   host.phase = 'leaving';
   host.life.core = undefined;
   host.life.rekeying?.close();
+  host.life.shortcut?.close();
   endRemote(host, 'this node is not in its domain any more');
   endRequests(host.life.requests, 'this node is not in its domain any more');
   host.runtime.cancel(host.timer);
@@ -60,6 +61,7 @@ export function restart(host: Host, why: string, forced?: Forced): void {
   ]))
     noteAccepted(outboxOf(host, name), acceptedMessage);
   old.rekeying?.close();
+  old.shortcut?.close();
   for (const member of [...host.members.values()]) {
     takeLastWords(member, ['progress']);
     const earlier = member.phase === 'leaving' ? undefined : undelivered(member);

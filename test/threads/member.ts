@@ -1,0 +1,72 @@
+/** A replica that sends numbered messages without a pause, in a worker thread or in a process. */
+import { parentPort } from 'node:worker_threads';
+import { start } from 'nact';
+import { domain, groups, multicast, read, spawnReplicated, views } from '../../actors/index.js';
+
+/** How many messages of each sender were applied, how many were out of turn, and a hash of their order. */
+interface State {
+  readonly counts: Record<string, number>;
+  faults: number;
+  hash: number;
+}
+
+/** The answer to every order but `burst`. */
+export interface Report {
+  readonly state: State;
+  readonly members: number;
+  /** Own messages that are stable. */
+  readonly stable: number;
+  readonly statistics: Readonly<Record<string, number>>;
+}
+
+/** Shared memory stalls the thread: it sets the word to 1, and waits until the word changes. */
+export type Order = 'send' | 'burst' | 'stop' | 'report' | Int32Array;
+
+function apply(state: State, [from, number]: readonly [string, number, Uint8Array?]): State {
+  if (number !== (state.counts[from] ?? 0)) state.faults++;
+  state.counts[from] = number + 1;
+  state.hash = Math.imul(state.hash ^ from.charCodeAt(0), 16_777_619) ^ number;
+  return state;
+}
+
+const [domainName = '', name = ''] = process.argv.slice(2);
+const system = start(
+  groups({ domain: domainName, name, detector: { heartbeat: 1000, timeout: 60_000, discovery: 50 } }),
+);
+const ref = spawnReplicated(system, apply, 'numbers', { initialState: { counts: {}, faults: 0, hash: 0 } });
+let [members, sent, stable, isSending] = [0, 0, 0, false];
+let sending = Promise.resolve();
+views(ref).subscribe((view) => (members = view.members.length));
+
+async function send(): Promise<void> {
+  while (isSending) {
+    multicast(ref, [name, sent++]);
+    const number = sent++;
+    await multicast(ref, [name, number], { uniform: true }).stable;
+    stable = number + 1;
+  }
+}
+
+async function obey(order: Order): Promise<void> {
+  if (order === 'burst') {
+    for (let i = 0; i < 100; i++) multicast(ref, [name, sent++, new Uint8Array(100_000)]);
+    return void setImmediate(() => parentPort?.postMessage(null));
+  }
+  if (order === 'send') {
+    isSending = true;
+    sending = send();
+  } else if (order === 'stop') {
+    isSending = false;
+    await sending;
+  } else if (order !== 'report') {
+    Atomics.store(order, 0, 1);
+    Atomics.wait(order, 0, 1);
+  }
+  const state = await read(ref, (held) => structuredClone(held), { linearizable: order === 'stop' });
+  const report: Report = { state, members, stable, statistics: domain(system).statistics() };
+  if (parentPort) parentPort.postMessage(report);
+  else process.send?.(report);
+}
+
+(parentPort ?? process).on('message', (order: Order) => void obey(order));
+process.once('disconnect', () => process.exit());
