@@ -31,6 +31,8 @@ export interface TransportHandlers {
    * `wasUp`: there was a connection in one direction or the other, so the peer may have crashed.
    */
   streamDown(to: string, why: string, wasUp: boolean): void;
+  /** A part of a message has arrived from this address, so a node lives there. On a slow path the rest may take seconds. */
+  arriving?(from: string): void;
   /** Something failed that no call can report; the transport goes on. */
   error(error: Error): void;
   /** The system refused a datagram for its size; smaller ones may pass. Told for each datagram. */

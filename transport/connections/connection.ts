@@ -110,6 +110,7 @@ export class Connection {
     const objection = this.#events.objection?.(result.address) ?? null;
     if (objection !== null) return this.fail(objection);
     this.#records = result.records;
+    this.#noteStep();
     if (result.answer !== undefined) this.socket.write(result.answer);
     this.#events.greeted?.(result.address);
     this.take(result.rest);
@@ -147,19 +148,34 @@ export class Connection {
     if (!this.#hasEnded && this.#records !== undefined) writeAll(this.socket, this.#records.writer.rekey());
   }
 
-  /** Gives the other end two seconds: unless {@link keep} is called by then, the connection ends. */
+  /**
+   * Gives the other end two seconds for each step, as each takes a round trip: to accept the connection, to greet, and
+   * to bring about the call of {@link keep}. Otherwise the connection ends.
+   */
   hurry(): void {
+    this.#awaitStep();
+    this.socket.once('connect', () => this.#noteStep());
+    this.socket.once('close', () => this.keep());
+  }
+
+  #noteStep(): void {
+    if (this.#patience === undefined) return;
+    this.#patience.clear();
+    this.#awaitStep();
+  }
+
+  #awaitStep(): void {
     this.#patience = afterAwake(answerMillisMax, () => {
       this.fail(`no answer within ${answerMillisMax} ms`, noAnswer);
       // if it was finished before it stood, it is cut now
       this.socket.destroy();
     });
-    this.socket.once('close', () => this.keep());
   }
 
   /** It is to stay. */
   keep(): void {
     this.#patience?.clear();
+    this.#patience = undefined;
   }
 
   /** It is to stay. From now on the other end must be heard, and hears from this one. */

@@ -93,7 +93,10 @@ export class Mesh {
         else peers.arrive(address, socket, rest, records);
       },
     });
-    this.#timer = setInterval(() => this.#connect(), lookMillis).unref();
+    this.#timer = setInterval(() => {
+      this.#connect();
+      peers.tellOfParts();
+    }, lookMillis).unref();
     this.#unwatch = keyring?.watch(() => {
       for (const { link } of peers.all()) link?.rekey();
     });
@@ -141,8 +144,10 @@ export class Mesh {
   /** Tells whether somebody is at a seed who does not answer. */
   look(): Found {
     const sights: SeedSight[] = [];
-    for (const { peer, muteSince, isFree } of this.#targets.seeds()) {
-      sights.push({ heardAt: this.#peers.get(peer)?.link?.heardAt ?? null, muteSince, isFree });
+    for (const { peer, muteSince, greetedAt, isFree } of this.#targets.seeds()) {
+      const known = this.#peers.get(peer);
+      const heardAt = known?.link?.heardAt ?? null;
+      sights.push({ heardAt, muteSince, greetedAt: known?.hasSpoken ? null : greetedAt, isFree });
     }
     return this.#targets.hasSeeds ? sightOf(sights, performance.now()) : 'silence';
   }

@@ -37,6 +37,10 @@ export interface Peer {
   isDoomed: boolean;
   /** Stream messages may be lost with it. */
   hasMessages: boolean;
+  /** True once a datagram of it has come. */
+  hasSpoken: boolean;
+  /** When the last bytes came of which the handlers know. */
+  toldAt: number;
 }
 
 /** A connection that this node has opened, before it is decided about. */
@@ -109,6 +113,8 @@ export class Peers {
       attempts: new Set(),
       isDoomed: false,
       hasMessages: false,
+      hasSpoken: false,
+      toldAt: Infinity,
     };
     this.#peers.set(address, peer);
     return peer;
@@ -213,9 +219,20 @@ export class Peers {
   receive(peer: Peer, connection: Connection, kind: number, bytes: Uint8Array): void {
     if (this.#isClosing) return;
     const { handlers } = this.#options;
+    peer.toldAt = connection.heardAt;
+    peer.hasSpoken ||= kind === MessageKind.datagram;
     if (kind === MessageKind.datagram) handlers.datagram(bytes, peer.address);
     else if (kind === MessageKind.stream) handlers.stream(bytes, peer.address);
     else if (kind !== MessageKind.alive) connection.fail('it broke the protocol: a second handshake');
+  }
+
+  /** Tells of the peers from which bytes have come that complete no message. */
+  tellOfParts(): void {
+    for (const peer of this.all()) {
+      if (this.#isClosing || peer.link === null || peer.link.heardAt <= peer.toldAt) continue;
+      peer.toldAt = peer.link.heardAt;
+      this.#options.handlers.arriving?.(peer.address);
+    }
   }
 
   /** A connection has ended; if it was the one in use, that is a break. */

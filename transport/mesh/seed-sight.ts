@@ -10,6 +10,8 @@ const answerMillis = 150;
 const aliveMillis = 1500;
 /** Somebody who takes connections for this long, in milliseconds, and never greets is most likely no node of the domain. */
 const muteMillisMax = 10_000;
+/** The first packet of a far node comes two round trips after its greeting. With losses that takes up to this long, in milliseconds. */
+const firstWordMillisMax = 5000;
 
 /** What is known of one seed. */
 export interface SeedSight {
@@ -17,6 +19,8 @@ export interface SeedSight {
   readonly heardAt: number | null;
   /** Since when a greeting waits for its answer, over all attempts; null: none does. */
   readonly muteSince: number | null;
+  /** When another node greeted from there, if no packet of it has come yet; otherwise null. */
+  readonly greetedAt: number | null;
   /** Nobody listens there, or whoever answered is no other node of the domain. */
   readonly isFree: boolean;
 }
@@ -24,7 +28,8 @@ export interface SeedSight {
 /** What all seeds tell together: somebody stands still, nobody is there, or (`silence`) it is too early to tell. */
 export function sightOf(seeds: Iterable<SeedSight>, now: number): Found {
   let found: Found = 'nobody';
-  for (const { heardAt, muteSince, isFree } of seeds) {
+  for (const { heardAt, muteSince, greetedAt, isFree } of seeds) {
+    if (greetedAt !== null && now - greetedAt < firstWordMillisMax) return 'somebody';
     if (heardAt !== null) {
       if (now - heardAt > aliveMillis) return 'somebody';
       // it speaks, so it would answer too

@@ -38,6 +38,8 @@ export interface Target {
   isOwnTold: boolean;
   /** Since when a greeting waits for its answer there, over all attempts; null: none does. */
   muteSince: number | null;
+  /** When another node first greeted from there; null: none has, or it has gone. */
+  greetedAt: number | null;
   /** When it was last tried, nobody listened there, or nobody else of this domain. */
   isFree: boolean;
 }
@@ -72,6 +74,7 @@ export class Targets {
       fault: '',
       isOwnTold: false,
       muteSince: null,
+      greetedAt: null,
       isFree: false,
     };
     this.#targets.set(key, target);
@@ -166,6 +169,7 @@ export class Targets {
   noteAnswer(target: Target, address: string, now: number): void {
     target.muteSince = null;
     target.isFree = address === this.#self;
+    if (!target.isFree) target.greetedAt ??= now;
     target.peer = address;
     if (address !== target.key) target.retryAt = now + target.aliasRetry.next();
   }
@@ -173,6 +177,7 @@ export class Targets {
   /** An attempt has failed: no answer came in time, the machine says that nobody listens there, or something else. */
   noteFailure(target: Target, how: 'mute' | 'refused' | 'other', now: number): void {
     target.isFree = how === 'refused' || (how === 'other' && target.muteSince !== null);
+    if (target.isFree) target.greetedAt = null;
     if (how !== 'mute') target.muteSince = null;
     target.retryAt = now + target.retry.next();
   }
