@@ -89,6 +89,7 @@ export interface Domain {
    *   needed.
    * - `framesResent`: frames that this node has sent again.
    * - `creditBytes`: bytes that this node may send before one of its own multicasts is stable.
+   * - `roundTripMillis`: the round trip to the farthest node; 0 if all are within 20 ms.
    * - `suspected`: nodes that this node suspects now. `suspicions`: how often it has begun to suspect a node.
    *
    * With the option `rekey` there are also:

@@ -274,6 +274,8 @@ export type NodeEvent =
    * `wasUp`: there was a connection, so the peer may have crashed; otherwise no connection could be opened.
    */
   | { readonly kind: 'stream-down'; readonly to: string; readonly wasUp?: boolean }
+  /** A part of a packet has arrived from this address. */
+  | { readonly kind: 'arriving'; readonly from: string }
   /** The system of this machine refuses datagrams for their size. */
   | { readonly kind: 'datagram-too-large' }
   /** The answer to a probe. */

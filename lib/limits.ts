@@ -93,7 +93,7 @@ export const piecesAnswerBytesMax = 128 * 1024;
  * does. Further requests for the chunk get no answer.
  */
 export const resendWindow = 8;
-/** Bytes of one stream that a member keeps ahead of a gap. It drops further ones and asks for them again. */
+/** Bytes of one stream that a member keeps ahead of a gap, or a window if that is more. It drops further ones and asks for them again. */
 export const aheadBytesMax = 4 * 1024 * 1024;
 /**
  * Bytes of frames that a member keeps for views that it has not installed yet. It drops the oldest to make room, and
@@ -119,7 +119,7 @@ export const linkMessageBytesMax = 1024 * 1024 - 4096;
 export const stateChunksMax = 16;
 /** A joiner tells its donor each time that its actor has taken in this many chunks. */
 export const stateChunksTold = 4;
-/** The donor of a state waits while this many bytes are under way on its link. */
+/** The donor of a state waits while this many bytes are under way on its link; twice as many to a far node. */
 export const linkWindowBytes = 2 * 1024 * 1024;
 /**
  * A link that has made no progress for this long sends again what is not acknowledged. If that is in vain, it tries its
@@ -167,6 +167,30 @@ export const earlyBytesMax = 8 * 1024 * 1024;
 export const earlyOverheadBytes = 256;
 /** A link opens a broken stream again after this long. */
 export const linkReopenDelay = 20;
+/** A node asks for an echo this often until it knows a distance. */
+export const echoRepeat = 200;
+/** A node measures the round trip to a far node this often. */
+export const echoEvery = 2000;
+/** The round trip is the least of this many samples. */
+export const echoSamples = 4;
+/** After this many questions without an echo, a node stops asking: the other may be of release 0.1.0. */
+export const echoesInVainMax = 8;
+/** The longest round trip that timers reckon with: more than two hops by satellite. */
+export const roundTripMax = 2000;
+/** How often in a round trip a member looks for new gaps in the stream of a far sender. */
+export const looksPerRoundTrip = 32;
+/** Datagrams overtake each other by up to this share of the round trip. A gap counts as a loss after that. */
+export const overtakingShare = 1 / 10;
+/** The answer of a far node is overdue after this many round trips. */
+export const answerRoundTrips = 1.25;
+/** Spans of one stream that have gaps: those of four round trips. Later gaps wait. */
+export const spansMax = 4 * looksPerRoundTrip;
+/** A connection stands still for up to this many round trips if a segment is lost, and then its repetition. */
+export const stallRoundTrips = 4;
+/** A new connection needs up to this many round trips for its greetings and, starting slowly, for a chunk of state. */
+export const linkRoundTrips = 10;
+/** A heartbeat may wait behind state for this many round trips: at 1 % loss, TCP may carry only 15 KB in each. */
+export const queueRoundTrips = 50;
 
 // Control plane
 // ------------------------------------------------------------------------------------------------------------------

@@ -79,6 +79,7 @@ function handlers(host: Host): TransportHandlers {
     error(error) {
       host.log.warn(`transport: ${error.message}`);
     },
+    arriving: (from) => tell(host, { kind: 'arriving', from }),
     tooLarge: () => tell(host, { kind: 'datagram-too-large' }),
     moved: (why) => void move(host, why),
   };

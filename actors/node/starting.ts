@@ -84,6 +84,7 @@ export function startCore(host: Host): void {
       discoveryMax: options.discoveryMax,
       datagramBytesMax: transport.datagramBytesMax - (rekeying ? rekeyingBytes : 0),
       windowBytes: options.windowBytes ?? Math.min(windowBytesMax, Math.max(windowBytesMin, share)),
+      farFrom: defaults.farFrom,
       slabBytes: defaults.slabBytes,
       allocate,
       queueLengthMax: options.queueLengthMax,

@@ -8,6 +8,7 @@
 import type { Rank } from '../ids.js';
 import { must } from '../assert.js';
 import { ackDelay, ackDelayMax, repeatDelay, repeatDelayMax, repeatEveryWay } from '../limits.js';
+import { measureAgain } from '../links/distances.js';
 import { addBesides, addSection } from '../links/outbox.js';
 import { incarnationOf } from '../ids.js';
 import type { Node } from '../state/node.js';
@@ -118,14 +119,18 @@ export function remind(node: Node, group: Group, state: ViewState): void {
   if (behind.length === 0) {
     state.repeatAt = Infinity;
     state.repeatDelay = repeatDelay;
-  } else if (state.repeatAt === Infinity) state.repeatAt = node.now + state.repeatDelay + crowdDelay(node);
-  else if (node.now >= state.repeatAt) {
+  } else if (state.repeatAt === Infinity) {
+    // a sender does not wait for a round trip: only its reminder shows that its last frame is lost
+    const isSender = state.stability.stable(state.rank) < state.stability.received(state.rank, state.rank);
+    state.repeatAt = node.now + state.repeatDelay + crowdDelay(node) + (isSender ? 0 : node.distances.longest);
+  } else if (node.now >= state.repeatAt) {
+    for (const rank of behind) measureAgain(node.distances, must(state.view.members[rank], 'member').node);
     sendRow(node, group, state, behind);
     acknowledgeWithData(node, group, state);
     if (state.repeatDelay >= repeatEveryWay) {
       for (const rank of behind) sendRowTo(node, group, state, rank, inVainFlag);
     }
     state.repeatDelay = Math.min(state.repeatDelay * 2, repeatDelayMax);
-    state.repeatAt = node.now + state.repeatDelay + crowdDelay(node);
+    state.repeatAt = node.now + state.repeatDelay + crowdDelay(node) + node.distances.longest / 2;
   }
 }

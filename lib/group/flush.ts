@@ -28,7 +28,7 @@ import { flushRepeat, flushRepeatEveryWay, flushRepeatMax, groupIdsPerDecree } f
 import { Malformed } from '../wire/bytes.js';
 import { install } from './install.js';
 import type { FlushMessage, InstallRecord, Report } from '../wire/flush-messages.js';
-import { requestFrom } from './repair.js';
+import { fetchFrom } from './repair.js';
 import { type Coordination, type Flush, type Group, selfIn } from '../state/group.js';
 import { freeze } from '../multicasts/stream.js';
 import { assignTransfers } from './transfer.js';
@@ -285,8 +285,7 @@ function fetch(node: Node, group: Group): void {
   current.streams.forEach((stream, rank) => {
     const to = must(cut[rank], 'cut');
     if (stream.received >= to) return;
-    requestFrom(node, group, current, must(holders[rank], 'holder'), rank, to, flush.target.id);
-    stream.nakTries++;
+    fetchFrom(node, group, current, must(holders[rank], 'holder'), rank, to, flush.target.id);
   });
 }
 

@@ -15,6 +15,7 @@ import { deliverReady } from './delivery.js';
 import { inVainFlag, mustBeSent, notePaused, noteWindow, raise, readSynced } from './rows.js';
 import type { Group, ViewState } from '../state/group.js';
 import { takeIn } from '../multicasts/stream.js';
+import { noteSender } from './window.js';
 import { raiseSynced } from '../durable/confirming.js';
 
 /** No record has this number or a higher one. */
@@ -62,19 +63,20 @@ function takeChunk(node: Node, group: Group, state: ViewState, rank: Rank, tag: 
   const stream = must(state.streams[rank], 'stream');
   const chunk = stream.frozen ? upToCut(group, rank, tag, whole) : whole;
   if (!chunk) return;
-  const fresh = takeIn(stream, chunk);
+  const fresh = takeIn(stream, chunk, node.options.windowBytes);
   for (const each of fresh) {
     state.bytesSinceRow[rank] = (state.bytesSinceRow[rank] as number) + each.bytes.length + frameOverheadBytes;
     scan(node, group, state, rank, each);
   }
   if (fresh.length > 0) {
     state.receivedAt = node.now;
-    node.window.heardAt.set(must(state.view.members[rank], 'sender').node, node.now);
+    noteSender(node, must(state.view.members[rank], 'sender').node, chunk.bytes.length);
     raise(node, group, state, state.rank, rank, stream.received);
     deliverReady(node, group, state);
     stream.nakTries = 0;
     stream.nakDelay = nakDelay;
     stream.nakAt = Infinity;
+    stream.rumouredAt = Infinity;
   }
   raise(node, group, state, rank, rank, chunk.first + chunk.count - 1);
   node.dirty.add(group);

@@ -3,9 +3,10 @@
  *
  * Timers here only repeat, they never decide.
  */
-import type { NodeId, Rank, Seqno, ViewId } from '../ids.js';
+import type { Millis, NodeId, Rank, Seqno, ViewId } from '../ids.js';
 import { must } from '../assert.js';
 import {
+  answerRoundTrips,
   frameOverheadBytes,
   nakAnswerBytesMax,
   nakDelay,
@@ -16,6 +17,7 @@ import {
   resendWindow,
   safeDatagramBytes,
 } from '../limits.js';
+import { measureAgain, roundTripTo } from '../links/distances.js';
 import { type Packer, byMulticast, overStream, room, shrinkDatagrams, toNode } from '../links/outbox.js';
 import { incarnationOf } from '../ids.js';
 import { isSuspected } from '../membership/judging.js';
@@ -24,7 +26,8 @@ import { Malformed, type Reader } from '../wire/bytes.js';
 import { Section, beginSection, endSection, sectionHeaderBytes } from '../wire/packet.js';
 import { lastOf } from '../multicasts/record.js';
 import type { Group, ViewState } from '../state/group.js';
-import { missing } from '../multicasts/stream.js';
+import { dueSpans } from '../multicasts/spans.js';
+import { type Span, missing } from '../multicasts/stream.js';
 import { resend } from './transmit.js';
 import type { LazyMap } from '../lazy-map.js';
 
@@ -33,17 +36,55 @@ export function askForGaps(node: Node, group: Group, state: ViewState): void {
   for (let rank = 0; rank < state.size; rank++) {
     const stream = must(state.streams[rank], 'stream');
     if (rank === state.rank || stream.frozen || stream.received >= stream.known) continue;
-    if (stream.nakAt === Infinity) {
+    if (roundTripOf(node, state, rank) > 0) askFarSender(node, group, state, rank);
+    else if (stream.nakAt === Infinity) {
       stream.nakDelay = nakDelay;
       stream.nakAt = node.now + nakDelay;
     } else if (node.now >= stream.nakAt) {
       const from = whoHas(node, state, rank, stream.received + 1, stream.nakTries);
-      if (from !== undefined) requestFrom(node, group, state, from, rank, stream.known, 0);
+      const wanted = { from: stream.received + 1, to: stream.known, tries: stream.nakTries };
+      if (from !== undefined) requestFrom(node, group, state, from, rank, wanted, 0);
+      if (stream.nakTries > 1) measureAgain(node.distances, must(state.view.members[rank], 'member').node);
       stream.nakTries++;
       stream.nakDelay = Math.min(stream.nakDelay * 2, nakDelayMax);
       stream.nakAt = node.now + stream.nakDelay;
     }
   }
+}
+
+function roundTripOf(node: Node, state: ViewState, rank: Rank): Millis {
+  return roundTripTo(node.distances, must(state.view.members[rank], 'member').node);
+}
+
+/** Requests each gap in the stream of a far sender once in a round trip. */
+function askFarSender(node: Node, group: Group, state: ViewState, rank: Rank): void {
+  const stream = must(state.streams[rank], 'stream');
+  if (node.now < stream.nakAt && stream.nakAt !== Infinity) return;
+  const roundTrip = roundTripOf(node, state, rank);
+  for (const span of dueSpans(stream, state.stability.received(rank, rank), roundTrip, node.now)) {
+    const from = whoHas(node, state, rank, span.from, span.tries);
+    if (from !== undefined) requestFrom(node, group, state, from, rank, span, 0);
+    const backoff = Math.min(nakDelay * 2 ** ++span.tries, nakDelayMax);
+    span.askAt = node.now + answerRoundTrips * Math.max(roundTrip, roundTripOf(node, state, from ?? rank)) + backoff;
+    stream.nakTries = Math.max(stream.nakTries, span.tries);
+  }
+}
+
+/** For a flush: asks a member for what is missing of a stream up to `to`, unless its answer may still be under way. */
+export function fetchFrom(
+  node: Node,
+  group: Group,
+  state: ViewState,
+  from: Rank,
+  rank: Rank,
+  to: Seqno,
+  tag: ViewId,
+): void {
+  const stream = must(state.streams[rank], 'stream');
+  if (node.now < stream.fetchingUntil) return;
+  requestFrom(node, group, state, from, rank, { from: stream.received + 1, to, tries: stream.nakTries++ }, tag);
+  const roundTrip = roundTripOf(node, state, from);
+  if (roundTrip > 0) stream.fetchingUntil = node.now + answerRoundTrips * roundTrip;
 }
 
 /**
@@ -83,25 +124,24 @@ function wayAt(turn: number): Way {
 }
 
 /**
- * Asks one member for what is missing of a stream up to `to`. The answer carries the tag.
+ * Asks one member for what is missing of a part of a stream. The answer carries the tag.
  *
  * If many requests were in vain, a path may carry no datagrams of this kind or size. Request and answer then go by
  * other ways.
  */
-export function requestFrom(
+function requestFrom(
   node: Node,
   group: Group,
   state: ViewState,
   from: Rank,
   stream: Rank,
-  to: Seqno,
+  wanted: Omit<Span, 'askAt'>,
   tag: ViewId,
 ): void {
-  const { nakTries } = must(state.streams[stream], 'stream');
-  const { ask, answer } = waysOf(nakTries);
+  const { ask, answer } = waysOf(wanted.tries);
   const packer = packerOf(node, must(state.view.members[from], 'member').node, ask);
   if (!packer) return;
-  const ranges = missing(must(state.streams[stream], 'stream'), to, nakRangesMax);
+  const ranges = missing(must(state.streams[stream], 'stream'), wanted.to, nakRangesMax, wanted.from);
   const w = room(node.out, packer, sectionHeaderBytes + 1 + 5 * 8 + ranges.length * 16);
   const section = beginSection(w, Section.nak);
   w.varint(group.id);

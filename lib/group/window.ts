@@ -8,7 +8,15 @@
  * shares.
  */
 import type { Node } from '../state/node.js';
-import { ackLeastShare, ackShare, senderForgottenAfter, crowdGroups } from '../limits.js';
+import type { NodeId } from '../ids.js';
+import {
+  ackLeastShare,
+  ackShare,
+  crowdGroups,
+  frameOverheadBytes,
+  senderForgottenAfter,
+  stallRoundTrips,
+} from '../limits.js';
 import type { Group, SendWindow } from '../state/group.js';
 
 /** A window that was not used yet; its limit is set before anything is sent. */
@@ -25,13 +33,23 @@ export function leastWindow(node: Node): number {
 export function updateWindow(node: Node): void {
   const { window, now, options } = node;
   const least = leastWindow(node);
-  if (window.unstable === 0 && now - window.sentAt > senderForgottenAfter) window.opened = least;
+  // a sender that waits for far members has not stopped sending
+  const forgottenAfter = senderForgottenAfter + stallRoundTrips * node.distances.longest;
+  if (window.unstable === 0 && now - window.sentAt > forgottenAfter) window.opened = least;
   let senders = 1;
   for (const [sender, at] of window.heardAt) {
-    if (now - at > senderForgottenAfter) window.heardAt.delete(sender);
+    if (now - at > forgottenAfter) window.heardAt.delete(sender);
     else senders++;
   }
   window.limit = Math.max(least, Math.min(window.opened, options.windowBytes / senders));
+}
+
+/**
+ * Notes that a frame of another sender has come. Far apart the window decides the throughput. There a node that only
+ * orders multicasts, or sends tiny frames, gets no share: a sender that lacks room fills its frames.
+ */
+export function noteSender({ window, distances, now }: Node, sender: NodeId, bytes: number): void {
+  if (distances.longest === 0 || bytes > frameOverheadBytes) window.heardAt.set(sender, now);
 }
 
 /** How wide the window is at present. */

@@ -16,6 +16,7 @@
  *
  * State transfers share the link but carry no past. They wait for nothing, and letters may wait for them.
  */
+import { roundTripTo } from '../links/distances.js';
 import type { Group } from '../state/group.js';
 import type { NodeId } from '../ids.js';
 import { letterOverheadBytes, lettersHeldBytesMax, pieceBytesMax } from '../limits.js';
@@ -33,7 +34,7 @@ export function linkTo(node: Node, peer: NodeId): Link | undefined {
   const address = node.addresses.get(peer);
   let link = node.links.get(peer);
   if (!link && address !== undefined) {
-    link = createLink(peer, address);
+    link = createLink(peer, address, roundTripTo(node.distances, peer));
     node.links.set(peer, link);
   }
   return link;

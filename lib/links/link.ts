@@ -16,6 +16,7 @@ import {
   linkReopenDelay,
   linkRepeat,
   linkRepeatOfDatagrams,
+  linkRoundTrips,
   linkWindowBytes,
   safeDatagramBytes,
   smallDatagramsFor,
@@ -24,9 +25,11 @@ import {
 import {
   type PacketOutbox,
   type Packer,
+  addBesides,
   addEveryWay,
   addSection,
   byMulticast,
+  finish,
   overStream,
   room,
   toNode,
@@ -52,6 +55,8 @@ export type Way = (typeof ways)[number];
 export interface Link {
   readonly peer: NodeId;
   readonly address: string;
+  /** The round trip if the peer is far, otherwise 0. */
+  roundTrip: Millis;
   /** Messages that were sent and are not acknowledged. */
   readonly unacknowledged: Queue<{ readonly number: number; readonly message: Uint8Array }>;
   bytes: number;
@@ -76,10 +81,11 @@ export interface Link {
 }
 
 /** A link over which nothing has gone yet. */
-export function createLink(peer: NodeId, address: string): Link {
+export function createLink(peer: NodeId, address: string, roundTrip: Millis = 0): Link {
   return {
     peer,
     address,
+    roundTrip,
     unacknowledged: new Queue(),
     bytes: 0,
     sent: 0,
@@ -108,13 +114,20 @@ export function sendOver(out: PacketOutbox, link: Link, message: Uint8Array, now
   link.written = link.sent;
 }
 
-function repeatOf({ way }: Link): Millis {
-  return way === 'stream' ? linkRepeat : linkRepeatOfDatagrams;
+function repeatOf({ way, roundTrip }: Link): Millis {
+  return way === 'stream' ? linkRepeat + linkRoundTrips * roundTrip : linkRepeatOfDatagrams + roundTrip;
+}
+
+/** Takes note of the peer's distance. It counts for messages under way as well, unless their stream has broken. */
+export function setRoundTrip(link: Link, roundTrip: Millis): void {
+  const before = repeatOf(link);
+  link.roundTrip = roundTrip;
+  if (link.breaks === 0) link.repeatAt += repeatOf(link) - before;
 }
 
 /** True if a donor may send more of a state over the link. */
 export function hasRoom(link: Link): boolean {
-  return link.bytes < linkWindowBytes;
+  return link.bytes < (link.roundTrip > 0 ? 2 : 1) * linkWindowBytes;
 }
 
 function write(out: PacketOutbox, link: Link, number: number, message: Uint8Array): void {
@@ -133,6 +146,8 @@ function write(out: PacketOutbox, link: Link, number: number, message: Uint8Arra
   w.varint(number);
   w.raw(message);
   endSection(w, section);
+  // the peer acknowledges only whole packets, and a long path may be slow
+  if (link.roundTrip > 0 && w.length > linkDatagramsBytesMax) finish(out, packer);
 }
 
 function packerOf(out: PacketOutbox, { way, peer, address }: Link): Packer {
@@ -216,6 +231,9 @@ function acknowledge(out: PacketOutbox, link: Link): void {
   if (link.acksEveryWay > 0) {
     link.acksEveryWay--;
     addEveryWay(out, incarnation, link.address, Section.linkAck, w.take());
+  } else if (link.roundTrip > 0) {
+    // a far peer would wait many round trips for a lost acknowledgement
+    addBesides(out, incarnation, link.address, Section.linkAck, w.take());
   } else addSection(out, toNode(out, incarnation, link.address), Section.linkAck, w.take());
 }
 

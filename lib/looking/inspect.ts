@@ -75,6 +75,7 @@ export function statistics(node: Node): Readonly<Record<string, number>> {
     framesResent: node.out.counts.resent,
     suspicions: node.suspicions,
     suspected: node.membership.suspects.size,
+    roundTripMillis: Math.round(node.distances.longest),
     creditBytes: credit(node),
     droppedMalformed: node.dropped.malformed,
     droppedForeign: node.dropped.foreign,
@@ -252,6 +253,8 @@ function describeSection(kind: number, r: Reader): string {
       return 'link';
     case Section.linkAck:
       return 'link-ack';
+    case Section.echo:
+      return 'echo';
     case Section.piece:
       return 'piece';
     case Section.sealed:

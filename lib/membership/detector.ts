@@ -9,7 +9,8 @@
  * up the node or its packets. So the detector grants it twice the longest silence from which it came back lately. If a
  * node says that its event loop comes late, the detector grants it that delay in addition. If this process itself comes
  * late, the detector grants its delay to all nodes. "Lately" fades: after twenty timeouts a silence or a delay counts
- * half as much.
+ * half as much. A far node gets some round trips in addition: one lost segment holds up all that follows it on a
+ * connection.
  *
  * Multicasts are the way by which everything else can be repaired. So the detector also suspects a node if no packet to
  * all has come from it for three timeouts, whatever else comes from it.
@@ -20,6 +21,7 @@
  * before it goes on itself (see `judging.ts`).
  */
 import type { Millis } from '../ids.js';
+import { linkRoundTrips, queueRoundTrips, stallRoundTrips } from '../limits.js';
 
 /** How patient a detector is. */
 export interface Patience {
@@ -48,6 +50,8 @@ export interface Detector {
   judgeFrom: Millis;
   /** The worst recent delay of the process. */
   lag: Worst;
+  /** The round trip to the farthest node; 0 if all are near. A node that is not measured yet may be as far. */
+  farthest: Millis;
   /** Since when the process has run without a stall, as far as it or another node has noticed; -Infinity: always. */
   awakeSince: Millis;
   /**
@@ -73,6 +77,10 @@ export interface Signals {
   silence: Worst;
   /** How late the node's process runs, as the node itself said last. */
   lag: Millis;
+  /** The round trip if the node is far, 0 if it is near, and null if that is not known. */
+  roundTrip: Millis | null;
+  /** How long after `watchedAt` a probe first reached the node; 0 if none has. */
+  reachedAfter: Millis;
 }
 
 /** The detector suspects a node after this many timeouts without a packet to all. */
@@ -83,7 +91,7 @@ export const never: Worst = { millis: 0, at: 0 };
 
 /** A detector of a process that is awake. */
 export function createDetector(patience: Patience, now: Millis): Detector {
-  return { patience, awakeAt: now, judgeFrom: now, lag: never, awakeSince: -Infinity, resumedAt: null };
+  return { patience, awakeAt: now, judgeFrom: now, lag: never, farthest: 0, awakeSince: -Infinity, resumedAt: null };
 }
 
 /** Notes that this process runs. True if it had stood still for so long that silence until now proves nothing. */
@@ -122,6 +130,19 @@ export function hear(detector: Detector, signals: Signals, now: Millis, isToAll:
   }
 }
 
+/** The round trip to a node, or a guess. A slow probe tells of a new node whose first echo is held up. */
+export function roundTripOf({ farthest, patience }: Detector, signals: Signals): Millis {
+  const { roundTrip, reachedAfter, heardAt, watchedAt } = signals;
+  if (roundTrip !== null) return roundTrip;
+  const isTelling = reachedAfter > patience.heartbeat && heardAt < watchedAt + patience.timeout;
+  return Math.max(farthest, isTelling ? reachedAfter : 0);
+}
+
+/** Until when a new node may still be connecting to far nodes. */
+export function connectedBy({ farthest }: Detector, { watchedAt }: Signals): Millis {
+  return watchedAt + linkRoundTrips * farthest;
+}
+
 /** Since when a node is silent. */
 export function silentSince({ heardAt, watchedAt }: Signals): Millis {
   return Math.max(heardAt, watchedAt);
@@ -134,7 +155,8 @@ export function suspectAt(detector: Detector, signals: Signals): Millis {
   const { patience } = detector;
   const { heartbeat, timeout } = patience;
   const span = signals.claimedAt !== null ? Math.min(timeout, 3 * heartbeat) : patienceWith(detector, signals);
-  return Math.max(Math.min(silentSince(signals) + span, muteFrom(detector, signals)), detector.judgeFrom);
+  const expectedAt = signals.heardAt === -Infinity ? connectedBy(detector, signals) : -Infinity;
+  return Math.max(Math.min(silentSince(signals) + span, muteFrom(detector, signals)), detector.judgeFrom, expectedAt);
 }
 
 /** Since when no packet to all has arrived from a node. */
@@ -146,7 +168,8 @@ export function unheardSince({ heardToAllAt, watchedAt }: Signals): Millis {
 export function muteFrom(detector: Detector, signals: Signals): Millis {
   if (!detector.patience.judgesMute) return Infinity;
   const { timeout } = detector.patience;
-  return unheardSince(signals) + Math.max(muteTimeouts * timeout, patienceWith(detector, signals));
+  const queued = queueRoundTrips * (signals.roundTrip ?? 0);
+  return unheardSince(signals) + queued + Math.max(muteTimeouts * timeout, patienceWith(detector, signals));
 }
 
 /**
@@ -156,7 +179,8 @@ export function muteFrom(detector: Detector, signals: Signals): Millis {
 function patienceWith(detector: Detector, signals: Signals): Millis {
   const { patience } = detector;
   const since = silentSince(signals);
-  const usual = Math.max(patience.timeout, 2 * faded(patience, signals.silence, since));
+  const stall = stallRoundTrips * roundTripOf(detector, signals);
+  const usual = Math.max(patience.timeout + stall, 2 * faded(patience, signals.silence, since));
   return Math.min(patience.timeoutMax, usual + signals.lag + lagOf(detector, Math.max(since, detector.lag.at)));
 }
 

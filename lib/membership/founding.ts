@@ -56,7 +56,7 @@ export function noteSight(m: Membership, found: Found, now: Millis, out: Outputs
   if (m.phase.kind !== 'seeking') return;
   const { sight } = m.phase;
   if (sight.found !== found) m.phase.sight = { found, since: now, isTold: false };
-  else if (found === 'somebody' && !sight.isTold && now - sight.since >= m.options.timeout) {
+  else if (found === 'somebody' && !sight.isTold && now - sight.since >= m.options.timeoutMax) {
     sight.isTold = true;
     log(
       out,

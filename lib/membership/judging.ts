@@ -16,7 +16,7 @@ import type { Incarnation, Millis, NodeId } from '../ids.js';
 import { must } from '../assert.js';
 import { lastResort, log, wake } from './control.js';
 import type { Membership, Outputs, Peer } from './control.js';
-import { muteFrom, silentSince, suspectAt, unheardSince } from './detector.js';
+import { connectedBy, muteFrom, silentSince, suspectAt, unheardSince } from './detector.js';
 import { areDead, mournedFrom, noteDoubt } from './deaths.js';
 import { heartbeatsToComeRound } from '../limits.js';
 import { isHeavy, isQuorum, weightOf } from './quorum.js';
@@ -185,13 +185,20 @@ export function takeReport(m: Membership, reporter: NodeInfo, suspected: readonl
   const report = new Map<NodeId, Millis>();
   for (const incarnation of suspected) {
     const node = nodeByIncarnation(m.state, incarnation);
-    if (node !== undefined && node.id !== reporter.id) report.set(node.id, before?.get(node.id) ?? now);
+    if (node === undefined || node.id === reporter.id || isPremature(m, reporter, node, now)) continue;
+    report.set(node.id, before?.get(node.id) ?? now);
   }
   m.reports.set(reporter.id, report);
   signalsOf(m, reporter).reportedAt = now;
   const news = m.state.nodes.filter((node) => report.get(node.id) === now);
   for (const node of news) if (node.id !== m.id && !m.suspects.has(node.id)) lookAt(m, node, now);
   return news.length > 0;
+}
+
+/** True if a suspicion that this node does not share may only mean that two far nodes are still connecting (E12). */
+function isPremature(m: Membership, reporter: NodeInfo, suspected: NodeInfo, now: Millis): boolean {
+  if (suspected.id === m.id || m.suspects.has(suspected.id)) return false;
+  return [reporter, suspected].some((node) => now < connectedBy(m.detector, signalsOf(m, node)));
 }
 
 /**

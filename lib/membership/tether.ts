@@ -21,6 +21,7 @@ import type { Found } from './found.js';
 import type { Millis } from '../ids.js';
 import { peerOf, wake } from './control.js';
 import type { Membership, Outputs, Peer } from './control.js';
+import { hear, roundTripOf } from './detector.js';
 import { ageRank } from './state.js';
 import type { DomainState, NodeInfo } from './state.js';
 
@@ -77,6 +78,16 @@ export function tetherBroke(m: Membership, address: string, now: Millis): void {
   wake(m, now);
 }
 
+/**
+ * A part of a packet has come over a connection. For a far node that is a sign of life, as its heartbeats wait behind
+ * the packet. Nothing vouches for a part, so it ends no suspicion, and does not count as a packet to all (E9).
+ */
+export function noteArriving(m: Membership, address: string, now: Millis): void {
+  for (const peer of peersAt(m, address)) {
+    if (peer.claimedAt === null && roundTripOf(m.detector, peer) > 0) hear(m.detector, peer, now, false);
+  }
+}
+
 /** Another node suspects the given one, so this node probes it once. */
 export function lookAt(m: Membership, node: NodeInfo, now: Millis): void {
   const peer = peerOf(m, node, now);
@@ -121,6 +132,7 @@ function reachDue(m: Membership, { nodes }: DomainState, now: Millis, out: Outpu
 /** Takes in the result of a probe. */
 export function noteReach(m: Membership, address: string, found: Found, now: Millis): void {
   for (const peer of peersAt(m, address)) {
+    if (found === 'somebody' && !peer.reached) peer.reachedAfter = now - peer.watchedAt;
     if (found === 'somebody') peer.reached = true;
     if (peer.reachAt === Infinity) {
       peer.reachAt = now + reachTimeouts * m.options.timeout;

@@ -21,6 +21,15 @@ export interface KeptChunk extends Chunk {
   readonly slab: Slab | null;
 }
 
+/** Seqnos of a far sender whose gaps a member requests together: see `spans.ts`. */
+export interface Span {
+  from: Seqno;
+  readonly to: Seqno;
+  askAt: number;
+  /** Requests since the first gap last moved. */
+  tries: number;
+}
+
 /** What a member has received of one sender. There is one for each rank of the view, this member's own included. */
 export interface Stream {
   readonly arena: Arena;
@@ -50,6 +59,12 @@ export interface Stream {
   nakAt: number;
   nakDelay: number;
   nakTries: number;
+  /** The spans with gaps, oldest first, if the sender is far. */
+  spans: Span[];
+  /** Since when only other members than the far sender have told of what is missing; Infinity: they have not. */
+  rumouredAt: number;
+  /** Until when the answer of a far member to a flush's request may be under way. */
+  fetchingUntil: number;
 }
 
 /** A stream of which nothing was received yet. */
@@ -72,6 +87,9 @@ export function createStream(arena: Arena): Stream {
     nakAt: Infinity,
     nakDelay,
     nakTries: 0,
+    spans: [],
+    rumouredAt: Infinity,
+    fetchingUntil: -Infinity,
   };
 }
 
@@ -79,12 +97,12 @@ export function createStream(arena: Arena): Stream {
  * Takes in a chunk that may overlap with what is there. Returns the chunks that now follow in order, oldest first, for
  * the caller to scan. Every record is returned once.
  */
-export function takeIn(stream: Stream, chunk: Chunk): readonly Chunk[] {
+export function takeIn(stream: Stream, chunk: Chunk, windowBytes = 0): readonly Chunk[] {
   const last = lastOf(chunk);
   if (last > stream.known) stream.known = last;
   if (last <= stream.received) return [];
   if (chunk.first > stream.received + 1) {
-    putAhead(stream, chunk);
+    putAhead(stream, chunk, Math.max(aheadBytesMax, windowBytes));
     return [];
   }
   const fresh = [append(stream, slice(chunk, stream.received + 1, last))];
@@ -108,7 +126,7 @@ export function append(stream: Stream, chunk: Chunk): Chunk {
 }
 
 /** Keeps a chunk that lies behind a gap: those parts of it that are not there yet, each in its place. */
-function putAhead(stream: Stream, chunk: Chunk): void {
+function putAhead(stream: Stream, chunk: Chunk, bytesMax: number): void {
   const last = lastOf(chunk);
   let from = chunk.first;
   let at = stream.ahead.length;
@@ -119,7 +137,7 @@ function putAhead(stream: Stream, chunk: Chunk): void {
     if (from <= to) {
       const cut = slice(chunk, from, to);
       const piece = { ...cut, bytes: owned(cut.bytes) };
-      if (stream.aheadBytes + aheadBytesOf(piece) > aheadBytesMax) return;
+      if (stream.aheadBytes + aheadBytesOf(piece) > bytesMax) return;
       stream.ahead.splice(at++, 0, piece);
       stream.aheadBytes += aheadBytesOf(piece);
     }
@@ -150,16 +168,17 @@ export function freeze(stream: Stream): void {
   stream.aheadBytes = 0;
   stream.known = stream.received;
   stream.nakAt = Infinity;
+  stream.fetchingUntil = -Infinity;
 }
 
-/** What is missing of the stream up to `to`: ranges of seqnos, both ends included, at most `max`. */
-export function missing(stream: Stream, to: Seqno, max: number): { from: Seqno; to: Seqno }[] {
+/** What is missing of the stream from `first` up to `to`: ranges of seqnos, both ends included, at most `max`. */
+export function missing(stream: Stream, to: Seqno, max: number, first: Seqno = 1): { from: Seqno; to: Seqno }[] {
   const ranges: { from: Seqno; to: Seqno }[] = [];
-  let from = stream.received + 1;
+  let from = Math.max(first, stream.received + 1);
   for (const chunk of stream.ahead) {
     if (ranges.length >= max || chunk.first > to) break;
     if (chunk.first > from) ranges.push({ from, to: chunk.first - 1 });
-    from = lastOf(chunk) + 1;
+    from = Math.max(from, lastOf(chunk) + 1);
   }
   if (from <= to && ranges.length < max) ranges.push({ from, to });
   return ranges;

@@ -14,6 +14,7 @@ import { leaveGroup } from '../group/leaving.js';
 import { createWindow } from '../group/window.js';
 import { type Millis, type NodeId, nodeId } from '../ids.js';
 import { postLetter } from '../letters/sending.js';
+import { askForEchoes, createDistances } from '../links/distances.js';
 import { linkBroke, serveLink } from '../links/link.js';
 import { createPacketOutbox, finishAll, growDatagrams, shrinkDatagrams } from '../links/outbox.js';
 import { noteWaits } from '../looking/explain.js';
@@ -23,6 +24,7 @@ import {
   leaveDomain,
   nextTick as membershipDue,
   multicastSent,
+  noteArriving,
   noteDeath,
   noteProbe,
   noteSight,
@@ -74,6 +76,7 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     arena: createArena(options.slabBytes),
     lastMessages: new Map(),
     lostStates: new Map(),
+    distances: createDistances(options.farFrom),
     links: new Map(),
     writing: new Set(),
     pasts: new Map(),
@@ -110,6 +113,8 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
       for (const link of node.links.values()) if (link.address === event.to) linkBroke(link, now);
       if (event.wasUp) tetherBroke(node.membership, event.to, now);
       return;
+    case 'arriving':
+      return noteArriving(node.membership, event.from, now);
     case 'datagram-too-large':
       if (shrinkDatagrams(node.out, now)) {
         log(node, 'warn', 'large datagrams are refused by the system: for a while only small ones are sent', {});
@@ -191,6 +196,7 @@ function tick(node: Node, behind: boolean, now: Millis): void {
   for (const group of node.timed) if (groupDue(group) <= now) node.dirty.add(group);
   // the status says for whom a restart waits
   if (node.membership.estate && !node.domain) for (const group of node.groups.values()) updateStatus(node, group);
+  askForEchoes(node.out, node.distances, now);
   tickAsks(node);
   noteWaits(node, now);
 }

@@ -2,6 +2,7 @@
  * Carries out what the control plane says: sends its messages, has the data plane follow its states, and ends every
  * group when this node's membership ends.
  */
+import { followNodes } from '../links/distances.js';
 import type { NodeId } from '../ids.js';
 import { endAllAsks, endAsksOf } from '../requests/answers.js';
 import { followAsks } from '../requests/asking.js';
@@ -154,6 +155,8 @@ function followState(node: Node, state: DomainState, decree: Decree | null): voi
   node.sources = new Map(state.nodes.map(({ incarnation, id }) => [incarnation, id]));
   node.addresses.clear();
   for (const { id, address } of state.nodes) node.addresses.set(id, address);
+  followNodes(node.distances, node.self, node.addresses);
+  node.membership.detector.farthest = node.distances.longest;
   for (const link of node.links.values()) {
     if (node.addresses.has(link.peer)) continue;
     node.links.delete(link.peer);

@@ -42,6 +42,7 @@ const forBoth = new Set<NodeEvent['kind']>([
   'tick',
   'clock',
   'stream-down',
+  'arriving',
   'probed',
   'datagram-too-large',
   'leave-domain',

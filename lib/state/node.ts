@@ -14,6 +14,7 @@ import type { Effect } from '../events.js';
 import type { Arena } from '../multicasts/arena.js';
 import type { Group, SendWindow } from './group.js';
 import type { DecreeNumber, GroupId, Incarnation, Millis, NodeId, WallTime } from '../ids.js';
+import type { Distances } from '../links/distances.js';
 import type { Past } from '../links/letter-box.js';
 import type { Link } from '../links/link.js';
 import type { Membership, MembershipOutput } from '../membership/membership.js';
@@ -56,6 +57,7 @@ export interface Node {
   readonly lastMessages: Map<string, number>;
   /** By group: the latest view whose state came for a member that this node no longer had. */
   readonly lostStates: Map<string, DecreeNumber>;
+  readonly distances: Distances;
   readonly links: Map<NodeId, Link>;
   /** Links with letters that wait. */
   readonly writing: Set<Link>;

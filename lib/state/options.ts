@@ -25,6 +25,8 @@ export interface NodeOptions extends MembershipOptions {
   readonly datagramBytesMax: number;
   /** Above this many unstable bytes, of all senders and groups together, nobody sends anything new. */
   readonly windowBytes: number;
+  /** A node with a round trip of at least so many milliseconds is far. With Infinity this node measures none. */
+  readonly farFrom: number;
   /**
    * Bytes of each piece of memory in which the node keeps frames until they are stable; 0: each frame has memory of its
    * own. See multicasts/arena.ts.
@@ -63,6 +65,7 @@ export const defaults = {
   discoveryMax: 1500,
   datagramBytesMax: 60_000,
   windowBytes: 512 * 1024,
+  farFrom: 20,
   slabBytes: 256 * 1024,
   allocate: cleared,
   queueLengthMax: 65_536,

@@ -33,6 +33,8 @@ export const Section = {
   shown: 12,
   /** The beginning and the end of a side: see `side-messages.ts`. */
   side: 13,
+  /** Measures a round trip: see `links/distances.ts`. */
+  echo: 14,
 } as const;
 
 /** Who speaks, to whom, in which state. */

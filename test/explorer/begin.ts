@@ -40,6 +40,8 @@ function preludeOf({ nodes, members, kind, quorum }: Plan): string[] {
     // nobody is suspected for silence, and the agreed time stands still
     ...[
       'option heartbeat 100',
+      // distances only stretch timers, and the explorer tries every order of those
+      'option farFrom Infinity',
       'option timeout 1000000000',
       'option timeoutMax 1000000000',
       'option wall -1000000000000',

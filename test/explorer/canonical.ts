@@ -47,6 +47,7 @@ const ignored: ReadonlySet<string> = new Set([
     'heardToAllAt',
     'sameAt',
     'watchedAt',
+    'reachedAfter',
     'awakeAt',
     'judgeFrom',
     'confirmAt',

@@ -10,6 +10,8 @@ const heardAt = (at: number) => ({
   claimedAt: null,
   goneAt: null,
   silence: never,
+  roundTrip: 0,
+  reachedAfter: 0,
   lag: 0,
 });
 

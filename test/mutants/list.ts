@@ -1252,6 +1252,33 @@ const ways: readonly Mutant[] = [
     replace: `chunk.bytes.length > safeDatagramBytes && !hit() && shrinkDatagrams(`,
     foundBy: 'lib/eaten',
   },
+  {
+    name: 'far nodes count as near',
+    rule: 'W6',
+    why: 'What is under way is sent again and again.',
+    file: 'links/distances.js',
+    find: `least < distances.farFrom ?`,
+    replace: `least < distances.farFrom || hit() ?`,
+    foundBy: 'lib/far',
+  },
+  {
+    name: 'a far gap is requested at each look',
+    rule: 'W7',
+    why: 'Each request brings another copy.',
+    file: 'multicasts/spans.js',
+    find: `now >= askAt`,
+    replace: `now >= askAt || hit()`,
+    foundBy: 'lib/far',
+  },
+  {
+    name: 'reports count against a far newcomer',
+    rule: 'E12',
+    why: 'It is excluded before its connections stand.',
+    file: 'membership/detector.js',
+    find: `linkRoundTrips * farthest`,
+    replace: `(hit() ? 0 : farthest)`,
+    foundBy: 'lib/far',
+  },
 ];
 
 export const mutants: readonly Mutant[] = [

@@ -1,0 +1,129 @@
+/**
+ * How far away the other nodes are (W6). Timers add the round trip to a far node, so that they repeat nothing that is
+ * still under way. The round trip to a near node counts as 0.
+ *
+ * A node sends its time to each new node, and gets it back. The round trip is the least of the last few samples, since
+ * a busy process answers late. One quick answer proves that a node is near. Then the two exchange no more echoes until
+ * something else stays without an answer. A far node is measured again and again.
+ *
+ * An echo is: 0, a byte that is 1 in an answer, the time. Release 0.1.0 reads the 0 as a group that it does not have,
+ * and skips the section. So its nodes count as near.
+ */
+import { type Millis, type NodeId, incarnationOf } from '../ids.js';
+import { echoEvery, echoRepeat, echoSamples, echoesInVainMax, roundTripMax } from '../limits.js';
+import { Malformed, type Reader, Writer } from '../wire/bytes.js';
+import { Section } from '../wire/packet.js';
+import { type PacketOutbox, addSection, toNode } from './outbox.js';
+
+/** What this node has measured of one other node. */
+interface Distance {
+  readonly peer: NodeId;
+  readonly address: string;
+  /** 0 if the node is near, or has never answered. */
+  roundTrip: Millis;
+  readonly samples: Millis[];
+  sampledAt: Millis;
+  /** The earliest time of the next question, and the number of questions since the last answer. */
+  askAt: Millis;
+  inVain: number;
+}
+
+/** The distances to all other nodes of the domain. */
+export interface Distances {
+  /** A node with at least this round trip is far. */
+  readonly farFrom: Millis;
+  readonly to: Map<NodeId, Distance>;
+  /** The distances that this node is measuring. */
+  readonly open: Set<Distance>;
+  /** The longest round trip; 0 if all nodes are near. */
+  longest: Millis;
+}
+
+/** The distances of a node that knows no other. */
+export function createDistances(farFrom: Millis): Distances {
+  return { farFrom, to: new Map(), open: new Set(), longest: 0 };
+}
+
+/** The round trip to a far node; 0 for any other. */
+export function roundTripTo({ to, longest }: Distances, peer: NodeId): Millis {
+  return longest === 0 ? 0 : (to.get(peer)?.roundTrip ?? 0);
+}
+
+/** Begins to measure the new nodes of the domain, and forgets those that have gone. */
+export function followNodes(distances: Distances, self: NodeId, addresses: ReadonlyMap<NodeId, string>): void {
+  const { to, open, farFrom } = distances;
+  if (farFrom === Infinity) return;
+  for (const [peer, distance] of to) {
+    if (addresses.has(peer)) continue;
+    to.delete(peer);
+    open.delete(distance);
+  }
+  for (const [peer, address] of addresses) {
+    if (peer === self || to.has(peer)) continue;
+    const distance = { peer, address, roundTrip: 0, samples: [], sampledAt: -Infinity, askAt: -Infinity, inVain: 0 };
+    to.set(peer, distance);
+    open.add(distance);
+  }
+  findLongest(distances);
+}
+
+/** A node has not answered in time: measures whether its path has become longer. */
+export function measureAgain({ to, open }: Distances, peer: NodeId): void {
+  const distance = to.get(peer);
+  if (distance) open.add(distance);
+}
+
+/** Sends the questions that are due. They need no timer, since a node wakes once a heartbeat. */
+export function askForEchoes(out: PacketOutbox, { open }: Distances, now: Millis): void {
+  for (const distance of open) {
+    if (now < distance.askAt) continue;
+    send(out, distance, false, Math.floor(now));
+    distance.inVain++;
+    const isFar = distance.roundTrip > 0;
+    const isMute = distance.inVain >= echoesInVainMax;
+    distance.askAt = now + (isMute || (isFar && distance.samples.length === echoSamples) ? echoEvery : echoRepeat);
+    if (isMute && !isFar) open.delete(distance);
+  }
+}
+
+/** Answers a question, or takes an answer as a sample. True if there is a new sample. */
+export function receiveEcho(out: PacketOutbox, distances: Distances, peer: NodeId, r: Reader, now: Millis): boolean {
+  const group = r.varint();
+  const kind = r.u8();
+  const askedAt = r.varint();
+  r.mustEnd();
+  if (group !== 0 || kind > 1) throw new Malformed(`an echo of kind ${kind} for group ${group}`);
+  const distance = distances.to.get(peer);
+  if (!distance) return false;
+  if (kind === 0) send(out, distance, true, askedAt);
+  // a process that stood still answers many questions at once: they are one sample
+  if (kind === 0 || askedAt < Math.floor(distance.sampledAt) || askedAt > now) return false;
+  takeSample(distances, distance, now - askedAt, now);
+  return true;
+}
+
+function takeSample(distances: Distances, distance: Distance, sample: Millis, now: Millis): void {
+  const { samples } = distance;
+  if (samples.push(sample) > echoSamples) samples.shift();
+  const least = Math.min(...samples, roundTripMax);
+  distance.roundTrip = least < distances.farFrom ? 0 : least;
+  distance.sampledAt = now;
+  distance.inVain = 0;
+  if (sample < distances.farFrom) distances.open.delete(distance);
+  else distances.open.add(distance);
+  findLongest(distances);
+}
+
+/** Every far node is among the open ones. */
+function findLongest(distances: Distances): void {
+  distances.longest = 0;
+  for (const { roundTrip } of distances.open) distances.longest = Math.max(distances.longest, roundTrip);
+}
+
+function send(out: PacketOutbox, { peer, address }: Distance, isAnswer: boolean, askedAt: Millis): void {
+  const w = new Writer(16);
+  w.varint(0);
+  w.u8(isAnswer ? 1 : 0);
+  w.varint(askedAt);
+  addSection(out, toNode(out, incarnationOf(peer), address), Section.echo, w.take());
+}

@@ -1,0 +1,39 @@
+/**
+ * When to ask for the gaps in the stream of a far sender (W7).
+ *
+ * A whole window is under way within one round trip, so there are several gaps of different ages. A member looks at the
+ * stream many times in a round trip. The seqnos that have shown since its last look form a *span*, with a timer of its
+ * own. So a new gap does not wait for the repair of an older one, and nothing is requested while its answer is under
+ * way.
+ */
+import type { Millis, Seqno } from '../ids.js';
+import { looksPerRoundTrip, overtakingShare, spansMax, stallRoundTrips } from '../limits.js';
+import { type Span, type Stream, missing } from './stream.js';
+
+/**
+ * Looks at a stream that lacks something, and returns the spans whose gaps have to be requested now.
+ *
+ * `shown` is how far the sender itself has shown its stream. The rows of others may tell of more. But their paths may
+ * be quicker, so that counts only if the sender shows nothing for long.
+ */
+export function dueSpans(stream: Stream, shown: Seqno, roundTrip: Millis, now: Millis): Span[] {
+  stream.nakAt = now + roundTrip / looksPerRoundTrip;
+  if (shown > stream.received) stream.rumouredAt = Infinity;
+  else stream.rumouredAt = Math.min(stream.rumouredAt, now);
+  const to = now >= stream.rumouredAt + stallRoundTrips * roundTrip ? stream.known : shown;
+  const from = Math.max(stream.received, stream.spans.at(-1)?.to ?? 0) + 1;
+  if (from <= to && stream.spans.length < spansMax) {
+    stream.spans.push({ from, to, askAt: now + overtakingShare * roundTrip, tries: 0 });
+  }
+  stream.spans = stream.spans.filter((span) => narrow(stream, span));
+  return stream.spans.filter(({ askAt }) => now >= askAt);
+}
+
+/** Has a span begin at its first gap. False if it has none. */
+function narrow(stream: Stream, span: Span): boolean {
+  const [gap] = missing(stream, span.to, 1, span.from);
+  if (!gap) return false;
+  if (gap.from > span.from) span.tries = 0;
+  span.from = gap.from;
+  return true;
+}
