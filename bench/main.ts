@@ -32,6 +32,7 @@ const commands: Readonly<Record<string, Entry>> = {
     load: () => import('./durable/command.js'),
   },
   changes: { what: 'time for a view to change', load: () => import('./changes/command.js') },
+  far: { what: 'a group across sites that are far apart', load: () => import('./far/command.js') },
   idle: { what: 'cost of nodes while nothing is sent', load: () => import('./idle/command.js') },
 };
 
