@@ -8,13 +8,19 @@ export function invalid(name: string, wanted: string, value: unknown): InvalidOp
   return new InvalidOption(`${name} must be ${wanted}, not ${shown}`);
 }
 
+const onlyMaps =
+  'only sharedMap has it: two sides of a cut would each grant the same lock, job or allowance, or order a topic ' +
+  'differently, and no merge can undo that';
+
 /** Checks that `options` is an object without unknown keys. */
 export function checkOptions(owner: string, options: unknown, known: readonly string[]): void {
   if (typeof options !== 'object' || options === null || Array.isArray(options)) {
     throw invalid(`the options of ${owner}`, `an object with ${known.join(', ')}`, options);
   }
   for (const key in options) {
-    if (!known.includes(key)) throw new InvalidOption(`${owner} has no option '${key}'; it has ${known.join(', ')}`);
+    if (known.includes(key)) continue;
+    const hint = key === 'whenCut' ? onlyMaps : `it has ${known.join(', ')}`;
+    throw new InvalidOption(`${owner} has no option '${key}'; ${hint}`);
   }
 }
 

@@ -48,6 +48,8 @@ export interface ToolStatus {
   readonly isCurrent: boolean;
   /** The time of the last message or view that this replica has applied, or 0. It lacks nothing from before. */
   readonly asOf: number;
+  /** Only for a map with `whenCut: 'both'`: the names of lost replicas. They may go on writing at another side. */
+  readonly missing?: readonly string[];
 }
 
 /**

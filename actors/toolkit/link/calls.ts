@@ -38,6 +38,10 @@ export class Calls {
     return this.#queued.length - this.#next;
   }
 
+  get isEmpty(): boolean {
+    return this.queued === 0 && this.#sent.length === 0;
+  }
+
   get isFull(): boolean {
     return this.queuedBytes > queueBytesMax;
   }
@@ -82,6 +86,14 @@ export class Calls {
     this.#sent = [];
     this.#answered = this.#sentBytes = 0;
     this.takeQueued(({ mode }) => mode === 'session');
+  }
+
+  /** Puts the sent calls back at the head of the queue. Their session has ended, and none of them has taken effect. */
+  sendAgain(): void {
+    const calls = [...this.#unanswered, ...this.takeQueued(() => true)];
+    this.#sent = [];
+    this.#answered = this.#sentBytes = 0;
+    for (const call of calls) if (call.mode !== 'session') this.add(Object.assign(call, { stage: 'queued' }));
   }
 
   /** Fails the calls that may not wait while the process is cut off. */

@@ -9,7 +9,7 @@ import { checkWait, ignore, limited, none, type Settler } from '../base/waiting.
 import type { Link } from './link.js';
 import type { Listener } from './listener.js';
 import type { Full, Machine } from './machine.js';
-import { groupFor, type Opened, openLink } from './registry.js';
+import { groupFor, type Opened, openLink, type Sides } from './registry.js';
 
 /** The names in {@link ToolOptions}. */
 export const toolNames = ['replica', 'whileWedged'];
@@ -20,6 +20,7 @@ export interface Kind<M extends Machine> {
   /** The group that all names share, in which a process stays. Without it, each name has a group of its own. */
   readonly group?: string;
   readonly create: () => M;
+  readonly sides?: Sides<M>;
 }
 
 /** Returns the surroundings of a tool's parent, after checking the arguments that all tools take. */
@@ -48,7 +49,7 @@ export class Handle<M extends Machine> implements Tool {
   #isClosed = false;
 
   constructor(
-    { noun, group, create }: Kind<M>,
+    { noun, group, create, sides }: Kind<M>,
     parent: Ref<never>,
     readonly name: string,
     options: ToolOptions,
@@ -64,7 +65,7 @@ export class Handle<M extends Machine> implements Tool {
     this.mode = whileWedged;
     const groupName = group ?? groupFor(noun, name);
     if (this.env.isStopped()) throw new NotAMember(groupName, `the parent of ${this.title} has stopped`);
-    const opened = openLink(this.env, groupName, replica ? create : undefined, durable);
+    const opened = openLink(this.env, groupName, replica ? create : undefined, durable, sides);
     this.link = opened.link;
     this.#owned = group === undefined ? opened : undefined;
     if (this.#owned) this.during(ignore);

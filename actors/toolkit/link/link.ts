@@ -61,6 +61,8 @@ export abstract class Link<M extends Machine = Machine> {
   protected abstract readonly member: GroupRef<never>;
   /** Notices that came during a cut. A grant among them is worth something only if the session survives. */
   readonly #held: Note[] = [];
+  /** Why this link has left its group by itself. */
+  #fault: Error | undefined;
   #batches = 0;
   #isScheduled = false;
   #cancelGrace = ignore;
@@ -82,6 +84,11 @@ export abstract class Link<M extends Machine = Machine> {
   get status(): ToolStatus {
     const { state, isCurrent } = this;
     return { state, isCurrent, asOf: this.time };
+  }
+
+  /** False if the link goes on at every side of a cut. */
+  protected get needsQuorum(): boolean {
+    return true;
   }
 
   /** Explains the group, with the summary for the tool of this title. */
@@ -134,7 +141,7 @@ export abstract class Link<M extends Machine = Machine> {
   /** Resolves when the calls so far have their results, or when this process is cut off. */
   drained(): Promise<void> {
     return new Promise((resolve) => {
-      if (this.cutOff || (this.session === undefined && this.calls.queued === 0)) resolve();
+      if (this.cutOff || (this.session === undefined && this.calls.isEmpty)) resolve();
       else this.enqueue(null, 0, 'refuse').settler = { resolve: () => resolve(), reject: () => resolve() };
     });
   }
@@ -161,7 +168,7 @@ export abstract class Link<M extends Machine = Machine> {
       complete: () => {
         cancel();
         // a read of a member that is gone rejects with the reason
-        read(this.member, ignore).catch((why: Error) => this.#end(why));
+        read(this.member, ignore).catch((why: Error) => this.#end(this.#fault ?? why));
       },
     });
   }
@@ -179,7 +186,7 @@ export abstract class Link<M extends Machine = Machine> {
     this.#batches = 0;
     if (this.state !== 'wedged') this.#uncut();
     const waiting = this.calls.takeQueued(() => true);
-    for (const listener of [...this.listeners]) listener.opened?.();
+    for (const listener of [...this.listeners]) detached.runInAsyncScope(() => listener.opened?.());
     for (const call of waiting) this.calls.add(call);
     this.#schedule();
   }
@@ -192,8 +199,19 @@ export abstract class Link<M extends Machine = Machine> {
     this.receive(session, last);
     this.session = undefined;
     this.#held.length = 0;
-    this.calls.endSession(new MulticastFailed(session, true, why));
+    this.endCalls(session, new MulticastFailed(session, true, why));
     for (const listener of [...this.listeners]) listener.closed?.();
+  }
+
+  /** Decides about the calls that a session leaves without results. */
+  protected endCalls(_session: string, uncertain: Error): void {
+    this.calls.endSession(uncertain);
+  }
+
+  /** Fails all calls, and leaves the group. */
+  protected abandon(why: Error): void {
+    this.#end((this.#fault = why));
+    void leave(this.member);
   }
 
   /** Fails what waits for a session. Unless `isFinal`, calls that may wait go on waiting. */
@@ -229,10 +247,7 @@ export abstract class Link<M extends Machine = Machine> {
       send();
     } catch (error) {
       if (error instanceof GroupFull) this.env.after(retryMillis, again);
-      else {
-        this.#end(error as Error);
-        void leave(this.member);
-      }
+      else this.abandon(error as Error);
     }
   }
 
@@ -292,7 +307,7 @@ export abstract class Link<M extends Machine = Machine> {
   }
 
   #cut(why: Error): void {
-    if (this.cutOff) return;
+    if (this.cutOff || !(this.needsQuorum || this.over)) return;
     this.cutOff = why;
     if (!this.over) this.#cancelGrace = this.env.after(graceMillis, () => this.#refuseWaiting(why));
     for (const listener of [...this.listeners]) listener.cut?.(why);

@@ -1,5 +1,5 @@
 /** The links of each system. A link is made when a tool first needs it, and all users of its group share it. */
-import { digestOf, environment, type Environment } from '../../index.js';
+import { digestOf, environment, type Environment, InvalidOption } from '../../index.js';
 import { invalid } from '../base/checks.js';
 import { ClientLink } from './client.js';
 import type { Link } from './link.js';
@@ -10,7 +10,15 @@ import { ReplicaLink } from './replica.js';
 export interface Opened<M extends Machine> {
   readonly link: Link<M>;
   readonly durable: boolean;
+  readonly rule: string;
   users: number;
+}
+
+/** How a tool goes on at every side of a cut. */
+export interface Sides<M extends Machine> {
+  /** The options that all replicas must share, in words. */
+  readonly rule: string;
+  readonly link: (env: Environment, group: string) => Link<M>;
 }
 
 const bySystem = new WeakMap<object, Map<string, Opened<Machine>>>();
@@ -21,20 +29,27 @@ export function openLink<M extends Machine>(
   group: string,
   create: (() => M) | undefined,
   durable: boolean,
+  sides?: Sides<M>,
 ): Opened<M> {
+  const rule = sides?.rule ?? "whenCut: 'majority'";
   const links = bySystem.get(system) ?? new Map<string, Opened<Machine>>();
   bySystem.set(system, links);
   const key = create ? group : `${group}+clients`;
   let opened = links.get(key);
   if (!opened || opened.link.over) {
     const env = environment(system);
-    const link = create ? new ReplicaLink(env, group, create, durable) : new ClientLink<M>(env, group, durable);
+    const link =
+      sides?.link(env, group) ??
+      (create ? new ReplicaLink(env, group, create, durable) : new ClientLink<M>(env, group, durable));
     link.listeners.add({ failed: () => link.over && links.get(key)?.link === link && links.delete(key) });
-    opened = { link, durable, users: 0 };
+    opened = { link, durable, rule, users: 0 };
     links.set(key, opened);
   }
   if ((create ?? durable) && opened.durable !== durable) {
     throw invalid('durable', `${opened.durable}, as where this process first opened '${group}'`, durable);
+  }
+  if (opened.rule !== rule) {
+    throw new InvalidOption(`this process has opened '${group}' with ${opened.rule}; give the same here, not ${rule}`);
   }
   opened.users += 1;
   return opened as Opened<M>;

@@ -49,6 +49,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     group: string,
     create: () => M,
     private readonly durable: boolean,
+    merge?: (state: Shared<M>, other: M, step: () => Step) => Promise<void>,
   ) {
     super(env, group);
     const apply = (state: Shared<M>, message: Message, { time }: Context<Message>) => {
@@ -69,6 +70,10 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
       summary: ({ machine }) => machine.summary(env.now(), this.explained),
       whileWedged: 'queue',
       durable,
+      whenCut: merge && 'both',
+      merge:
+        merge &&
+        ((state, other, { time }) => merge(state, other.machine, () => this.#step(state, time)).then(() => state)),
       accept: ({ message }) => durable || message[0] !== 'hello' || !message[4] || 'its replicas lack durable: true',
     });
     this.follow();
@@ -95,20 +100,27 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     multicast(this.member, ['batch', session, number, ops], uniformly);
   }
 
-  protected viewed({ members, rank }: View): void {
-    const { machine, origin, sessions, clients } = this.#shared as Shared<M>;
+  protected viewed(view: View): void {
+    const shared = this.#shared as Shared<M>;
+    this.members = view.members.length;
+    this.#isOldest = view.rank === 0;
+    this.enter(view, shared);
+    for (const [session, { ref }] of shared.clients) this.writeTo(session, ref);
+    this.#dismissClients();
+  }
+
+  /** Takes the state of a view, and opens this process's session if it has none. */
+  protected enter({ members, rank }: View, { machine, origin, sessions, clients }: Shared<M>): void {
     if ((this.#origin ?? origin) !== origin) this.env.error(`loss ${this.group}`, `'${this.group}' ${lossText}`);
     this.#origin = origin;
     this.machine = machine;
-    this.members = members.length;
-    this.#isOldest = rank === 0;
-    if (this.session === undefined) {
-      const isOwn = (session: string) => !clients.has(session) && nodeOf(session) === members[rank]?.id;
-      this.open([...sessions.keys()].find(isOwn) as string);
-    }
-    for (const [session, { ref }] of clients) this.writeTo(session, ref);
-    this.#dismissClients();
+    if (this.session !== undefined) return;
+    const isOwn = (session: string) => !clients.has(session) && nodeOf(session) === members[rank]?.id;
+    this.open([...sessions.keys()].find(isOwn) as string);
   }
+
+  /** Called after some steps, outside the group's function. */
+  protected stepped(_state: Shared<M>): void {}
 
   protected override close(why: string): void {
     const notes = [...this.#unsynced, this.#notes.splice(0)].flat();
@@ -133,6 +145,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   /** Lets out what the last steps have produced: in a durable group, once those steps are on the disks. */
   #release(): void {
     this.#isReleasing = false;
+    this.stepped(this.#shared as Shared<M>);
     this.#keepTime();
     if (this.#notes.length === 0 && this.#addressees.size === 0) return;
     const { session } = this;
@@ -154,12 +167,12 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
 
   /** The group's time moves only with messages, so the oldest replica sends one when something comes due. */
   #keepTime(): void {
-    const due = this.#isOldest ? this.machine?.due?.() : undefined;
+    const due = this.#isOldest ? this.#shared?.machine.due?.() : undefined;
     if (due === undefined || due >= this.#tickAt) return;
     this.#cancelTick();
     this.#tickAt = due;
     const wait = due <= this.time ? 0 : Math.max(tickMillisMin, due - this.env.now());
-    this.#cancelTick = this.env.after(wait, () => this.#announce(['tick']));
+    this.#cancelTick = this.env.after(wait, () => this.announce(['tick']));
   }
 
   /** Ends the sessions of clients whose nodes are out of the domain. */
@@ -169,13 +182,11 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     const gone = [...this.#shared.clients]
       .filter(([session, { domainView }]) => domainView <= number && !nodes.some(({ id }) => id === nodeOf(session)))
       .map(([session]) => session);
-    if (gone.length > 0) this.#announce(['end', gone]);
+    if (gone.length > 0) this.announce(['end', gone]);
   }
 
-  #announce(message: Message): void {
-    this.attempt(
-      () => multicast(this.member, message, uniformly),
-      () => this.#announce(message),
-    );
+  /** Sends a message that belongs to no session. Calls `again` a little later if the node's queue is full. */
+  protected announce(message: Message, again = (): void => this.announce(message)): void {
+    this.attempt(() => multicast(this.member, message, uniformly), again);
   }
 }

@@ -31,6 +31,7 @@ type Batch = readonly [
 export type Message =
   | Batch
   | readonly [kind: 'hello', session: string, ref: Ref<Letter>, domainView: number, durable: boolean]
+  | readonly [kind: 'begin', session: string]
   | readonly [kind: 'end', sessions: readonly string[]]
   | readonly [kind: 'tick'];
 
@@ -98,13 +99,18 @@ export class Step implements Turn<unknown> {
   message(message: Message): void {
     if (message[0] === 'batch') this.#batch(message);
     else if (message[0] === 'hello') this.#hello(message[1], message[2], message[3]);
+    else if (message[0] === 'begin') this.#begin(message[1]);
     else if (message[0] === 'end') this.#end(message[1]);
     for (const [session, { ref, weight, confirmedWeight }] of this.state.clients) {
-      if (weight - confirmedWeight <= backlogWeightMax) continue;
-      this.#end([session]);
-      this.outlet.writeTo(session, ref);
+      if (weight - confirmedWeight > backlogWeightMax) this.dismiss(session, ref);
     }
     this.state.machine.advance?.(this);
+  }
+
+  /** Ends the session of a client, and tells the client. */
+  dismiss(session: string, ref: Ref<Letter>): void {
+    this.#end([session]);
+    this.outlet.writeTo(session, ref);
   }
 
   /** Ends the sessions of members that are gone, and begins one for each new member. */
@@ -138,6 +144,13 @@ export class Step implements Turn<unknown> {
       const result = op && machine.apply(op, session, this);
       receive?.(result === undefined ? noResult : [true, result]);
     });
+  }
+
+  /** Replaces the session of a replica by one that the replica has named. */
+  #begin(session: string): void {
+    const { sessions, clients } = this.state;
+    this.#end([...sessions.keys()].filter((other) => !clients.has(other) && nodeOf(other) === nodeOf(session)));
+    sessions.set(session, 0);
   }
 
   #hello(session: string, ref: Ref<Letter>, domainView: number): void {

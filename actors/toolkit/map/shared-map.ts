@@ -9,7 +9,17 @@ import { changesOf } from './changes.js';
 import type { MapChange, MapEntry, RemoteMap, SharedMap, SharedMapOptions } from './types.js';
 import { Writer } from './writer.js';
 
-const optionNames = [...toolNames, 'ttl', 'initial', 'maxEntries', 'maxBytes', 'whenFull', 'durable'];
+const optionNames = [
+  ...toolNames,
+  'ttl',
+  'initial',
+  'maxEntries',
+  'maxBytes',
+  'whenFull',
+  'durable',
+  'whenCut',
+  'merge',
+];
 
 /**
  * Opens a map that processes share. Each reads from its own memory, and all apply the writes in one order. Keys are

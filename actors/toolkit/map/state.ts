@@ -34,9 +34,14 @@ export type Change = readonly [
   old?: Entry | undefined,
 ];
 
+/** After a merge two entries may have the same version. */
+const isOlder = (one: Entry, other: Entry) =>
+  one.version === other.version ? one.key < other.key : one.version < other.version;
 const byEnd = () =>
-  new Heap<Entry>(place, (one, other) => (one.expiresAt - other.expiresAt || one.version - other.version) < 0);
-const byAge = () => new Heap<Entry, typeof agePlace>(agePlace, (one, other) => one.version < other.version);
+  new Heap<Entry>(place, (one, other) =>
+    one.expiresAt === other.expiresAt ? isOlder(one, other) : one.expiresAt < other.expiresAt,
+  );
+const byAge = () => new Heap<Entry, typeof agePlace>(agePlace, isOlder);
 
 /** See the top of this file. */
 export class MapState implements Machine<Op, Change> {
@@ -70,7 +75,7 @@ export class MapState implements Machine<Op, Change> {
         return this.#increment(op[1], op[2], op[3], turn);
       case 'touch': {
         const old = this.#find(op[1], turn);
-        if (old) this.#put(old.key, old.data, endOf(op[2], turn), old, turn);
+        if (old) this.put(old.key, old.data, endOf(op[2], turn), old, turn);
         return old !== undefined;
       }
       case 'many':
@@ -79,7 +84,7 @@ export class MapState implements Machine<Op, Change> {
         return this.#seed(op[1], op[2], turn);
       case 'delete': {
         const old = this.#find(op[1], turn);
-        if (old) this.#remove(old, 'deleted', turn);
+        if (old) this.remove(old, 'deleted', turn);
         return old !== undefined;
       }
       case 'get':
@@ -97,7 +102,7 @@ export class MapState implements Machine<Op, Change> {
     for (let count = 0; count < dueMax; count++) {
       const { first } = this.#byEnd;
       if (!first || first.expiresAt > turn.time) return;
-      this.#remove(first, 'expired', turn);
+      this.remove(first, 'expired', turn);
     }
   }
 
@@ -148,7 +153,7 @@ export class MapState implements Machine<Op, Change> {
   #find(key: string, turn: Turn<Change>): Entry | undefined {
     const entry = this.entries.get(key);
     if (!entry || entry.expiresAt === 0 || entry.expiresAt > turn.time) return entry;
-    this.#remove(entry, 'expired', turn);
+    this.remove(entry, 'expired', turn);
     return undefined;
   }
 
@@ -163,7 +168,7 @@ export class MapState implements Machine<Op, Change> {
   #write(key: string, data: Packed, end: number, old: Entry | undefined, turn: Turn<Change>): Full | undefined {
     const bytes = key.length + sizeOf(data);
     const full = this.#refusal(old ? 0 : 1, bytes - (old?.bytes ?? 0), bytes);
-    if (!full) this.#put(key, data, end, old, turn);
+    if (!full) this.put(key, data, end, old, turn);
     return full;
   }
 
@@ -178,7 +183,7 @@ export class MapState implements Machine<Op, Change> {
       largest = Math.max(largest, bytes);
     }
     const full = this.#refusal(moreEntries, moreBytes, largest);
-    if (!full) for (const [key, data] of pairs) this.#put(key, data, endOf(ttl, turn), this.entries.get(key), turn);
+    if (!full) for (const [key, data] of pairs) this.put(key, data, endOf(ttl, turn), this.entries.get(key), turn);
     return full;
   }
 
@@ -200,7 +205,7 @@ export class MapState implements Machine<Op, Change> {
     return isOver ? { option: 'maxEntries', limit: maxEntries } : undefined;
   }
 
-  #put(key: string, data: Packed, end: number, old: Entry | undefined, turn: Turn<Change>): void {
+  protected put(key: string, data: Packed, end: number, old: Entry | undefined, turn: Turn<Change>): void {
     this.version = nextStamp(this.version, turn.time);
     if (turn.emit) this.#lent = this.version;
     if (old) this.#unindex(old);
@@ -209,9 +214,21 @@ export class MapState implements Machine<Op, Change> {
         ? this.#index(old.overwrite(data, this.version, end))
         : this.#insert(new Entry(old?.key ?? key, data, this.version, end));
     turn.emit?.(['set', entry, old]);
+    this.evict(turn);
+  }
+
+  /** Takes an entry with the version that it has, whatever the limits. */
+  protected adopt(entry: Entry, old: Entry | undefined, turn: Turn<Change>): void {
+    this.#lent = this.version;
+    if (old) this.#unindex(old);
+    this.#insert(entry);
+    turn.emit?.(['set', entry, old]);
+  }
+
+  protected evict(turn: Turn<Change>): void {
     const { maxEntries, maxBytes } = this.bounds;
     while (this.#byAge?.first && (this.entries.size > maxEntries || this.bytes > maxBytes)) {
-      this.#remove(this.#byAge.first, 'evicted', turn);
+      this.remove(this.#byAge.first, 'evicted', turn);
     }
   }
 
@@ -233,7 +250,7 @@ export class MapState implements Machine<Op, Change> {
     this.#byAge?.remove(entry);
   }
 
-  #remove(entry: Entry, why: Change[0], turn: Turn<Change>): void {
+  protected remove(entry: Entry, why: Change[0], turn: Turn<Change>): void {
     this.entries.delete(entry.key);
     this.#unindex(entry);
     turn.emit?.([why, undefined, entry]);

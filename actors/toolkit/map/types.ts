@@ -24,6 +24,16 @@ export interface SharedMapOptions<Value> extends ToolOptions {
   readonly whenFull?: 'refuse' | 'evict' | undefined;
   /** Keeps the map in the node's `directory`. A write resolves when it is on all disks. Default false. */
   readonly durable?: boolean | undefined;
+  /**
+   * With `'both'`, every side of a cut goes on writing. When the sides meet, the last write of each key wins. All replicas
+   * have to say the same. Default `'majority'`.
+   */
+  readonly whenCut?: 'majority' | 'both' | undefined;
+  /**
+   * Returns the value of a key that both sides have changed. `last` is the later write, and undefined stands for a
+   * deletion. Every replica calls it and must get the same result. If it throws, `last` stays and the log says so.
+   */
+  readonly merge?: ((last: Value | undefined, other: Value | undefined, key: string) => Value | undefined) | undefined;
 }
 
 /**

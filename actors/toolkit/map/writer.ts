@@ -10,11 +10,11 @@ import type { Full } from '../link/machine.js';
 import type { Row } from './entry.js';
 import { LateWrite, type Part, sendParts } from './late-writes.js';
 import { Sequence } from './sequence.js';
-import { type Bounds, MapState, type Op } from './state.js';
+import { kindFor } from './sides/options.js';
+import type { Bounds, MapState, Op } from './state.js';
 import type { MapEntry, MapWriter, SharedMapOptions, WriteOptions } from './types.js';
 import { Updates } from './updates.js';
 
-const kind = { noun: 'map', create: () => new MapState() };
 const writeNames = [...waitNames, 'ttl'];
 /** The most that one step of `setMany` writes. */
 const stepEntries = 1000;
@@ -32,8 +32,9 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
     const { initial = [], durable = false } = options;
     const ttl = ttlOf(options.ttl);
     const bounds = boundsOf(options);
-    const [seed] = partsOf(checkedEnvironment('map', parent, name).codec, initial, Infinity, Infinity);
-    super(kind, parent, name, options, durable);
+    const env = checkedEnvironment('map', parent, name);
+    const [seed] = partsOf(env.codec, initial, Infinity, Infinity);
+    super(kindFor(env, name, options), parent, name, options, durable);
     this.#ttl = ttl;
     try {
       this.#introduce(bounds, seed);
@@ -174,7 +175,7 @@ function ttlOf(ttl: number | undefined): number | null {
   return ttl;
 }
 
-function boundsOf(options: SharedMapOptions<unknown>): Partial<Bounds> | undefined {
+function boundsOf<Value>(options: SharedMapOptions<Value>): Partial<Bounds> | undefined {
   const { maxEntries = Infinity, maxBytes = Infinity, whenFull = 'refuse' } = options;
   checkCount('maxEntries', maxEntries);
   checkCount('maxBytes', maxBytes);

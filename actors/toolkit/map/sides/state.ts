@@ -1,0 +1,159 @@
+/** The state of a map with `whenCut: 'both'`. It also knows where each entry comes from, and so can merge with another. */
+import type { Packed } from '../../base/packing.js';
+import { type Divisible, dueMax, nextStamp, rowsOf, type Saved, type Turn } from '../../link/machine.js';
+import { Entry, type Row } from '../entry.js';
+import { type Change, MapState, type Op } from '../state.js';
+import { choose, type Claim, type Combine, inheritedMax, keepsVersion } from './choosing.js';
+import { Deletions } from './deletions.js';
+import { Knowledge, type Origin, type WriteId } from './knowledge.js';
+
+type Head = Parameters<MapState['loadHead']>[0] & {
+  readonly knowledge: object;
+  readonly cleared: Origin | undefined;
+  readonly rule: string;
+};
+type OriginRow = readonly [key: string, origin: Origin];
+
+const mayFail = new Set<Op[0]>(['set', 'replace', 'update', 'add', 'touch', 'many', 'seed']);
+
+/** The options that all replicas must share, in words. */
+export function ruleOf(combine: Combine | undefined): string {
+  return `whenCut: 'both' and ${combine ? 'a' : 'no'} merge function`;
+}
+
+/** See the top of this file. */
+export class DivisibleMap extends MapState implements Divisible<Op, Change> {
+  readonly origins = new Map<string, Origin>();
+  readonly deletions = new Deletions();
+  readonly knowledge = new Knowledge();
+  rule: string;
+  readonly #combine: Combine | undefined;
+  /** The operation that is being applied. */
+  #kind: Op[0] = 'get';
+  #id: WriteId = ['', 0];
+
+  constructor(combine?: Combine) {
+    super();
+    this.#combine = combine;
+    this.rule = ruleOf(combine);
+  }
+
+  override apply(op: Op, session: string, turn: Turn<Change>): unknown {
+    const { version } = this;
+    this.#kind = op[0];
+    this.#id = this.knowledge.next(session);
+    const result = super.apply(op, session, turn);
+    if (op[0] === 'delete') this.deletions.add(op[1], { at: this.#nextVersion(turn), writes: [this.#id] });
+    else if (op[0] === 'clear') {
+      this.origins.clear();
+      this.deletions.addAll({ at: this.#nextVersion(turn), writes: [this.#id] });
+    } else if (this.version === version && mayFail.has(op[0])) this.knowledge.refuse(this.#id);
+    return result;
+  }
+
+  override drop(sessions: ReadonlySet<string>, turn: Turn<Change>): void {
+    super.drop(sessions, turn);
+    for (const session of sessions) this.knowledge.open.delete(session);
+    this.knowledge.tidy(this.#allOrigins());
+  }
+
+  applied(session: string): number {
+    return this.knowledge.sessions.get(session)?.count ?? 0;
+  }
+
+  *merge(other: this, nextTurn: () => Turn<Change>): Iterable<void> {
+    this.version = Math.max(this.version, other.version);
+    this.isSeeded ||= other.isSeeded;
+    let [turn, count] = [nextTurn(), 0];
+    for (const key of this.#keysWith(other)) {
+      this.#mergeKey(key, other, turn);
+      if (++count % dueMax > 0) continue;
+      yield;
+      turn = nextTurn();
+    }
+    this.deletions.learn(other.deletions, this.entries);
+    this.knowledge.learn(other.knowledge);
+    this.evict(turn);
+  }
+
+  override save(): Saved {
+    const { head, rows } = super.save();
+    const { knowledge, deletions, origins, rule } = this;
+    const keys = [...origins.keys(), ...deletions.byKey.keys()];
+    const values = [...origins.values(), ...deletions.byKey.values()];
+    function* allRows(): Iterable<unknown> {
+      yield* rows;
+      yield* rowsOf(keys, (key, at) => [key, values[at]]);
+    }
+    const more = { knowledge: structuredClone(knowledge), cleared: deletions.ofAll, rule };
+    return { head: { ...(head as object), ...more }, rows: allRows() };
+  }
+
+  override loadHead(head: Head): void {
+    super.loadHead(head);
+    Object.assign(this.knowledge, head.knowledge);
+    this.deletions.ofAll = head.cleared;
+    this.rule = head.rule;
+  }
+
+  override loadRow(row: Row | OriginRow): void {
+    if (row.length !== 2) super.loadRow(row);
+    else if (this.entries.has(row[0])) this.origins.set(...row);
+    else this.deletions.add(...row);
+  }
+
+  protected override put(key: string, data: Packed, end: number, old: Entry | undefined, turn: Turn<Change>): void {
+    const [kind, id] = [this.#kind, this.#id];
+    const base = kind === 'add' || kind === 'touch' ? this.origins.get(key) : undefined;
+    const inherited = base?.writes.filter(([session]) => session !== id[0]).slice(-inheritedMax);
+    // neither a touch nor an initial entry may undo a write of another side
+    const at = kind === 'seed' || kind === 'touch' ? (base?.at ?? 0) : nextStamp(this.version, turn.time);
+    this.#setOrigin(key, { at, writes: inherited?.concat([id]) ?? [id] });
+    super.put(key, data, end, old, turn);
+  }
+
+  protected override remove(entry: Entry, why: Change[0], turn: Turn<Change>): void {
+    this.origins.delete(entry.key);
+    super.remove(entry, why, turn);
+  }
+
+  /** Each key of the two maps once, although the caller changes this map meanwhile. */
+  *#keysWith({ entries }: this): Iterable<string> {
+    for (const key of this.entries.keys()) if (!entries.has(key)) yield key;
+    yield* entries.keys();
+  }
+
+  #mergeKey(key: string, other: this, turn: Turn<Change>): void {
+    const old = this.entries.get(key);
+    const [own, theirs] = [this.#claim(key, other, turn), other.#claim(key, this, turn)];
+    const winner = choose(key, own, theirs, this.#combine);
+    if (!winner?.entry) return old && this.remove(old, own?.entry ? 'deleted' : 'expired', turn);
+    const { data, version, expiresAt } = winner.entry;
+    const keeps = keepsVersion(winner, winner === own ? theirs : own);
+    if (keeps && winner === own) return;
+    this.#setOrigin(key, winner.origin);
+    this.adopt(new Entry(key, data, keeps ? version : this.#nextVersion(turn), expiresAt), old, turn);
+  }
+
+  #claim(key: string, { knowledge }: this, { time }: Turn<Change>): Claim | undefined {
+    const entry = this.entries.get(key);
+    if (entry && entry.expiresAt > 0 && entry.expiresAt <= time) return undefined;
+    const origin = entry ? this.origins.get(key) : this.deletions.unseenBy(knowledge, key);
+    return origin && { entry, origin, isNew: !knowledge.hasSeen(origin) };
+  }
+
+  #setOrigin(key: string, origin: Origin): void {
+    this.origins.set(key, origin);
+    this.deletions.forget(key);
+  }
+
+  #nextVersion({ time }: Turn<Change>): number {
+    return (this.version = nextStamp(this.version, time));
+  }
+
+  *#allOrigins(): Iterable<Origin> {
+    yield* this.origins.values();
+    yield* this.deletions.byKey.values();
+    if (this.deletions.ofAll) yield this.deletions.ofAll;
+  }
+}
