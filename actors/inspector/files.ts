@@ -44,7 +44,7 @@ function whereIs(address: string): string | null {
   if (address === '/uplot.js') return uPlotFile('uPlot.iife.min.js');
   if (address === '/uplot.css') return uPlotFile('uPlot.min.css');
   // modules; the pattern allows only names, so that no path leads out of these folders
-  if (/^\/(actors\/inspector\/page|lib)(\/[a-z][a-z-]*)+\.js$/.test(address)) return path.join(compiled, address);
+  if (/^\/(actors\/inspector\/page|lib)(\/[a-z][a-z0-9-]*)+\.js$/.test(address)) return path.join(compiled, address);
   return null;
 }
 
