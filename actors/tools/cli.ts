@@ -88,8 +88,8 @@ function addDemo(cli: Command, done: Done): void {
 
 const memberHelp = `
 Commands on standard input, one a line:
-  send N [--size B] [--order fifo|causal|total|barrier] [--uniform] [--rate R]
-                                multicast N messages of B bytes, R a second
+  send N [--size B] [--order fifo|causal|total|barrier] [--uniform] [--rate R [--batch K]]
+                                multicast N messages of B bytes, R a second, K at a time
   say TEXT                      multicast a text
   ask all|majority|one|N TEXT   ask so many members; each replies with its name and the text
   set KEY VALUE                 set a key of the group's map

@@ -18,6 +18,8 @@ export interface Send {
   readonly uniform: boolean;
   /** Messages a second; undefined means as fast as possible. */
   readonly rate: number | undefined;
+  /** With a rate: so many messages go at a time. */
+  readonly batch: number;
   readonly until: Confirmation;
 }
 
@@ -34,15 +36,18 @@ export interface SendResult {
 /** Messages between two waits for flow control when no rate is given. */
 const burst = 64;
 const sizeDefault = 100;
+/** A slow sending notices `stop` within this time. */
+const pauseMillisMax = 250;
 
-/** Reads `N [--size B] [--order O] [--uniform] [--rate R]`. Throws if it is something else. */
+/** Reads `N [--size B] [--order O] [--uniform] [--rate R [--batch K]]`. Throws if it is something else. */
 export function parseSend(words: readonly string[], until: Confirmation): Send {
-  const usage = 'send N [--size B] [--order fifo|causal|total|barrier] [--uniform] [--rate R]';
+  const usage = 'send N [--size B] [--order fifo|causal|total|barrier] [--uniform] [--rate R [--batch K]]';
   let count: number | undefined;
   let size = sizeDefault;
   let order: Order = until === 'durable' ? 'total' : 'fifo';
   let uniform = false;
   let rate: number | undefined;
+  let batch = 1;
   const numberOf = (word: string | undefined, what: string): number => {
     const value = Number(word);
     if (word === undefined || !Number.isFinite(value) || value < 0)
@@ -54,6 +59,7 @@ export function parseSend(words: readonly string[], until: Confirmation): Send {
     if (word === '--uniform') uniform = true;
     else if (word === '--size') size = numberOf(words[++i], word);
     else if (word === '--rate') rate = numberOf(words[++i], word);
+    else if (word === '--batch') batch = numberOf(words[++i], word);
     else if (word === '--order') {
       const value = words[++i];
       const known = (['fifo', 'causal', 'total', 'barrier'] as const).find((each) => each === value);
@@ -64,7 +70,9 @@ export function parseSend(words: readonly string[], until: Confirmation): Send {
   }
   if (count === undefined) throw new Error(`the number of messages is missing: ${usage}`);
   if (rate === 0) throw new Error(`--rate must be above 0: ${usage}`);
-  return { count, size, order, uniform, rate, until };
+  if (!Number.isInteger(batch) || batch === 0) throw new Error(`--batch must be a whole number above 0: ${usage}`);
+  if (batch > 1 && rate === undefined) throw new Error(`--batch needs --rate: ${usage}`);
+  return { count, size, order, uniform, rate, batch, until };
 }
 
 /**
@@ -72,7 +80,7 @@ export function parseSend(words: readonly string[], until: Confirmation): Send {
  */
 export async function runSend(
   ref: GroupRef<MemberMessage>,
-  { count, size, order, uniform, rate, until }: Send,
+  { count, size, order, uniform, rate, batch, until }: Send,
   stops: Set<() => void>,
 ): Promise<SendResult> {
   let stopped = false;
@@ -98,7 +106,10 @@ export async function runSend(
   let error: Error | undefined;
   try {
     while (sent < count && !stopped) {
-      const due = rate === undefined ? sent + burst : Math.floor(((performance.now() - from) / 1000) * rate) + 1;
+      const due =
+        rate === undefined
+          ? sent + burst
+          : batch * (Math.floor(((performance.now() - from) * rate) / (1000 * batch)) + 1);
       try {
         for (; sent < Math.min(count, due); sent++) {
           last = multicast(ref, load(size, sent), { order, uniform });
@@ -111,7 +122,7 @@ export async function runSend(
         if (!(failure instanceof GroupFull)) throw failure;
       }
       if (rate === undefined) await last?.accepted;
-      else await sleep(Math.max(1, Math.min(20, 1000 / rate)));
+      else if (sent < count) await sleep(pauseUntil(from + (1000 * due) / rate));
     }
   } catch (failure) {
     error = failure instanceof Error ? failure : new Error(String(failure));
@@ -122,6 +133,11 @@ export async function runSend(
   if (error !== undefined && sent === 0) throw error;
   const ms = Math.round(performance.now() - from);
   return { ok: failed === 0 && (sent === count || stopped), sent, stable, failed, ms };
+}
+
+/** How long to sleep for a message that is due at this time. */
+function pauseUntil(time: number): number {
+  return Math.max(1, Math.min(pauseMillisMax, Math.ceil(time - performance.now())));
 }
 
 /** A message of `size` bytes that begins with its number. */
