@@ -42,13 +42,14 @@ const lastOne: Scenario = {
 const founding: Scenario = {
   name: 'founding',
   did: 'six start at the same instant, where there is no domain: they found one; until all are in one view',
-  members: 6,
+  members: 1,
   onHosts: false,
   timesMin: 1,
   silenceMax: 5000,
   foundingsMax: (times) => 1 + times,
-  async play({ ground, names }) {
-    await Promise.all(names.map(ground.kill));
+  async play({ ground }) {
+    const names = ['a', 'b', 'c', 'd', 'e', 'f'];
+    await Promise.all([...ground.members.keys()].map(ground.kill));
     const open = await startGated(ground, names);
     const at = monotonic();
     open();

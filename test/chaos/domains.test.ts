@@ -3,4 +3,4 @@ import { domainScenarios } from './domain-scenarios.js';
 import { pathScenarios } from './path-scenarios.js';
 import { playAll } from './play-all.js';
 
-playAll([...domainScenarios, ...pathScenarios]);
+playAll([...domainScenarios, ...pathScenarios], [['one-way', 'meeting']]);

@@ -1,5 +1,5 @@
 /** Members that are started first, and then join at one moment. */
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Ground } from './ground.js';
@@ -12,8 +12,8 @@ export async function startGated(ground: Ground, names: readonly string[]): Prom
   const { folder } = ground.stage;
   gates += 1;
   const gate = `gate-${gates}`;
-  for (const name of names) ground.start(name, preloading('gate.js', { GATE: path.join(folder, gate) }));
+  const members = names.map((name) => ground.start(name, preloading('gate.js', { GATE: path.join(folder, gate) })));
   const isThere = (file: string) => file.startsWith(`${gate}-`);
   while (readdirSync(folder).filter(isThere).length < names.length) await sleep(20);
-  return () => writeFileSync(path.join(folder, gate), '');
+  return () => members.forEach(({ child }) => child.kill('SIGUSR2'));
 }

@@ -67,7 +67,7 @@ async function playOne(scenario: Scenario, length: Length, tell: (line: string) 
   const stage = openStage(`chaos-${scenario.name}`);
   let row: Row | null = null;
   try {
-    row = await play(stage, scenario, length);
+    [row] = (await play(stage, [scenario], length)) as [Row];
     const { silence, view, violations, memory, growth, deliveries, load } = row;
     tell(
       `${violations.length === 0 ? '✔' : '✘'} ${scenario.name}: ${row.times} times, silence ${inWords(silence)} ms, ` +

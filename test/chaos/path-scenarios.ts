@@ -11,6 +11,7 @@ const jitter: Scenario = {
   members: 4,
   onHosts: true,
   prefix: preloading('switch.js', { DELAY_MAX: '100' }),
+  isSteady: true,
   timesMin: 1,
   silenceMax: 3000,
   async play(stand, round) {

@@ -1,15 +1,24 @@
 /** Plays a scenario so many times, and says what came of it. */
 import { loadavg } from 'node:os';
 import type { Stage } from '../harness/stage.js';
+import { monotonic } from '../harness/waiting.js';
 import { startCluster } from '../nats/server.js';
-import { openGround, type Span } from './ground.js';
+import { openGround } from './ground.js';
 import { openNetwork } from './hosts.js';
-import type { Scenario } from './scenario.js';
+import { byAge } from './network-scenarios.js';
+import type { Outcome, Span } from './outcome.js';
+import type { Scenario, Stand } from './scenario.js';
 
 /** No process may have more, in bytes: some 80 MB are Node.js itself with this library loaded. */
 const memoryMax = 150e6;
 /** Nor may one that lives for long have so much more at its end. */
 const growthMax = 15e6;
+/**
+ * A member spends most of its processor time on waking up. So where a fault lasts for seconds, the short form sends the
+ * same load in batches.
+ */
+const batch = 5;
+const lastingMillis = 3000;
 
 /** A row of the table. */
 export interface Row {
@@ -46,28 +55,65 @@ export interface Length {
 /** As short as may be. */
 export const short: Length = { isLong: false, millis: 0, timesMax: Infinity };
 
-/** Plays it on members and hosts of its own. */
-export async function play(stage: Stage, scenario: Scenario, { isLong, millis, timesMax }: Length): Promise<Row> {
-  const from = performance.now();
-  const names = 'abcdefgh'.slice(0, scenario.members).split('');
-  const network = scenario.onHosts ? openNetwork(stage, [...names, ...(scenario.moreHosts ?? [])]) : null;
-  const servers = await startCluster(stage, scenario.servers ?? 0, network?.hosts);
+/** Scenarios that need the same members and hosts, and are played on them one after the other. */
+export type Series = readonly [Scenario, ...Scenario[]];
+
+/** One scenario's part of a series. */
+interface Act {
+  readonly scenario: Scenario;
+  readonly from: number;
+  readonly to: number;
+  readonly times: number;
+  readonly violations: readonly string[];
+}
+
+/** Plays a series on members and hosts of its own. Traces, memory and foundings are judged for the whole series. */
+export async function play(stage: Stage, series: Series, length: Length): Promise<Row[]> {
+  const [first] = series;
+  const { isLong } = length;
+  const names = 'abcdefgh'.slice(0, first.members).split('');
+  const network = first.onHosts ? openNetwork(stage, [...names, ...(first.moreHosts ?? [])]) : null;
+  const servers = await startCluster(stage, first.servers ?? 0, network?.hosts);
   const ground = await openGround(stage, names, {
-    ...scenario,
+    ...first,
     isLong,
     servers,
     ...(network ? { hosts: network.hosts } : {}),
   });
-  let times = 0;
-  const isEnough = () => times >= timesMax || (times >= scenario.timesMin && performance.now() - from >= millis);
-  while (!isEnough()) {
-    await scenario.play({ ground, names, network, servers, isLong }, times++);
-    ground.reload();
+  const stand: Stand = { ground, names, network, servers, isLong };
+  const acts = [await act(stand, first, length)];
+  for (const scenario of series.slice(1)) {
+    await ground.together(names);
+    // the last victim is the youngest now, and the next is to be another
+    acts.push(await act({ ...stand, names: byAge(stand) }, scenario, length));
   }
-  const { silences, views, violations, memory, growth, deliveries, foundings } = await ground.conclude();
-  const foundingsMax = scenario.foundingsMax?.(times) ?? 1;
+  const outcome = await ground.conclude();
+  const foundingsMax = Math.max(...acts.map(({ scenario, times }) => scenario.foundingsMax?.(times) ?? 1));
+  return acts.map((each) => rowOf(each, outcome, foundingsMax));
+}
+
+async function act(stand: Stand, scenario: Scenario, { isLong, millis, timesMax }: Length): Promise<Act> {
+  const from = monotonic();
+  const isSteady = isLong || (scenario.isSteady ?? scenario.silenceMax < lastingMillis);
+  await stand.ground.begin(isSteady ? 1 : batch);
+  let times = 0;
+  const isEnough = () => times >= timesMax || (times >= scenario.timesMin && monotonic() - from >= millis);
+  while (!isEnough()) {
+    await scenario.play(stand, times++).catch((cause: unknown) => {
+      throw new Error(`round ${times} of ${scenario.name}: ${String(cause)}`, { cause });
+    });
+    stand.ground.reload();
+  }
+  return { scenario, from, to: monotonic(), times, violations: await stand.ground.rest() };
+}
+
+function rowOf({ scenario, from, to, times, violations }: Act, outcome: Outcome, foundingsMax: number): Row {
+  const { memory, growth, deliveries, foundings } = outcome;
+  const isOwn = (span: Span) => span.from >= from && span.from <= to;
+  const [silences, views] = [outcome.silences.filter(isOwn), outcome.views.filter(isOwn)];
   const wrong = [
     ...violations,
+    ...outcome.violations,
     ...tooLong('silent', silences, scenario.silenceMax),
     ...(scenario.viewMax === undefined ? [] : tooLong('without a view', views, scenario.viewMax)),
     ...(memory <= memoryMax ? [] : [`a process has ${inMB(memory)}, more than ${inMB(memoryMax)}`]),

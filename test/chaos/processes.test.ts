@@ -2,4 +2,7 @@
 import { processScenarios } from './process-scenarios.js';
 import { playAll } from './play-all.js';
 
-playAll(processScenarios);
+playAll(processScenarios, [
+  ['paused', 'kill', 'restart', 'terminated', 'stopped'],
+  ['busy', 'joiner-dies', 'throttled'],
+]);

@@ -28,6 +28,8 @@ export interface Scenario {
   readonly whyNot?: () => string | null;
   /** How often it is done in the test command, and at length at least. */
   readonly timesMin: number;
+  /** True if the fault hits single packets, so that even the short form must send each multicast by itself. */
+  readonly isSteady?: true;
   /** How many parts of the time it gets at length; default 1. */
   readonly share?: number;
   /** No survivor may be without deliveries for longer, in milliseconds. */

@@ -2,7 +2,7 @@
  * For how long the machine let processes wait: what members are late by through no fault of theirs. Told by the kernel for each
  * process (Linux: how long it was ready to run and no processor was free), and by a timer of this process that is overdue.
  */
-import { readFileSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import { monotonic } from '../harness/waiting.js';
 
 /** How often it is looked, in milliseconds. */
@@ -26,7 +26,12 @@ interface Sample {
 /** Begins to watch. */
 export function watchStalls(): Stalls {
   const series = new Map<number, Sample[]>();
-  const living = new Set<number>();
+  /** The kernel's file of each, kept open. */
+  const living = new Map<number, number>();
+  const forget = (file: number, pid: number) => {
+    closeSync(file);
+    living.delete(pid);
+  };
   const own: Sample[] = [];
   let overdue = 0;
   let due = monotonic() + step;
@@ -35,9 +40,9 @@ export function watchStalls(): Stalls {
     overdue += Math.max(0, now - due);
     due = now + step;
     own.push({ at: now, waited: overdue });
-    for (const pid of living) {
-      const waited = waitedBy(pid);
-      if (waited === null) living.delete(pid);
+    for (const [pid, file] of living) {
+      const waited = waitedIn(file);
+      if (waited === null) forget(file, pid);
       else series.get(pid)?.push({ at: now, waited });
     }
   };
@@ -45,7 +50,8 @@ export function watchStalls(): Stalls {
   return {
     watch(pid) {
       series.set(pid, []);
-      living.add(pid);
+      const file = `/proc/${pid}/schedstat`;
+      if (existsSync(file)) living.set(pid, openSync(file, 'r'));
     },
     longest(pids, from, to) {
       // to the looks around these times, where there are such
@@ -56,14 +62,19 @@ export function watchStalls(): Stalls {
       };
       return Math.max(0, ...[own, ...pids.map((pid) => series.get(pid) ?? [])].map(within));
     },
-    end: () => clearInterval(timer),
+    end() {
+      clearInterval(timer);
+      living.forEach(forget);
+    },
   };
 }
 
-/** In milliseconds; null where it is not told, or no longer. */
-function waitedBy(pid: number): number | null {
+const line = Buffer.alloc(80);
+
+/** In milliseconds; null once the process has ended. */
+function waitedIn(file: number): number | null {
   try {
-    return Number(readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ')[1]) / 1e6;
+    return Number(line.toString('latin1', 0, readSync(file, line, 0, line.length, 0)).split(' ')[1]) / 1e6;
   } catch {
     return null;
   }

@@ -53,6 +53,7 @@ const reset: Scenario = {
   members: 4,
   onHosts: true,
   over: 'tcp',
+  isSteady: true,
   timesMin: 1,
   silenceMax: 4000,
   async play(stand, round) {
