@@ -10,7 +10,7 @@ import { run } from '../harness/commands.js';
 import { natsFlags, type NatsServer } from '../nats/server.js';
 import { measure, type Episode, type Interval, type Missed, type Outcome } from './outcome.js';
 import { watchStalls } from './stalls.js';
-import { quickCli, type Stage } from '../harness/stage.js';
+import { cli, type Stage } from '../harness/stage.js';
 import { freshDomain, monotonic } from '../harness/waiting.js';
 
 /** Multicasts a second of each member, half of them in total order and half in fifo. */
@@ -205,7 +205,7 @@ async function endAndCheck(stage: Stage, living: readonly MemberProcess[]): Prom
   if (codes.some((code) => code !== 0)) violations.push(`exit status ${codes.join(', ')}`);
   const paths = stage.traces();
   const expected = 'VIEW-AGREE,VSYNC,FIFO,TOTAL';
-  const args = [quickCli, 'check', '--expect', expected, ...paths];
+  const args = [cli, 'check', '--expect', expected, ...paths];
   const checked = await run(process.execPath, args, { millisMax: checkMillisMax });
   if (checked.code !== 0) violations.push(`${checked.stdout}${checked.stderr}`.trim());
   return violations;

@@ -5,5 +5,5 @@ import { fileURLToPath } from 'node:url';
 export function preloading(module: string, variables: Readonly<Record<string, string>>): readonly string[] {
   const url = new URL(module, import.meta.url);
   const all = Object.entries(variables).map(([name, value]) => `${name}=${value}`);
-  return ['env', `NODE_OPTIONS=--import=${fileURLToPath(url)}`, ...all];
+  return ['env', `NODE_OPTIONS=${process.env['NODE_OPTIONS'] ?? ''} --import=${fileURLToPath(url)}`, ...all];
 }

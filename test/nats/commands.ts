@@ -5,7 +5,7 @@ import test from 'ava';
 import { run, runCli } from '../harness/commands.js';
 import { startEventProcess } from '../harness/event-process.js';
 import { isActive, startMember } from '../harness/member-process.js';
-import { quickCli, root, stageOf } from '../harness/stage.js';
+import { cli, root, stageOf } from '../harness/stage.js';
 import { freeAddress, natsFlags, startNats } from './server.js';
 
 test.serial('members with group keys share a state, watch sees them, and a wrong password ends a member', async (t) => {
@@ -20,7 +20,7 @@ test.serial('members with group keys share a state, watch sees them, and a wrong
   await b.event(isActive, 'state');
   t.like(await b.run('get tea'), { value: 'green' });
   const args = [
-    quickCli,
+    cli,
     'watch',
     '--domain',
     domain,

@@ -172,9 +172,11 @@ test.serial('a member survives bad commands, messages that are too large and gar
   const a = startMember(stage, 'a', domain);
   const b = startMember(stage, 'b', domain);
   await Promise.all([a.view(['a', 'b']), b.view(['a', 'b'])]);
-  for (const line of ['frobnicate', 'send', 'send 5 --order sideways', 'slow fast', 'set x']) {
+  for (const line of ['frobnicate', 'send', 'send 5 --order sideways', 'send 5 --batch 2', 'slow fast', 'set x']) {
     t.false((await a.run(line))['ok'], line);
   }
+  // one at a time would take hours
+  t.like(await a.run('send 5 --rate 0.001 --batch 5'), { ok: true, stable: 5 });
   const large = await a.run(`send 1 --size ${17 * 1024 * 1024}`);
   t.false(large['ok']);
   t.regex(large['error'] as string, /limit/);
