@@ -49,6 +49,8 @@ export const flushRepeatEveryWay = 8 * flushRepeat;
 export const crowdGroups = 32;
 /** The time that busy nodes need to answer for {@link crowdGroups} groups. */
 export const crowdMillis = 16;
+/** In a large view, repetitions wait this much longer for each further member. */
+export const memberMillis = 5;
 /** The longest time between two repetitions of a flush message. */
 export const flushRepeatMax = 400;
 /** After this many unanswered requests for a gap, requests and answers go by other ways in turn. */
@@ -197,6 +199,8 @@ export const queueRoundTrips = 50;
 
 /** Nodes of a domain. Every node hears the heartbeats of every other, so more nodes would spend their time on that. */
 export const nodesMax = 1024;
+/** Above this many nodes a domain is large. Its nodes then put off what each would otherwise do at once for all others. */
+export const smallDomainMax = 16;
 /** Groups of a domain. */
 export const groupsMax = 65_536;
 /** Joins in one decree: each joiner is sent the whole state at once. */

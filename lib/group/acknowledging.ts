@@ -19,7 +19,7 @@ import { acknowledgeWithData } from './transmit.js';
 import { acknowledgedAfter } from './window.js';
 import { Writer } from '../wire/bytes.js';
 import { hasSyncedLess } from '../durable/confirming.js';
-import { crowdDelay } from './crowding.js';
+import { crowdDelay, ackStretch } from './crowding.js';
 
 const scratch = new Writer();
 
@@ -79,7 +79,8 @@ export function acknowledge(node: Node, group: Group, state: ViewState): void {
   } else {
     if (state.ackAt === Infinity) state.owesSince = node.now;
     const last = Math.max(state.receivedAt, state.owesSince);
-    state.ackAt = Math.min(last + ackDelay, state.owesSince + ackDelayMax);
+    const stretch = ackStretch(state.view);
+    state.ackAt = Math.min(last + stretch * ackDelay, state.owesSince + stretch * ackDelayMax);
   }
 }
 
@@ -122,7 +123,8 @@ export function remind(node: Node, group: Group, state: ViewState): void {
   } else if (state.repeatAt === Infinity) {
     // a sender does not wait for a round trip: only its reminder shows that its last frame is lost
     const isSender = state.stability.stable(state.rank) < state.stability.received(state.rank, state.rank);
-    state.repeatAt = node.now + state.repeatDelay + crowdDelay(node) + (isSender ? 0 : node.distances.longest);
+    state.repeatAt =
+      node.now + state.repeatDelay + crowdDelay(node, state.view) + (isSender ? 0 : node.distances.longest);
   } else if (node.now >= state.repeatAt) {
     for (const rank of behind) measureAgain(node.distances, must(state.view.members[rank], 'member').node);
     sendRow(node, group, state, behind);
@@ -131,6 +133,6 @@ export function remind(node: Node, group: Group, state: ViewState): void {
       for (const rank of behind) sendRowTo(node, group, state, rank, inVainFlag);
     }
     state.repeatDelay = Math.min(state.repeatDelay * 2, repeatDelayMax);
-    state.repeatAt = node.now + state.repeatDelay + crowdDelay(node) + node.distances.longest / 2;
+    state.repeatAt = node.now + state.repeatDelay + crowdDelay(node, state.view) + node.distances.longest / 2;
   }
 }

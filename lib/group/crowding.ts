@@ -1,12 +1,22 @@
 /**
- * Crowding: when thousands of groups have work at once, answers take longer than repetitions would wait. The
- * repetitions would then be most of the work. So they wait for the time that the other nodes need for the crowd.
+ * Crowding: when thousands of groups or a hundred members have work at once, answers take longer than repetitions would
+ * wait. The repetitions would then be most of the work. So they wait for the time that the nodes need for the crowd.
  */
 import type { Millis } from '../ids.js';
-import { crowdGroups, crowdMillis } from '../limits.js';
+import { crowdGroups, crowdMillis, memberMillis, smallDomainMax } from '../limits.js';
 import type { Node } from '../state/node.js';
+import type { View } from '../state/view.js';
 
-/** How much longer a repetition waits now; 0 while few groups have work. */
-export function crowdDelay({ dirty, timed }: Node): Millis {
-  return Math.floor((dirty.size + timed.size) / crowdGroups) * crowdMillis;
+/** How much longer a repetition in this view waits now; 0 if the view is small and few groups have work. */
+export function crowdDelay({ dirty, timed }: Node, { members }: View): Millis {
+  const forGroups = Math.floor((dirty.size + timed.size) / crowdGroups) * crowdMillis;
+  return forGroups + Math.max(0, members.length - smallDomainMax) * memberMillis;
+}
+
+/**
+ * How many times as long a member collects before it acknowledges. Each row goes to all, so a member of a large view
+ * then reads no more rows a second than one of a small view. A window that fills is still acknowledged at once.
+ */
+export function ackStretch({ members }: View): number {
+  return Math.max(1, members.length / smallDomainMax);
 }

@@ -94,7 +94,7 @@ export function stir(node: Node, group: Group): void {
 export function continueFlush(node: Node, group: Group): void {
   const { flush } = group;
   if (!flush || node.now < flush.repeatAt) return;
-  flush.repeatAt = node.now + flush.repeatDelay + crowdDelay(node);
+  flush.repeatAt = node.now + flush.repeatDelay + crowdDelay(node, flush.target);
   flush.repeatDelay = Math.min(flush.repeatDelay * 2, flushRepeatMax);
   if (flush.cut && !holdsCut(group)) fetch(node, group);
   else if (flush.cut) sayHaveAll(node, group);
@@ -264,7 +264,7 @@ function onCut(node: Node, group: Group, source: NodeId, message: FlushMessage &
   stir(node, group);
   flush.cut = message;
   flush.repeatDelay = flushRepeat;
-  flush.repeatAt = node.now + flushRepeat + crowdDelay(node);
+  flush.repeatAt = node.now + flushRepeat + crowdDelay(node, flush.target);
   current.streams.forEach((stream, rank) => {
     stream.known = Math.max(stream.known, must(message.cut[rank], 'cut'));
   });

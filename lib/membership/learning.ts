@@ -14,7 +14,7 @@ import { heartbeatOf } from './heartbeat.js';
 import { noteExclusions } from './probation.js';
 import { reconsider } from './requesting.js';
 import { seasonedFrom } from './strength.js';
-import { nodeOf } from './state.js';
+import { nodeOf, isLarge } from './state.js';
 import type { Decree, DomainState, NodeInfo } from './state.js';
 import { keepsLedger } from './restart/marks.js';
 import { tether } from './tether.js';
@@ -89,7 +89,8 @@ function moveTo(m: Membership, state: DomainState, watched: readonly NodeInfo[],
   m.quietUntil = now;
   m.attempts = 0;
   m.behindSince = null;
-  m.news = true;
+  // in a large domain only newcomers show a new state at once, and the others with their next heartbeat
+  m.news ||= !isLarge(state) || watched.some(({ id }) => id === m.id);
   for (const node of watched) {
     if (node.id === m.id) continue;
     const peer = peerOf(m, node, now);

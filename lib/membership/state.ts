@@ -5,6 +5,7 @@
  * group's views off the decrees, so the data plane never has to agree on membership, only on the cut.
  */
 import type { DecreeNumber, DomainId, GroupId, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
+import { smallDomainMax } from '../limits.js';
 
 /** A node as the domain knows it. `address` is where its transport takes unicast datagrams and streams. */
 export interface NodeInfo {
@@ -163,7 +164,18 @@ export function nodeOf(state: DomainState, id: NodeId): NodeInfo | undefined {
 
 /** The node of this incarnation, if the state has it. */
 export function nodeByIncarnation(state: DomainState, incarnation: Incarnation): NodeInfo | undefined {
-  return state.nodes.find((node) => node.incarnation === incarnation);
+  const { nodes } = state;
+  if (!isLarge(state)) return nodes.find((node) => node.incarnation === incarnation);
+  if (!indexes.has(nodes)) indexes.set(nodes, new Map(nodes.map((node) => [node.incarnation, node])));
+  return indexes.get(nodes)?.get(incarnation);
+}
+
+/** The nodes of large states by incarnation: each heartbeat looks one up. */
+const indexes = new WeakMap<DomainState['nodes'], ReadonlyMap<Incarnation, NodeInfo>>();
+
+/** True if the domain has so many nodes that a packet from each to all is a burden. */
+export function isLarge({ nodes }: DomainState): boolean {
+  return nodes.length > smallDomainMax;
 }
 
 /** The node's place by age, 0 for the oldest; -1 if the state does not have it. */

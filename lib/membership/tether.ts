@@ -29,6 +29,8 @@ import type { DomainState, NodeInfo } from './state.js';
 const meshMax = 16;
 /** In a larger domain, each node opens tethers to this many older ones, and as many younger ones open tethers to it. */
 const neighbours = 3;
+/** The proposer and the node that would take over from it. */
+const heads = 2;
 /**
  * How often a node probes an address whose tether broke, until it hears the other node again. One probe is not enough:
  * a system that ends a process closes one socket after the other, often the listening one last. In a third of all kills
@@ -112,11 +114,24 @@ export function probeDue(m: Membership, now: Millis, out: Outputs): void {
   }
 }
 
+/**
+ * In a large domain: when a node first probes another, by the ranks of both. If all probed all at once, a hundred nodes
+ * would open ten thousand connections. Neighbours notice a crash, the oldest acts on it, and most nodes have to notice
+ * the crash of the oldest. So these pairs come at once, and the others one by one.
+ */
+function firstReachAt({ options }: Membership, own: number, other: number, { watchedAt }: Peer): Millis {
+  const distance = Math.abs(own - other);
+  return Math.min(own, other) < heads || distance <= neighbours ? -Infinity : watchedAt + distance * options.timeout;
+}
+
 /** Probes nodes of which this one does not know whether it can connect to them. */
 function reachDue(m: Membership, { nodes }: DomainState, now: Millis, out: Outputs): void {
-  const unknown = nodes.flatMap(({ id, incarnation }) => {
-    const peer = id === m.id ? undefined : m.peers.get(incarnation);
-    return peer === undefined || peer.reached ? [] : [peer];
+  const unknown: Peer[] = [];
+  const own = nodes.findIndex(({ id }) => id === m.id);
+  nodes.forEach(({ incarnation }, rank) => {
+    const peer = rank === own ? undefined : m.peers.get(incarnation);
+    if (peer === undefined || peer.reached) return;
+    if (nodes.length <= meshMax || firstReachAt(m, own, rank, peer) <= now) unknown.push(peer);
   });
   let free = reachesMax - unknown.filter(({ reachAt }) => reachAt === Infinity).length;
   for (const peer of unknown) {
