@@ -12,7 +12,7 @@ import type { DomainId, Incarnation, Millis } from '../ids.js';
 import { end, log, multicast, unicast, wake } from './control.js';
 import type { Membership, Outputs, Sender, Sighting } from './control.js';
 import { believedProposer } from './judging.js';
-import { helloPaddingBytes, nodesMax, sightingsMax } from '../limits.js';
+import { helloPaddingBytes, nodesMax, sightingsMax, smallDomainMax } from '../limits.js';
 import { messageBytes } from './messages.js';
 import type { ControlMessageOf } from './messages.js';
 import { isStronger, readSeasoning, strengthOf, winsOver, readKeeping } from './strength.js';
@@ -28,6 +28,11 @@ const padding = new Uint8Array(helloPaddingBytes);
 export function sayHello(m: Membership, now: Millis, out: Outputs): void {
   const { name, address, challenge } = m.options;
   multicast(m, { kind: 'hello', name, address, padding: challenge === null ? nothing : padding }, now, out);
+}
+
+/** True if this node has heard many others that are in no domain. Each hello then costs all of them time. */
+export function isThronged({ peers }: Membership): boolean {
+  return peers.size > smallDomainMax && [...peers.values()].filter(({ tag }) => tag === 0).length > smallDomainMax;
 }
 
 /** The strongest domain whose proposer is known. */

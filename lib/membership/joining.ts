@@ -8,17 +8,17 @@ import type { Found } from './found.js';
 import type { Millis } from '../ids.js';
 import { end, jittered, log, unicast, wake, domainTag } from './control.js';
 import type { Membership, Outputs, Phase, Sighting } from './control.js';
-import { sayHello } from './discovery.js';
+import { sayHello, isThronged } from './discovery.js';
 import { rulesOf } from './founding.js';
 import { createLedger } from './restart/ledger.js';
-import { datagramsInVain, heartbeatsHeardFor, joiningToldAfter, smallDomainMax } from '../limits.js';
+import { datagramsInVain, heartbeatsHeardFor, joiningToldAfter } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
 import { membersHeard } from './probation.js';
 import { versionMax } from './protocol.js';
 import { nodeOf, isInGroup, type DomainState } from './state.js';
 import { takeLegacy } from './restart/legacy.js';
 
-/** Among many other nodes, only one in so many offers goes by every way. */
+/** In a throng, only one in so many offers goes by every way and comes with a hello. */
 const crowdedOffers = 16;
 
 type Joining = Phase & { readonly kind: 'joining' };
@@ -39,9 +39,10 @@ export function join(m: Membership, phase: Joining, now: Millis, out: Outputs): 
   if (now >= phase.offerAt) {
     if (phase.offers === 0) m.offeredAt = now;
     phase.offers += 1;
-    const crowding = m.peers.size > 2 * smallDomainMax ? crowdedOffers : 1;
+    const crowding = isThronged(m) ? crowdedOffers : 1;
     // a hello now and then: the answers name the current proposer
-    if (phase.offers % 4 === 0) sayHello(m, now, out);
+    if (phase.offers % 4 === 0 && (phase.offers % crowding === 0 || phase.contact.found === 'nobody'))
+      sayHello(m, now, out);
     if (sighting.contact !== null) {
       // among many seekers an offer waits for its turn, and each one by every way would wake all of them
       const isAgain = phase.offers > datagramsInVain && phase.offers % crowding === 0;

@@ -125,7 +125,7 @@ export function judge(m: Membership, now: Millis, out: Outputs): void {
  */
 function isDeaf(m: Membership, state: DomainState, node: NodeInfo): boolean {
   const report = m.reports.get(node.id);
-  if (report === undefined || node.id === m.id) return false;
+  if (report === undefined || node.id === m.id || 2 * report.size < state.nodes.length) return false;
   const long = signalsOf(m, node).reportedAt - m.options.timeout;
   return !isQuorum(state.nodes, (other) => (report.get(other) ?? Infinity) > long);
 }
@@ -183,14 +183,15 @@ export function takeReport(m: Membership, reporter: NodeInfo, suspected: readonl
   }
   if (suspected.includes(m.options.incarnation)) noteDoubt(m, now);
   const report = new Map<NodeId, Millis>();
+  const news: NodeInfo[] = [];
   for (const incarnation of suspected) {
     const node = nodeByIncarnation(m.state, incarnation);
     if (node === undefined || node.id === reporter.id || isPremature(m, reporter, node, now)) continue;
     report.set(node.id, before?.get(node.id) ?? now);
+    if (report.get(node.id) === now) news.push(node);
   }
   m.reports.set(reporter.id, report);
   signalsOf(m, reporter).reportedAt = now;
-  const news = m.state.nodes.filter((node) => report.get(node.id) === now);
   for (const node of news) if (node.id !== m.id && !m.suspects.has(node.id)) lookAt(m, node, now);
   return news.length > 0;
 }
@@ -207,13 +208,17 @@ function isPremature(m: Membership, reporter: NodeInfo, suspected: NodeInfo, now
  * fault and to exclude this one.
  */
 export function mayPropose(m: Membership, state: DomainState, now: Millis): boolean {
+  if (state.nodes.find((node) => node.id === m.id || isFit(m, state, node))?.id !== m.id) return false;
   return state.nodes.slice(0, ageRank(state, m.id)).every((older) => {
     if (isDeaf(m, state, older)) return true;
-    if (!m.suspects.has(older.id)) return false;
     const heard = heardBy(m, state, older.id);
     if (2 * (reportersOf(m, heard, older.id) + 1) > heard.length) return true;
     return now - silentSince(signalsOf(m, older)) >= 6 * m.options.timeout;
   });
+}
+
+function isFit(m: Membership, state: DomainState, node: NodeInfo): boolean {
+  return !m.suspects.has(node.id) && !isDeaf(m, state, node);
 }
 
 /** True if there is more evidence than silence that a node has crashed. */

@@ -36,7 +36,7 @@ export function propose(m: Membership, now: Millis, out: Outputs): void {
     const number = m.state.number;
     if (m.instance.proposer.kind !== 'idle') repeat(m, m.state, now, out);
     else if (now < m.quietUntil) wake(m, m.quietUntil);
-    else if (isQuorate(m) && mayPropose(m, m.state, now)) begin(m, m.state, now, out);
+    else if (mayPropose(m, m.state, now) && isQuorate(m)) begin(m, m.state, now, out);
     if (m.state.number === number) return;
   }
 }

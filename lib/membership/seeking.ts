@@ -5,7 +5,7 @@
 import type { Millis } from '../ids.js';
 import { jittered, wake } from './control.js';
 import type { Membership, Outputs, Phase } from './control.js';
-import { bestSighting, sayHello } from './discovery.js';
+import { bestSighting, sayHello, isThronged } from './discovery.js';
 import { discoveryOf, foundDomain, isSomebodyThere } from './founding.js';
 import { join } from './joining.js';
 
@@ -41,9 +41,13 @@ export function seek(m: Membership, phase: Phase & { kind: 'seeking' }, now: Mil
     return;
   }
   if (now >= phase.helloAt) {
-    // looks before it says hello: a process that has not read the last hello by now stands still
-    out.push({ kind: 'look' });
-    sayHello(m, now, out);
+    // in a throng only the eldest speaks: otherwise some process always has a hello to read, and nobody founds (J3)
+    const listens = elderUntil > now + 3 * heartbeat && m.sightings.size === 0 && isThronged(m);
+    if (!listens) {
+      // looks before it says hello: a process that has not read the last hello by now stands still
+      out.push({ kind: 'look' });
+      sayHello(m, now, out);
+    }
     phase.helloAt = now + jittered(m, m.options.heartbeat / 2);
   }
   const mayFoundAt = Math.max(foundAt, elderUntil);
