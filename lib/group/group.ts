@@ -93,6 +93,7 @@ export function takeMulticast(node: Node, group: Group, event: NodeEvent & { kin
     payload = withHead(head, payload);
     beginAsk(node, group, message, ask);
   } else if (request) payload = admitRequest(group, request, payload);
+  if (group.queue.length === 0) node.queueing.add(group);
   group.queue.push({
     message,
     order,

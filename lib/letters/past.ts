@@ -23,12 +23,25 @@ export function contextFor(node: Node, letters: Letters): Context {
     letters.told.set(group, past);
     groups.push({ group, view: past.view, entries: changed });
   };
-  for (const { id, current } of node.groups.values()) {
-    // few of many groups have moved since the last letter
+  for (const { id, current } of takeUntold(node, letters)) {
     if (current && !isTold(letters.told.get(id), current)) add(id, pastIn(current));
   }
   for (const [id, past] of node.pasts) if (!node.groupsById.get(id)?.current) add(id, past);
   return { state: node.domain?.number ?? 0, groups };
+}
+
+/** The groups that may have moved since the last letter to a node. They are few, even if this node has thousands. */
+function takeUntold(node: Node, letters: Letters): Iterable<Group> {
+  if (node.groups.size <= 1) return node.groups.values();
+  const moved = [...node.moved, ...node.dirty];
+  node.moved.clear();
+  for (const { letters: each } of node.links.values()) {
+    for (const { name } of moved) each.untold?.add(name);
+    if (each.untold && each.untold.size > node.groups.size) each.untold = null;
+  }
+  const { untold } = letters;
+  letters.untold = new Set();
+  return untold ? [...untold].flatMap((name) => node.groups.get(name) ?? []) : node.groups.values();
 }
 
 function isTold(told: Past | undefined, state: ViewState): boolean {

@@ -61,7 +61,8 @@ export function postLetter(node: Node, to: NodeId, letter: Letter, payload: Uint
   const link = node.membership.phase.kind === 'member' ? linkTo(node, to) : undefined;
   if (!link || link.letters.heldBytes > lettersHeldBytesMax) return false;
   const after: { group: Group; message: number }[] = [];
-  for (const group of node.groups.values()) {
+  for (const group of node.queueing) {
+    if (group.queue.length === 0) node.queueing.delete(group);
     if (group.lastOrdered <= group.acceptedMessage) continue;
     after.push({ group, message: group.lastOrdered });
     if (node.options.trace) traceQueued(node, group);

@@ -41,6 +41,8 @@ export interface Letters {
   piecesBytes: number;
   /** What the letters so far have told of this node's past. */
   readonly told: Map<GroupId, Past>;
+  /** The groups that may have moved since the last letter, by name; null: all. */
+  untold: Set<string> | null;
   /** Letters that this node has taken in to be sent, and letters that it has handed out, for the trace. */
   sent: number;
   read: number;
@@ -56,6 +58,7 @@ export function createLetters(): Letters {
     pieces: [],
     piecesBytes: 0,
     told: new Map(),
+    untold: null,
     sent: 0,
     read: 0,
   };

@@ -87,6 +87,8 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     dirty: new Set(),
     timed: new Set(),
     donors: new Set(),
+    moved: new Set(),
+    queueing: new Set(),
     waits: { noted: new Map(), noteAt: now, turn: 0 },
     bequeathing: new Map(),
     leavingDomain: 'no',

@@ -41,6 +41,7 @@ function serveAll(node: Node): ReadonlySet<Group> {
       if (group.ended) keepPast(node, group);
       if (groupDue(group) === Infinity) node.timed.delete(group);
       else node.timed.add(group);
+      node.moved.add(group);
       served.add(group);
       if (node.dirty.size === 0) wakeNext(node);
     }
@@ -61,6 +62,8 @@ export function retire(node: Node, group: Group): void {
   node.lastMessages.set(group.name, group.lastMessage);
   node.timed.delete(group);
   node.donors.delete(group);
+  node.moved.delete(group);
+  node.queueing.delete(group);
   node.bequeathing.delete(group);
   if (node.groupsById.get(group.id) === group) node.groupsById.delete(group.id);
   if (node.groups.get(group.name) === group) node.groups.delete(group.name);

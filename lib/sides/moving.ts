@@ -53,6 +53,7 @@ export function moveGroups(from: Node, to: Node): void {
     });
     forgetTheOthers(group, group.id === 0 ? 0 : (from.domain?.number ?? 0));
     to.groups.set(name, group);
+    to.queueing.add(group);
     to.dirty.add(group);
   }
   carryOut(from);

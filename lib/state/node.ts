@@ -74,6 +74,9 @@ export interface Node {
   readonly timed: Set<Group>;
   /** Groups whose member here gives its state to a joiner. */
   readonly donors: Set<Group>;
+  /** Groups that had work since the last letter, and groups whose queues may hold multicasts. Letters look at no others. */
+  readonly moved: Set<Group>;
+  readonly queueing: Set<Group>;
   /** What this node waits for, and since when: see looking/explain.ts. `noted` is by group, then by thing. */
   readonly waits: { noted: ReadonlyMap<string, ReadonlyMap<string, Millis>>; noteAt: Millis; turn: number };
   /** Groups that this node is about to leave as their last member, and since when it has waited for heirs. */

@@ -29,6 +29,8 @@ const ignored: ReadonlySet<string> = new Set([
     'packers',
     'capacity',
   ],
+  // they only say where to look
+  ...['moved', 'queueing', 'untold'],
   // what people are told
   'waits',
   // counters
