@@ -33,6 +33,7 @@ const commands: Readonly<Record<string, Entry>> = {
   },
   changes: { what: 'time for a view to change', load: () => import('./changes/command.js') },
   far: { what: 'a group across sites that are far apart', load: () => import('./far/command.js') },
+  scale: { what: 'thousands of groups, and a hundred members', load: () => import('./scale/command.js') },
   idle: { what: 'cost of nodes while nothing is sent', load: () => import('./idle/command.js') },
 };
 

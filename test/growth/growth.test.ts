@@ -1,11 +1,11 @@
 /** The fit, and that what is counted is plausible in small groups. */
 import test from 'ava';
 import { defaults } from '../../lib/state/options.js';
-import { exponentOf } from './fit.js';
+import { exponentOf } from '../../bench/fit.js';
 import { measure } from './measure.js';
 
 const sizes = [2, 4, 8, 16];
-const power = (exponent: number) => sizes.map((members) => ({ members, count: 7 * members ** exponent }));
+const power = (exponent: number) => sizes.map((members) => ({ size: members, count: 7 * members ** exponent }));
 
 test('an exact power law has its exponent', (t) => {
   for (const exponent of [-1, 0, 0.5, 1, 2]) {
@@ -15,18 +15,18 @@ test('an exact power law has its exponent', (t) => {
 });
 
 test('a sum of powers lies between them, near the greater one in large groups', (t) => {
-  const points = [256, 512, 1024].map((members) => ({ members, count: 3 * members + members ** 2 }));
+  const points = [256, 512, 1024].map((members) => ({ size: members, count: 3 * members + members ** 2 }));
   const found = exponentOf(points);
   t.true(found > 1.97 && found < 2, `${found}`);
 });
 
 test('what no power law has gives no exponent', (t) => {
   t.is(exponentOf([]), NaN);
-  t.is(exponentOf([{ members: 4, count: 1 }]), NaN);
+  t.is(exponentOf([{ size: 4, count: 1 }]), NaN);
   t.is(
     exponentOf([
-      { members: 2, count: 0 },
-      { members: 4, count: 5 },
+      { size: 2, count: 0 },
+      { size: 4, count: 5 },
     ]),
     NaN,
   );
@@ -51,6 +51,6 @@ test('two, four and eight members: what is counted is what a group of that size 
       packets.toSorted((a, b) => a - b),
       `a ${change} costs more in a larger group`,
     );
-    t.true(exponentOf(all.map(({ members, counts }) => ({ members, count: counts[change].packets }))) > 0);
+    t.true(exponentOf(all.map(({ members, counts }) => ({ size: members, count: counts[change].packets }))) > 0);
   }
 });

@@ -1,67 +1,92 @@
 /**
- * `npm run growth`: how packets, bytes and steps grow with the number of members, counted in the simulator.
+ * `npm run growth`: how packets, bytes and steps grow with the number of members, groups and nodes, counted in the simulator.
  *
  * Exit status: 0, 2 for a command line that makes no sense.
  */
 import { jsonHelp, readArgs } from '../../bench/options.js';
 import { openOutput, type Output } from '../../bench/output.js';
-import { exponentOf } from './fit.js';
-import { type Counts, type Growth, type Situation, measure, situations } from './measure.js';
+import { exponentOf } from '../../bench/fit.js';
+import { formatTable } from '../../bench/table.js';
+import { countGroups } from './groups.js';
+import { measure } from './measure.js';
+import { countNodes } from './nodes.js';
 
 const usage = `npm run growth -- [options]
-  --quick                up to 32 members only
+  --quick                up to 32 members, 1,000 groups and 100 nodes only
 ${jsonHelp}
   --help`;
 
-const sizes = [2, 4, 8, 16, 32, 64];
-const quickSizes = sizes.filter((members) => members <= 32);
-/** Exponents are those of the larger groups: what does not depend on the size hides the others in a small one. */
-const fittedFrom = 8;
+/** Counts by situation, then by what is counted. */
+type Figures = Readonly<Record<string, object>>;
 
-const titles: Readonly<Record<Situation, string>> = {
-  one: 'one member sends, per multicast',
-  all: 'all members send, per multicast',
-  join: 'a node joins, per view change',
-  leave: 'a node leaves, per view change',
-  crash: 'a node crashes, per view change',
-  idle: 'idle, per second',
-};
-const measures = ['packets', 'bytes', 'steps'] as const;
-
-/** The exponent of each count in each situation. */
-type Exponents = Readonly<Record<Situation, Counts>>;
-
-function exponentsOf(all: readonly Growth[]): Exponents {
-  const fitted = all.filter(({ members }) => members >= fittedFrom);
-  const fit = (situation: Situation, what: keyof Counts) =>
-    exponentOf(fitted.map(({ members, counts }) => ({ members, count: counts[situation][what] })));
-  const counts = (situation: Situation): Counts => ({
-    packets: fit(situation, 'packets'),
-    bytes: fit(situation, 'bytes'),
-    steps: fit(situation, 'steps'),
-  });
-  return Object.fromEntries(situations.map((situation) => [situation, counts(situation)])) as Exponents;
+/** One direction in which a domain grows. */
+interface Axis {
+  readonly sizes: readonly number[];
+  readonly quickMax: number;
+  /** Exponents are those of the larger sizes: what does not depend on the size hides the rest in a small one. */
+  readonly fittedFrom: number;
+  readonly count: (size: number) => Figures;
 }
 
-function tableOf(all: readonly Growth[], exponents: Exponents): string {
-  const rows = situations.flatMap((situation) => [
-    [titles[situation]],
-    ...measures.map((what) => [
-      `  ${what}`,
-      ...all.map(({ counts }) => short(counts[situation][what])),
-      exponents[situation][what].toFixed(2),
-    ]),
+const axes: Readonly<Record<string, Axis>> = {
+  members: { sizes: [2, 4, 8, 16, 32, 64, 100], quickMax: 32, fittedFrom: 8, count: (size) => measure(size).counts },
+  groups: { sizes: [1, 10, 100, 1000, 10_000], quickMax: 1000, fittedFrom: 100, count: countGroups },
+  nodes: { sizes: [30, 100, 300, 1000], quickMax: 100, fittedFrom: 30, count: countNodes },
+};
+
+const titles: Readonly<Record<string, string>> = {
+  one: 'one member sends, per multicast',
+  all: 'all members send, per multicast',
+  form: 'all groups form',
+  burst: 'one multicast in each group',
+  another: 'one more group forms',
+  join: 'a node joins',
+  leave: 'a node leaves',
+  crash: 'a node crashes',
+  oldest: 'the oldest node crashes',
+  idle: 'idle, per second',
+};
+
+/** One count at all sizes. */
+interface Row {
+  readonly situation: string;
+  readonly what: string;
+  readonly counts: readonly number[];
+  readonly exponent: number;
+}
+
+function rowsOf({ count, fittedFrom }: Axis, name: string, sizes: readonly number[]): Row[] {
+  const all = sizes.map((size) => {
+    const from = performance.now();
+    const figures = count(size);
+    console.error(`${size} ${name} counted in ${((performance.now() - from) / 1000).toFixed(1)} s`);
+    return { size, figures };
+  });
+  return Object.entries(all[0]?.figures ?? {}).flatMap(([situation, first]) =>
+    Object.keys(first).map((what) => {
+      const points = all.map(({ size, figures }) => ({
+        size,
+        count: Number(Reflect.get(figures[situation] ?? {}, what)),
+      }));
+      const exponent = exponentOf(points.filter(({ size }) => size >= fittedFrom));
+      return { situation, what, counts: points.map((point) => point.count), exponent };
+    }),
+  );
+}
+
+function tableOf(name: string, sizes: readonly number[], rows: readonly Row[]): string {
+  const lines = rows.map(({ situation, what, counts, exponent }, i) => [
+    rows[i - 1]?.situation === situation ? '' : (titles[situation] ?? situation),
+    what,
+    ...counts.map(short),
+    Number.isNaN(exponent) ? '' : exponent.toFixed(2),
   ]);
-  const head = ['members', ...all.map(({ members }) => String(members)), 'exponent'];
-  return [head, ...rows]
-    .map(([title = '', ...cells]) => title.padEnd(34) + cells.map((cell) => cell.padStart(10)).join(''))
-    .map((line) => line.trimEnd())
-    .join('\n');
+  return formatTable([name, '', ...sizes.map(String), 'exponent'], lines, 2);
 }
 
 /** Three digits that count. */
 function short(value: number): string {
-  return value >= 100 ? Math.round(value).toString() : value.toPrecision(3);
+  return value >= 100 || Number.isInteger(value) ? Math.round(value).toString() : value.toPrecision(3);
 }
 
 function main(args: string[]): number {
@@ -78,15 +103,14 @@ function main(args: string[]): number {
     console.log(usage);
     return 0;
   }
-  const all = (values.quick ? quickSizes : sizes).map((members) => {
-    const from = performance.now();
-    const growth = measure(members);
-    console.error(`${members} members counted in ${((performance.now() - from) / 1000).toFixed(1)} s`);
-    return growth;
+  const { quick } = values;
+  const results = Object.entries(axes).map(([name, axis]) => {
+    const sizes = axis.sizes.filter((size) => !quick || size <= axis.quickMax);
+    const rows = rowsOf(axis, name, sizes);
+    output.say(`${tableOf(name, sizes, rows)}\n\nexponents: of ${axis.fittedFrom} ${name} and more\n`);
+    return [name, { sizes, rows }] as const;
   });
-  const exponents = exponentsOf(all);
-  output.say(`${tableOf(all, exponents)}\n\nexponents: of ${fittedFrom} members and more`);
-  output.write({ sizes: all, exponents });
+  output.write(Object.fromEntries(results));
   return 0;
 }
 

@@ -6,31 +6,19 @@
  * is in the steps, the calls of the core's `step` at all nodes together.
  */
 import { gauge } from '../../lib/looking/inspect.js';
-import type { GroupSettings } from '../../lib/membership/state.js';
-import { type NodeOptions, defaults } from '../../lib/state/options.js';
-import type { Core } from '../simulation/core.js';
-import { libraryCore } from '../simulation/library.js';
-import { createRandom } from '../../transport/simulation/random.js';
 import {
   type Process,
   type World,
   addProcess,
   after,
   crash,
-  createWorld,
   joinGroup,
   leaveDomain,
   multicast,
-  runUntil,
   start,
 } from '../simulation/world.js';
-
-/** What was sent and taken in, by all nodes together. */
-export interface Counts {
-  readonly packets: number;
-  readonly bytes: number;
-  readonly steps: number;
-}
+import { defaults } from '../../lib/state/options.js';
+import { type Counts, calmWorld, counted, pass, settings } from './counting.js';
 
 /** What is counted. */
 export const situations = ['one', 'all', 'join', 'leave', 'crash', 'idle'] as const;
@@ -44,10 +32,7 @@ export interface Growth {
 }
 
 const group = 'growth';
-const settings: GroupSettings = { kind: 'replicated', order: 'total', codec: 'growth/1' };
 const payloadBytes = 100;
-/** A LAN's, in milliseconds. */
-const latency = 0.1;
 /** Each sender multicasts so often, in milliseconds: several times within the delay of an acknowledgement. */
 const interval = 1;
 /** Under load before anything counts, and while it does, in milliseconds. */
@@ -61,12 +46,6 @@ const idleMillis = 10 * heartbeat;
 const patience = 60_000;
 /** So often it is looked whether a group is at rest. */
 const lookEvery = 1;
-
-/** A node as users run it: without a trace. */
-const core: Core = {
-  ...libraryCore,
-  createNode: (options: NodeOptions, now) => libraryCore.createNode({ ...options, trace: false }, now),
-};
 
 /** Counts every situation with so many members, each in a group of its own that is at rest before. */
 export function measure(members: number): Growth {
@@ -100,23 +79,7 @@ function last(processes: readonly Process[]): Process {
 
 /** A group of so many members in which nothing is under way. */
 function atRest(members: number): { world: World; processes: readonly Process[] } {
-  const world = createWorld({
-    core,
-    random: createRandom(1),
-    node: { ...defaults, domain: 'growth' },
-    weighing: null,
-    delayMin: latency,
-    delayMax: latency,
-    turnDelayMax: 0,
-    timerLatenessMax: 0,
-    batchMax: Infinity,
-    loopback: false,
-    clockDrift: 0,
-    streamPatience: 1000,
-    tethers: true,
-    socketBytes: Infinity,
-    habits: () => ({ pace: 0, snapshotChunks: 1, snapshotFiller: 0, replyAfter: 0, refuses: () => 'no', hashEvery: 1 }),
-  });
+  const world = calmWorld();
   const processes = Array.from({ length: members }, (_, i) => addProcess(world, `member-${i}`));
   const [first, ...others] = processes;
   if (first !== undefined) begin(world, first);
@@ -129,13 +92,6 @@ function atRest(members: number): { world: World; processes: readonly Process[] 
 function begin(world: World, process: Process): void {
   joinGroup(world, process, group, settings);
   start(world, process);
-}
-
-/** Lets time pass; what goes wrong in it is an error. */
-function pass(world: World, millis: number): void {
-  runUntil(world, world.now + millis);
-  const [failure] = world.failures;
-  if (failure !== undefined) throw new Error(`${failure.property}: ${failure.detail}`);
 }
 
 /** Lets time pass until so many are in one view and nothing has been under way for a heartbeat. */
@@ -158,22 +114,6 @@ function isAtRest(world: World, members: number): boolean {
       return isIn && Object.values(gauge(node)).every((value) => value === 0);
     })
   );
-}
-
-/** What is sent and taken in while this happens. */
-function counted(world: World, run: () => void): Counts {
-  let [packets, bytes, steps] = [0, 0, 0];
-  const onSend = (_: Process, sent: Uint8Array): void => {
-    packets += 1;
-    bytes += sent.length;
-  };
-  const onStep = (): void => void (steps += 1);
-  world.onSend.add(onSend);
-  world.onStep.add(onStep);
-  run();
-  world.onSend.delete(onSend);
-  world.onStep.delete(onStep);
-  return { packets, bytes, steps };
 }
 
 function perUnit({ packets, bytes, steps }: Counts, units: number): Counts {
