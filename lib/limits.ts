@@ -24,6 +24,8 @@ export const ackShare = 1 / 2;
  * after this share of the least window or after {@link ackShare} of the window itself, whichever is more.
  */
 export const ackLeastShare = 3 / 4;
+/** From this size on a sender delivers its own multicast from the payload, so the packet's memory can be used again. */
+export const largeMulticastBytes = 4096;
 /**
  * A node from which nothing has come for this long has no part in what is under way. When it sends again, it begins
  * with the least window.

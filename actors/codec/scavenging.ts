@@ -12,7 +12,11 @@ import { runInNewContext } from 'node:vm';
 /** Bytes of new arrays between two collections. */
 const bytesMax = 8 * 1024 * 1024;
 
+/** So many messages, sent or delivered, fill V8's young generation by themselves. */
+const messagesMax = 64 * 1024;
+
 let allocated = 0;
+let messages = 0;
 let collect: ((options: { readonly type: 'minor' }) => void) | undefined | null;
 
 /** Notes memory that was allocated for frames, or that arrived with them. */
@@ -20,10 +24,16 @@ export function noteAllocated(bytes: number): void {
   allocated += bytes;
 }
 
+/** Notes messages. With small ones V8 collects often enough, and a second collection would only age those that wait. */
+export function noteMessages(count: number): void {
+  messages += count;
+  if (messages >= messagesMax) messages = allocated = 0;
+}
+
 /** Collects if enough memory was noted. Call it while the stack holds few references. */
 export function maybeCollect(): void {
   if (allocated < bytesMax) return;
-  allocated = 0;
+  messages = allocated = 0;
   if (collect === undefined) collect = collector();
   collect?.({ type: 'minor' });
 }

@@ -24,7 +24,7 @@ import { noteMulticast } from './merging/ancestry.js';
  */
 export function account(member: Member, item: Delivery): void {
   member.membership.consumed += item.end - item.start;
-  member.membership.time = Math.max(member.membership.time, item.time);
+  if (item.time > member.membership.time) member.membership.time = item.time;
   if (item.position > 0) {
     member.membership.position = item.position;
     if (member.merging && !isInternal(item)) noteMulticast(member, item);
@@ -40,8 +40,10 @@ export function account(member: Member, item: Delivery): void {
 /** Calls the actor's function for a multicast. Returns a promise if the function does. */
 export function deliver(member: Member, item: Delivery, message: unknown): Promise<void> | undefined {
   const from = member.membership.view?.members[item.fromRank] ?? memberMaker(member.host, member.group)(item.from);
-  const own = item.from.id === member.outbox.node;
-  const sender = own && member.outbox.senders.size > 0 ? member.outbox.senders.get(item.message) : undefined;
+  const sender =
+    member.outbox.senders.size > 0 && item.from.id === member.outbox.node
+      ? member.outbox.senders.get(item.message)
+      : undefined;
   const ctx = contextOf(member, item, from, item.mine, sender);
   const { tracing } = member.host;
   const result =

@@ -11,6 +11,8 @@
  * nact's own mailbox would add a fifth to a message's latency.
  */
 import type { GroupItem } from '../../lib/events.js';
+import { consumeQuietly } from '../../lib/node/group-events.js';
+import { noteMessages } from '../codec/scavenging.js';
 import { type Host, type Member, tell } from '../host/host.js';
 import type { NactActor } from '../host/nact-internals.js';
 import { takeRequest } from '../messages/admission.js';
@@ -43,6 +45,7 @@ export function enqueue(member: Member, items: readonly GroupItem[]): void {
     else if (item.kind === 'snapshot-end') endSnapshot(member, item.token);
     else if (item.kind === 'request') takeRequest(member, item);
     else {
+      if (item.kind === 'deliveries') noteMessages(item.mine ? 2 * item.count : item.count);
       // noted at once, because the limit of the queue depends on it, even while the actor is busy
       if (item.kind === 'progress') noteAccepted(member.outbox, item.accepted);
       else if (item.kind === 'failed') noteAccepted(member.outbox, item.first - 1 + item.maybeDelivered);
@@ -193,5 +196,7 @@ function report(member: Member): void {
   const bytes = member.membership.consumed;
   member.membership.consumed = 0;
   const isOfNow = member.phase !== 'gone' && member.rebirths === 0;
-  if (isOfNow) tell(member.host, { kind: 'consumed', group: member.group, bytes });
+  const { core } = member.host.life;
+  if (!isOfNow || (core && consumeQuietly(core, member.group, bytes))) return;
+  tell(member.host, { kind: 'consumed', group: member.group, bytes });
 }

@@ -7,6 +7,7 @@
  */
 import type { Delivery } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
+import { largeMulticastBytes } from '../../lib/limits.js';
 import type { Order } from '../../lib/membership/state.js';
 import { MessageTooLarge } from '../types/errors.js';
 import { type Host, type Member, isSending } from '../host/host.js';
@@ -21,10 +22,15 @@ import { Marker, type RefCodec } from '../codec/wire-format.js';
 export function encodePayload(member: Member, message: unknown, order: Order): Uint8Array {
   const { codec, host } = member;
   const { structures } = member.membership;
-  if (!structures) return guarded(codec.encode(message));
+  if (!structures) return detached(guarded(codec.encode(message)));
   // a FIFO multicast may overtake the message that defines its structures
   if (order === 'fifo' || !canAllRead(member, structures)) return codec.encode(message);
   return encodeWith(structures, message, host.refs);
+}
+
+/** The sender delivers a large message from its payload, and a user's codec may return bytes that the user keeps. */
+function detached(payload: Uint8Array): Uint8Array {
+  return payload.length < largeMulticastBytes ? payload : copyOf(payload, 0, payload.length);
 }
 
 /** True if all members will have this table of structures when they get a message that is sent now. */

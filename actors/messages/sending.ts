@@ -50,7 +50,8 @@ function commit(member: Member, message: unknown, order: Order, uniform: boolean
   const number = hand(member, payload, order, uniform, extras?.ask && { ask: extras.ask });
   if (!extras?.ask) member.outbox.waiting.add(number, payload, classOf(order, uniform));
   keep(member, number, message);
-  if (member.membership.structures) propose(member, member.membership.structures);
+  const { structures } = member.membership;
+  if (structures && structures.wanted.length > 0) propose(member, structures);
   return number;
 }
 
@@ -147,14 +148,27 @@ function checkLength({ host }: Member, { length }: Uint8Array): void {
 /** Set if a multicast carries this member's question (`ask`) or the request of another node (`request`). */
 type Carried = Pick<Extract<NodeEvent, { kind: 'multicast' }>, 'ask' | 'request'>;
 
+/** A class, for the reason that lib/multicasts/queued.ts gives. */
+class MulticastEvent {
+  readonly kind = 'multicast';
+
+  constructor(
+    readonly group: string,
+    readonly message: number,
+    readonly payload: Uint8Array,
+    readonly order: Order,
+    readonly uniform: boolean,
+  ) {}
+}
+
 /** Numbers a multicast and hands it to the core. While the member is not in its group, the multicast waits. */
 function hand(member: Member, payload: Uint8Array, order: Order, uniform: boolean, carried?: Carried): number {
   const { host, outbox, group } = member;
   const queued = queuedBytes(outbox);
   if (queued > 0 && queued + payload.length > host.options.queueBytesMax) throw full(member);
   const number = nextNumber(outbox, payload.length, classOf(order, uniform));
-  const plain: NodeEvent = { kind: 'multicast', group, message: number, payload, order, uniform };
-  const event = carried ? { ...plain, ...carried } : plain;
+  const event = new MulticastEvent(group, number, payload, order, uniform);
+  if (carried) Object.assign(event, carried);
   if (isSending(member)) tell(host, event);
   else member.held.push(event);
   host.meter?.sent(member, number);

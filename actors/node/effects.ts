@@ -3,6 +3,7 @@ import { assertNever } from '../../lib/assert.js';
 import type { Effect } from '../../lib/events.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import type { Transport } from '../../transport/transport.js';
+import { giveBack } from '../codec/frames.js';
 import { type Host, tell } from '../host/host.js';
 import { enqueue } from '../member/group-actor.js';
 import { finish } from '../member/leave.js';
@@ -40,8 +41,9 @@ export function perform(host: Host, effects: readonly Effect[]): void {
       case 'multicast':
         noteEncrypted(host, effect.bytes);
         host.watcher?.packet(effect.bytes);
-        if (host.life.shortcut?.carry(effect.bytes)) break;
-        if (!carrier.multicast(effect.bytes)) host.beingSent.add(effect.bytes.buffer);
+        if (!host.life.shortcut?.carry(effect.bytes) && !carrier.multicast(effect.bytes))
+          host.beingSent.add(effect.bytes.buffer);
+        else if (effect.isSpare) giveBack(effect.bytes);
         break;
       case 'unicast':
         noteEncrypted(host, effect.bytes);

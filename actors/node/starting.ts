@@ -5,6 +5,7 @@ import { createNode, defaults } from '../../lib/node/node.js';
 import { KeyPair } from '../../transport/sealing/key-agreement.js';
 import { Rekeying, rekeyingBytes } from '../../transport/sealing/rekeying.js';
 import type { Transport } from '../../transport/transport.js';
+import { allocate } from '../codec/frames.js';
 import { noteAllocated } from '../codec/scavenging.js';
 import { authorizeFor } from '../host/authorizing.js';
 import { writeSummaries } from '../host/summaries.js';
@@ -125,10 +126,4 @@ function rekeyOver(host: Host, transport: Transport): Rekeying {
     },
     warn: (message) => host.log.warn(message),
   });
-}
-
-/** Allocates memory for frames. Does not fill it with zeros. */
-function allocate(bytes: number): Uint8Array {
-  noteAllocated(bytes);
-  return new Uint8Array(Buffer.allocUnsafeSlow(bytes).buffer);
 }

@@ -40,6 +40,11 @@ const gaugeMillis = 1000;
 
 /** Handles one nact message: steps the core with all events since the last one. */
 export function turn(host: Host): void {
+  work(host);
+  maybeCollect();
+}
+
+function work(host: Host): void {
   host.woken = false;
   const { core } = host.life;
   if (!core) return;
@@ -62,6 +67,8 @@ export function turn(host: Host): void {
       // the effects may have ended this life, and the rest of the batch was for it
       if (host.life.core !== core) return;
     }
+    // if the array has grown old, it would keep the payloads alive until a major collection
+    events.length = 0;
     const due = nextTick(core);
     const behind = isBehind(host, due, now);
     if (now >= due) step(core, { kind: 'tick', behind }, now);
@@ -77,7 +84,6 @@ export function turn(host: Host): void {
   } finally {
     drainFed(host, now);
   }
-  maybeCollect();
   if (host.life.core) armTimer(host, Math.min(nextTick(host.life.core), consentDeadline(host)));
 }
 

@@ -23,14 +23,20 @@ import { addFragment, beginAssembly, endAssembly } from '../multicasts/assembly.
 import { readHead } from '../multicasts/request-head.js';
 import type { ReceivedMulticasts } from '../multicasts/pending.js';
 import type { Group, ViewState } from '../state/group.js';
+import type { QueuedMulticast } from '../multicasts/queued.js';
 import type { Stream } from '../multicasts/stream.js';
 import { isDivisible } from '../membership/side-marks.js';
 import { carriedBytesMax } from '../limits.js';
 
 const place = { start: 0, end: 0 };
 
-/** Goes once through records that were just received in order. */
-export function scan(node: Node, group: Group, state: ViewState, rank: Rank, chunk: Chunk): void {
+const noWholes: readonly QueuedMulticast[] = [];
+
+/**
+ * Goes once through records that were just received in order. `wholes` are those of this member's own multicasts in them
+ * that it delivers from their payloads, and not from the frame.
+ */
+export function scan(node: Node, group: Group, state: ViewState, rank: Rank, chunk: Chunk, wholes = noWholes): void {
   const stream = must(state.streams[rank], 'stream');
   const { bytes } = chunk;
   let seqno = chunk.first;
@@ -38,11 +44,13 @@ export function scan(node: Node, group: Group, state: ViewState, rank: Rank, chu
   /** The multicasts that were read last, which the next one may join, and the first byte of each of their records. */
   let open: ReceivedMulticasts | null = null;
   let alike = 0;
+  let taken = 0;
   for (let at = 0; at < bytes.length; at = place.end, seqno++) {
     const first = bytes[at] as number;
     locate(bytes, at, place);
+    const isWhole = taken < wholes.length && wholes[taken]?.message === message;
     if (open !== null) {
-      if (first === alike) {
+      if (first === alike && !isWhole) {
         open.count++;
         open.payloadBytes += place.end - place.start;
         message++;
@@ -53,7 +61,8 @@ export function scan(node: Node, group: Group, state: ViewState, rank: Rank, chu
     }
     const kind = kindOf(first);
     if (endsMulticast(first)) {
-      const pending = createPending(node, state, rank, seqno, message, first, bytes);
+      const own = isWhole ? wholes[taken++]?.payload : undefined;
+      const pending = createPending(node, state, rank, seqno, message, first, bytes, own);
       message++;
       if (isAlone(first) || pending.bytes !== bytes) takeMulticasts(node, group, state, pending);
       else {
@@ -108,16 +117,15 @@ function createPending(
   message: number,
   first: number,
   bytes: Uint8Array,
+  own: Uint8Array | undefined,
 ): ReceivedMulticasts {
   const stream = must(state.streams[rank], 'stream');
   const kind = kindOf(first);
-  let whole = bytes;
+  let whole = own ?? bytes;
   let { start, end } = place;
   if (stream.partial !== null) whole = endAssembly(stream.partial, bytes.subarray(start, end), allocate);
-  else if (stream.whole !== null) whole = stream.whole;
   if (whole !== bytes) {
     stream.partial = null;
-    stream.whole = null;
     [start, end] = [0, whole.length];
   }
   const asked = (first & requestFlag) === 0 ? null : readHead(whole.subarray(start, end));

@@ -18,6 +18,7 @@ import { askForGaps, repairDue } from './repair.js';
 import { pass, updateStatus } from './replica.js';
 import { endView } from '../membership/requesting.js';
 import { beginAsk } from '../requests/answers.js';
+import { QueuedMulticast } from '../multicasts/queued.js';
 import { withHead } from '../multicasts/request-head.js';
 import { admitRequest } from '../requests/serving.js';
 import { endSettling } from './settled.js';
@@ -94,17 +95,12 @@ export function takeMulticast(node: Node, group: Group, event: NodeEvent & { kin
     beginAsk(node, group, message, ask);
   } else if (request) payload = admitRequest(group, request, payload);
   if (group.queue.length === 0) node.queueing.add(group);
-  group.queue.push({
-    message,
-    order,
-    // either all members that go on deliver a barrier, or none does
-    uniform: event.uniform || order === 'barrier',
-    payload,
-    request: ask ? { client: node.self, number: ask.number } : (request ?? null),
-    headBytes: payload.length - event.payload.length,
-    offset: 0,
-    traced: false,
-  });
+  // either all members that go on deliver a barrier, or none does
+  const uniform = event.uniform || order === 'barrier';
+  const carried = ask ? { client: node.self, number: ask.number } : (request ?? null);
+  group.queue.push(
+    new QueuedMulticast(message, order, uniform, payload, carried, payload.length - event.payload.length),
+  );
   node.dirty.add(group);
 }
 

@@ -12,7 +12,7 @@ import { traceQueuedOne, traceSend } from '../state/tracing.js';
 import { type Node, trace } from '../state/node.js';
 import type { Rank, Seqno, WallTime } from '../ids.js';
 import { assert, must } from '../assert.js';
-import { frameOverheadBytes, safeDatagramBytes } from '../limits.js';
+import { frameOverheadBytes, largeMulticastBytes, safeDatagramBytes } from '../limits.js';
 import { type Packer, addSection, finish, room } from '../links/outbox.js';
 import { Writer } from '../wire/bytes.js';
 import { Section, beginSection, endSection, headerBytesMax, sectionHeaderBytes } from '../wire/packet.js';
@@ -36,7 +36,8 @@ import { scan } from './arriving.js';
 import { deliverReady } from './delivery.js';
 import { isPaused, noteRowSent, writeFlags, raise, windowFlags } from './rows.js';
 import { makeVoid } from '../multicasts/request-head.js';
-import type { Group, QueuedMulticast, ViewState } from '../state/group.js';
+import type { Group, ViewState } from '../state/group.js';
+import type { QueuedMulticast } from '../multicasts/queued.js';
 import { append } from '../multicasts/stream.js';
 import { fillWindow, hasRest, hasWindow, ownWindow, updateWindow } from './window.js';
 
@@ -119,7 +120,8 @@ function sendFrame(node: Node, group: Group, state: ViewState): void {
   const start = w.length;
   // a frame may always be as long as it has to be: in a large view that can be more than a small datagram
   const least = headerBytesMax + overhead + leastBytesMax(state);
-  const count = writeRecords(node, group, state, w, Math.max(out.all.bytesMax, least + 1));
+  const wholes: QueuedMulticast[] = [];
+  const count = writeRecords(node, group, state, w, Math.max(out.all.bytesMax, least + 1), wholes);
   w.bytes[countAt] = count & 0xff;
   w.bytes[countAt + 1] = count >>> 8;
   endSection(w, section);
@@ -133,7 +135,7 @@ function sendFrame(node: Node, group: Group, state: ViewState): void {
     state.sent.push({ seqno: lastOf(chunk), message: group.acceptedMessage, past: pastOf(state) });
   }
   if (w.length > out.all.bytesMax - overhead) finish(out, out.all);
-  scan(node, group, state, state.rank, chunk);
+  scan(node, group, state, state.rank, chunk, wholes);
   deliverReady(node, group, state);
   node.dirty.add(group);
 }
@@ -153,8 +155,16 @@ function pastOf(state: ViewState): number[] {
 /**
  * Writes the records that are to be sent. A frame that has to be sent takes small multicasts along even if the window
  * is full. Otherwise a sequencer that orders what others send would never get to send its own multicasts.
+ * Adds to `wholes` the multicasts that this member will deliver from their payloads.
  */
-function writeRecords(node: Node, group: Group, state: ViewState, w: Writer, packetBytesMax: number): number {
+function writeRecords(
+  node: Node,
+  group: Group,
+  state: ViewState,
+  w: Writer,
+  packetBytesMax: number,
+  wholes: QueuedMulticast[],
+): number {
   let count = 0;
   const isOpen = maySend(node, group, state);
   const restBytes = hasRest(node, group) ? safeDatagramBytes : 0;
@@ -188,7 +198,10 @@ function writeRecords(node: Node, group: Group, state: ViewState, w: Writer, pac
     const end = left > space ? next.offset + space : next.payload.length;
     writeMulticast(node, group, state, w, next, end);
     count++;
-    if (end < next.payload.length || next.order === 'barrier') break;
+    if (end < next.payload.length) break;
+    if (next.offset > 0 || end >= largeMulticastBytes) wholes.push(next);
+    else node.out.all.isLent = true;
+    if (next.order === 'barrier') break;
   }
   return count;
 }
@@ -219,7 +232,6 @@ function writeMulticast(
     return;
   }
   writeRecord(w, first, whole ? next.payload : next.payload.subarray(next.offset));
-  if (!whole) must(state.streams[state.rank], 'own stream').whole = next.payload;
   group.queue.shift();
   group.acceptedMessage = next.message;
   group.undelivered++;

@@ -17,6 +17,8 @@ export interface Packer {
   payloadBytes: number;
   /** A bit for each kind of section that was added to the next packet by {@link addSection}. */
   kinds: number;
+  /** True if this node delivers multicasts of its own out of the next packet. */
+  isLent: boolean;
   /**
    * A guess at the next packet's size, so that buffers seldom have to grow: the greatest size of recent packets, which
    * fades slowly.
@@ -98,7 +100,7 @@ export function createPacketOutbox(
 }
 
 function createPacker(by: Packer['by'], destination: Incarnation, address: string, bytesMax: number): Packer {
-  return { by, address, destination, bytesMax, writer: null, payloadBytes: 0, kinds: 0, capacity: 1024 };
+  return { by, address, destination, bytesMax, writer: null, payloadBytes: 0, kinds: 0, isLent: false, capacity: 1024 };
 }
 
 /**
@@ -237,7 +239,7 @@ function addWhole(out: PacketOutbox, packer: Packer, kind: number, body: Uint8Ar
   w.bytes[start - 1] = body.length >>> 16;
 }
 
-/** Sends off what a packer holds. The buffer goes with it, because frames that are kept for retransmission alias it. */
+/** Sends off what a packer holds. The buffer goes with it, because deliveries may alias it. */
 export function finish(out: PacketOutbox, packer: Packer): void {
   const w = packer.writer;
   if (!w) return;
@@ -248,7 +250,8 @@ export function finish(out: PacketOutbox, packer: Packer): void {
   stampHeader(bytes, out);
   count(out.counts, packer);
   if (packer.by === 'multicast') {
-    out.packets.push({ kind: 'multicast', bytes });
+    out.packets.push({ kind: 'multicast', bytes, isSpare: !packer.isLent });
+    packer.isLent = false;
     // a packet that only one node takes in tells the others nothing
     if (packer.destination === 0) out.multicastSent = true;
   } else out.packets.push({ kind: packer.by, to: packer.address, bytes });

@@ -53,8 +53,6 @@ export interface Stream {
   lastUniform: Seqno;
   /** A multicast that has come in part; null if there is none, or this member is its sender. */
   partial: Assembly | null;
-  /** This member's own multicast, whole, once its last fragment is written. */
-  whole: Uint8Array | null;
   /** When this member asks for a gap (Infinity: there is none), how long it waits after that, and how often it has asked. */
   nakAt: number;
   nakDelay: number;
@@ -83,7 +81,6 @@ export function createStream(arena: Arena): Stream {
     heldFifo: new Queue(),
     lastUniform: 0,
     partial: null,
-    whole: null,
     nakAt: Infinity,
     nakDelay,
     nakTries: 0,

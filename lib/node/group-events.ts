@@ -11,7 +11,7 @@ import { giveChunk, takeChunk } from '../group/transfer.js';
 import { joinGroup as askToJoin } from '../membership/membership.js';
 import { refuseRequest, staySilent, takeReply } from '../requests/serving.js';
 import { carryOut } from './outputs.js';
-import type { Node } from '../state/node.js';
+import { coreOf, type Node } from '../state/node.js';
 import { takeSynced } from '../durable/confirming.js';
 
 /** The user wants this node to have a member in a group. */
@@ -85,6 +85,17 @@ export function stepGroup(node: Node, group: Group, event: GroupEvent): void {
     default:
       return assertNever(event);
   }
+}
+
+/**
+ * Takes in `consumed` between two batches, if no sender waits for it. That saves the runner a batch for each delivery at
+ * low load. False if the runner has to pass the event.
+ */
+export function consumeQuietly(node: Node, name: string, bytes: number): boolean {
+  const group = coreOf(node, name).groups.get(name);
+  if (!group || group.ended || group.backlog.bytes > node.options.backlogBytesMax) return false;
+  group.backlog.bytes -= bytes;
+  return true;
 }
 
 /** The runner has looked at the logs. The folder now speaks for this life, so the member may ask to join (P4). */

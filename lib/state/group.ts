@@ -4,7 +4,7 @@
  * What belongs to one installed view is in {@link ViewState} and goes with it: after an install nothing of the old view
  * is ever needed again.
  */
-import type { GroupItem, RequestId, TransferToken, ViewInfo } from '../events.js';
+import type { GroupItem, TransferToken, ViewInfo } from '../events.js';
 import type {
   DecreeNumber,
   GroupId,
@@ -17,13 +17,14 @@ import type {
   ViewId,
   WallTime,
 } from '../ids.js';
-import type { GroupMember, GroupSettings, LeaveCause, Order } from '../membership/state.js';
+import type { GroupMember, GroupSettings, LeaveCause } from '../membership/state.js';
 import type { Queue } from '../queue.js';
 import type { Digest } from '../wire/digest.js';
 import type { RankCount } from '../multicasts/record.js';
 import type { Backlog } from '../multicasts/backlog.js';
 import type { LinkMessage } from '../links/messages.js';
 import type { InstallRecord, Report } from '../wire/flush-messages.js';
+import type { QueuedMulticast } from '../multicasts/queued.js';
 import type { Stability } from '../multicasts/stability.js';
 import type { Stream } from '../multicasts/stream.js';
 import type { View } from './view.js';
@@ -47,24 +48,6 @@ export interface SendWindow {
   readonly heardAt: Map<NodeId, Millis>;
   /** Groups that have something to send and wait for room in the window. */
   readonly waiting: Set<Group>;
-}
-
-/** A multicast of this member that waits in the queue to be sent. */
-export interface QueuedMulticast {
-  readonly message: MessageNumber;
-  readonly order: Order;
-  readonly uniform: boolean;
-  readonly payload: Uint8Array;
-  /**
-   * The request that this multicast carries, if any. The payload then begins with the request's head, which has
-   * `headBytes` bytes.
-   */
-  readonly request: RequestId | null;
-  readonly headBytes: number;
-  /** Bytes already sent as fragments in this view. */
-  offset: number;
-  /** True if the trace has its `send` record. */
-  traced: boolean;
 }
 
 /** The next `count` total multicasts of `rank`, as assigned by record `by` of the sequencer's stream. */

@@ -1,6 +1,7 @@
 /** Trace records of when a node takes in its multicasts and when it sends them. */
 import { must } from '../assert.js';
-import type { Group, QueuedMulticast } from './group.js';
+import type { Group } from './group.js';
+import type { QueuedMulticast } from '../multicasts/queued.js';
 import { type Node, trace } from './node.js';
 import { digest } from '../wire/digest.js';
 

@@ -6,6 +6,7 @@ import { UsageError } from '../../bench/options.js';
 import { createTally, endTrial, numberAt, take } from '../../bench/payload.js';
 import { missing, peers } from '../../bench/peers/catalogue.js';
 import { readRequest } from '../../bench/peers/command.js';
+import { measureEvents } from '../../bench/peers/events/measure.js';
 import { openAcknowledger, openSender } from '../../bench/peers/pace.js';
 import { rowsOf, tableOf } from '../../bench/peers/report.js';
 import type { Contender, Point } from '../../bench/plan.js';
@@ -54,6 +55,11 @@ test('a wrong command line is refused with the remedy', (t) => {
   t.regex(refused('--sizes', '1m'), /--sizes 1m: give bytes from 8 to 65536/);
   t.regex(refused('--members', '1'), /--members 1: give a whole number from 2 to 16/);
   t.deepEqual(readRequest([])?.chosen, [...peers]);
+});
+
+test('a member that ends by itself fails the measurement of events, with its last words', async (t) => {
+  const launch = () => ['sh', '-c', 'echo started; read line; echo failed at "$line"'];
+  await t.throwsAsync(measureEvents(launch, 0, 100), { name: 'MeasurementFailed', message: /failed at join 0/ });
 });
 
 test('a sender has at most its window under way, and everything arrives', async (t) => {

@@ -3,6 +3,7 @@
  *
  * What the walk does not know (another class, a function) it refuses: a copy that shares state would be worse than none.
  */
+import { QueuedMulticast } from '../../lib/multicasts/queued.js';
 import { Stability } from '../../lib/multicasts/stability.js';
 import { Queue } from '../../lib/queue.js';
 import type { Process } from './process.js';
@@ -81,7 +82,7 @@ function copyObject(value: object, seen: Seen): unknown {
     return copy;
   }
   if (value instanceof Stability) return keep(value, copyStability(value), seen);
-  if (Object.getPrototypeOf(value) !== Object.prototype)
+  if (Object.getPrototypeOf(value) !== Object.prototype && !(value instanceof QueuedMulticast))
     throw new Error(`a ${value.constructor.name} in a node's state`);
   const copy: Fields = keep(value, {}, seen);
   for (const key of Object.keys(value)) copyField(copy, key, (value as Fields)[key], seen);

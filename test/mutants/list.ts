@@ -959,8 +959,8 @@ const requests: readonly Mutant[] = [
     rule: 'R1',
     why: 'Those who delivered and answered it may die with it, and the group forgets what it said.',
     file: 'group/group.js',
-    find: `        uniform: event.uniform || order === 'barrier',`,
-    replace: `        uniform: (event.uniform && !(request && hit())) || order === 'barrier',`,
+    find: `const uniform = event.uniform || order === 'barrier';`,
+    replace: `const uniform = (event.uniform && !(request && hit())) || order === 'barrier';`,
   },
   {
     name: 'a request that comes again takes effect again',

@@ -1,0 +1,25 @@
+/** A multicast of this member that waits to be sent. */
+import type { RequestId } from '../events.js';
+import type { MessageNumber } from '../ids.js';
+import type { Order } from '../membership/state.js';
+
+/**
+ * A class and no literal: after a burst V8 would make the objects of a literal in its old generation. There each would
+ * keep its payload alive until a major collection.
+ */
+export class QueuedMulticast {
+  /** Bytes already sent as fragments in this view. */
+  offset = 0;
+  /** True if the trace has its `send` record. */
+  traced = false;
+
+  constructor(
+    readonly message: MessageNumber,
+    readonly order: Order,
+    readonly uniform: boolean,
+    readonly payload: Uint8Array,
+    /** The request that it carries, if any. The payload then begins with the request's head, of `headBytes` bytes. */
+    readonly request: RequestId | null,
+    readonly headBytes: number,
+  ) {}
+}
