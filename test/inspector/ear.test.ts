@@ -39,6 +39,21 @@ test('a listening node finally knows what a member knows, and what happened to e
   t.deepEqual([...(heard?.received ?? [])], own?.received.flat());
 });
 
+test('a node that hears only some frames counts the multicasts between them', (t) => {
+  const net = grouped(['a', 'b']);
+  const ear = createEar(at(net, 'a').node.self, createSampling(0));
+  followDomain(ear, at(net, 'a').node.domain as DomainState);
+  for (let i = 0; i <= 10; i++) {
+    net.rule = ({ bytes }) => {
+      if (i % 5 === 0) hear(ear, bytes, net.now, net.now * 1e6, () => undefined);
+      return 'pass';
+    };
+    multicast(net, 'b', new Uint8Array(10));
+    runUntil(net, () => actorOf(at(net, 'a')).deliveries.length > i, 'a has delivered');
+  }
+  t.like([...ear.groups.values()], [{ multicasts: 11 }]);
+});
+
 test('multicasts with the same number in different groups are told apart', (t) => {
   const names = ['a', 'b'];
   const net = grouped(names);
