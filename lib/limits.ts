@@ -174,7 +174,7 @@ export const linkReopenDelay = 20;
 /** A node asks for an echo this often until it knows a distance. */
 export const echoRepeat = 200;
 /** A node measures the round trip to a far node this often. */
-export const echoEvery = 2000;
+export const echoEvery = 1000;
 /** The round trip is the least of this many samples. */
 export const echoSamples = 4;
 /** After this many questions without an echo, a node stops asking: the other may be of release 0.1.0. */
