@@ -10,7 +10,7 @@
  * and skips the section. So its nodes count as near.
  */
 import { type Millis, type NodeId, incarnationOf } from '../ids.js';
-import { echoEvery, echoRepeat, echoSamples, echoesInVainMax, roundTripMax } from '../limits.js';
+import { echoEvery, echoRepeat, echoSamples, echoesInVainMax, roundTripMax, smallDomainMax } from '../limits.js';
 import { Malformed, type Reader, Writer } from '../wire/bytes.js';
 import { Section } from '../wire/packet.js';
 import { type PacketOutbox, addSection, toNode } from './outbox.js';
@@ -37,11 +37,13 @@ export interface Distances {
   readonly open: Set<Distance>;
   /** The longest round trip; 0 if all nodes are near. */
   longest: Millis;
+  /** In a large domain: the earliest time of the next question. */
+  turnAt: Millis;
 }
 
 /** The distances of a node that knows no other. */
 export function createDistances(farFrom: Millis): Distances {
-  return { farFrom, to: new Map(), open: new Set(), longest: 0 };
+  return { farFrom, to: new Map(), open: new Set(), longest: 0, turnAt: -Infinity };
 }
 
 /** The round trip to a far node; 0 for any other. */
@@ -74,8 +76,9 @@ export function measureAgain({ to, open }: Distances, peer: NodeId): void {
 }
 
 /** Sends the questions that are due. They need no timer, since a node wakes once a heartbeat. */
-export function askForEchoes(out: PacketOutbox, { open }: Distances, now: Millis): void {
-  for (const distance of open) {
+export function askForEchoes(out: PacketOutbox, distances: Distances, heartbeat: Millis, now: Millis): void {
+  const { open, to } = distances;
+  for (const distance of to.size < smallDomainMax ? open : nextInTurn(distances, heartbeat, now)) {
     if (now < distance.askAt) continue;
     send(out, distance, false, Math.floor(now));
     distance.inVain++;
@@ -84,6 +87,16 @@ export function askForEchoes(out: PacketOutbox, { open }: Distances, now: Millis
     distance.askAt = now + (isMute || (isFar && distance.samples.length === echoSamples) ? echoEvery : echoRepeat);
     if (isMute && !isFar) open.delete(distance);
   }
+}
+
+/**
+ * In a large domain a node asks one other a heartbeat. Echoes between all pairs would keep the nodes so busy that they
+ * seemed far, and were measured for ever.
+ */
+function nextInTurn(distances: Distances, heartbeat: Millis, now: Millis): readonly Distance[] {
+  if (now < distances.turnAt || distances.open.size === 0) return [];
+  distances.turnAt = now + heartbeat;
+  return [[...distances.open].reduce((next, each) => (each.askAt < next.askAt ? each : next))];
 }
 
 /** Answers a question, or takes an answer as a sample. True if there is a new sample. */

@@ -198,7 +198,7 @@ function tick(node: Node, behind: boolean, now: Millis): void {
   for (const group of node.timed) if (groupDue(group) <= now) node.dirty.add(group);
   // the status says for whom a restart waits
   if (node.membership.estate && !node.domain) for (const group of node.groups.values()) updateStatus(node, group);
-  askForEchoes(node.out, node.distances, now);
+  askForEchoes(node.out, node.distances, node.options.heartbeat, now);
   tickAsks(node);
   noteWaits(node, now);
 }
