@@ -205,6 +205,8 @@ export const nodesMax = 1024;
 export const smallDomainMax = 16;
 /** Groups of a domain. */
 export const groupsMax = 65_536;
+/** Bytes of a state that a joiner can get: one message of a stream, less room for the decrees that come with it. */
+export const stateBytesMax = 960 * 1024;
 /** Joins in one decree: each joiner is sent the whole state at once. */
 export const joinsPerDecreeMax = 256;
 /**

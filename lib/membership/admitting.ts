@@ -11,8 +11,8 @@ import type { Membership, Outputs } from './control.js';
 import { noteClaim } from './discovery.js';
 import { isWithdrawal } from './joining.js';
 import { believedProposer } from './judging.js';
-import { challengesMax, nodesMax } from '../limits.js';
-import type { ControlMessageOf } from './messages.js';
+import { challengesMax, nodesMax, stateBytesMax } from '../limits.js';
+import { type ControlMessageOf, messageBytes } from './messages.js';
 import { versionFault } from './protocol.js';
 import { hasPublicKeys, nodeByIncarnation } from './state.js';
 import type { DomainState } from './state.js';
@@ -68,7 +68,7 @@ export function onOffer(m: Membership, message: ControlMessageOf<'offer'>, now: 
     unicast(proposer, message, out);
     return;
   }
-  const refusal = whyNot(m, m.state, message, known?.firstAt ?? now);
+  const refusal = whyNot(m, m.state, message, known?.firstAt ?? now) ?? whyFull(m, m.state);
   if (!isNew(m, m.state, message)) unicast(joiner, { kind: 'expired', domain: m.state.id }, out);
   else if (refusal !== null) unicast(joiner, { kind: 'refusal', domain: m.state.id, why: refusal }, out);
   else return;
@@ -152,4 +152,15 @@ function whyNot(
   const { heartbeat, timeout } = m.options;
   if (holder.id !== m.id && heardAt <= firstAt + Math.max(2 * heartbeat, timeout / 2)) return null;
   return `a living node of this name exists: ${holder.id} at ${holder.address}`;
+}
+
+/** The size of each state on the wire: every offer needs it. */
+const stateSizes = new WeakMap<DomainState, number>();
+
+/** The reason to refuse all joiners if the state is too large to be sent to them; null if it is not. */
+function whyFull({ ledger }: Membership, state: DomainState): string | null {
+  const bytes = stateSizes.get(state) ?? messageBytes({ kind: 'legacy', state, decrees: [], ledger });
+  stateSizes.set(state, bytes);
+  if (bytes <= stateBytesMax) return null;
+  return `the list of the domain's ${state.groups.size} groups has ${bytes} bytes, and a joiner can get ${stateBytesMax}: use fewer groups or shorter names`;
 }

@@ -11,7 +11,7 @@ import { followDecree } from '../group/following.js';
 import { endGroup } from '../group/leaving.js';
 import { updateStatus } from '../group/replica.js';
 import { incarnationOf } from '../ids.js';
-import { safeDatagramBytes, sectionInPiecesBytesMax } from '../limits.js';
+import { safeDatagramBytes, messageBytesMax, stateBytesMax } from '../limits.js';
 import { followPasts } from '../letters/past.js';
 import {
   type Destination,
@@ -102,8 +102,14 @@ function carryOutOne(node: Node, output: MembershipOutput): void {
  */
 function sendControl(node: Node, to: Destination, body: Uint8Array): void {
   const { out } = node;
+  // the state may have outgrown its limit since a joiner was let in
+  if (body.length > stateBytesMax + 2 * messageBytesMax) {
+    return log(node, 'error', 'the list of groups is too long to be sent: use fewer groups or shorter names', {
+      bytes: body.length,
+    });
+  }
   const addressees = to.kind === 'node' ? [to] : (node.domain?.nodes ?? []).filter(({ id }) => id !== node.self);
-  if (to.again && body.length <= sectionInPiecesBytesMax) {
+  if (to.again) {
     for (const { id, address } of addressees) addBesides(out, incarnationOf(id), address, Section.control, body);
     const byMulticasts = to.kind === 'all' ? out.all : byMulticast(out, incarnationOf(to.id));
     addSection(out, byMulticasts, Section.control, body, safeDatagramBytes);
