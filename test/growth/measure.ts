@@ -19,6 +19,7 @@ import {
 } from '../simulation/world.js';
 import { defaults } from '../../lib/state/options.js';
 import { type Counts, calmWorld, counted, pass, settings } from './counting.js';
+import { smallDomainMax } from '../../lib/limits.js';
 
 /** What is counted. */
 export const situations = ['one', 'all', 'join', 'leave', 'crash', 'idle'] as const;
@@ -128,9 +129,11 @@ function underLoad(world: World, senders: readonly Process[]): Counts {
   };
   const accepted = () => senders.reduce((sum, { replicas }) => sum + (replicas.get(group)?.accepted ?? 0), 0);
   senders.forEach((process, i) => after(world, (interval * i) / senders.length, () => send(process)));
-  pass(world, warmUp);
+  // a lone sender is measured for a whole round of acknowledgements; many senders acknowledge with their frames
+  const stretch = senders.length > 1 ? 1 : Math.max(1, world.processes.length / smallDomainMax);
+  pass(world, stretch * warmUp);
   const before = accepted();
-  const counts = counted(world, () => pass(world, measured));
+  const counts = counted(world, () => pass(world, stretch * measured));
   return perUnit(counts, accepted() - before);
 }
 

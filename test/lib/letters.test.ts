@@ -325,3 +325,20 @@ test('a reader goes on whatever a node sends over a link', (t) => {
   multicast(net, 'p', 'm');
   runUntil(net, () => texts(actorOf(reader)).includes('m'), 'm is delivered');
 });
+
+test('among several groups, each letter follows what has moved since the last one to the same node', (t) => {
+  const net = withStranger(['p', 'r']);
+  for (const group of ['h', 'i']) for (const name of ['p', 'r']) join(net, name, group);
+  runUntil(net, () => isQuiet(net, 'h') && isQuiet(net, 'i'), 'they are in');
+  write(net, 'p', 'r', 'one');
+  run(net, 200);
+  net.rule = ({ holds }) => (holds.includes('data') || holds.includes('fetched') ? 'hold' : 'pass');
+  multicast(net, 'p', 'm', { group: 'i' });
+  write(net, 'p', 'q', 'between');
+  write(net, 'p', 'r', 'two');
+  run(net, 200);
+  t.deepEqual(read(net, 'r'), ['one']);
+  net.rule = () => 'pass';
+  release(net);
+  runUntil(net, () => read(net, 'r').length === 2, 'r has the letter');
+});

@@ -197,3 +197,13 @@ test('a node forgets the groups that it has left', (t) => {
   w.until('out of all', () => a?.membership.state?.groups.size === 0, 2000);
   t.is(a?.membership.left.size, 0);
 });
+
+test("a node's one group does not wait for another node's thousands", (t) => {
+  const w = domainOf(3);
+  for (let i = 0; i < 4000; i++) w.joinGroup('a', `group-${i}`);
+  const { number } = stateOf(w, 'a');
+  w.joinGroup('c', 'red');
+  w.until('all are in', () => stateOf(w, 'a').groups.size === 4001, 2000);
+  t.true(Number(stateOf(w, 'a').groups.get('red')?.view) <= number + 3);
+  t.true(stateOf(w, 'a').number > number + 4);
+});

@@ -2,7 +2,19 @@
 import test from 'ava';
 import fc from 'fast-check';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
-import { type Codec, blob, bool, list, nullable, oneOf, struct, text, uint, union } from '../../../lib/wire/schema.js';
+import {
+  type Codec,
+  blob,
+  bool,
+  list,
+  nullable,
+  oneOf,
+  struct,
+  text,
+  uint,
+  union,
+  recurring,
+} from '../../../lib/wire/schema.js';
 import { encodeUtf8 } from '../../../lib/wire/utf8.js';
 
 function write<T>(codec: Codec<T>, value: T): Uint8Array {
@@ -100,4 +112,18 @@ test('bytes that were read share no memory with the packet', (t) => {
   const read = blob(4).read(new Reader(bytes));
   bytes.fill(0);
   t.deepEqual([...read], [1, 2]);
+});
+
+test('a codec that remembers values reads and refuses the same as one that does not', (t) => {
+  const known = recurring(text(4), 2);
+  const words = fc.constantFrom('', 'a', 'ab', 'ac', 'é', 'Ã©', 'too long');
+  fc.assert(
+    fc.property(words, (word) => {
+      const bytes = write(known, word);
+      t.deepEqual(bytes, write(blob(8), encodeUtf8(word)));
+      if (word === 'too long') return void t.true(isMalformed(known, bytes));
+      t.is(known.read(new Reader(bytes)), word);
+      t.throws(() => known.read(new Reader(bytes, 0, bytes.length - 1)), { instanceOf: Malformed });
+    }),
+  );
 });
