@@ -29,7 +29,11 @@ export const tcpPort = 7400;
  */
 function youngGeneration(isLong = false): string[] {
   const halfMB = isLong ? 16 : 8;
-  return [`--min-semi-space-size=${halfMB}`, `--max-semi-space-size=${halfMB}`];
+  return [
+    `--min-semi-space-size=${halfMB}`,
+    `--max-semi-space-size=${halfMB}`,
+    `--import=${new URL('./default-flags.js', import.meta.url).href}`,
+  ];
 }
 
 /** How members on hosts reach each other: UDP multicast over IPv4 or IPv6, or a mesh of TCP connections. */
