@@ -5,6 +5,7 @@
  * - The simulator plays seeds that nobody has played before, so many that each rare moment of the protocol has to come
  *   about. It plays some of them twice and on two versions of Node.js, which have to give the same traces.
  * - Domains with durable groups lose processes, power and disks.
+ * - Groups go on at both sides of random cuts.
  * - Random programs use the public API.
  * - The explorer searches its small worlds, and every mutant runs.
  * - The fuzzers try all parsers.
@@ -24,6 +25,7 @@ const steps = [
   ['sim', 'simulation', '--seed', first, '--seeds', String(seeds)],
   ['twice', 'simulation', '--seed', first, '--seeds', String(twice), '--twice'],
   ['durable', 'durable', '--seed', first, '--seeds', String(seeds)],
+  ['cuts', 'cuts', '--seed', first, '--seeds', String(twice)],
   ['programs', 'testkit/programs', '--seed', first, '--seeds', String(3 * seeds)],
   ['reproduce', 'reproduction', '--seed', first, '--seeds', String(twice)],
   ['explore', 'explorer', '--joins', '1', '--crashes', '1'],

@@ -181,6 +181,11 @@ export class TestDomain<Actors> {
     );
   }
 
+  /** @internal */
+  get simulation(): Simulation {
+    return this.#simulation;
+  }
+
   /** Simulated milliseconds since the beginning. */
   get now(): number {
     return this.#simulation.now;

@@ -22,6 +22,7 @@ const usage = `npm run sim -- [options]
   --stop             ends at the first violation
   --json             prints one JSON object at the end and nothing else
   --durable          plays whole nodes with disks instead; it has a --help of its own
+  --cuts             the same for groups that go on at both sides of a cut
   --help`;
 
 interface Options {
@@ -163,4 +164,5 @@ async function main(): Promise<boolean> {
 }
 
 if (process.argv.includes('--durable')) await import('../durable/main.js');
+else if (process.argv.includes('--cuts')) await import('../cuts/main.js');
 else process.exitCode = (await main()) ? 0 : 1;

@@ -56,13 +56,30 @@ export function* ofSides(records: readonly Traced[]): Iterable<readonly Traced[]
 function along(path: Path, records: readonly Traced[]): Traced[] {
   const closing = closingDeliveries(path, records);
   const unanswered = new Set<string>();
+  const back = comebacks(path, records);
   return records.flatMap((record) => {
+    if (record.e === 'tell' && (back.has(record.p) || back.has(record.to))) return [];
+    if (record.e === 'told' && (back.has(record.p) || back.has(record.from))) return [];
     if (record.e === 'answered')
       return unanswered.delete(`${record.p} ${record.r}`) || record.side === path.side ? record : [];
     const seen = closing.has(record) ? undefined : seenFrom(path, record);
     if (seen?.e === 'deliver' && seen.r !== undefined) unanswered.add(`${seen.p} ${seen.r}`);
     return seen ?? [];
   });
+}
+
+/** The nodes that were in the side twice. Their letters are numbered anew in each stay, so they cannot be paired. */
+function comebacks({ side }: Path, records: readonly Traced[]): Set<string> {
+  const states = records.filter(
+    (one): one is Of<'view'> => one.e === 'view' && one.g === domainGroup && one.side === side,
+  );
+  const gone = new Set<string>();
+  const back = new Set<string>();
+  for (const { m, left } of states.sort((a, b) => a.k - b.k)) {
+    for (const [id] of left) gone.add(id);
+    for (const id of m) if (gone.has(id)) back.add(id);
+  }
+  return back;
 }
 
 /** The last state on the path of the core that wrote the record; -1 if the path does not lead through that core. */

@@ -1,0 +1,53 @@
+/** The command line of a simulation of whole nodes: plays seeds one by one, and ends with what went on in them. */
+import { openProgress } from '../../actors/tools/progress.js';
+import { readCommandLine, understood, wholeNumber } from './command-line.js';
+
+/** Plays the seeds that `npm run sim -- --FLAG` asks for, and sets the exit code. */
+export async function playSeeds<World extends { readonly counts: ReadonlyMap<string, number> }>(
+  flag: 'durable' | 'cuts',
+  play: (seed: number) => Promise<{ readonly world: World; readonly violation: string | undefined }>,
+  storyOf: (world: World) => string[],
+): Promise<void> {
+  const { values, first, seeds } = readOptions(flag);
+  const progress = openProgress(seeds);
+  const counts = new Map<string, number>();
+  const broken: number[] = [];
+  for (let seed = first; seed < first + seeds && !(values.stop && broken.length > 0); seed++) {
+    const { world, violation } = await play(seed);
+    for (const [what, count] of world.counts) counts.set(what, (counts.get(what) ?? 0) + count);
+    if (values.verbose) progress.say(storyOf(world).join('\n'), process.stdout);
+    if (violation !== undefined) {
+      broken.push(seed);
+      const replay = `npm run sim -- --${flag} --seed ${seed} --verbose`;
+      progress.say(`seed ${seed} violates: ${violation}\nreplay: ${replay}`, process.stdout);
+    }
+    progress.to(seed - first + 1, `${broken.length} with violations`);
+  }
+  progress.close();
+  for (const what of [...counts.keys()].sort()) console.log(`${String(counts.get(what)).padStart(8)}  ${what}`);
+  console.log(broken.length === 0 ? 'no violation' : `${broken.length} seeds with violations: ${broken.join(' ')}`);
+  process.exitCode = broken.length === 0 ? 0 : 1;
+}
+
+function readOptions(flag: string) {
+  const usage = `npm run sim -- --${flag} [options]
+  --seeds N          how many seeds, default 200 (1 with --seed)
+  --seed S           the first seed, default 1
+  --verbose          prints the faults, the log and the views of each seed
+  --stop             ends at the first violation
+  --help`;
+
+  const { values } = readCommandLine(usage, {
+    durable: { type: 'boolean' },
+    cuts: { type: 'boolean' },
+    seeds: { type: 'string' },
+    seed: { type: 'string' },
+    verbose: { type: 'boolean', default: false },
+    stop: { type: 'boolean', default: false },
+  });
+  return understood(usage, () => ({
+    values,
+    first: wholeNumber('seed', values.seed ?? '1'),
+    seeds: wholeNumber('seeds', values.seeds ?? (values.seed === undefined ? '200' : '1')),
+  }));
+}
