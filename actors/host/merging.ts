@@ -1,6 +1,7 @@
 /** What a member of a group with `whenCut: 'both'` holds. Plain data: the functions are in member/merging/. */
 import type { GroupStatus } from '../../lib/events.js';
 import type { Timer } from './runtime.js';
+import type { Outbox } from '../queues/receipts.js';
 
 /**
  * What has gone into a state: the last multicast of each sender, and each side or founding that has had a view. A sender
@@ -33,6 +34,8 @@ export interface Merging {
   readonly merge: (state: unknown, other: unknown, ctx: unknown) => unknown;
   /** The states that this member has brought along and that the group's state does not contain yet, oldest first. */
   carried: readonly Carried[];
+  /** The outboxes of former lives whose deliveries the actor has not finished, oldest first. Their receipts stay open. */
+  readonly outboxes: Outbox[];
   /** True while the member holds its multicasts back. The first of them is empty, and keeps a place for the states. */
   isHolding: boolean;
   /** Set while the member waits for an older member of its side to send the same states. */

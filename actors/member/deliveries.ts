@@ -32,9 +32,15 @@ export function account(member: Member, item: Delivery): void {
   }
   if (member.merging && isInternal(item))
     member.host.life.trace?.record({ e: 'internal', g: member.group, id: `${item.from.id}:${item.message}` });
-  if (item.from.id === member.outbox.node) {
-    noteDelivered(member.outbox, item.message, classOf(item.order, item.uniform), item.position);
-  }
+  const outbox = ownOutbox(member, item);
+  if (outbox) noteDelivered(outbox, item.message, classOf(item.order, item.uniform), item.position);
+}
+
+/** The outbox of a multicast of this node; undefined for those of others. */
+function ownOutbox({ outbox, merging }: Member, { from }: Delivery): Member['outbox'] | undefined {
+  if (from.id === outbox.node) return outbox;
+  const former = merging?.outboxes[0];
+  return from.id === former?.node ? former : undefined;
 }
 
 /** Calls the actor's function for a multicast. Returns a promise if the function does. */

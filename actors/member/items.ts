@@ -14,7 +14,7 @@ import { noteOf } from '../host/registry.js';
 import { decodePayload, isInternal, takeInternal, waitingMessages } from '../messages/payload.js';
 import { excuse, querierOf } from '../messages/unanswered.js';
 import type { Taken, Undelivered } from '../queues/mailbox.js';
-import { noteStable, noteDurable } from '../queues/receipts.js';
+import { failRest, noteStable, noteDurable } from '../queues/receipts.js';
 import { NotAMember } from '../types/errors.js';
 import { noteEnd, sendDispatched } from './carrying.js';
 import { endDigestsOf, takeDigest } from './comparing/digests.js';
@@ -237,6 +237,7 @@ export function apply(
 function takeRebirth(member: Member, undelivered: Undelivered): void {
   const why = 'its node was excluded and has begun a new life';
   if (!member.merging) rememberFormer(member, undelivered);
+  for (const outbox of member.merging?.outboxes.splice(0, 1) ?? []) failRest(outbox, why);
   member.rebirths -= 1;
   // ends also the flushes that began since: they are about deliveries of the life that is over
   endMembership(member, why);

@@ -68,6 +68,7 @@ export function restart(host: Host, why: string, forced?: Forced): void {
     takeLastWords(member);
     if (!earlier) continue;
     member.phase = 'member';
+    member.merging?.outboxes.push(member.outbox);
     enqueueReborn(member, { forced: forced !== undefined, ...earlier });
   }
   endRemote(host, `this node starts anew: ${why}`);
@@ -87,7 +88,8 @@ export function restart(host: Host, why: string, forced?: Forced): void {
   }
   // comes last, because the end of a member makes its successor join
   for (const member of leaving) finish(member, new GroupRefused(member.group, why));
-  for (const outbox of old.outboxes.values()) failRest(outbox, why);
+  for (const outbox of old.outboxes.values())
+    if (!host.members.get(outbox.group)?.merging?.outboxes.includes(outbox)) failRest(outbox, why);
   askAnew(host, old, core?.asks);
   endRequests(old.requests, why);
   startVoting(host);

@@ -25,6 +25,7 @@ import { forgetGone, forgetServed, servedMessages, servedNow, takeServed, served
 import type { Giving, Group, Held } from '../state/group.js';
 import type { View } from '../state/view.js';
 import { founding } from '../durable/founding.js';
+import { isDivisible } from '../membership/side-marks.js';
 
 /**
  * At the coordinator: decides who gives the state to whom. A transfer goes on if its donor does. New donors are spread
@@ -214,8 +215,10 @@ export function receiveState(
     return true;
   // with the state this member would send what waits in its queue, and it may be out of the group before that is stable
   if (group.leaving === 'aborted') return true;
-  // this member has reported that it lacks the state, and the group may resume from a log on the strength of that
-  if (group.keeping && group.targets.some(({ ranks }) => !ranks.has(from))) return true;
+  // this member has reported that it lacks the state, and the group may resume from a log on the strength of that,
+  // or be founded anew, which would replace a state that the member owes to a merge (X9)
+  if ((group.keeping || isDivisible(group.settings)) && group.targets.some(({ ranks }) => !ranks.has(from)))
+    return true;
   if (message.kind === 'served') {
     takeServed(group, message.pieces);
     return true;

@@ -83,6 +83,7 @@ export function ready(node: Node, now: Millis): readonly Effect[] {
 
 /** When the next `tick` is due. */
 export function nextTick(node: Node): Millis {
-  const { side, due } = node.cut;
-  return Math.min(coreDue(node), due, side ? coreDue(side.core) : Infinity);
+  const { side, due, end } = node.cut;
+  // a core whose life is over sets no new times, so its last one would be due for ever
+  return Math.min(end ? Infinity : coreDue(node), due, side ? coreDue(side.core) : Infinity);
 }

@@ -61,7 +61,7 @@ export function noteMerged(member: Member, other: Contents): void {
 
 /** Checks contents that another member has sent. Throws {@link NotDecodable}. */
 export function asContents(value: unknown): Contents {
-  if (value instanceof Map && [...value].every(([key, last]) => typeof key === 'string' && typeof last === 'number'))
+  if (value instanceof Map && [...value].every(([key, last]) => typeof key === 'string' && Number.isSafeInteger(last)))
     return value as Contents;
   throw new NotDecodable('malformed ancestry of a state');
 }

@@ -25,6 +25,7 @@ export async function carryState(member: Member, merging: Merging): Promise<void
   try {
     const used = earlier.flatMap(({ chunks }) => chunks).reduce((sum, { length }) => sum + length, 0);
     merging.carried = [...earlier, { id, members, contents, chunks: await chunksOf(member, carriedBytesMax - used) }];
+    if (member.phase === 'gone') reportLoss(member, { id, members }, 'this member ends before that');
   } catch (error) {
     reportLoss(member, { id, members }, `it cannot be sent: ${textOf(error)}`);
   }

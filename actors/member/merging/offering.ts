@@ -10,6 +10,7 @@ import { emitStatus } from '../../host/observables.js';
 import { ancestryOf, contains } from './ancestry.js';
 import { packCarried, reportLoss } from './carried.js';
 import { traceAt } from './tracing.js';
+import { failRest } from '../../queues/receipts.js';
 
 /** A member waits a timeout for an older member of its side to send the state, and another for each so many chunks. */
 const chunksPerTimeout = 64;
@@ -69,7 +70,17 @@ export function abandonSide(member: Member, merging: Merging): void {
     reportLoss(member, one, `this member ends before that${others}`);
   }
   merging.carried = [];
-  if (!hasState || !me || view?.primary !== false || view.members.length > 1) return;
+  for (const outbox of merging.outboxes.splice(0)) failRest(outbox, 'its member has ended');
+  if (!hasState || !me || view?.primary !== false) return;
+  // the others may end at the same moment, and then none of them is the last
+  const others = view.members
+    .filter((one) => one !== me)
+    .map(({ name }) => name)
+    .join(', ');
+  if (others !== '')
+    return member.log.warn(
+      `'${member.group}' ends here during a cut: this side's state is lost unless one of ${others} lives to merge it`,
+    );
   const id = `${me.id} ${viewInfo?.domain} ${view.id}`;
   reportLoss(member, { id, members: [me.name] }, 'the last member of that side ends while the network is cut');
 }

@@ -23,5 +23,12 @@ export function mergingFor({ options }: Host, kind: string, group: string, props
   if (durable === true) throw needs('a group without durable: true, since a log on disk holds only one history');
   if (options.rekey) throw needs('a domain without rekey: true, since only a quorum can draw a group key');
   if (!options.rejoin) throw needs('a node that comes back after a cut: leave out rejoin: false');
-  return { merge: merge as Merging['merge'], carried: [], isHolding: false, timer: undefined, status: undefined };
+  return {
+    merge: merge as Merging['merge'],
+    carried: [],
+    outboxes: [],
+    isHolding: false,
+    timer: undefined,
+    status: undefined,
+  };
 }

@@ -1,0 +1,84 @@
+/** The rules of cuts that take a rare moment. The others have their scenarios in sides.test.ts. */
+import test from 'ava';
+import { dispatch } from 'nact';
+import { hostOf } from '../../actors/host/registry.js';
+import { leave, multicast } from '../../actors/index.js';
+import { describePacket } from '../../lib/looking/inspect.js';
+import { nextTick } from '../../lib/sides/node.js';
+import type { Packet } from '../../transport/simulation/network.js';
+import { boardAt, cut, healed, office, pin, viewAt } from './board.js';
+
+test('X2: a node enters the same side again, and the packets of its first stay come once more', async (t) => {
+  const letters: unknown[] = [];
+  const domain = await office(4, { onDirect: (_, letter) => void letters.push(letter) });
+  const { simulation } = domain;
+  const write = (letter: string) => dispatch(viewAt(domain, 'd')!.members[0]!.ref, letter);
+  await cut(domain, 'ab', 'cd');
+  const packets: Packet[] = [];
+  const keep = (packet: Packet) => void packets.push({ ...packet, bytes: packet.bytes.slice() });
+  simulation.network.rules.add(keep);
+  write('first');
+  await domain.until(() => letters.length === 1);
+  simulation.network.rules.delete(keep);
+  await cut(domain, 'ab', 'c', 'd');
+  await cut(domain, 'ab', 'cd');
+  for (const { from, bytes } of packets.filter((one) => one.from.endsWith('d') && one.to.endsWith('c')))
+    simulation.post(simulation.processes[2]!, { kind: 'stream', bytes, from });
+  write('second');
+  await domain.until(() => letters.length === 2);
+  t.deepEqual(letters, ['first', 'second']);
+  await healed(domain);
+});
+
+test('X3: a joiner parts together with its donor while the state is under way', async (t) => {
+  const domain = await office(4);
+  pin(domain, 'a1');
+  const isParted = () => domain.trace.some(({ e }) => e === 'part');
+  domain.simulation.network.rules.add(({ bytes }) =>
+    describePacket(bytes).some((kind) => kind.includes('link')) && !isParted() ? { kind: 'hold' } : undefined,
+  );
+  const from = domain.trace.length;
+  domain.start('x');
+  await domain.until(() => domain.trace.slice(from).some((one) => one.e === 'state-out' && one.g === 'board'));
+  await domain.advance(20);
+  t.is(viewAt(domain, 'x'), undefined);
+  await cut(domain, 'ax', 'bcd');
+  t.deepEqual((await boardAt(domain, 'x')).notes, ['a1']);
+  t.deepEqual(await healed(domain), ['a1', 1]);
+});
+
+test('X6: a node whose life is over waits for its side, and does not spin meanwhile', async (t) => {
+  const domain = await office(5);
+  await cut(domain, 'abc', 'de');
+  const { life } = hostOf(domain.node('d').system);
+  const receipt = multicast(domain.node('d').actors.board, 'd1', { uniform: true });
+  domain.partition(['e']);
+  await domain.until(() => life.core?.cut.end !== null);
+  const end = domain.now + 500;
+  for (let steps = 0; steps < 2000 && domain.now < end; steps++) await domain.simulation.step(end);
+  t.true(life.core !== undefined && nextTick(life.core) >= end);
+  await domain.until(receipt.delivered);
+  t.is((await healed(domain))[0], 'd1');
+});
+
+test("a receipt outlasts its node's life while the actor is busy", async (t) => {
+  let busy: Promise<void> | undefined;
+  let goOn = (): void => undefined;
+  const domain = await office(3, { onDirect: () => (busy = new Promise((resolve) => (goOn = resolve))) });
+  await cut(domain, 'ab', 'c');
+  dispatch(viewAt(domain, 'c')!.members[0]!.ref, 'wait');
+  await domain.until(() => busy !== undefined);
+  const { delivered } = multicast(domain.node('c').actors.board, 'c1');
+  domain.heal();
+  await domain.until(() => viewAt(domain, 'a')?.members.length === 3);
+  goOn();
+  t.is(await domain.until(delivered), 1);
+  t.deepEqual(await healed(domain), ['c1', 1]);
+});
+
+test('X9: the members of a side that leave at the same moment say what is at stake', async (t) => {
+  const domain = await office(4);
+  await cut(domain, 'ab', 'cd');
+  await domain.until(Promise.all(['c', 'd'].map((name) => leave(domain.node(name).actors.board))));
+  t.regex(domain.log.join('\n'), /warn .* this side's state is lost unless one of [cd] lives/);
+});
