@@ -29,7 +29,7 @@ test('two sides go on, say that they are parts, and merge once', async (t) => {
   t.deepEqual(viewAt(domain, 'e')?.missing, []);
 });
 
-test('three sides without a quorum merge twice, and the other groups lose nothing', async (t) => {
+test('X1: three sides without a quorum merge twice, and the other groups lose nothing', async (t) => {
   const domain = await office(6);
   await domain.until(multicast(domain.node('a').actors.till, 7).stable);
   await cut(domain, 'ab', 'cd', 'ef');
@@ -48,7 +48,7 @@ for (const sides of [
   ['abc', 'de'],
   ['ab', 'cde'],
 ]) {
-  test(`repeated cuts into ${sides.join(' and ')} under load lose nothing, keep each sender's order and merge once each`, async (t) => {
+  test(`X5: repeated cuts into ${sides.join(' and ')} under load lose nothing, keep each sender's order and merge once each`, async (t) => {
     const domain = await office(5, {}, { network: { delay: [5, 30], loss: 0.02 } });
     const notes: string[] = [];
     for (let round = 0; round < 2; round++) {
@@ -81,7 +81,7 @@ test('what is under way at the cut is delivered, with its receipts, replies and 
   t.deepEqual(await healed(domain), ['e1 e2 e3', 1]);
 });
 
-test('a node that is excluded before it has parted brings what only it has', async (t) => {
+test('X4: a node that is excluded before it has parted brings what only it has', async (t) => {
   const domain = await office(3);
   domain.partition(['c']);
   pin(domain, 'c1');
@@ -93,7 +93,7 @@ test('a node that is excluded before it has parted brings what only it has', asy
   t.deepEqual(await healed(domain), ['c1', 1]);
 });
 
-test('a node that has only stood still brings nothing to merge', async (t) => {
+test('X7: a node that has only stood still brings nothing to merge', async (t) => {
   const domain = await office(3);
   pin(domain, 'c0');
   await domain.advance(100);
@@ -154,7 +154,7 @@ test('sites that have started apart merge once when they meet', async (t) => {
   t.deepEqual(await healed(domain), [notes.sort().join(' '), 1]);
 });
 
-test('reads never miss what their side had', async (t) => {
+test('X8: reads never miss what their side had', async (t) => {
   const domain = await office(3, {}, { network: { delay: [5, 15] } });
   await cut(domain, 'ab', 'c');
   pin(domain, 'c1');
@@ -180,7 +180,7 @@ test('a state above the limit of a message merges, through snapshot and restore'
   t.is((await healed(domain))[0].length, 30 * 90_001 - 1);
 });
 
-test('a merge that returns nothing is reported, and the group goes on', async (t) => {
+test('X9: a merge that returns nothing is reported, and the group goes on', async (t) => {
   const domain = await office(3, { merge: () => undefined as never, onCrash: (_, __, ctx) => ctx.resume });
   await cut(domain, 'ab', 'c');
   pin(domain, 'a1', 'c1');

@@ -11,7 +11,8 @@ import {
   lettersEarlyBytesMax,
   piecesBytesMax,
 } from '../../lib/limits.js';
-import { type Node, nextTick, ready, step } from '../../lib/node/node.js';
+import { nextTick, ready, step } from '../../lib/sides/node.js';
+import type { Node } from '../../lib/state/node.js';
 import type { PacketHeader } from '../../lib/wire/packet.js';
 import { copyProcess } from '../explorer/copy.js';
 import { everyKind } from '../lib/every-kind.js';

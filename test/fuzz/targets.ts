@@ -43,6 +43,7 @@ import { packet } from '../lib/packets.js';
 import { ringOf } from '../transport/keyed.js';
 import type { Target } from './fuzz.js';
 import { type Moment, moments, recorded, takeInAt } from './moments.js';
+import { cutTargets } from '../cuts/fuzz-targets.js';
 
 const text = new TextEncoder();
 const untext = new TextDecoder();
@@ -539,4 +540,5 @@ export const targets: readonly Target[] = [
   diskFiles,
   natsPieces,
   ...durableTargets,
+  ...cutTargets,
 ];

@@ -16,7 +16,8 @@ import type {
 import { nameOf } from '../../lib/ids.js';
 import { describePacket, gauge } from '../../lib/looking/inspect.js';
 import type { GroupSettings, Order } from '../../lib/membership/state.js';
-import { type Node, createNode, defaults, nextTick, ready, step } from '../../lib/node/node.js';
+import { type Node, createNode, defaults } from '../../lib/node/node.js';
+import { nextTick, ready, step } from '../../lib/sides/node.js';
 import type { NodeOptions } from '../../lib/state/options.js';
 import { type Agenda, createAgenda, nextTime, schedule, takeNext } from '../../transport/simulation/agenda.js';
 import * as simulated from '../../transport/simulation/network.js';

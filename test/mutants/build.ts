@@ -22,6 +22,7 @@ export function prepare(mutant: Mutant | undefined): string {
     'transport',
     'toolkit',
     'durable',
+    'cuts',
   ];
   for (const part of ['lib', 'transport', 'actors', ...tests.map((name) => `test/${name}`)]) {
     cpSync(path.join(dist, part), path.join(folder, part), { recursive: true, filter: isCode });

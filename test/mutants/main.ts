@@ -18,8 +18,9 @@ import { prepare } from './build.js';
 import { durableMutants } from './durable.js';
 import { type Mutant, mutants as ofCore } from './list.js';
 import { toolMutants } from './toolkit.js';
+import { cutMutants } from './cuts.js';
 
-const mutants = [...ofCore, ...durableMutants, ...toolMutants];
+const mutants = [...ofCore, ...durableMutants, ...cutMutants, ...toolMutants];
 const dist = fileURLToPath(new URL('../..', import.meta.url));
 /** Seeds before a mutant counts as not found. */
 const seedsMax = 1000;

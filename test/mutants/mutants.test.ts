@@ -4,8 +4,9 @@ import test from 'ava';
 import { durableMutants } from './durable.js';
 import { mutants as ofCore } from './list.js';
 import { toolMutants } from './toolkit.js';
+import { cutMutants } from './cuts.js';
 
-const mutants = [...ofCore, ...durableMutants];
+const mutants = [...ofCore, ...durableMutants, ...cutMutants];
 
 // a test for each: an assertion that fails ends its test, and the other mutants are to be looked at all the same
 for (const { name, file, find, replace } of [...mutants, ...toolMutants]) {
@@ -18,7 +19,7 @@ for (const { name, file, find, replace } of [...mutants, ...toolMutants]) {
 
 test('each mutant breaks a rule of docs/protocol.md, and no two have one name', (t) => {
   const protocol = readFileSync(new URL('../../../docs/protocol.md', import.meta.url), 'utf8');
-  const stated = new Set([...protocol.matchAll(/^- \*\*([DJEKSOFTLRVWP]\d+)\.\*\*/gm)].map(([, rule]) => rule));
+  const stated = new Set([...protocol.matchAll(/^- \*\*([DJEKSOFTLRVWPX]\d+)\.\*\*/gm)].map(([, rule]) => rule));
   for (const { name, rule } of mutants) t.true(stated.has(rule), `${name}: rule ${rule}`);
   t.is(new Set(mutants.map(({ name }) => name)).size, mutants.length);
 });
@@ -50,6 +51,7 @@ test('there is a mutant for each rule that a counterexample stands behind', (t) 
     ...['J1', 'J2', 'J3', 'J4', 'J5', 'J6', 'J7'],
     ...['K1', 'K2', 'K3', 'K4', 'K5', 'K6', 'K7', 'K8', 'K9'],
     ...['P1', 'P2', 'P3', 'P4', 'P5', 'P6', 'P7', 'P8', 'P9', 'P10'],
+    ...['X1', 'X2', 'X3', 'X4', 'X5', 'X6', 'X7', 'X8', 'X9'],
     ...['W1', 'W2', 'W3', 'W4', 'W5'],
     ...['F1', 'F2', 'F4', 'F5', 'F6', 'F7', 'F8', 'F10', 'F13'],
   ];
