@@ -9,6 +9,7 @@ import type { Node } from '../state/node.js';
 import { beginClosing, continueClosing, endSide, sendHome } from './closing.js';
 import { divisibleGroups } from './moving.js';
 import { mayPart, part, repeatParting, seekSide } from './parting.js';
+import { discoveryOf } from '../membership/founding.js';
 
 /** A node lacks its quorum for so many heartbeats before it parts: by then it misses all nodes of the other side. */
 const heartbeatsToPart = 3;
@@ -75,7 +76,7 @@ function steerDomain(node: Node): boolean {
   const { kind } = membership.phase;
   if (groups.length === 0 || kind === 'seeking' || kind === 'over' || isQuorate(membership)) {
     cut.lackingSince = null;
-    return false;
+    return groups.length > 0 && seekWithoutDomain(node);
   }
   if (entered.length > 0) return partInTurn(node, node);
   cut.lackingSince ??= now;
@@ -84,6 +85,16 @@ function steerDomain(node: Node): boolean {
   const timeouts = isNoQuorumHeard ? 1 : timeoutsToGetIn;
   if (!isDue(node, cut.lackingSince + (hasParted ? heartbeatsToPart * options.heartbeat : timeouts * options.timeout)))
     return false;
+  seekSide(node, node, false);
+  return true;
+}
+
+/** Looks for a side if the node neither finds nor founds a domain, as when it waits for the folders of a quorum. */
+function seekWithoutDomain(node: Node): boolean {
+  const { membership, options } = node;
+  const { phase } = membership;
+  if (phase.kind !== 'seeking') return false;
+  if (!isDue(node, phase.since + discoveryOf(membership, phase) + timeoutsToGetIn * options.timeout)) return false;
   seekSide(node, node, false);
   return true;
 }

@@ -12,7 +12,11 @@ import { at, grouped, multicast, replicated, run } from '../lib/network.js';
 
 /** A cut into ab and cd, and its end. Has a moment for each kind of packet of the side, inside and outside of it. */
 function recordCut(): Moment[] {
-  const net = grouped(['a', 'b', 'c', 'd'], { metadata: laterMark }, { ...replicated, codec: replicated.codec + divisibleMark });
+  const net = grouped(
+    ['a', 'b', 'c', 'd'],
+    { metadata: laterMark },
+    { ...replicated, codec: replicated.codec + divisibleMark },
+  );
   const minority = ['c', 'd'].map((name) => at(net, name).address);
   const found = new Map<string, Moment>();
   const healsAt = net.now + 2500;

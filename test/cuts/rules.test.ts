@@ -2,7 +2,7 @@
 import test from 'ava';
 import { dispatch } from 'nact';
 import { hostOf } from '../../actors/host/registry.js';
-import { leave, multicast } from '../../actors/index.js';
+import { leave, multicast, spawnReplicated } from '../../actors/index.js';
 import { describePacket } from '../../lib/looking/inspect.js';
 import { nextTick } from '../../lib/sides/node.js';
 import type { Packet } from '../../transport/simulation/network.js';
@@ -81,4 +81,16 @@ test('X9: the members of a side that leave at the same moment say what is at sta
   await cut(domain, 'ab', 'cd');
   await domain.until(Promise.all(['c', 'd'].map((name) => leave(domain.node(name).actors.board))));
   t.regex(domain.log.join('\n'), /warn .* this side's state is lost unless one of [cd] lives/);
+});
+
+test('a node that waits for the folders of a quorum goes on at its side meanwhile', async (t) => {
+  const domain = await office(3, {}, { groups: { directory: 'data' } });
+  for (const { system } of domain.nodes)
+    spawnReplicated(system, (n: number) => n, 'safe', { initialState: 0, durable: true });
+  await domain.expectConverged();
+  domain.partition(['c']);
+  domain.crash('c');
+  await domain.until(multicast(domain.start('c').actors.board, 'c1').stable);
+  t.regex(domain.log.join('\n'), /c warn the restart waits/);
+  t.deepEqual(await healed(domain), ['c1', 1]);
 });
