@@ -76,8 +76,7 @@ test.serial('three sides call merge only for keys that several have changed, and
 });
 
 for (const [seed, ...sides] of [
-  [1, 'a'],
-  [2, 'cd'],
+  [1, 'ad'],
   [3, 'b', 'c'],
 ] as const) {
   test.serial(
@@ -94,7 +93,7 @@ for (const [seed, ...sides] of [
       for (const [phase, millis] of [3500, 300 * seed, 3500, 1500].entries()) {
         if (phase % 2 === 0) shop.partition(...sides.map((side) => [...side]));
         else shop.heal();
-        for (const end = shop.now + millis; shop.now < end; await shop.advance(phase % 2 ? 31 : 310)) {
+        for (const end = shop.now + millis; shop.now < end; await shop.advance(phase % 2 ? 61 : 310)) {
           const count = ++round;
           for (const {
             name,

@@ -40,7 +40,7 @@ export class MergingLink<M extends Divisible> extends ReplicaLink<M> {
   protected override enter(view: View): void {
     this.#view = view;
     if (this.session !== undefined || (this.#wanted !== undefined && view.previous !== null)) return;
-    this.#wanted = `${view.members[view.rank]?.id}@r${nextNumber(this.env)}`;
+    this.#wanted = `${view.members[view.rank]?.id ?? ''}@r${nextNumber(this.env)}`;
     this.#begin(this.#wanted);
   }
 
