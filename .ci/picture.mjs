@@ -1,6 +1,6 @@
 /**
- * Makes docs/inspector.svg: the inspector's own diagram of a simulated domain. Needs Debian's Chromium. Run `npm run
- * build` first.
+ * Makes docs/inspector.svg: the inspector's own diagram of a simulated domain. Needs Debian's
+ * chromium-headless-shell. Run `npm run build` first.
  */
 import { writeFileSync } from 'node:fs';
 import { dispatch } from 'nact';
@@ -12,7 +12,7 @@ import { listenAt } from '../dist/actors/inspector/server.js';
 const text = (await playedTrace()).map((record) => `${JSON.stringify(record)}\n`).join('');
 const files = new Map([['trace.jsonl', () => text]]);
 const server = await listenAt({ port: 0, host: '127.0.0.1', names: [] }, { files, open: () => () => undefined });
-const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] });
+const browser = await chromium.launch({ executablePath: '/usr/bin/chromium-headless-shell', args: ['--no-sandbox'] });
 const page = await browser.newPage({ viewport: { width: 1000, height: 900 } });
 await page.goto(server.url);
 await page.waitForSelector('#diagram .multicast');

@@ -2,6 +2,7 @@
  * The state of a nact system in a domain, as plain objects. Each system has one {@link Host}. The host has one {@link Life} at a time, and
  * one {@link Member} for each group that it is in.
  */
+import type { TraceRecord } from '../../lib/trace/format.js';
 import type { Logger as ActorLogger } from 'nact';
 import type { BehaviorSubject } from 'rxjs';
 import type { Logger } from 'winston';
@@ -45,6 +46,14 @@ export interface Watcher {
   packet(bytes: Uint8Array): void;
   /** Called with the items that a member's actor is about to get. */
   items(group: string, items: readonly GroupItem[]): void;
+  /** Called with the records of the trace that tell what becomes of a side's state. */
+  readonly merging: (record: TraceRecord) => void;
+}
+
+/** Tells the trace and the inspector what becomes of a side's state. */
+export function recordMerging({ life, watcher }: Host, record: TraceRecord): void {
+  life.trace?.record(record);
+  watcher?.merging(record);
 }
 
 /** Counts and times messages for metrics: see telemetry/. */

@@ -56,6 +56,8 @@ export interface Ear {
   self: NodeId;
   readonly sampling: Sampling;
   readonly groups: Map<GroupId, HeardGroup>;
+  /** The state that it follows: that of the domain, or of this node's side of a cut. */
+  state: DomainState | undefined;
   sources: Map<number, NodeId>;
   /** Keys are those of {@link multicastKey}. */
   readonly followed: Map<string, Followed>;
@@ -73,6 +75,7 @@ export function createEar(self: NodeId, sampling: Sampling): Ear {
     self,
     sampling,
     groups: new Map(),
+    state: undefined,
     sources: new Map(),
     followed: new Map(),
     sentAt: new Map(),
@@ -83,6 +86,10 @@ export function createEar(self: NodeId, sampling: Sampling): Ear {
 
 /** Follows the domain. Decrees begin views and end groups. */
 export function followDomain(ear: Ear, state: DomainState): void {
+  if (ear.state === state) return;
+  // another founding or side uses the same ids for other groups and views
+  if (ear.state?.id !== state.id) ear.groups.clear();
+  ear.state = state;
   ear.sources = new Map(state.nodes.map(({ incarnation, id }) => [incarnation, id]));
   const living = new Set<GroupId>();
   for (const group of state.groups.values()) {

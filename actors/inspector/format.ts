@@ -80,6 +80,8 @@ export interface ViewSeen {
   /** Node ids, oldest first. */
   readonly members: readonly string[];
   readonly cause: string;
+  /** Only in a view of a side without a quorum. */
+  readonly primary?: false;
   /** Milliseconds since the epoch. */
   readonly at: number;
 }
@@ -133,6 +135,8 @@ export interface Snapshot {
   readonly phase: 'opening' | 'running' | 'leaving' | 'left' | 'refused';
   /** What is missing for a quorum; null if there is one. */
   readonly lack: string | null;
+  /** Only while the observing node is at a side without a quorum: the ids of the nodes there. */
+  readonly side?: readonly string[];
   readonly nodes: readonly NodeSeen[];
   /** Members that wait for something: those of the observing node, or from outside those of all nodes. */
   readonly waits: readonly MemberWaits[];

@@ -57,10 +57,13 @@ export function observe(
   };
   const stop = from.look({
     packet(bytes) {
-      if (observer.ear) hear(observer.ear, bytes, performance.now(), clock(), tell);
+      if (!observer.ear) return;
+      tune(observer);
+      hear(observer.ear, bytes, performance.now(), clock(), tell);
     },
     items: (group, items) => seeItems(observer, group, items, tell),
     state: (state) => seeDomain(observer, state, tell),
+    merging: (record) => tell({ t: clock(), p: from.node, ...record }),
     ended,
   });
   return { observer, stop };
@@ -73,7 +76,15 @@ export function listen(observer: Observer, sampling: Sampling | null): void {
   observer.deliveries = 0;
   observer.viewCount = 0;
   observer.latencies = [];
-  if (observer.ear && observer.domain) followDomain(observer.ear, observer.domain);
+  tune(observer);
+}
+
+/** At a side of a cut only the side's groups speak. */
+function tune({ ear, from, domain }: Observer): void {
+  const state = from.side ?? domain;
+  if (!ear || !state) return;
+  ear.self = from.node;
+  followDomain(ear, state);
 }
 
 /** The present views as records: the beginning of the page's diagram. */
@@ -103,8 +114,7 @@ function seeDomain(observer: Observer, state: DomainState, tell: Tell): void {
     if (ear) tell(agreedRecord(from, state, change));
   }
   if (!ear) return;
-  ear.self = from.node;
-  followDomain(ear, state);
+  tune(observer);
   const members = state.nodes.map(({ id }) => id);
   const gone = before?.id === state.id ? before.nodes.filter(({ id }) => !members.includes(id)) : [];
   tell({

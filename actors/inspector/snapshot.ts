@@ -9,7 +9,7 @@ import { groupsMax, type Observer } from './observer.js';
 /** The present state. `group` is the group whose matrix to show; if it does not exist, the first one is taken. */
 export function snapshotOf(observer: Observer, observers: readonly Observer[], group: string | null): Snapshot {
   const { from, domain } = observer;
-  const groups = [...(domain?.groups.values() ?? [])];
+  const groups = [...new Map([...(domain?.groups ?? []), ...(from.side?.groups ?? [])]).values()];
   const shown = groups.slice(0, groupsMax);
   const looked = groups.find(({ name }) => name === group) ?? shown[0];
   const summaries = from.summaries(shown.map(({ name }) => name));
@@ -21,6 +21,7 @@ export function snapshotOf(observer: Observer, observers: readonly Observer[], g
     number: domain?.number ?? 0,
     phase: from.phase,
     lack: from.lack,
+    ...(from.side && { side: from.side.nodes.map(({ id }) => id) }),
     nodes: nodesOf(observer),
     waits: from.waits.filter(({ waiting }) => waiting.length > 0),
     groups: shown.map((each, i) => groupOf(observer, each, summaries[i])),
@@ -31,7 +32,7 @@ export function snapshotOf(observer: Observer, observers: readonly Observer[], g
 
 function nodesOf({ from, domain }: Observer): NodeSeen[] {
   const heard = new Map(from.hearing.map((each) => [each.id, each]));
-  return (domain?.nodes ?? []).map(({ id, name, address, weight, metadata }) => {
+  return ((domain ?? from.side)?.nodes ?? []).map(({ id, name, address, weight, metadata }) => {
     const { suspected = false, silence = null, lag = 0 } = heard.get(id) ?? {};
     return {
       ...{ id, name, address, weight, suspected, silence: silence === null ? null : Math.round(silence) },

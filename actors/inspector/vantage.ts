@@ -6,6 +6,7 @@ import type { GroupItem, GroupStatus, ViewInfo } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { type Hearing, type Matrix, departures, gauge, hearing, lack, matrixOf } from '../../lib/looking/inspect.js';
 import type { DomainState, LeaveCause } from '../../lib/membership/state.js';
+import { coreOf } from '../../lib/state/node.js';
 import { InvalidOption } from '../types/errors.js';
 import type { Host, Watcher } from '../host/host.js';
 import { summaryOf } from '../host/summaries.js';
@@ -19,6 +20,8 @@ export interface Told {
   readonly packet: (bytes: Uint8Array) => void;
   /** The actor of a local member is about to receive these items. */
   readonly items: (group: string, items: readonly GroupItem[]) => void;
+  /** A local member takes the state of its side away, merges one, or gives one up. */
+  readonly merging: Watcher['merging'];
   /** Nothing more can be seen from this place. */
   readonly ended: () => void;
 }
@@ -38,6 +41,8 @@ export interface Vantage {
   readonly unstableBytes: number;
   /** What is missing for a quorum; null if nothing is known to be missing. */
   readonly lack: string | null;
+  /** The state of this node's side of a cut, if it is in one. */
+  readonly side?: DomainState | undefined;
   /** The views of the local members. */
   readonly installed: readonly ViewInfo[];
   /** When each node was last heard, oldest node first. */
@@ -79,10 +84,16 @@ export function vantageOf(host: Host): Vantage {
       return host.lag;
     },
     get unstableBytes() {
-      return inCore((core) => gauge(core).unstableBytes, 0);
+      return inCore(
+        (core) => gauge(core).unstableBytes + (core.cut.side ? gauge(core.cut.side.core).unstableBytes : 0),
+        0,
+      );
     },
     get lack() {
       return inCore(lack, null);
+    },
+    get side() {
+      return host.life.core?.cut.side?.core.domain ?? undefined;
     },
     get installed() {
       return [...host.members.values()].flatMap(({ membership }) => membership.viewInfo ?? []);
@@ -98,14 +109,14 @@ export function vantageOf(host: Host): Vantage {
     },
     own: (group) => ownMember(host, group),
     summaries: (groups) => groups.map((group) => host.members.get(group)).map((own) => (own ? summaryOf(own) : [])),
-    matrix: (group) => inCore((core) => matrixOf(core, group), null),
+    matrix: (group) => inCore((core) => matrixOf(coreOf(core, group), group), null),
     look: (told) => lookFrom(host, told),
   };
 }
 
 function waitsOf(host: Host, core: Parameters<typeof explain>[0], group: string): MemberWaits {
   const status = host.members.get(group)?.stream.status ?? 'joining';
-  return { group, node: host.life.id, status, waiting: explain(core, group) };
+  return { group, node: host.life.id, status, waiting: explain(coreOf(core, group), group) };
 }
 
 function ownMember({ members }: Host, group: string): OwnMember | null {
@@ -126,7 +137,7 @@ function lookFrom(host: Host, told: Told): () => void {
   if (host.watcher !== undefined) {
     throw new InvalidOption(`system '${host.system.name}' has an inspector already: give it one, not two`);
   }
-  const watcher: Watcher = { packet: told.packet, items: told.items };
+  const watcher: Watcher = { packet: told.packet, items: told.items, merging: told.merging };
   host.watcher = watcher;
   const subscription = host.domain.subscribe({
     next: (state) => state && told.state(state),

@@ -66,7 +66,13 @@ export function agreedRecord(
 
 export function installedView(view: ViewInfo): ViewSeen {
   const members = view.members.map(({ id }) => id);
-  return { id: String(view.id), members, cause: causeOf(view), at: Date.now() };
+  return {
+    id: String(view.id),
+    members,
+    cause: causeOf(view),
+    at: Date.now(),
+    ...(!view.primary && { primary: false }),
+  };
 }
 
 export function viewRecord({ node }: Vantage, view: ViewInfo, t: number): Seen {

@@ -5,14 +5,20 @@ import type { ExecutionContext } from 'ava';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { eventually } from '../harness/waiting.js';
 
-const executablePath = '/usr/bin/chromium';
+/** The same engine without the browser's own windows and services, which cost more than the page. */
+const shell = '/usr/bin/chromium-headless-shell';
+const executablePath = existsSync(shell) ? shell : '/usr/bin/chromium';
 
 /** Why there is no browser, or null. */
 export function whyNoBrowser(): string | null {
-  return existsSync(executablePath) ? null : `${executablePath} is not installed (Debian: apt-get install chromium)`;
+  return existsSync(executablePath)
+    ? null
+    : `${executablePath} is not installed (Debian: apt-get install chromium-headless-shell)`;
 }
 
 let browser: Promise<Browser> | undefined;
+/** Empty tabs of tests that have passed. A new tab costs a process. */
+const spare: Page[] = [];
 
 /** Closes the browser if one was started. */
 export async function closeBrowser(): Promise<void> {
@@ -23,8 +29,8 @@ export async function closeBrowser(): Promise<void> {
 export interface Look {
   readonly width?: number;
   readonly dark?: boolean;
-  /** Redraws once a second, as for users who prefer less motion. */
-  readonly calm?: boolean;
+  /** Redraws ten times a second. Default: once, as for users who prefer less motion. */
+  readonly lively?: boolean;
   /**
    * Opens the page as another tab of this page's browser, so that they share connections. Default: a browser of its
    * own.
@@ -39,17 +45,16 @@ export interface Look {
 export async function openPage(
   t: ExecutionContext,
   url: string,
-  { width = 1280, dark = false, calm = false, beside }: Look = {},
+  { width = 1280, dark = false, lively = false, beside }: Look = {},
 ): Promise<Page> {
   // root has no sandbox; the browser opens only the page under test
   browser ??= chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage'] });
-  const look = {
-    viewport: { width, height: 900 },
-    colorScheme: dark ? 'dark' : 'light',
-    reducedMotion: calm ? 'reduce' : null,
-  } as const;
-  const context = beside?.context() ?? (await (await browser).newContext(look));
-  const page = await context.newPage();
+  const page = beside
+    ? await beside.context().newPage()
+    : (spare.pop() ?? (await (await (await browser).newContext()).newPage()));
+  // this browser paints all tabs, also those that a user would not see
+  await page.setViewportSize({ width, height: beside ? 50 : 900 });
+  await page.emulateMedia({ colorScheme: dark ? 'dark' : 'light', reducedMotion: lively ? 'no-preference' : 'reduce' });
   const wrong: string[] = [];
   page.on('console', (message) => {
     // the browser itself reports the end of a stream
@@ -62,12 +67,19 @@ export async function openPage(
     if (!request.url().startsWith(url)) wrong.push(`request to ${request.url()}`);
   });
   t.teardown(async () => {
-    await (beside ? page.close() : context.close());
+    page.removeAllListeners('request');
+    await (beside || !t.passed ? page.close() : putAside(page));
     if (wrong.length > 0) throw new Error(wrong.join('\n'));
   });
   page.setDefaultTimeout(15_000);
   await page.goto(url);
   return page;
+}
+
+async function putAside(page: Page): Promise<void> {
+  await page.goto('about:blank');
+  await page.mouse.move(0, 0);
+  spare.push(page.removeAllListeners('console').removeAllListeners('pageerror'));
 }
 
 /**

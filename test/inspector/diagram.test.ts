@@ -275,3 +275,15 @@ test('groups are sorted by the magnitude of their rates, but those under the poi
   t.deepEqual(sorted(), ['g-9', 'g-2', 'g-10', 'g-3']);
   t.deepEqual(sorted(['g-3', 'g-2']), ['g-3', 'g-2', 'g-9', 'g-10']);
 });
+
+test('views of two sides with the same id stay apart', (t) => {
+  const history = createHistory();
+  const same = { t: 1, e: 'view', g: 'g', v: '2', k: 2, prev: '1', joined: [], left: [] } as const;
+  take(history, { ...same, p: 'a#1', m: ['a#1', 'b#2'], dom: 'a#1', primary: true });
+  take(history, { ...same, p: 'c#3', m: ['c#3', 'd#4'], dom: '#9', side: '#9', primary: false });
+  for (const p of ['a#1', 'c#3']) take(history, { t: 2, p, e: 'xmit', g: 'g', id: `${p}:1`, v: '2' });
+  t.deepEqual(
+    [...history.multicasts.values()].map((each) => lacking(history, each)),
+    [['b#2'], ['d#4']],
+  );
+});

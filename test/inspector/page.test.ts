@@ -1,6 +1,6 @@
 /** The page in a browser: a running domain, traces, the keyboard, a narrow screen. */
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -82,7 +82,7 @@ function member(t: Owner, hub: MemoryHub, domain: string, name: string, look: In
 
 test('a running domain: nodes, groups, views, matrix, and multicasts with their details', async (t) => {
   const { look, members } = await living(t);
-  const page = await openPage(t, await look.url);
+  const page = await openPage(t, await look.url, { lively: true });
   await page.waitForSelector('#nodes tr:nth-child(3)');
   t.regex(await page.innerText('#nodes'), /ada[\s\S]*bob[\s\S]*<b>cy<\/b>/);
   t.regex(await page.innerText('#groups'), /stock.*replicated, total[\s\S]*active/);
@@ -122,7 +122,7 @@ test('a running domain: a slow click chooses a multicast or a group although the
   const { look, members } = await living(t);
   const other = spawnReplicated(members[0]!.system, (sum: number) => sum, 'shelf', { initialState: 0 });
   await viewOf(other, 1);
-  const page = await openPage(t, await look.url);
+  const page = await openPage(t, await look.url, { lively: true });
   const busy = setInterval(() => dispatch(members[0]!.ref, 1), 20);
   t.teardown(() => clearInterval(busy));
   await until(page, 'document.querySelectorAll("#diagram .multicast .arrow").length > 9');
@@ -150,9 +150,64 @@ test('a running domain: a slow click chooses a multicast or a group although the
   await page.hover('#groups [data-group=stock]');
   await page.mouse.down();
   clearInterval(busy);
+  // a new panel pushes the pressed row away from the pointer
+  const summary = () => [{ title: 'Till', columns: ['sum'], rows: [[0]] }];
+  spawnReplicated(members[0]!.system, (sum: number) => sum, 'till', { initialState: 0, summary });
+  await page.waitForSelector('#states table');
   await until(page, `${rate} === "0"`);
   await page.mouse.up();
   await until(page, 'document.querySelector("#views-title").textContent === "Views of stock"');
+});
+
+test('both sides of a cut and their merge are drawn: at the minority, at the majority, and from traces', async (t) => {
+  let isCut = false;
+  const hub = memoryHub(({ from, to }) => ({ kind: isCut && from > 'memory:3' !== to > 'memory:3' ? 'drop' : 'pass' }));
+  const [domain, near, far] = [freshDomain(), inspector(), inspector()];
+  const folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-'));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const pages = [await openPage(t, await near.url), await openPage(t, await far.url)];
+  const [majority, minority] = pages as [Page, Page];
+  const refs: GroupRef<number>[] = [];
+  for (const [name, looks] of Object.entries({ ada: [near], bob: [], cy: [], dan: [far], eve: [] })) {
+    const [trace, detector] = [path.join(folder, `${name}.jsonl`), { ...patient.detector, timeout: 1500 }];
+    const { logger } = rememberingLogger();
+    const system = start(groups({ domain, name, transport: memory(hub), logger, detector, trace }), ...looks);
+    t.teardown(() => leaveDomain(system));
+    const most = (one: number, other: number) => Math.max(one, other);
+    refs.push(spawnReplicated(system, most, 'peak', { initialState: 0, whenCut: 'both', merge: most }));
+    await Promise.all(refs.map((ref) => viewOf(ref, refs.length)));
+  }
+  for (const page of pages) await page.waitForSelector('#nodes tr:nth-child(5)');
+  isCut = true;
+  await Promise.all(refs.map((ref, rank) => viewOf(ref, rank < 3 ? 3 : 2)));
+  await Promise.all([multicast(refs[1]!, 1).stable, multicast(refs[4]!, 2).stable]);
+  await minority.waitForSelector('#diagram .multicast[data-id^=eve] .arrow.delivered', { state: 'attached' });
+  await minority.waitForSelector('#summary:has-text("at the side of dan, eve")');
+  t.regex(await minority.innerText('#views li'), /dan eve .*side without a quorum/);
+  t.is(await minority.locator('#matrix tbody tr').count(), 2);
+
+  isCut = false;
+  const drawn = async (page: Page) => {
+    await page.waitForSelector('#diagram .merge:has-text("merge of dan, eve")');
+    return page.locator('#diagram .apart').allTextContents();
+  };
+  const [seen, guessed] = ['side of dan, eve', 'side of dan, eve, known only from the merge'];
+  t.deepEqual(await Promise.all(pages.map(drawn)), [
+    [guessed, guessed],
+    [seen, seen],
+  ]);
+  await majority.setInputFiles(
+    '#files',
+    readdirSync(folder).map((name) => ({
+      name,
+      mimeType: 'text/plain',
+      buffer: readFileSync(path.join(folder, name)),
+    })),
+  );
+  await majority.waitForSelector('body.trace');
+  t.deepEqual(await drawn(majority), [seen, seen]);
+  t.regex(await majority.innerText('#views'), /dan eve .*side without a quorum/);
+  t.deepEqual(await faultsOf(majority), []);
 });
 
 test('from outside: first a domain that does not answer, then one that does', async (t) => {
@@ -177,7 +232,7 @@ test('from outside: first a domain that does not answer, then one that does', as
 
 test('after the process has ended the page says so and stops its clock', async (t) => {
   const { look, members } = await living(t);
-  const page = await openPage(t, await look.url);
+  const page = await openPage(t, await look.url, { lively: true });
   await page.waitForSelector('#nodes tr:nth-child(3)');
   await multicast(members[0]!.ref, 1).stable;
   await until(page, 'document.querySelectorAll("#diagram .multicast .arrow").length > 0');
@@ -195,7 +250,7 @@ test('after the process has ended the page says so and stops its clock', async (
 test('more tabs than a browser has connections: all get events, can be reloaded, and work by keyboard', async (t) => {
   const { look, members } = await stillLiving();
   const url = await look.url;
-  const tabs = [await openPage(t, url, { calm: true })];
+  const tabs = [await openPage(t, url)];
   while (tabs.length < 8) tabs.push(await openPage(t, url, { beside: tabs[0] as Page }));
   const last = tabs.at(-1) as Page;
   await last.reload();

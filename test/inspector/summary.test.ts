@@ -141,7 +141,7 @@ test('watch --json prints the tables of another process', async (t) => {
   const look = openInspector({});
   t.teardown(look.close);
   look.show(onlooker(t, hub).vantage);
-  const page = await openPage(t, await look.url, { width: 360, calm: true });
+  const page = await openPage(t, await look.url, { width: 360 });
   await page.waitForSelector('#states td');
   await multicast(stock, 1234).delivered;
   await until(page, 'document.querySelector("#states").textContent.includes("1,234")');

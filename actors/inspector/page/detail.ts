@@ -3,7 +3,7 @@
  * order.
  */
 import { el } from './dom.js';
-import { beganAt, type History, isSettled, lacking, type Multicast, nameOf } from './history.js';
+import { beganAt, type History, isSettled, lacking, type Multicast, nameOf, viewOfMulticast } from './history.js';
 import { spellTime } from './layout.js';
 
 /** The details as an element. `isTrace` is true for traces, which have the deliveries of all processes. */
@@ -48,7 +48,7 @@ function stateOf(history: History, multicast: Multicast): string {
 
 function tableOf(history: History, multicast: Multicast, isTrace: boolean): HTMLElement {
   const { sender, delivered, received } = multicast;
-  const view = history.views.get(multicast.group)?.get(multicast.view ?? '');
+  const view = viewOfMulticast(history, multicast);
   const ids = [...new Set([...(view?.members ?? [sender]), ...delivered.keys(), ...received.keys()])];
   const from = beganAt(multicast);
   const after = (t: number | undefined): string => (t === undefined ? '' : `+${spellTime(t - from)}`);

@@ -3,9 +3,11 @@
  * right, or down on a narrow screen, as in older drawings.
  */
 import { shortened } from '../../../lib/ids.js';
+import { type Canvas, line, round } from './canvas.js';
 import { type Attributes, svg } from './dom.js';
 import { beganAt, type History, type Multicast, nameOf } from './history.js';
 import { type Arrows, type Diagram, type Found, layOut, type Lane, type Point, processesIn } from './layout.js';
+import { paintApart, paintJunction } from './side-shapes.js';
 
 /** Number of colours for senders. */
 const coloursMax = 8;
@@ -37,18 +39,6 @@ export interface Picture {
   readonly origin: number | null;
   readonly chosen: Multicast | null;
   readonly found: readonly Found[];
-}
-
-/** The dimensions of the drawing. */
-interface Canvas {
-  readonly isDown: boolean;
-  /** True if the names have no room side by side. */
-  readonly isSlanted: boolean;
-  readonly width: number;
-  readonly height: number;
-  readonly length: number;
-  readonly breadth: number;
-  readonly place: (point: Point) => { readonly x: number; readonly y: number };
 }
 
 /** Called when the user chooses a multicast, or none. */
@@ -168,6 +158,7 @@ function paint(diagram: Diagram, canvas: Canvas, chosen: Multicast | null): SVGS
     'svg',
     { viewBox: `0 0 ${width} ${height}`, height, class: classes, 'aria-hidden': 'true' },
     ...diagram.ticks.flatMap((tick) => paintTick(tick, canvas)),
+    ...diagram.lanes.flatMap((lane) => paintApart(lane, canvas)),
     ...diagram.lanes.flatMap((lane) => paintLane(lane, canvas)),
     ...paintNames(diagram, canvas),
     svg('defs', {}, svg('clipPath', { id: 'shown-time' }, svg('rect', shownTime(canvas)))),
@@ -178,6 +169,7 @@ function paint(diagram: Diagram, canvas: Canvas, chosen: Multicast | null): SVGS
       ...diagram.arrows.map((arrows) => paintMulticast(arrows, canvas, chosen)),
       ...paintBars(diagram, canvas),
       ...diagram.spots.map((spot) => paintSpot(spot, canvas)),
+      ...diagram.junctions.map((junction, i) => paintJunction(junction, i, canvas)),
     ),
   );
 }
@@ -186,19 +178,6 @@ function paint(diagram: Diagram, canvas: Canvas, chosen: Multicast | null): SVGS
 function shownTime({ isDown, width, height, length, place }: Canvas): Attributes {
   const { x, y } = place({ u: -5, v: 0 });
   return isDown ? { x: 0, y, width, height: length + 10 } : { x, y: 0, width: length + 10, height };
-}
-
-function round(value: number): number {
-  return Math.round(value * 10) / 10;
-}
-
-function line({ place }: Canvas, points: readonly Point[]): string {
-  return points
-    .map((point, i) => {
-      const { x, y } = place(point);
-      return `${i === 0 ? 'M' : 'L'}${round(x)} ${round(y)}`;
-    })
-    .join('');
 }
 
 function colour(index: number): string {
@@ -306,24 +285,29 @@ function arrow(canvas: Canvas, from: Point, to: Point): string {
 /** Paints the bars of views, and their names where there is room. */
 function paintBars({ bars }: Diagram, canvas: Canvas): SVGElement[] {
   const rows = Array.from({ length: canvas.isDown ? 1 : 2 }, () => -Infinity);
-  return bars.flatMap(({ view, points }) => {
-    const [first] = points;
-    const last = points.at(-1);
-    if (!first || !last) return [];
-    const ends = [{ ...first, v: first.v - 12 }, ...points, { ...last, v: last.v + 12 }];
-    const isSeen = points.some((point) => point.isSeen);
-    const title = svg('title', {}, `view ${view.id}: ${view.cause}`);
-    const drawn: SVGElement[] = [svg('path', { class: isSeen ? 'bar' : 'bar guessed', d: line(canvas, ends) }, title)];
-    const text = shorten(`view ${view.id}${view.cause === '' ? '' : `  ${view.cause}`}`, canvas.isDown ? 24 : 34);
-    const size = text.length * 6.6 + 12;
-    const isLate = !canvas.isDown && first.u + size > canvas.length;
-    const from = isLate ? first.u - size : first.u;
-    const row = rows.findIndex((taken) => taken <= from);
-    if (row < 0) return drawn;
-    rows[row] = canvas.isDown ? first.u + 18 : from + size;
-    drawn.push(svg('text', { class: 'bar-name', ...barNameAt(first, row, isLate, canvas) }, text));
-    return drawn;
-  });
+  return bars
+    .toSorted((a, b) => a.view.known - b.view.known)
+    .flatMap(({ view, points }) => {
+      const [first] = points;
+      const last = points.at(-1);
+      if (!first || !last) return [];
+      const ends = [{ ...first, v: first.v - 12 }, ...points, { ...last, v: last.v + 12 }];
+      const isSeen = points.some((point) => point.isSeen);
+      const side = view.isPrimary ? '' : ' of-side';
+      const title = svg('title', {}, `view ${view.id}: ${view.cause}`);
+      const drawn: SVGElement[] = [
+        svg('path', { class: `bar${isSeen ? '' : ' guessed'}${side}`, d: line(canvas, ends) }, title),
+      ];
+      const text = shorten(`view ${view.id}${view.cause === '' ? '' : `  ${view.cause}`}`, canvas.isDown ? 24 : 34);
+      const size = text.length * 6.6 + 12;
+      const isLate = !canvas.isDown && first.u + size > canvas.length;
+      const from = isLate ? first.u - size : first.u;
+      const row = rows.findIndex((taken) => taken <= from);
+      if (row < 0) return drawn;
+      rows[row] = canvas.isDown ? first.u + 18 : from + size;
+      drawn.push(svg('text', { class: `bar-name${side}`, ...barNameAt(first, row, isLate, canvas) }, text));
+      return drawn;
+    });
 }
 
 function barNameAt({ u, v }: Point, row: number, isLate: boolean, { isDown, breadth, place }: Canvas): Attributes {

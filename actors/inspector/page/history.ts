@@ -6,6 +6,7 @@
  */
 import { spellCause } from '../../../lib/looking/causes.js';
 import type { Seen } from '../format.js';
+import { endOf, type View } from './views.js';
 
 /** The name under which the domain itself appears as a group. */
 export const domainGroup = '$domain';
@@ -51,17 +52,13 @@ export interface Delivered {
   readonly position: number | null;
 }
 
-/** A view of a group. */
-export interface View {
+/** The members of a view take in the state of another side. */
+export interface Merge {
   readonly group: string;
-  readonly id: string;
-  readonly number: number;
-  readonly members: readonly string[];
-  readonly cause: string;
-  /** The time at which it was first known. */
-  known: number;
-  /** By member: the time at which the member installed the view, if that was seen. */
-  readonly installed: Map<string, number>;
+  /** The names of the members at that side. */
+  readonly names: readonly string[];
+  /** By process: the time of its call of `merge`. */
+  readonly at: Map<string, number>;
 }
 
 /** An event at one process that is not a multicast. */
@@ -80,8 +77,9 @@ export interface History {
   readonly processes: Map<string, Process>;
   /** In the order in which they were first seen. */
   readonly multicasts: Map<string, Multicast>;
-  /** By group, in the order in which they were first seen, then by id. */
+  /** By group, in the order in which they were first seen, then by id. If another founding has taken the id, the founding follows it. */
   readonly views: Map<string, Map<string, View>>;
+  readonly merges: Map<string, Merge>;
   marks: Mark[];
   from: number;
   to: number;
@@ -89,7 +87,15 @@ export interface History {
 
 /** A history without events. */
 export function createHistory(): History {
-  return { processes: new Map(), multicasts: new Map(), views: new Map(), marks: [], from: Infinity, to: -Infinity };
+  return {
+    processes: new Map(),
+    multicasts: new Map(),
+    views: new Map(),
+    merges: new Map(),
+    marks: [],
+    from: Infinity,
+    to: -Infinity,
+  };
 }
 
 /** The name within the id of a process. */
@@ -107,6 +113,8 @@ export function take(history: History, record: Seen, every = 1): void {
   history.to = Math.max(history.to, record.t);
   // the observer from outside is not a process of the domain
   if (record.p !== '') touch(history, record.p, record.t);
+  // a side is a domain of its own, but a node that is out of it lives on
+  if ('side' in record && !('g' in record && record.g !== domainGroup)) return;
   switch (record.e) {
     case 'view':
       return takeView(history, record);
@@ -114,6 +122,7 @@ export function take(history: History, record: Seen, every = 1): void {
     case 'xmit':
     case 'sendfail':
     case 'deliver':
+    case 'transitional':
     case 'received':
     case 'stable':
       return takeMulticast(history, record, every);
@@ -134,15 +143,37 @@ export function take(history: History, record: Seen, every = 1): void {
       );
     case 'diverged':
       return mark(history, record, 'diverged', `has a different state at position ${record.pos}`, null, record.g);
+    case 'carry':
+      return takeCarry(history, record);
+    case 'contained':
+      for (const view of history.views.get(record.g)?.values() ?? [])
+        if (view.carried.has(record.c)) view.contained.set(record.p, record.t);
+      return;
+    case 'merge':
+      return takeMerge(history, record);
+    case 'unmerged':
+      return mark(history, record, 'diverged', `gives up the state of a side: ${record.why}`, null, record.g);
     case 'left':
     case 'excluded':
       if (record.g === undefined || record.g === domainGroup) finish(history, record.p, record.t, record.e);
-      else mark(history, record, 'leave', record.e === 'left' ? 'has left the group' : 'was excluded', null, record.g);
+      else
+        mark(
+          history,
+          record,
+          'leave',
+          record.e === 'left' ? 'has left the group' : `is out of the view: ${record.why}`,
+          null,
+          record.g,
+        );
       return;
     // these records are not shown
     case 'answered':
     case 'ask':
     case 'asked':
+    case 'adopt':
+    case 'internal':
+    case 'reborn':
+    case 'part':
     case 'gauge':
     case 'durable':
     case 'resumed':
@@ -190,20 +221,50 @@ function mark(
 }
 
 function takeView(history: History, record: Extract<Seen, { e: 'view' }>): void {
-  const { t, p, g, v, k, m, joined, left } = record;
+  const { t, p, g, v, k, m, joined, left, dom, primary } = record;
   let views = history.views.get(g);
   if (!views) history.views.set(g, (views = new Map<string, View>()));
-  let view = views.get(v);
+  let view = findView(history, record);
   if (!view) {
     const cause = causeOf(record);
-    view = { group: g, id: v, number: k, members: m, cause, known: t, installed: new Map() };
-    views.set(v, view);
+    const side = { left: left.map(([id]) => id), founding: dom, isPrimary: primary, ended: Infinity };
+    view = {
+      group: g,
+      id: v,
+      number: k,
+      members: m,
+      ...side,
+      cause,
+      known: t,
+      installed: new Map(),
+      carried: new Set(),
+      contained: new Map(),
+    };
+    views.set(views.has(v) ? `${v} ${dom}` : v, view);
   }
   view.known = Math.min(view.known, t);
   if (m.includes(p) && !view.installed.has(p)) view.installed.set(p, t);
   if (g !== domainGroup) return;
   for (const id of [...joined, ...m]) meet(history, id, t);
   for (const [id, how] of left) finish(history, id, history.processes.get(id)?.last ?? t, how);
+}
+
+function findView({ views }: History, { g, v, dom }: Readonly<Record<'g' | 'v' | 'dom', string>>): View | undefined {
+  return [v, `${v} ${dom}`].map((key) => views.get(g)?.get(key)).find((view) => view?.founding === dom);
+}
+
+/** A view of the majority goes on without the member that takes a state away. */
+function takeCarry(history: History, record: Extract<Seen, { e: 'carry' }>): void {
+  const view = findView(history, record);
+  if (view?.isPrimary !== false) return;
+  view.ended = Math.min(view.ended, record.t);
+  view.carried.add(record.c);
+}
+
+function takeMerge({ merges }: History, { t, p, g, c, m, dom, pos }: Extract<Seen, { e: 'merge' }>): void {
+  const key = [g, c, dom, pos].join('\n');
+  if (!merges.has(key)) merges.set(key, { group: g, names: m, at: new Map() });
+  merges.get(key)?.at.set(p, t);
 }
 
 /** The cause in words. Empty for a first view that was seen from outside, as its cause is unknown. */
@@ -217,7 +278,10 @@ function causeOf({ m, prev, joined, left }: Extract<Seen, { e: 'view' }>): strin
   });
 }
 
-type OfMulticast = Extract<Seen, { e: 'send' | 'xmit' | 'sendfail' | 'deliver' | 'received' | 'stable' }>;
+type OfMulticast = Extract<
+  Seen,
+  { e: 'send' | 'xmit' | 'sendfail' | 'deliver' | 'transitional' | 'received' | 'stable' }
+>;
 
 function takeMulticast(history: History, record: OfMulticast, standsFor: number): void {
   const { t, p, g, id } = record;
@@ -256,6 +320,7 @@ function takeMulticast(history: History, record: OfMulticast, standsFor: number)
       multicast.failed = record.why;
       return;
     case 'deliver':
+    case 'transitional':
       multicast.view ??= record.v;
       if (!multicast.delivered.has(p)) {
         multicast.delivered.set(p, { t, view: record.v, position: record.pos ?? null });
@@ -295,14 +360,17 @@ export function findMulticast({ multicasts }: History, group: string, id: string
 export function forget(history: History, t: number): void {
   for (const [key, multicast] of history.multicasts) if (beganAt(multicast) < t) history.multicasts.delete(key);
   history.marks = history.marks.filter((each) => each.t >= t);
-  for (const views of history.views.values()) {
-    const all = [...views.values()].sort((a, b) => a.number - b.number);
-    all.forEach((view, i) => {
-      const next = all[i + 1];
-      if (next !== undefined && next.known < t) views.delete(view.id);
-    });
+  for (const [key, { at }] of history.merges) if (Math.max(...at.values()) < t) history.merges.delete(key);
+  const apart = new Set<string>();
+  for (const [group, views] of history.views) {
+    const all = viewsOf(history, group);
+    for (const [key, view] of views) {
+      if (view.known < t && endOf(all, view) < t) views.delete(key);
+      else if (!view.isPrimary) for (const id of view.members) apart.add(id);
+    }
   }
-  for (const [id, { end }] of history.processes) if (end !== null && end.t < t) history.processes.delete(id);
+  for (const [id, { end }] of history.processes)
+    if (end !== null && end.t < t && !apart.has(id)) history.processes.delete(id);
   history.from = Math.max(history.from, t);
 }
 
@@ -318,7 +386,7 @@ export function groupsIn(history: History): string[] {
 /** The members of a view that are not known to have a multicast. */
 export function lacking(history: History, multicast: Multicast): string[] {
   if (multicast.stable !== null) return [];
-  const view = history.views.get(multicast.group)?.get(multicast.view ?? '');
+  const view = viewOfMulticast(history, multicast);
   return (view?.members ?? []).filter(
     (id) => id !== multicast.sender && !multicast.received.has(id) && !multicast.delivered.has(id),
   );
@@ -328,10 +396,21 @@ export function lacking(history: History, multicast: Multicast): string[] {
  * True if the view of the multicast has ended. By virtual synchrony all members that went on to the next view then have
  * it.
  */
-export function isSettled(history: History, { group, view }: Multicast): boolean {
-  const views = history.views.get(group);
-  const own = views?.get(view ?? '');
-  if (!views || !own) return false;
-  for (const { number } of views.values()) if (number > own.number) return true;
-  return false;
+export function isSettled(history: History, multicast: Multicast): boolean {
+  const own = viewOfMulticast(history, multicast);
+  return own !== undefined && endOf(viewsOf(history, own.group), own) < Infinity;
+}
+
+/** The view in which a multicast was sent. Other sides may have views with the same id. */
+export function viewOfMulticast(history: History, multicast: Multicast): View | undefined {
+  const { group, view, sender } = multicast;
+  const same = viewsOf(history, group).filter(({ id, members }) => id === view && members.includes(sender));
+  return same.findLast(({ known }) => known <= beganAt(multicast)) ?? same[0];
+}
+
+/** The views of a group: founding after founding, and by number within each. */
+export function viewsOf(history: History, group: string): View[] {
+  const views = [...(history.views.get(group)?.values() ?? [])].sort((a, b) => a.known - b.known);
+  const foundings = [...new Set(views.map(({ founding }) => founding))];
+  return views.sort((a, b) => foundings.indexOf(a.founding) - foundings.indexOf(b.founding) || a.number - b.number);
 }

@@ -4,8 +4,10 @@
  * Synchrony Replication Model". Time runs along one axis and the processes along the other; the painter decides which
  * axis is horizontal.
  */
-import { beganAt, type History, type Multicast, nameOf, type Process, type View } from './history.js';
+import { beganAt, type History, type Multicast, nameOf, type Process, viewsOf } from './history.js';
+import { type Meeting, sidesOf, type Stay } from './sides.js';
 import { type Candidate, type Room, thinOut } from './thinning.js';
+import { endFor, endOf, installedAt, type View } from './views.js';
 
 /** The contents and the size of the diagram. */
 export interface Frame {
@@ -40,6 +42,8 @@ export interface Lane {
   readonly to: number;
   /** The parts where it is a member. */
   readonly member: readonly { readonly from: number; readonly to: number }[];
+  /** The parts where it is at a side without a quorum, in pixels. */
+  readonly apart: readonly Stay[];
   /** Its end within the picture, and the kind of end. */
   readonly end: { readonly u: number; readonly how: string } | null;
 }
@@ -78,6 +82,13 @@ export interface Transfer {
   readonly to: Point;
 }
 
+/** A merge: from the members of a side to those that take in its state. */
+export interface Junction {
+  readonly names: readonly string[];
+  readonly from: readonly Point[];
+  readonly to: readonly Point[];
+}
+
 /** Everything to draw. */
 export interface Diagram {
   readonly lanes: readonly Lane[];
@@ -86,6 +97,7 @@ export interface Diagram {
   readonly arrows: readonly Arrows[];
   readonly spots: readonly Spot[];
   readonly transfers: readonly Transfer[];
+  readonly junctions: readonly Junction[];
   readonly ticks: readonly { readonly u: number; readonly label: string }[];
   /**
    * Number of multicasts sent within the frame, drawn or not. An estimate if the domain reports only one of so many.
@@ -124,7 +136,8 @@ export function layOut(
 ): Diagram {
   const scale = (t: number): number => ((t - frame.from) / (frame.to - frame.from)) * frame.length;
   const views = viewsOf(history, frame.group);
-  const lanes = layLanes(history, frame, views, scale, colours);
+  const { stays, meetings } = sidesOf(history, frame.group, views);
+  const lanes = layLanes(history, frame, views, stays, scale, colours);
   const places = new Map(lanes.map((lane) => [lane.process, lane]));
   const { arrows, sent } = layArrows(history, frame, scale, places);
   return {
@@ -133,6 +146,7 @@ export function layOut(
     arrows,
     spots: laySpots(history, frame, scale, places, found),
     transfers: layTransfers(history, frame, scale, places),
+    junctions: meetings.flatMap((meeting) => layJunction(meeting, frame, scale, lanes)),
     ticks: ticksOf(frame, scale),
     sent,
   };
@@ -146,21 +160,31 @@ function isWithin(frame: Frame, t: number): boolean {
  * The processes with a line: members of the group, past or present, that run at some time within the frame; oldest
  * first.
  */
-export function processesIn(history: History, frame: Pick<Frame, 'group' | 'from' | 'to'>): string[] {
+export function processesIn(history: History, frame: Pick<Frame, 'group' | 'from' | 'to' | 'origin'>): string[] {
   const views = viewsOf(history, frame.group);
   const ids = new Set(views.filter((view) => reaches(views, view, frame)).flatMap(({ members }) => members));
   for (const { group, sender } of history.multicasts.values()) if (group === frame.group) ids.add(sender);
-  return [...ids].filter((id) => lives(history.processes.get(id), frame)).slice(0, lanesMax);
+  const { stays } = sidesOf(history, frame.group, views);
+  for (const { process, from, to } of stays) if (from <= frame.to && to >= frame.from) ids.add(process);
+  const lives = (id: string): boolean =>
+    (history.processes.get(id)?.first ?? -Infinity) <= frame.to &&
+    (endOfProcess(history, id, stays, frame.origin === null)?.t ?? Infinity) >= frame.from;
+  return [...ids].filter(lives).slice(0, lanesMax);
 }
 
-function viewsOf(history: History, group: string): View[] {
-  return [...(history.views.get(group)?.values() ?? [])].sort((a, b) => a.number - b.number);
+/** The end of a process. One that the majority takes for failed may go on at its side. */
+function endOfProcess(history: History, id: string, stays: readonly Stay[], isLive: boolean): Process['end'] {
+  const end = history.processes.get(id)?.end ?? null;
+  // a trace whose side has no end is that of a process that has crashed there
+  const own = stays.filter(({ process, to }) => process === id && (isLive || to < Infinity));
+  return end && { ...end, t: Math.max(end.t, ...own.map(({ to }) => to)) };
 }
 
 function layLanes(
   history: History,
   frame: Frame,
   views: readonly View[],
+  stays: readonly Stay[],
   scale: (t: number) => number,
   colours: Map<string, number>,
 ): Lane[] {
@@ -168,7 +192,8 @@ function layLanes(
   const gap = frame.breadth / Math.max(1, shown.length);
   return shown.map((id, i) => {
     if (!colours.has(id)) colours.set(id, colours.size);
-    const { first = frame.from, end = null } = history.processes.get(id) ?? {};
+    const { first = frame.from } = history.processes.get(id) ?? {};
+    const end = endOfProcess(history, id, stays, frame.origin === null);
     const to = Math.min(frame.to, end?.t ?? frame.to);
     const isEndShown = end !== null && isWithin(frame, end.t);
     return {
@@ -179,6 +204,9 @@ function layLanes(
       from: scale(Math.max(frame.from, first)),
       to: scale(to),
       member: memberships(views, id, frame, to, scale),
+      apart: stays
+        .filter((stay) => stay.process === id && stay.from < to && stay.to > frame.from)
+        .map((stay) => ({ ...stay, from: scale(Math.max(frame.from, stay.from)), to: scale(Math.min(to, stay.to)) })),
       end: isEndShown ? { u: scale(end.t), how: end.how } : null,
     };
   });
@@ -186,17 +214,7 @@ function layLanes(
 
 /** True if the view is current at some time within the frame. */
 function reaches(views: readonly View[], view: View, frame: Pick<Frame, 'from' | 'to'>): boolean {
-  const next = views[views.indexOf(view) + 1];
-  return view.known <= frame.to && (next === undefined || next.known >= frame.from);
-}
-
-function lives(process: Process | undefined, frame: Pick<Frame, 'from' | 'to'>): boolean {
-  return process === undefined || (process.first <= frame.to && (process.end === null || process.end.t >= frame.from));
-}
-
-/** The time at which a process installed a view, or else at which the view was known. */
-function installedAt({ installed, known }: View, id: string): number {
-  return installed.get(id) ?? known;
+  return view.known <= frame.to && endOf(views, view) >= frame.from;
 }
 
 function memberships(
@@ -207,17 +225,18 @@ function memberships(
   scale: (t: number) => number,
 ): { from: number; to: number }[] {
   const spans: { from: number; to: number }[] = [];
-  views.forEach((view, i) => {
-    if (!view.members.includes(id)) return;
-    const from = Math.max(frame.from, installedAt(view, id));
-    const next = views[i + 1];
-    const until = Math.min(to, next === undefined ? frame.to : installedAt(next, id));
-    if (until <= from) return;
-    const span = { from: scale(from), to: scale(until) };
-    const last = spans.at(-1);
-    if (last !== undefined && span.from - last.to < 0.5) last.to = span.to;
-    else spans.push(span);
-  });
+  const own = views.filter(({ members }) => members.includes(id));
+  own
+    .sort((a, b) => installedAt(a, id) - installedAt(b, id))
+    .forEach((view) => {
+      const from = Math.max(frame.from, installedAt(view, id));
+      const until = Math.min(to, endFor(views, view, id));
+      if (until <= from) return;
+      const span = { from: scale(from), to: scale(until) };
+      const last = spans.at(-1);
+      if (last !== undefined && span.from - last.to < 0.5) last.to = span.to;
+      else spans.push(span);
+    });
   return spans;
 }
 
@@ -305,6 +324,21 @@ function layTransfers(
     if (!out || !donor || !joiner || t < frame.from || out.t > frame.to) return [];
     return [{ from: { u: scale(out.t), v: donor.v }, to: { u: scale(t), v: joiner.v } }];
   });
+}
+
+function layJunction(
+  { merge, stays }: Meeting,
+  frame: Frame,
+  scale: (t: number) => number,
+  lanes: readonly Lane[],
+): Junction[] {
+  const points = (times: ReadonlyMap<string, number>): Point[] =>
+    lanes
+      .filter(({ process }) => times.has(process))
+      .map(({ process, v }) => ({ u: scale(times.get(process) ?? 0), v }));
+  const to = points(new Map([...merge.at].filter(([, t]) => isWithin(frame, t))));
+  const from = points(new Map(stays.map((stay) => [stay.process, stay.to])));
+  return to.length > 0 ? [{ names: merge.names, from, to }] : [];
 }
 
 /** Round steps of 1, 2 or 5 times a power of ten, with a label about every 90 pixels. */

@@ -22,7 +22,7 @@ import {
 } from './history.js';
 import { spellTime } from './layout.js';
 import { Overview } from './overview.js';
-import { showGroups, showSnapshot, showViewsOf } from './panels.js';
+import { showGroups, showSnapshot, showViewsOf, steadyGroups } from './panels.js';
 import { Plots } from './plots.js';
 import { provenanceOf, traceProvenance } from './provenance.js';
 import { listenTo } from './stream.js';
@@ -421,6 +421,7 @@ function listen(): void {
     plots.clear();
     connect();
   });
+  steadyGroups();
   byId('groups').addEventListener('click', (event) => {
     const group = event.target instanceof HTMLElement ? event.target.dataset['group'] : undefined;
     if (group !== undefined) setGroup(group);

@@ -3,9 +3,10 @@ import { shortened } from '../../../lib/ids.js';
 import type { GroupSeen, MatrixSeen, NodeSeen, OwnMember, Rates, Snapshot } from '../format.js';
 import { byId, el, fill, setText } from './dom.js';
 import { heat, type Cell } from './heat.js';
-import { type History, nameOf, type View } from './history.js';
+import { type History, nameOf } from './history.js';
 import { spellTime } from './layout.js';
 import { showSummaries } from './summaries.js';
+import type { View } from './views.js';
 
 /** Number of groups from which the table has a filter. */
 const groupsToFilter = 9;
@@ -39,15 +40,16 @@ function showSummary(snapshot: Snapshot): void {
   setText(summary, summaryOf(snapshot));
 }
 
-function summaryOf({ domain, isOutside, phase, lack, number, self, nodes }: Snapshot): string {
+function summaryOf({ domain, isOutside, phase, lack, number, self, nodes, side }: Snapshot): string {
   // from outside there is no joining, only waiting for an answer
   if (isOutside && number === 0) {
     return lack ?? `no node of domain '${domain}' answers yet: does one run, with the same transport and key?`;
   }
   const state = lack === null ? '' : ` · wedged: ${lack}`;
+  const apart = side ? ` · at the side of ${side.map(nameOf).join(', ')}` : '';
   const where =
     number === 0 ? 'joining the domain' : `view ${number}, ${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`;
-  return `${where} · seen from ${self}${isOutside ? '' : ` (${phase})`}${state}`;
+  return `${where} · seen from ${self}${isOutside ? '' : ` (${phase})`}${apart}${state}`;
 }
 
 function nodeRow(node: NodeSeen, self: string): HTMLElement {
@@ -92,6 +94,17 @@ export function showGroups({ groups, groupsOmitted }: Snapshot, group: string, r
   setText(byId('groups-note'), filter.hidden ? '' : `${found.length} of ${groups.length}${omitted}`);
 }
 
+/** Lets the user hit a group, although the panels above the table grow and shrink. */
+export function steadyGroups(): void {
+  const [table, waits] = [byId('groups'), byId('waits')];
+  // in a busy domain this list changes several times a second
+  table.addEventListener('pointerenter', () => (waits.style.height = getComputedStyle(waits).height));
+  table.addEventListener('pointerleave', () => waits.style.removeProperty('height'));
+  table.addEventListener('pointerdown', ({ target, pointerId }) => {
+    if (target instanceof HTMLButtonElement) target.setPointerCapture(pointerId);
+  });
+}
+
 /**
  * Sorts by the order of magnitude of the rates, since exact rates always change, and then by name. The names in
  * `standing` come first and keep their order.
@@ -134,7 +147,7 @@ function standing({ why, queued, unstable, mailbox }: OwnMember): string {
 
 function viewRows(group: GroupSeen | undefined): HTMLElement[] {
   if (!group || group.views.length === 0) return [el('li', { class: 'soft' }, 'No view was seen yet.')];
-  return group.views.map(({ id, members, cause, at }) =>
+  return group.views.map(({ id, members, cause, at, primary = true }) =>
     el(
       'li',
       {},
@@ -145,9 +158,14 @@ function viewRows(group: GroupSeen | undefined): HTMLElement[] {
         el('span', { class: 'name' }, id),
         ` ${members.map(nameOf).join(' ')} `,
         el('span', { class: 'soft' }, cause),
+        ...sideNote(primary),
       ),
     ),
   );
+}
+
+function sideNote(isPrimary: boolean): HTMLElement[] {
+  return isPrimary ? [] : [el('span', { class: 'warn' }, ' (side without a quorum)')];
 }
 
 /** Lists the views of a group in traces. A click leads to the view. */
@@ -161,7 +179,14 @@ export function showViewsOf(history: History, group: string, go: (view: View) =>
       'li',
       {},
       el('span', { class: 'when' }, spellTime(view.known - history.from, 1e6)),
-      el('span', {}, button, ` ${view.members.map(nameOf).join(' ')} `, el('span', { class: 'soft' }, view.cause)),
+      el(
+        'span',
+        {},
+        button,
+        ` ${view.members.map(nameOf).join(' ')} `,
+        el('span', { class: 'soft' }, view.cause),
+        ...sideNote(view.isPrimary),
+      ),
     );
   });
   const more = views.length - rows.length;
@@ -175,14 +200,15 @@ export function clockTime(at: number): string {
   return new Date(at).toLocaleTimeString('en-GB');
 }
 
-function waitRows({ waits, lack }: Snapshot): HTMLElement[] {
+function waitRows({ waits, lack, side }: Snapshot): HTMLElement[] {
   const rows = waits.flatMap(({ group, node, waiting }) =>
     waiting.map(({ what, who, millis }) => {
       const seconds = Math.floor(millis / 1000);
       return waitRow(group, nameOf(node), who.map(nameOf), seconds > 0 ? `${what}, for ${seconds} s` : what);
     }),
   );
-  if (lack !== null) rows.unshift(el('li', { class: 'bad' }, `All groups wait: ${lack}`));
+  if (lack !== null)
+    rows.unshift(el('li', { class: 'bad' }, `${side ? "Groups without whenCut: 'both'" : 'All groups'} wait: ${lack}`));
   if (rows.length === 0) rows.push(el('li', { class: 'soft' }, 'Nobody waits, as far as is known here.'));
   return rows;
 }

@@ -2,7 +2,7 @@
 import { carriedBytesMax } from '../../../lib/limits.js';
 import { bodyOf, internal, kindCarried } from '../../codec/internal.js';
 import { snapshotDecoder, snapshotEncoder, stateEncoder } from '../../codec/snapshot.js';
-import type { Member } from '../../host/host.js';
+import { type Member, recordMerging } from '../../host/host.js';
 import { textOf } from '../../host/logging.js';
 import type { Carried, Merging } from '../../host/merging.js';
 import { NotDecodable } from '../../types/errors.js';
@@ -56,7 +56,7 @@ export function reportLoss(
   why: string,
 ): void {
   log.error(`the state that '${group}' had at the side of ${members.join(', ')} is not merged: ${why}`);
-  host.life.trace?.record({ e: 'unmerged', g: group, c: id, why });
+  recordMerging(host, { e: 'unmerged', g: group, c: id, why });
 }
 
 /** Makes a state of its own from the bytes, through the user's `restore` if there is one. */

@@ -1,6 +1,6 @@
 /** Writes the records from which the checker works out what has gone into a state. */
 import type { ViewInfo } from '../../../lib/events.js';
-import type { Member } from '../../host/host.js';
+import { type Member, recordMerging } from '../../host/host.js';
 
 /** What a member does with a carried state. */
 type Deed = { readonly c: string } & (
@@ -14,7 +14,6 @@ export function traceAt(
   pos: number,
   deed: Deed,
 ): void {
-  const { trace } = host.life;
-  trace?.record({ ...deed, g: group, by: members[rank]?.id ?? '', dom: domain, v: String(id), pos });
-  trace?.flush();
+  recordMerging(host, { ...deed, g: group, by: members[rank]?.id ?? '', dom: domain, v: String(id), pos });
+  host.life.trace?.flush();
 }

@@ -1,0 +1,29 @@
+/** The surface on which the diagram is painted. */
+import type { Point } from './layout.js';
+
+/** The dimensions of the drawing. */
+export interface Canvas {
+  readonly isDown: boolean;
+  /** True if the names have no room side by side. */
+  readonly isSlanted: boolean;
+  readonly width: number;
+  readonly height: number;
+  readonly length: number;
+  readonly breadth: number;
+  readonly place: (point: Point) => { readonly x: number; readonly y: number };
+}
+
+/** Rounds to a tenth of a pixel. */
+export function round(value: number): number {
+  return Math.round(value * 10) / 10;
+}
+
+/** The path through these points. */
+export function line({ place }: Canvas, points: readonly Point[]): string {
+  return points
+    .map((point, i) => {
+      const { x, y } = place(point);
+      return `${i === 0 ? 'M' : 'L'}${round(x)} ${round(y)}`;
+    })
+    .join('');
+}

@@ -1,0 +1,50 @@
+/** Views, and how long each lasts. The functions take all views of a group, in the order of `viewsOf`. */
+
+/** A view of a group. */
+export interface View {
+  readonly group: string;
+  readonly id: string;
+  readonly number: number;
+  readonly members: readonly string[];
+  readonly left: readonly string[];
+  /** The founding of the domain, or the side of a cut. Each counts its views by itself. */
+  readonly founding: string;
+  /** False at a side without a quorum. */
+  readonly isPrimary: boolean;
+  /** The time at which a member took its state away for a merge; otherwise Infinity. */
+  ended: number;
+  /** The names under which members keep that state. */
+  readonly carried: Set<string>;
+  /** By process: the time at which it found that state within its group's. */
+  readonly contained: Map<string, number>;
+  readonly cause: string;
+  /** The time at which it was first known. */
+  known: number;
+  /** By member: the time at which the member installed the view, if that was seen. */
+  readonly installed: Map<string, number>;
+}
+
+/** The time at which a process installed a view, or else at which the view was known. */
+export function installedAt({ installed, known }: View, id: string): number {
+  return installed.get(id) ?? known;
+}
+
+/** The time at which a view ended for one of its members, or Infinity. */
+export function endFor(views: readonly View[], view: View, id: string): number {
+  const after = views[views.indexOf(view) + 1];
+  const next = after?.founding === view.founding ? after : undefined;
+  if (next?.members.includes(id)) return installedAt(next, id);
+  // the member may have gone on at another side, or in a new life
+  const name = id.slice(0, id.lastIndexOf('#') + 1);
+  const elsewhere = views
+    .filter(({ founding }) => founding !== view.founding)
+    .flatMap((other) => other.members.filter((one) => one.startsWith(name)).map((one) => installedAt(other, one)))
+    .filter((t) => t > installedAt(view, id));
+  return Math.min(view.ended, next?.known ?? Infinity, ...elsewhere);
+}
+
+/** The time at which a view had ended for all its members, or Infinity. */
+export function endOf(views: readonly View[], view: View): number {
+  const next = views[views.indexOf(view) + 1];
+  return next?.founding === view.founding ? next.known : Math.max(...view.members.map((id) => endFor(views, view, id)));
+}
