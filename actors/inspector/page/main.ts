@@ -85,6 +85,8 @@ const overview = new Overview(byId('overview'), (middle) => {
   goTo(middle + (to - from) / 2);
 });
 let disconnect: (() => void) | null = null;
+/** The snapshot that waits for the next redraw. Undefined until a connection's first one, which is shown at once. */
+let unshown: Snapshot | null | undefined;
 
 function now(): number {
   return page.silentFrom ?? performance.now() * 1e6 + page.clock;
@@ -93,6 +95,7 @@ function now(): number {
 /** Listens to the events for the selected node and group. */
 function connect(): void {
   disconnect?.();
+  unshown = undefined;
   const query = new URLSearchParams();
   if (page.node !== '') query.set('node', page.node);
   if (page.group !== '') query.set('group', page.group);
@@ -108,13 +111,16 @@ function opened(): void {
 }
 
 function told(event: string, data: unknown): void {
-  if (event === 'snapshot') takeSnapshot(data as Snapshot);
+  if (event === 'snapshot' && unshown !== undefined) unshown = data as Snapshot;
+  else if (event === 'snapshot') takeSnapshot(data as Snapshot);
   else if (event === 'rates') takeRates(data as Rates);
   else if (event === 'records') takeRecords(data as Records);
 }
 
 /** Stops the clock of the diagram, and says that the page shows an old state. */
 function fallSilent(): void {
+  if (unshown) takeSnapshot(unshown);
+  unshown = undefined;
   if (page.opened !== null) return;
   page.silentFrom ??= now();
   document.body.classList.add('silent');
@@ -124,6 +130,7 @@ function fallSilent(): void {
 }
 
 function takeSnapshot(snapshot: Snapshot): void {
+  unshown = null;
   page.snapshot = snapshot;
   const groups = snapshot.groups.map(({ name }) => name);
   if (!groups.includes(page.group) && page.opened === null) page.group = snapshot.matrix?.group ?? groups[0] ?? '';
@@ -467,7 +474,9 @@ async function begin(): Promise<void> {
     const isCalm = matchMedia('(prefers-reduced-motion: reduce)').matches;
     setInterval(
       () => {
-        if (page.to === null && !document.hidden && page.opened === null) draw();
+        if (document.hidden) return;
+        if (unshown) takeSnapshot(unshown);
+        if (page.to === null && page.opened === null) draw();
       },
       isCalm ? 1000 : 100,
     );
