@@ -29,7 +29,6 @@ import type { Group, ViewState } from '../state/group.js';
 import { dueSpans } from '../multicasts/spans.js';
 import { type Span, missing } from '../multicasts/stream.js';
 import { resend } from './transmit.js';
-import type { LazyMap } from '../lazy-map.js';
 
 /** Requests what is missing of each stream that is not frozen, if it is time. */
 export function askForGaps(node: Node, group: Group, state: ViewState): void {
