@@ -1,6 +1,5 @@
 /**
- * UTF-8 for a core that is compiled without ambient types. It serves only for names and addresses, so it need not be
- * fast.
+ * UTF-8 for a core that is compiled without ambient types. It serves only for names and addresses.
  *
  * Lone surrogates become U+FFFD on the way out. Bytes that are not UTF-8 are {@link Malformed} on the way in.
  */
