@@ -14,7 +14,8 @@ import { startNats } from './server.js';
 const stage = openStage('nats');
 let servers = '';
 test.before(async () => {
-  servers = (await startNats(stage)).address;
+  // all tests share this process, which may read late on a busy machine; by default a server drops it after 10 s
+  servers = (await startNats(stage, 'write_deadline: "120s"')).address;
 });
 test.after.always(() => stage.clear(false));
 
