@@ -67,7 +67,11 @@ export function acknowledge(node: Node, group: Group, state: ViewState): void {
     const bytes = state.bytesSinceRow[rank] as number;
     isMuch ||= bytes > 0 && bytes >= acknowledgedAfter(node, state.windows[rank] as number);
   }
-  if (!owed && !state.ackNow && !state.rowAsked) return;
+  if (!owed && !state.ackNow && !state.rowAsked) {
+    // a pause may end before the others were told of it
+    state.ackAt = Infinity;
+    return;
+  }
   const due = state.ackNow || state.rowAsked || isMuch || node.now >= state.ackAt;
   if (due) {
     const { rowAsked } = state;

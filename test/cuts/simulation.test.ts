@@ -2,7 +2,7 @@
 import test from 'ava';
 import { play, storyOf } from './run.js';
 
-for (const seed of [14, 15]) {
+for (const seed of [14, 6020]) {
   test.serial(`npm run sim -- --cuts --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed);
     t.is(violation, undefined);

@@ -7,7 +7,8 @@ import type { Message, Seat, World } from './world.js';
 /** Sends a note. Its receipt must not fail while the member stays. */
 export function send(world: World, seat: Seat, options: MulticastOptions = {}): Promise<unknown> {
   const note = `${seat.node}${(world.sent += 1)}`;
-  const { delivered, stable } = multicast(seat.ref, { note }, options);
+  const isLong = world.setup.isTight && chance(world.random, 0.3);
+  const { delivered, stable } = multicast(seat.ref, isLong ? { note, filling: '.'.repeat(70_000) } : { note }, options);
   const done = Promise.all([delivered, stable]);
   seat.known.add(note);
   world.expect(seat.node, `the receipt ${note} in ${seat.group}`, done, () => seat.isEnding);

@@ -8,6 +8,7 @@ import { chance, createRandom, integer, pick, type Random } from '../../transpor
 /** Its shape recurs, so that the members define a structure for it. */
 export interface Message {
   readonly note: string;
+  readonly filling?: string;
 }
 
 interface State {
@@ -36,8 +37,10 @@ interface Wait {
 /** Half the default, since idle time costs processor time. In milliseconds. */
 export const timeout = 500;
 
-function setupOf(random: Random) {
+function setupOf(random: Random, seed: number) {
   return {
+    /** Long messages and small limits: multicasts wait in queues, or are half sent, when the network is cut. */
+    isTight: seed % 4 === 0,
     nodes: pick(random, [2, 3, 3, 4, 4, 5, 5, 6]),
     groups: pick(random, [['g'], ['g'], ['g', 'h']]),
     quorum: pick(random, ['majority', 'majority', 'verified-deaths'] as const),
@@ -71,12 +74,13 @@ export class World {
 
   constructor(seed: number) {
     this.random = createRandom(seed);
-    const { quorum, delay, isDurable } = (this.setup = setupOf(this.random));
+    const { quorum, delay, isDurable, isTight } = (this.setup = setupOf(this.random, seed));
     this.domain = new TestDomain({
       seed,
       network: { delay: [delay / 10, delay] },
       groups: {
         quorum,
+        limits: isTight ? { windowBytes: 8192, backlogBytesMax: 65_536 } : {},
         detector: { timeout, heartbeat: quorum === 'majority' ? 100 : 60 },
         directory: isDurable ? 'data' : undefined,
       },
