@@ -109,6 +109,6 @@ function deliverAlone(core: Node, group: Group): void {
 /** No other member has agreed to such a delivery, so the trace tells it from the others. */
 function asTransitional(effect: Effect): Effect {
   if (effect.kind !== 'trace' || effect.record.e !== 'deliver') return effect;
-  const { g, id, v, h, pos = 0 } = effect.record;
-  return { kind: 'trace', record: { e: 'transitional', g, id, v, h, pos } };
+  const { g, id, v, h, pos = 0, r } = effect.record;
+  return { kind: 'trace', record: { e: 'transitional', g, id, v, h, pos, ...(r === undefined ? {} : { r }) } };
 }

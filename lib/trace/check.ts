@@ -26,7 +26,7 @@ import { uniform } from './properties/uniform.js';
 import * as views from './properties/views.js';
 import { followPasts } from './past.js';
 import { settle } from './settle.js';
-import { ofDomain, ofSides } from './cuts/paths.js';
+import { agreedIn, ofDomain, ofSides } from './cuts/paths.js';
 import { divisibleIn } from './cuts/replicas.js';
 import { mergeAgreement, mergeAll, mergeOnce } from './properties/merges.js';
 import { sides, transitional } from './properties/sides.js';
@@ -89,11 +89,12 @@ export interface Report {
  * and for letters also in the groups. Each side of a cut and each merge takes another pass over the records of its group.
  */
 export function check(records: readonly Traced[], options: CheckOptions = {}): Report {
-  const history = gather({ records: ofDomain(records), quiesced: options.quiesced === true, alive: options.alive });
+  const agreed = agreedIn(records);
+  const history = gather({ records: ofDomain(agreed), quiesced: options.quiesced === true, alive: options.alive });
   settle(history);
   const positions = totalPositions(history);
   const findings = checkAll(history, options, positions);
-  for (const run of ofSides(records)) checkSide(run, findings);
+  for (const run of ofSides(agreed)) checkSide(run, findings);
   findings.push(...checkCuts(history, records));
   for (const found of findings) expectHeld(found, options.expect ?? []);
   return {

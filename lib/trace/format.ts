@@ -136,6 +136,7 @@ export type TraceRecord = {
   /** A delivery at the end of a membership in a divisible group, to which no other member has agreed. */
   | {
       readonly e: 'transitional';
+      readonly r?: string;
       readonly g: string;
       readonly id: string;
       readonly v: string;

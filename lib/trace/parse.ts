@@ -145,7 +145,7 @@ const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, Shape>> } =
   answered: { g: 'string', r: 'string', silent: 'boolean?' },
   asked: { g: 'string', r: 'string', outcome: 'string', got: 'strings', missing: 'strings' },
   part: { side: 'string', from: 'string', k: 'number' },
-  transitional: { g: 'string', id: 'string', v: 'string', h: 'string', pos: 'number' },
+  transitional: { g: 'string', r: 'string?', id: 'string', v: 'string', h: 'string', pos: 'number' },
   carry: { g: 'string', c: 'string', by: 'string?', dom: 'string', v: 'string', pos: 'number' },
   merge: { g: 'string', c: 'string', by: 'string?', dom: 'string', v: 'string', pos: 'number', m: 'strings' },
   contained: { g: 'string', c: 'string', by: 'string?', dom: 'string', v: 'string', pos: 'number' },

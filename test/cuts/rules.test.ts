@@ -10,20 +10,22 @@ import { boardAt, cut, healed, office, pin, viewAt } from './board.js';
 
 test('X2: a node enters the same side again, and the packets of its first stay come once more', async (t) => {
   const letters: unknown[] = [];
-  const domain = await office(4, { onDirect: (_, letter) => void letters.push(letter) });
+  const domain = await office(6, { onDirect: (_, letter) => void letters.push(letter) });
   const { simulation } = domain;
-  const write = (letter: string) => dispatch(viewAt(domain, 'd')!.members[0]!.ref, letter);
-  await cut(domain, 'ab', 'cd');
+  const write = (letter: string) => dispatch(viewAt(domain, 'f')!.members[0]!.ref, letter);
+  await cut(domain, 'abc', 'def');
   const packets: Packet[] = [];
   const keep = (packet: Packet) => void packets.push({ ...packet, bytes: packet.bytes.slice() });
   simulation.network.rules.add(keep);
   write('first');
   await domain.until(() => letters.length === 1);
   simulation.network.rules.delete(keep);
-  await cut(domain, 'ab', 'c', 'd');
-  await cut(domain, 'ab', 'cd');
-  for (const { from, bytes } of packets.filter((one) => one.from.endsWith('d') && one.to.endsWith('c')))
-    simulation.post(simulation.processes[2]!, { kind: 'stream', bytes, from });
+  await cut(domain, 'abc', 'de', 'f');
+  await cut(domain, 'abc', 'def');
+  for (const { from, bytes } of packets.filter((one) => one.from.endsWith('f') && one.to.endsWith('d')))
+    simulation.post(simulation.processes[3]!, { kind: 'stream', bytes, from });
+  await domain.advance(10);
+  t.is(domain.trace.filter(({ e, p }) => e === 'part' && p.startsWith('d')).length, 1);
   write('second');
   await domain.until(() => letters.length === 2);
   t.deepEqual(letters, ['first', 'second']);

@@ -18,6 +18,13 @@ interface Path {
   readonly foundings: ReadonlyMap<string, string>;
 }
 
+/** A delivery that a member made alone may end a request. That delivery is in no run: TRANSITIONAL and MERGE-ALL judge it. */
+export function agreedIn(records: readonly Traced[]): readonly Traced[] {
+  const alone = new Set(records.filter((record) => record.e === 'transitional').map(({ r }) => r));
+  if (alone.size === 0) return records;
+  return records.map((record) => (record.e === 'asked' && alone.has(record.r) ? endedElsewhere(record) : record));
+}
+
 /** The run of the nodes' own cores. */
 export function ofDomain(records: readonly Traced[]): readonly Traced[] {
   if (records.every(({ side }) => side === undefined)) return records;
