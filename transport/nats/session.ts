@@ -5,6 +5,7 @@ import { silentMillisMax } from '../../lib/limits.js';
 import { within } from '../patience.js';
 import { loginMillisMax } from './client.js';
 import { payloadBytesMin, type Server } from './nats-options.js';
+import { startTicks, tickMillis } from './ticks.js';
 
 /** What a node hears and says on every connection. */
 export interface Interest {
@@ -14,7 +15,6 @@ export interface Interest {
   readonly publications: readonly string[];
 }
 
-const tickMillis = 1000;
 /** After so many bytes the session asks the server to confirm them. */
 const confirmBytes = 256 * 1024;
 
@@ -36,7 +36,7 @@ export class Session {
     this.server = server;
     this.#connection = connection;
     this.#info = connection.info;
-    const timer = setInterval(() => this.#tick(), tickMillis).unref();
+    const timer = startTicks((weight) => this.#tick(weight));
     this.ended = connection.closed().then((error) => {
       clearInterval(timer);
       return this.#fault ?? error;
@@ -111,10 +111,9 @@ export class Session {
     return true;
   }
 
-  /** A stall of this process counts as one tick, so that the node leaves no server whose answer lies unread. */
-  #tick(): void {
+  #tick(weight: number): void {
     this.#info = this.#connection.info ?? this.#info;
-    this.#silentTicks += 1;
+    this.#silentTicks += weight;
     if (this.#silentTicks * tickMillis < silentMillisMax) void this.#confirm();
     else this.#fail(new Error(`silent for ${silentMillisMax / 1000} s`));
   }

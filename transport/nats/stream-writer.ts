@@ -3,9 +3,8 @@ import { silentMillisMax } from '../../lib/limits.js';
 import { Queue } from '../../lib/queue.js';
 import { messageHeaderBytes, writeMessages } from '../connections/messages.js';
 import { keepAsking, PacketKind, type Signalling } from './signals.js';
+import { tickMillis } from './ticks.js';
 
-/** How often each stream is looked at. A stall of this process counts as one tick. */
-export const tickMillis = 1000;
 /** So many ticks without a word of the other end break a stream. */
 export const silentTicksMax = silentMillisMax / tickMillis;
 

@@ -13,7 +13,8 @@ import { MessageReader } from '../connections/messages.js';
 import { Backoff, within } from '../patience.js';
 import type { TransportHandlers } from '../transport.js';
 import { PacketKind, type Signal, type Signalling } from './signals.js';
-import { silentTicksMax, StreamWriter, tickMillis } from './stream-writer.js';
+import { silentTicksMax, StreamWriter } from './stream-writer.js';
+import { startTicks, tickMillis } from './ticks.js';
 
 /** A stream that is no tether ends after so many ticks without a message, since each costs two packets a tick. */
 const idleTicksMax = 60;
@@ -40,7 +41,7 @@ export class NatsStreams {
   readonly #writers = new Map<string, StreamWriter>();
   readonly #readers = new Map<string, Reader>();
   readonly #tethers = new Map<string, Tether>();
-  readonly #timer = setInterval(() => this.#tick(), tickMillis).unref();
+  readonly #timer = startTicks((weight) => this.#tick(weight));
   /** Undefined from the call of `close` on. */
   #handlers: Pick<TransportHandlers, 'stream' | 'streamDown'> | undefined;
   #drained: (() => void) | undefined;
@@ -163,10 +164,11 @@ export class NatsStreams {
     else this.gone(from, `it broke the protocol: ${fault}`);
   }
 
-  #tick(): void {
-    for (const writer of [...this.#writers.values()]) this.#look(writer);
+  #tick(weight: number): void {
+    for (const writer of [...this.#writers.values()]) this.#look(writer, weight);
     for (const [from, reader] of this.#readers) {
-      if (++reader.silentTicks <= silentTicksMax) continue;
+      reader.silentTicks += weight;
+      if (reader.silentTicks <= silentTicksMax) continue;
       // a stream in the other direction finds out by itself whether the peer is there
       if (this.#writers.get(from)?.isUp === true) this.#readers.delete(from);
       else this.gone(from, silent);
@@ -177,9 +179,10 @@ export class NatsStreams {
     }
   }
 
-  #look(writer: StreamWriter): void {
+  #look(writer: StreamWriter, weight: number): void {
     const { to, number } = writer;
-    if (++writer.silentTicks > silentTicksMax) return this.#break(writer, silent);
+    writer.silentTicks += weight;
+    if (writer.silentTicks > silentTicksMax) return this.#break(writer, silent);
     if (++writer.idleTicks < idleTicksMax || writer.backlog > 0 || this.#tethers.has(to)) return writer.check();
     this.#writers.delete(to);
     this.#signalling.send(to, { kind: PacketKind.end, number, offset: 0 });
