@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { endWithThisProcess, kill, quickCli } from './stage.js';
+import { endWithThisProcess, kill, cli } from './stage.js';
 
 /** How a command ended. */
 export interface Ended {
@@ -54,10 +54,10 @@ export async function run(command: string, args: readonly string[], options: Com
 
 /** Runs the command line `nact-groups` to its end. */
 export function runCli(...args: readonly string[]): Promise<Ended> {
-  return run(process.execPath, [quickCli, ...args]);
+  return run(process.execPath, [cli, ...args]);
 }
 
 /** The same, with something on its standard input. */
 export function feedCli(input: string, ...args: readonly string[]): Promise<Ended> {
-  return run(process.execPath, [quickCli, ...args], { input });
+  return run(process.execPath, [cli, ...args], { input });
 }

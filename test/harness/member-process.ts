@@ -1,6 +1,6 @@
 /** `nact-groups member` as a child process: commands in, events out. */
 import { startEventProcess, type Event, type EventProcess } from './event-process.js';
-import { quickCli, type Stage } from './stage.js';
+import { cli, type Stage } from './stage.js';
 
 /** A running member of group `g`. */
 export interface MemberProcess extends EventProcess {
@@ -28,7 +28,7 @@ export function startMember(
   name: string,
   domain: string,
   flags: readonly string[] = [],
-  { program = quickCli, prefix = [], execArgv = [] }: MemberOptions = {},
+  { program = cli, prefix = [], execArgv = [] }: MemberOptions = {},
 ): MemberProcess {
   const member = [program, 'member', '--domain', domain, '--group', 'g', '--name', name, '--json', ...flags];
   const [command = process.execPath, ...args] = [...prefix, process.execPath, ...execArgv, ...member];

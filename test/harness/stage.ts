@@ -14,8 +14,6 @@ import type { ExecutionContext } from 'ava';
 export const root = fileURLToPath(new URL('../../..', import.meta.url));
 /** The compiled command line. */
 export const cli = path.join(root, 'dist/actors/tools/cli.js');
-/** The same command line with a quick start, if `npm test` has bundled it. */
-export const quickCli = cli;
 
 /** A folder and processes. */
 export interface Stage {

@@ -3,9 +3,10 @@ import { inspect } from 'node:util';
 import type { Host } from '../../host/host.js';
 import type { Merging } from '../../host/merging.js';
 import { InvalidOption } from '../../types/errors.js';
+import type { ReplicatedProps } from '../../types/props.js';
 
-/** The props that matter here, as a caller without types may give them. */
-type Given = Readonly<Partial<Record<'whenCut' | 'merge' | 'order' | 'durable', unknown>>>;
+/** The props that matter here. */
+type Given = Pick<ReplicatedProps<unknown, unknown>, 'whenCut' | 'merge' | 'order' | 'durable'>;
 
 /** A new member's part in merges; undefined unless it goes on at both sides. Throws {@link InvalidOption}. */
 export function mergingFor({ options }: Host, kind: string, group: string, props: Given): Merging | undefined {
