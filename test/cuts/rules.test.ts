@@ -6,7 +6,7 @@ import { leave, multicast, spawnReplicated } from '../../actors/index.js';
 import { describePacket } from '../../lib/looking/inspect.js';
 import { nextTick } from '../../lib/sides/node.js';
 import type { Packet } from '../../transport/simulation/network.js';
-import { boardAt, cut, healed, office, pin, viewAt } from './board.js';
+import { boardAt, cut, formed, healed, office, pin, viewAt } from './board.js';
 
 test('X2: a node enters the same side again, and the packets of its first stay come once more', async (t) => {
   const letters: unknown[] = [];
@@ -95,4 +95,19 @@ test('a node that waits for the folders of a quorum goes on at its side meanwhil
   await domain.until(multicast(domain.start('c').actors.board, 'c1').stable);
   t.regex(domain.log.join('\n'), /c warn the restart waits/);
   t.deepEqual(await healed(domain), ['c1', 1]);
+});
+
+test('X9: a member is excluded while its state is half sent, and brings it again', async (t) => {
+  const domain = await office(3, {}, { groups: { limits: { windowBytes: 8192 } } });
+  const note = 'c1'.padEnd(200_000, '.');
+  await cut(domain, 'ab', 'c');
+  pin(domain, note);
+  await boardAt(domain, 'c');
+  domain.heal();
+  await formed(domain, 'abc');
+  domain.pause('c');
+  await formed(domain, 'ab');
+  t.deepEqual((await boardAt(domain, 'a')).merges, []);
+  domain.resume('c');
+  t.true((await healed(domain))[0] === note);
 });
