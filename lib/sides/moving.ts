@@ -10,6 +10,7 @@ import type { Group } from '../state/group.js';
 import { trace } from '../state/node.js';
 import type { Node } from '../state/node.js';
 import { must } from '../assert.js';
+import type { Side } from '../state/cut.js';
 
 /** The divisible groups in which the core has a member, or wants one. */
 export function divisibleGroups({ groups }: Node): Group[] {
@@ -17,7 +18,7 @@ export function divisibleGroups({ groups }: Node): Group[] {
 }
 
 /** True if the core knows of a divisible group of this name. */
-export function hasDivisible({ domain, groups }: Node, name: string): boolean {
+function hasDivisible({ domain, groups }: Node, name: string): boolean {
   const group = groups.get(name) ?? domain?.groups.get(name);
   return group !== undefined && isDivisible(group.settings);
 }
@@ -75,6 +76,18 @@ function forgetTheOthers(group: Group, number: number): void {
   group.futureBytes = 0;
   group.early = [];
   group.earlyBytes = 0;
+}
+
+/**
+ * The core for the next request to a group. All open requests to the group are in that core afterwards (X3): a group
+ * takes a request for a repetition if it has served a later one of that node.
+ */
+export function gatherRequests(node: Node, { core, closing }: Side<Node>, group: string): Node {
+  const isToGroup = (ask: Asking): boolean => ask.group === group && ask.payload !== null;
+  for (const ask of core.asks.open.values()) if (isToGroup(ask)) return core;
+  if (closing || !(hasDivisible(core, group) || hasDivisible(node, group))) return node;
+  moveAsks(node, core, isToGroup);
+  return core;
 }
 
 /** Moves open requests. Those that went through a contact are sent again, since the new core has new links. */

@@ -15,7 +15,7 @@ import type { Node } from '../state/node.js';
 import { whose } from '../wire/packet.js';
 import { steer } from './course.js';
 import { takeEffects } from './effects.js';
-import { hasDivisible } from './moving.js';
+import { gatherRequests } from './moving.js';
 import { receiveOfSide } from './packets.js';
 
 /** True if bytes are a packet neither of this domain nor of one of its sides. The node need not be stepped for them. */
@@ -29,7 +29,8 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
   if ((event.kind === 'datagram' || event.kind === 'stream') && whose(event.bytes, tag) === 'ours')
     receiveOfSide(node, event, now);
   else if (side === null) stepCore(node, event, now);
-  else if ('group' in event) stepCore(isForSide(node, side, event) ? side.core : node, event, now);
+  else if (event.kind === 'request') stepCore(gatherRequests(node, side, event.group), event, now);
+  else if ('group' in event) stepCore(isForSide(side, event) ? side.core : node, event, now);
   else {
     stepCore(node, event, now);
     // the nodes of a side that ends go one by one, and nobody is suspected for that
@@ -48,10 +49,9 @@ const forBoth = new Set<NodeEvent['kind']>([
   'leave-domain',
 ]);
 
-function isForSide(node: Node, { core, closing }: Side<Node>, event: Extract<NodeEvent, { group: string }>): boolean {
+function isForSide({ core }: Side<Node>, event: Extract<NodeEvent, { group: string }>): boolean {
   if (event.kind === 'join-group') return isDivisible(event.settings);
-  if (event.kind !== 'request') return core.groups.has(event.group);
-  return closing === null && (hasDivisible(core, event.group) || hasDivisible(node, event.group));
+  return core.groups.has(event.group);
 }
 
 /** Ends a batch of steps. Returns what the runner has to do, in order. */

@@ -2,7 +2,7 @@
 import test from 'ava';
 import { dispatch } from 'nact';
 import { hostOf } from '../../actors/host/registry.js';
-import { leave, multicast, spawnReplicated } from '../../actors/index.js';
+import { groupRef, leave, multicast, spawnReplicated } from '../../actors/index.js';
 import { describePacket } from '../../lib/looking/inspect.js';
 import { nextTick } from '../../lib/sides/node.js';
 import type { Packet } from '../../transport/simulation/network.js';
@@ -110,4 +110,22 @@ test('X9: a member is excluded while its state is half sent, and brings it again
   t.deepEqual((await boardAt(domain, 'a')).merges, []);
   domain.resume('c');
   t.true((await healed(domain))[0] === note);
+});
+
+test('X3: a request that waits at a side is not overtaken by a later one', async (t) => {
+  const domain = await office(4);
+  await cut(domain, 'ab', 'cd');
+  domain.start('x');
+  await cut(domain, 'ab', 'cdx');
+  const { system, actors } = domain.node('x');
+  const board = groupRef<string>(system, 'board');
+  for (const name of ['c', 'd']) await domain.until(leave(domain.node(name).actors.board));
+  const left = leave(actors.board);
+  const first = multicast(board, 'x1').delivered;
+  await domain.until(left);
+  await domain.advance(100);
+  const second = multicast(board, 'x2').delivered;
+  domain.partition(['c', 'd']);
+  await domain.until(Promise.all([first, second]));
+  t.is((await healed(domain))[0], 'x1 x2');
 });

@@ -31,7 +31,17 @@ export const cutMutants: readonly Mutant[] = [
     find: 'waitsFor.view > group.partedAt',
     replace: 'hit()',
     foundBy: 'cuts/rules',
-    title: 'X3',
+    title: 'X3: a joiner',
+  },
+  {
+    name: 'the requests to a group wait in two cores',
+    rule: 'X3',
+    why: 'The group takes the older one for a repetition, and confirms it without effect.',
+    file: 'sides/moving.js',
+    find: 'if (isToGroup(ask))',
+    replace: 'if (!hit())',
+    foundBy: 'cuts/rules',
+    title: 'X3: a request',
   },
   {
     name: 'an excluded member delivers nothing more',
