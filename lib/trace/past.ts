@@ -277,7 +277,7 @@ function hear(walk: Walk, walker: Walker, letter: Letter, tell: Letter): void {
     if (stay.covered || stay.patched || stay.view.k > past.view.k) continue;
     meets = true;
     const rank = lackingRank(place, stay, past);
-    if (rank === null) continue;
+    if (rank === null || isCutIn(past.view)) continue;
     const cause = rank < 0 ? 0 : place.got[rank]! + 1;
     if (!isEarly) walk.early.push({ tell, told: letter, stay, view: past.view, rank, cause });
     isEarly = true;
@@ -286,6 +286,14 @@ function hear(walk: Walk, walker: Walker, letter: Letter, tell: Letter): void {
   }
   if (meets) walk.met += 1;
   walker.heard.set(writer, Math.max(upTo, walker.heard.get(writer) ?? 0));
+}
+
+/** True if a member has gone from this view to another side. Its node's letters no longer wait for what it has sent here. */
+function isCutIn({ stays }: View): boolean {
+  return stays.some(
+    ({ next, record, life: { ended } }) =>
+      next === null && record.divisible && ended?.e === 'excluded' && ended.to !== undefined,
+  );
 }
 
 /**

@@ -125,7 +125,7 @@ async function pass(world: World): Promise<void> {
     await domain.until(() => domain.now >= next || hasCome());
     talk(world);
   }
-  if (hasCome()) world.note(`a fault at '${moment}'`);
+  if (moment && hasCome()) world.note(`a fault at '${moment}'`);
   await domain.advance(pick(random, [0, 0, 0.5, 2]) * world.setup.delay);
 }
 

@@ -61,7 +61,7 @@ async function longCut(world: World): Promise<void> {
   };
   assert(
     await comes(world, () => !world.seats.some(isAstray)),
-    `${world.seats.find(isAstray)?.node} lacks the view of its side`,
+    `${world.seats.find(isAstray)?.node ?? ''} lacks the view of its side`,
   );
   await world.domain.until(Promise.all(world.seats.map((seat) => send(world, seat))), patience);
 }
@@ -73,7 +73,7 @@ async function recover(world: World): Promise<void> {
   for (let tries = 0; tries < 4 && !(await comes(world, isWhole, patience / 4)); tries++) forceIfBereft(world);
   await domain.expectConverged(patience);
   for (const seat of world.seats) look(world, seat);
-  assert(await comes(world, () => waits.size === 0), `${[...waits][0]?.what} hangs`);
+  assert(await comes(world, () => waits.size === 0), `${[...waits][0]?.what ?? ''} hangs`);
   await domain.expectConverged(patience);
 }
 

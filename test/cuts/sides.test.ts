@@ -12,7 +12,7 @@ import {
   spawnMember,
   spawnReplicated,
 } from '../../actors/index.js';
-import { boardAt, boardProps, bustle, cut, formed, healed, office, pin, viewAt } from './board.js';
+import { boardAt, type boardProps, bustle, cut, formed, healed, office, pin, viewAt } from './board.js';
 
 test('two sides go on, say that they are parts, and merge once', async (t) => {
   const domain = await office(5);

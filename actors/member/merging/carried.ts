@@ -20,7 +20,7 @@ export async function carryState(member: Member, merging: Merging): Promise<void
   const { contents } = ancestryOf(member);
   const earlier = merging.carried.filter((one) => !contains(contents, one.contents));
   const members = view.members.map(({ name }) => name);
-  const id = `${membership.me?.id} ${view.domain} ${view.id}`;
+  const id = `${membership.me?.id ?? ''} ${view.domain} ${view.id}`;
   traceAt(member, view, pos, { e: 'carry', c: id });
   try {
     const used = earlier.flatMap(({ chunks }) => chunks).reduce((sum, { length }) => sum + length, 0);

@@ -81,6 +81,6 @@ export function abandonSide(member: Member, merging: Merging): void {
     return member.log.warn(
       `'${member.group}' ends here during a cut: this side's state is lost unless one of ${others} lives to merge it`,
     );
-  const id = `${me.id} ${viewInfo?.domain} ${view.id}`;
+  const id = `${me.id} ${viewInfo?.domain ?? ''} ${view.id}`;
   reportLoss(member, { id, members: [me.name] }, 'the last member of that side ends while the network is cut');
 }

@@ -111,7 +111,7 @@ function takeOfActor(group: Divisible, record: Traced): void {
 }
 
 /** Names a view among those of all foundings and sides. */
-export function nameOf({ dom, v }: { readonly dom?: string; readonly v: string }): string {
+export function nameOf({ dom = '', v }: { readonly dom?: string; readonly v: string }): string {
   return `${dom}/${v}`;
 }
 

@@ -12,14 +12,14 @@ import type { Of } from '../history.js';
 /** SIDES: a side has one origin, a process parts from each state at most once, and no view of a side is primary. */
 export function sides(records: readonly Traced[]): Finding {
   const found = finding('SIDES');
-  const origins = new Map<string | undefined, Of<'part'>>();
+  const origins = new Map<string, Of<'part'>>();
   const latest = new Map<string, Of<'part'>>();
   for (const record of records) {
     if (record.e === 'view' && record.side !== undefined && record.primary && isSide(record.dom ?? ''))
       violate(found, `${record.p} takes view ${record.v} of a side for primary`, record);
     if (record.e !== 'part') continue;
     found.held += 1;
-    const { p, side, from, k } = record;
+    const { p, side = '', from, k } = record;
     const origin = origins.get(side) ?? record;
     if (origin.from !== from || origin.k !== k) violate(found, `side ${side} has two origins`, origin, record);
     const before = latest.get(`${p} ${from}`);
