@@ -30,7 +30,7 @@ export function prepare(mutant: Mutant | undefined): string {
   writeFileSync(path.join(folder, 'package.json'), '{"type":"module"}\n');
   symlinkSync(path.join(dist, '../node_modules'), path.join(folder, 'node_modules'));
   try {
-    if (mutant !== undefined) change(path.join(folder, 'lib', mutant.file), mutant);
+    if (mutant !== undefined) writeFileSync(path.join(folder, 'lib', mutant.file), changed(mutant));
   } catch (error) {
     rmSync(folder, { recursive: true });
     throw error;
@@ -38,12 +38,13 @@ export function prepare(mutant: Mutant | undefined): string {
   return folder;
 }
 
-function change(file: string, mutant: Mutant): void {
-  const source = readFileSync(file, 'utf8');
+/** The text of the mutant's file, with the change made. Throws if the change does not fit. */
+export function changed(mutant: Mutant): string {
+  const source = readFileSync(path.join(dist, 'lib', mutant.file), 'utf8');
   const places = source.split(mutant.find).length - 1;
   if (places !== 1) throw new Error(`${mutant.name}: the text is ${places} times in ${mutant.file}, not once`);
   if (!mutant.replace.includes('hit()')) throw new Error(`${mutant.name}: the new text does not call hit()`);
   const counter = 'const hit = () => { globalThis.mutantHits = (globalThis.mutantHits ?? 0) + 1; return true; };\n';
   // a function as replacement: no `$` in it means anything
-  writeFileSync(file, counter + source.replace(mutant.find, () => mutant.replace));
+  return counter + source.replace(mutant.find, () => mutant.replace);
 }

@@ -14,7 +14,7 @@ import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { readCommandLine, understood, wholeNumber } from '../harness/command-line.js';
-import { prepare } from './build.js';
+import { prepare, changed } from './build.js';
 import { durableMutants } from './durable.js';
 import { type Mutant, mutants as ofCore } from './list.js';
 import { toolMutants } from './toolkit.js';
@@ -178,7 +178,7 @@ function checkTexts(list: readonly Mutant[]): boolean {
   let fits = true;
   for (const mutant of list) {
     try {
-      rmSync(prepare(mutant), { recursive: true });
+      changed(mutant);
     } catch (error) {
       fits = false;
       console.error(error instanceof Error ? error.message : String(error));

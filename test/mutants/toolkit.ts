@@ -170,7 +170,7 @@ export const toolMutants: readonly Mutant[] = [
     rule: 'TTL',
     why: 'Entries would stay for ever.',
     file: '../actors/toolkit/link/replica.js',
-    find: "this.#announce(['tick'])",
+    find: "this.announce(['tick'])",
     replace: 'hit()',
     foundBy: 'toolkit/map',
   },
