@@ -9,6 +9,7 @@ type Write = readonly [session: string, time: number, ...Op];
 
 const turnAt = (time: number) => ({ time, notify: () => undefined, emit: undefined });
 const set = (session: string, time: number, key: string, ttl = 0): Write => [session, time, 'set', key, session, ttl];
+const touch = (session: string, time: number): Write => [session, time, 'touch', 'x', 500];
 const joined: Combine = (last, other) => [last, other].map(String).sort().join('+');
 
 /** The state after these writes, as a joiner gets it. Sessions with a number as their name end after one write. */
@@ -66,6 +67,22 @@ const cases: Record<
     { x: 'o' },
   ],
   'a touch undoes no deletion': [brief, [['a', 20, 'delete', 'x']], [['b', 30, 'touch', 'x', 500]], {}],
+  'a touch is no conflict with a deletion': [old, [['a', 20, 'delete', 'x']], [touch('b', 30)], {}, joined],
+  'touches are no conflict with a write': [
+    old,
+    [set('a', 20, 'x')],
+    [touch('b', 30), touch('o', 40)],
+    { x: 'a' },
+    joined,
+  ],
+  'touches at both sides are no conflict': [old, [touch('a', 20)], [touch('b', 30)], { x: 'o' }, joined],
+  'a touch hides no write before it': [
+    old,
+    [set('a', 20, 'x')],
+    [set('b', 20, 'x'), touch('b', 30)],
+    { x: 'a+b' },
+    joined,
+  ],
   'an initial entry undoes no write': [[], old, [['b', 30, 'seed', [['x', 'b']], 0]], { x: 'o' }, joined],
   'a full map evicts the oldest entry': [limit('evict'), [set('a', 20, 'y')], [set('b', 20, 'z')], { y: 'a', z: 'b' }],
   'a full map that refuses loses nothing': [

@@ -10,6 +10,8 @@ export interface Claim {
   readonly origin: Origin;
   /** True if the other side has not seen it. */
   readonly isNew: boolean;
+  /** True if more than a touch is new. */
+  readonly isChanged: boolean;
 }
 
 /** The user's `merge` for packed values. Undefined stands for no entry. */
@@ -26,14 +28,21 @@ export function choose(key: string, own?: Claim, theirs?: Claim, combine?: Combi
   if (!own.entry && !theirs.entry) return undefined;
   const isTheirsLater = (theirs.origin.at - own.origin.at || versionOf(theirs) - versionOf(own)) > 0;
   const [last, other] = isTheirsLater ? [theirs, own] : [own, theirs];
-  if (!combine || other.origin.at === 0) return last;
+  if (other.origin.at === 0) return last;
+  if (own.isChanged !== theirs.isChanged) return own.isChanged ? own : theirs;
+  if (!combine) return last;
   // the sides may have applied the same writes in different orders, if these were under way at the cut
-  if (!own.isNew && isDeepStrictEqual(own.entry?.data, theirs.entry?.data)) return last;
+  if (!own.isChanged && isDeepStrictEqual(own.entry?.data, theirs.entry?.data)) return last;
   const data = combine(last.entry?.data, other.entry?.data, key);
   if (data === undefined) return undefined;
   const writes = [other, last].flatMap(({ origin }) => origin.writes.slice(-inheritedMax));
   const expiresAt = (last.entry ?? other.entry)?.expiresAt ?? 0;
-  return { entry: { data, version: 0, expiresAt }, origin: { at: last.origin.at, writes }, isNew: true };
+  return {
+    entry: { data, version: 0, expiresAt },
+    origin: { at: last.origin.at, writes },
+    isNew: true,
+    isChanged: true,
+  };
 }
 
 /** True if the winner may keep its version: the loser's side cannot know that number for another value. */

@@ -12,6 +12,13 @@ export interface Origin {
   readonly at: number;
   /** The writes that have made it, the latest last. */
   readonly writes: readonly WriteId[];
+  /** Set if the last of them has only moved the entry's end. */
+  readonly isTouched?: true;
+}
+
+/** An origin without its touch. */
+export function untouched(origin: Origin): Origin {
+  return origin.isTouched ? { at: origin.at, writes: origin.writes.slice(0, -1) } : origin;
 }
 
 interface Known {

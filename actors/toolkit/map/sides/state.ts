@@ -5,7 +5,7 @@ import { Entry, type Row } from '../entry.js';
 import { type Change, MapState, type Op } from '../state.js';
 import { choose, type Claim, type Combine, inheritedMax, keepsVersion } from './choosing.js';
 import { Deletions } from './deletions.js';
-import { Knowledge, type Origin, type WriteId } from './knowledge.js';
+import { Knowledge, type Origin, untouched, type WriteId } from './knowledge.js';
 
 type Head = Parameters<MapState['loadHead']>[0] & {
   readonly knowledge: object;
@@ -103,18 +103,24 @@ export class DivisibleMap extends MapState implements Divisible<Op, Change> {
   }
 
   protected override put(key: string, data: Packed, end: number, old: Entry | undefined, turn: Turn<Change>): void {
-    const [kind, id] = [this.#kind, this.#id];
-    const base = kind === 'add' || kind === 'touch' ? this.origins.get(key) : undefined;
-    const inherited = base?.writes.filter(([session]) => session !== id[0]).slice(-inheritedMax);
-    // neither a touch nor an initial entry may undo a write of another side
-    const at = kind === 'seed' || kind === 'touch' ? (base?.at ?? 0) : nextStamp(this.version, turn.time);
-    this.#setOrigin(key, { at, writes: inherited?.concat([id]) ?? [id] });
+    this.#setOrigin(key, this.#nextOrigin(key, turn));
     super.put(key, data, end, old, turn);
   }
 
   protected override remove(entry: Entry, why: Change[0], turn: Turn<Change>): void {
     this.origins.delete(entry.key);
     super.remove(entry, why, turn);
+  }
+
+  /** Neither a touch nor an initial entry may undo a write of another side. */
+  #nextOrigin(key: string, { time }: Turn<Change>): Origin {
+    const [kind, id] = [this.#kind, this.#id];
+    const base = kind === 'add' || kind === 'touch' ? this.origins.get(key) : undefined;
+    const at = kind === 'seed' ? 0 : nextStamp(this.version, time);
+    if (!base) return { at, writes: [id] };
+    const { writes } = untouched(base);
+    if (kind === 'touch') return { at: base.at, writes: [...writes, id], isTouched: true };
+    return { at, writes: [...writes.filter(([session]) => session !== id[0]).slice(-inheritedMax), id] };
   }
 
   /** Each key of the two maps once, although the caller changes this map meanwhile. */
@@ -139,7 +145,9 @@ export class DivisibleMap extends MapState implements Divisible<Op, Change> {
     const entry = this.entries.get(key);
     if (entry && entry.expiresAt > 0 && entry.expiresAt <= time) return undefined;
     const origin = entry ? this.origins.get(key) : this.deletions.unseenBy(knowledge, key);
-    return origin && { entry, origin, isNew: !knowledge.hasSeen(origin) };
+    if (!origin) return undefined;
+    const isNew = !knowledge.hasSeen(origin);
+    return { entry, origin, isNew, isChanged: isNew && !knowledge.hasSeen(untouched(origin)) };
   }
 
   #setOrigin(key: string, origin: Origin): void {
