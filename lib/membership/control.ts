@@ -463,7 +463,7 @@ export function peerOf(m: Membership, from: Sender, now: Millis): Peer {
   if (peer === undefined) {
     if (m.peers.size >= peersMax) forgetOneStranger(m);
     const times = { heardAt: -Infinity, heardToAllAt: -Infinity, watchedAt: now, claimedAt: null, goneAt: null };
-    const signals = { ...times, silence: never, lag: 0, roundTrip: null, reachedAfter: 0 };
+    const signals = { ...times, silence: never, lag: 0, roundTrip: null, reachedAfter: 0, streamedAt: -Infinity };
     const said = { address: from.address, tag: 0, number: 0 };
     peer = {
       ...signals,

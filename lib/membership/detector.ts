@@ -67,6 +67,8 @@ export interface Signals {
   heardAt: Millis;
   /** The node's last packet to all; -Infinity if there was none. */
   heardToAllAt: Millis;
+  /** When bytes of a far node last came over a connection; -Infinity if none have. */
+  streamedAt: Millis;
   /** When the detector began to expect packets from the node. */
   watchedAt: Millis;
   /** When a newer incarnation last claimed the node's address, or null. */
@@ -168,7 +170,8 @@ export function unheardSince({ heardToAllAt, watchedAt }: Signals): Millis {
 export function muteFrom(detector: Detector, signals: Signals): Millis {
   if (!detector.patience.judgesMute) return Infinity;
   const { timeout } = detector.patience;
-  const queued = queueRoundTrips * (signals.roundTrip ?? 0);
+  const isQueued = signals.streamedAt >= unheardSince(signals);
+  const queued = (isQueued ? queueRoundTrips : stallRoundTrips) * (signals.roundTrip ?? 0);
   return unheardSince(signals) + queued + Math.max(muteTimeouts * timeout, patienceWith(detector, signals));
 }
 

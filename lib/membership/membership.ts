@@ -46,7 +46,7 @@ export { noteSight } from './founding.js';
 export { isQuorate, lackOf, missedBy } from './judging.js';
 export { controlMessage, isLasting } from './messages.js';
 export type { ControlMessage } from './messages.js';
-export { noteArriving, tetherBroke } from './tether.js';
+export { noteArriving, noteStreaming, tetherBroke } from './tether.js';
 export { endView, joinGroup, leaveDomain, leaveGroup, prepareToLeave } from './requesting.js';
 
 /** A node that is about to look for its domain. */

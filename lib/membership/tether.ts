@@ -82,12 +82,20 @@ export function tetherBroke(m: Membership, address: string, now: Millis): void {
 
 /**
  * A part of a packet has come over a connection. For a far node that is a sign of life, as its heartbeats wait behind
- * the packet. Nothing vouches for a part, so it ends no suspicion, and does not count as a packet to all (E9).
+ * the packet. Nothing vouches for a part, so it ends no suspicion, and does not count as a packet to all (E9). Nor
+ * does it show its sender's state, so it counts for nothing where deaths are confirmed (D15).
  */
 export function noteArriving(m: Membership, address: string, now: Millis): void {
+  if (m.state?.rules.quorum === 'verified-deaths') return;
+  noteStreaming(m, address, now);
   for (const peer of peersAt(m, address)) {
     if (peer.claimedAt === null && roundTripOf(m.detector, peer) > 0) hear(m.detector, peer, now, false);
   }
+}
+
+/** Bytes have come over a connection. A far node's packets to all may wait behind them (E9). */
+export function noteStreaming(m: Membership, address: string, now: Millis): void {
+  if (m.detector.farthest > 0) for (const peer of peersAt(m, address)) peer.streamedAt = now;
 }
 
 /** Another node suspects the given one, so this node probes it once. */

@@ -28,6 +28,7 @@ import {
   noteDeath,
   noteProbe,
   noteSight,
+  noteStreaming,
   prepareToLeave,
   tetherBroke,
   tick as tickMembership,
@@ -110,6 +111,7 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
   switch (event.kind) {
     case 'datagram':
     case 'stream':
+      if (event.kind === 'stream') noteStreaming(node.membership, event.from, now);
       return receivePacket(node, event.bytes, event.from, now);
     case 'stream-down':
       for (const link of node.links.values()) if (link.address === event.to) linkBroke(link, now);

@@ -47,6 +47,7 @@ const ignored: ReadonlySet<string> = new Set([
     'lastPruned',
     'heardAt',
     'heardToAllAt',
+    'streamedAt',
     'sameAt',
     'watchedAt',
     'reachedAfter',

@@ -153,3 +153,22 @@ test('a state goes to a far joiner once, though its stream starts slowly', (t) =
   add(net, 'b');
   t.true(total(net, 'bytesOut') < 0.6 * mebibyte, `${total(net, 'bytesOut')} bytes`);
 });
+
+test('D15: parts of a packet show no state, so they make no death count', (t) => {
+  const net = apart(['a', 'b'], { delay: 15, loss: 0 }, { quorum: 'verified-deaths' });
+  const [a, b] = [at(net, 'a'), at(net, 'b')];
+  net.rule = ({ from }) => (from === 'at-a' ? 'drop' : 'pass');
+  for (let i = 0; i < 4; i++) {
+    run(net, 500);
+    act(net, b, { kind: 'arriving', from: 'at-a' });
+  }
+  act(net, b, { kind: 'death', who: a.node.self });
+  t.deepEqual([...b.node.membership.confirmed], []);
+});
+
+test('E9: a far node whose multicasts wait behind nothing is suspected after three timeouts and a stall', (t) => {
+  const net = apart(trio, { delay: 150, loss: 0 });
+  net.rule = ({ from, by }) => (from === 'at-c' && by === 'multicast' ? 'drop' : 'pass');
+  run(net, 4500);
+  t.is(at(net, 'a').node.suspicions, 1);
+});
