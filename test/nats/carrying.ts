@@ -1,7 +1,10 @@
 /** Tests of what NATS carries, and of what the transport says when servers and the ways between them fail. */
+import { fileURLToPath } from 'node:url';
 import { connect } from '@nats-io/transport-node';
 import test from 'ava';
 import { nats } from '../../actors/nats.js';
+import { silentTicksMax } from '../../transport/nats/stream-writer.js';
+import { startEventProcess } from '../harness/event-process.js';
 import { openProxy } from '../harness/proxy.js';
 import { stageOf } from '../harness/stage.js';
 import { eventually } from '../harness/waiting.js';
@@ -132,4 +135,34 @@ test('a node holds little for a server that stands still, and moves to one that 
   t.true((a.transport.statistics()['datagramsDropped'] ?? 0) > 50);
   await exchange(t, [a, b]);
   t.regex(a.errors.join(), /silent for 5 s/);
+});
+
+test('a busy process keeps its streams and its server, though it reads no answer for many turns', async (t) => {
+  const stage = stageOf(t);
+  const server = await startNats(stage);
+  const program = fileURLToPath(new URL('busy-node.js', import.meta.url));
+  const node = startEventProcess(stage, 'busy', process.execPath, [program, server.address]);
+  await node.event(({ event }) => event === 'before', 'first message');
+  node.child.stdin?.write('busy\n');
+  // holds the answers back, as megabytes ahead of them would
+  server.signal('SIGSTOP');
+  await node.event(({ turns }) => turns === silentTicksMax + 2, 'long turns');
+  server.signal('SIGCONT');
+  node.child.stdin?.write('idle\n');
+  const { faults } = await node.event(({ event }) => event === 'after', 'second message');
+  t.deepEqual(faults, []);
+});
+
+test('a heartbeat overtakes most of a burst on a stream', async (t) => {
+  const [a, b] = await openPair(t, { servers: (await startNats(stageOf(t))).address });
+  a.transport.stream(b.address, bytesOf('first'));
+  await b.until(() => b.messages.length === 1);
+  for (let i = 0; i < 20; i++) a.transport.stream(b.address, new Uint8Array(100_000));
+  process.nextTick(() => a.transport.multicast(bytesOf('heartbeat')));
+  let ahead = 0;
+  await b.until(() => {
+    if (b.datagrams.length === 0) ahead = b.messages.length;
+    return b.messages.length === 21;
+  });
+  t.true(ahead < 5, `${ahead} messages came first`);
 });

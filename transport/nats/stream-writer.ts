@@ -3,6 +3,7 @@ import { silentMillisMax } from '../../lib/limits.js';
 import { Queue } from '../../lib/queue.js';
 import { messageHeaderBytes, writeMessages } from '../connections/messages.js';
 import { keepAsking, PacketKind, type Signalling } from './signals.js';
+import { StreamWindow } from './stream-window.js';
 import { tickMillis } from './ticks.js';
 
 /** So many ticks without a word of the other end break a stream. */
@@ -10,8 +11,6 @@ export const silentTicksMax = silentMillisMax / tickMillis;
 
 /** Bytes of a stream in one packet. */
 const chunkBytesMax = 60_000;
-/** Bytes that may be under way. A server drops a subscriber for which too much waits, by default 64 MiB. */
-const windowBytes = 4 * 1024 * 1024;
 
 /** A stream to one address. */
 export class StreamWriter {
@@ -25,11 +24,9 @@ export class StreamWriter {
   readonly #signalling: Signalling;
   readonly #opening: NodeJS.Timeout;
   readonly #chunks = new Queue<Uint8Array>();
+  readonly #window = new StreamWindow();
   #messages: Uint8Array[] = [];
-  /** Offsets in the stream: taken ≤ sent ≤ written. */
   #written = 0;
-  #sent = 0;
-  #taken = 0;
   #isStopped = false;
 
   constructor(signalling: Signalling, to: string) {
@@ -46,7 +43,7 @@ export class StreamWriter {
 
   /** Bytes that the reader has not confirmed. */
   get backlog(): number {
-    return this.#isStopped ? 0 : this.#written - this.#taken;
+    return this.#isStopped ? 0 : this.#written - this.#window.taken;
   }
 
   /** Adds a message. Those of one turn of the event loop travel together. */
@@ -59,17 +56,18 @@ export class StreamWriter {
 
   /** The reader has the stream up to this offset. */
   confirm(offset: number): void {
-    if (offset < this.#taken || offset > this.#sent) return;
+    if (offset < this.#window.taken || offset > this.#window.sent) return;
     clearInterval(this.#opening);
     this.isUp = true;
     this.silentTicks = 0;
-    this.#taken = offset;
+    this.#window.confirm(offset);
     this.#send();
   }
 
   /** Tells the reader how far the stream has come, so that a loss of the last bytes shows too. */
   check(): void {
-    if (this.isUp) this.#signalling.ask(this.to, { kind: PacketKind.bytes, number: this.number, offset: this.#sent });
+    if (this.isUp)
+      this.#signalling.ask(this.to, { kind: PacketKind.bytes, number: this.number, offset: this.#window.sent });
   }
 
   /** Sends nothing more. */
@@ -88,12 +86,12 @@ export class StreamWriter {
   }
 
   #send(): void {
-    while (this.isUp && !this.#isStopped && this.#sent - this.#taken < windowBytes) {
+    while (this.isUp && !this.#isStopped && this.#window.isOpen) {
       const bytes = this.#chunks.first;
       if (bytes === undefined) return;
       this.#chunks.shift();
-      this.#signalling.send(this.to, { kind: PacketKind.bytes, number: this.number, offset: this.#sent, bytes });
-      this.#sent += bytes.length;
+      this.#signalling.send(this.to, { kind: PacketKind.bytes, number: this.number, offset: this.#window.sent, bytes });
+      this.#window.send(bytes.length);
     }
   }
 }
