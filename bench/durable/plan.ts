@@ -36,6 +36,7 @@ ${commandLine('durable')} [options]
   --outstanding 1,10,100,1000  writes that wait for their confirmation at a time
   --rounds 3             turns of each system at each point
   --seconds 0.5          time of a turn
+  --warm-up 3            seconds of writes at each system before the first turn; by default six turns, at most 10
   --state 1000           megabytes of state to recover
   --messages 1000000     logged messages to recover
   --directory FOLDER     a folder on the disk to measure, by default the current one
@@ -56,6 +57,7 @@ const spec = {
   outstanding: { type: 'string', default: '1,10,100,1000' },
   rounds: { type: 'string', default: '3' },
   seconds: { type: 'string', default: '0.5' },
+  'warm-up': { type: 'string' },
   state: { type: 'string', default: '1000' },
   messages: { type: 'string', default: '1000000' },
   // the temporary folder is often in memory, where a sync costs nothing
@@ -79,7 +81,8 @@ export function readPlan(args: readonly string[]): { plan: DurablePlan; json: st
     sizes: list('sizes', values.sizes, (item) => size('sizes', item, 1, 8192)),
     outstanding: counts('outstanding', 2000),
     rounds: number('rounds', values.rounds, 1, 20, true),
-    warmUpMillis: Math.min(6 * measuredMillis, 10_000),
+    warmUpMillis:
+      1000 * number('warm-up', values['warm-up'] ?? String(Math.min((6 * measuredMillis) / 1000, 10)), 0, 60, false),
     measuredMillis,
     stateMegabytes: number('state', values.state, 1, 4000, true),
     messages: number('messages', values.messages, 1, 1_000_000, true),
