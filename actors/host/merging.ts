@@ -6,6 +6,9 @@ import type { Outbox } from '../queues/receipts.js';
 /**
  * What has gone into a state: the last multicast of each sender, and each side or founding that has had a view. A sender
  * counts anew in each of its stays, so that its numbers have no gaps. Insertion order is age.
+ *
+ * Keys that begin with `~` are *marks*: each stands for the order of a view up to the last multicast of one sender. The
+ * value is 1 if that sender has brought the mark, and 0 otherwise.
  */
 export type Contents = Map<string, number>;
 
@@ -16,6 +19,11 @@ export interface Ancestry {
   missing: readonly string[];
   /** The keys in `contents` of this view's members, by rank, as far as they have sent something. */
   senders: string[];
+  /** A hash of the order in this view so far, and what it was at each sender's last multicast, by rank. */
+  order: number;
+  orders: number[];
+  /** The marks of this member's own multicasts in its latest views. Only this field differs between members. */
+  own: readonly string[];
 }
 
 /** The last state of a side that has ended. */

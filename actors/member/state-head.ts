@@ -43,7 +43,14 @@ export function takeHead({ membership, merging }: Member, chunk: Uint8Array): Ui
   const [block, state] = firstBlock(rest);
   const said = decode(block, noRefs);
   const [contents, missing] = Array.isArray(said) ? (said as unknown[]) : [];
-  membership.ancestry = { contents: asContents(contents), missing: asNames(missing), senders: [] };
+  membership.ancestry = {
+    contents: asContents(contents),
+    missing: asNames(missing),
+    senders: [],
+    order: 0,
+    orders: [],
+    own: [],
+  };
   return state;
 }
 

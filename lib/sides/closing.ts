@@ -32,7 +32,7 @@ export function beginClosing(side: Side<Node>, why: string): Closing {
 
 /** Another node of the side ends it, and has reached this stage. */
 export function hearClosing(side: Side<Node>, from: Incarnation, stage: number): void {
-  const { stages } = beginClosing(side, 'another node of its side has found the way back');
+  const { stages } = beginClosing(side, 'another node of its side ends it');
   stages.set(from, Math.max(stage, stages.get(from) ?? 0));
 }
 

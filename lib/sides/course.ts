@@ -60,6 +60,11 @@ function followInvitation(node: Node): boolean {
   return true;
 }
 
+/** True if groups can go on in the node's domain: it has a quorum, and has had its minimum of nodes. */
+function hasGroups({ membership }: Node): boolean {
+  return membership.complete && isQuorate(membership);
+}
+
 function isOut({ membership: { phase } }: Node): boolean {
   return phase.kind === 'departing' || phase.kind === 'over';
 }
@@ -74,7 +79,7 @@ function steerDomain(node: Node): boolean {
     return true;
   }
   const { kind } = membership.phase;
-  if (groups.length === 0 || kind === 'seeking' || kind === 'over' || isQuorate(membership)) {
+  if (groups.length === 0 || kind === 'seeking' || kind === 'over' || hasGroups(node)) {
     cut.lackingSince = null;
     return groups.length > 0 && seekWithoutDomain(node);
   }
@@ -82,7 +87,8 @@ function steerDomain(node: Node): boolean {
   cut.lackingSince ??= now;
   const hasParted = kind === 'member' && !mayPart(node, node);
   const isNoQuorumHeard = kind === 'member' || [...membership.sightings.values()].every(({ size }) => size === 0);
-  const timeouts = isNoQuorumHeard ? 1 : timeoutsToGetIn;
+  // the other nodes of a minimum may be about to start
+  const timeouts = isNoQuorumHeard && !isQuorate(membership) ? 1 : timeoutsToGetIn;
   if (!isDue(node, cut.lackingSince + (hasParted ? heartbeatsToPart * options.heartbeat : timeouts * options.timeout)))
     return false;
   seekSide(node, node, false);
@@ -103,13 +109,14 @@ function steerSide(node: Node, side: Side<Node>): void {
   const { cut, options, now } = node;
   const { core } = side;
   if (isOut(core)) {
-    if (side.closing || !endTogether(node, core)) endSide(node, side, 'its side has gone on without this node');
+    const why = core.leavingDomain === 'no' ? 'its side has gone on without this node' : 'this node leaves';
+    if (side.closing || !endTogether(node, core)) endSide(node, side, why);
     return;
   }
-  cut.quorateSince = isQuorate(node.membership) ? (cut.quorateSince ?? now) : null;
+  cut.quorateSince = hasGroups(node) ? (cut.quorateSince ?? now) : null;
   if (side.closing) return;
   if (cut.end || isDue(node, (cut.quorateSince ?? Infinity) + heartbeatsToReturn * options.heartbeat))
-    beginClosing(side, 'the cut is over');
+    beginClosing(side, cut.end ? 'this node ends its life in the domain' : 'the domain has a quorum');
   else if (core.domain === null) {
     if (isDue(node, side.since + timeoutsToGetIn * options.timeout)) seekSide(node, core, true);
   } else if (core.quorate || core.groups.size === 0) cut.lackingSince = null;

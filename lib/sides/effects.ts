@@ -22,5 +22,9 @@ function marked({ domain }: Node, effect: Effect): Effect {
   const side = domain?.id ?? '';
   if (effect.kind === 'trace') return { ...effect, record: { ...effect.record, side } };
   if (effect.kind !== 'log') return effect;
-  return { ...effect, message: `at this side of the cut: ${effect.message}`, fields: { ...effect.fields, side } };
+  return {
+    ...effect,
+    message: `at this side of the cut: ${effect.message}`,
+    fields: { ...effect.fields, ...(side && { side }) },
+  };
 }

@@ -59,7 +59,8 @@ export function ready(node: Node, now: Millis): readonly Effect[] {
   const { cut } = node;
   cut.due = Infinity;
   const own = readyCore(node, now);
-  if (cut.side === null && cut.invitation === null && node.quorate && node.membership.phase.kind === 'member') {
+  const { phase, complete } = node.membership;
+  if (cut.side === null && cut.invitation === null && node.quorate && complete && phase.kind === 'member') {
     cut.lackingSince = null;
     return own;
   }

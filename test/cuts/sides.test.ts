@@ -11,8 +11,10 @@ import {
   read,
   spawnMember,
   spawnReplicated,
+  explain,
 } from '../../actors/index.js';
 import { boardAt, type boardProps, bustle, cut, formed, healed, office, pin, viewAt } from './board.js';
+import type { Rule } from '../../transport/simulation/network.js';
 
 test('two sides go on, say that they are parts, and merge once', async (t) => {
   const domain = await office(5);
@@ -213,4 +215,45 @@ test('props that cannot be followed are refused with the remedy', async (t) => {
   await t.throwsAsync(domain.until(read(spawnReplicated(system, keep, 'board'), keep)), {
     message: /the same whenCut/,
   });
+});
+
+test('X10: a state is merged if its member has applied its own multicast after other ones than the group has', async (t) => {
+  const domain = await office(3);
+  const deaf = domain.simulation.processes.find(({ name }) => name === 'c')!.address;
+  const rule: Rule = ({ to }) => (to === deaf ? { kind: 'drop' } : undefined);
+  domain.simulation.network.rules.add(rule);
+  pin(domain, 'a1', 'c1');
+  await domain.advance(3);
+  domain.partition(['c']);
+  domain.pause('c');
+  domain.simulation.network.rules.delete(rule);
+  await formed(domain, 'ab');
+  t.deepEqual((await boardAt(domain, 'a')).notes, ['a1', 'c1']);
+  await domain.advance(3000);
+  domain.heal();
+  domain.resume('c');
+  t.deepEqual(await healed(domain), ['a1 c1', 1]);
+});
+
+test('a side goes on below minimumNodes when all its first nodes have been replaced', async (t) => {
+  const sites = await office(0, {}, { nodes: [], groups: { minimumNodes: 2 } });
+  for (const name of 'abc') sites.start(name);
+  await formed(sites, 'abc');
+  await cut(sites, 'ab', 'c');
+  pin(sites, 'c1');
+  sites.start('x');
+  await cut(sites, 'ab', 'cx');
+  sites.crash('c');
+  await sites.advance(6000);
+  pin(sites, 'x1');
+  t.deepEqual((await boardAt(sites, 'x')).notes, ['c1', 'x1']);
+  t.is(explain(sites.node('x').actors.till).status, 'joining');
+  t.is((await healed(sites))[0], 'c1 x1');
+});
+
+test('the last member of the majority says that the missing ones will not get its state', async (t) => {
+  const domain = await office(2);
+  await cut(domain, 'a', 'b');
+  await domain.until(leave(domain.node('a').actors.board));
+  t.regex(domain.log.join('\n'), /a warn 'board' ends here while b is missing/);
 });

@@ -94,6 +94,16 @@ export const cutMutants: readonly Mutant[] = [
     title: 'X7',
   },
   {
+    name: 'the order in a carried state does not count',
+    rule: 'X10',
+    why: 'A write that succeeded only at its sender is lost.',
+    file: '../actors/member/merging/ancestry.js',
+    find: 'raise(contents, mark, 1);',
+    replace: 'hit();',
+    foundBy: 'cuts/sides',
+    title: 'X10',
+  },
+  {
     name: 'the first multicast of a returning member stays empty',
     rule: 'X8',
     why: 'Its later multicasts take effect without the work of its side.',

@@ -1,7 +1,7 @@
 /** `sharedMap` with `whenCut: 'both'` in the test kit. */
 import test from 'ava';
 import type { Ref } from 'nact';
-import type { TestDomain } from '../../actors/testkit/index.js';
+import { type TestDomain, testDomain } from '../../actors/testkit/index.js';
 import {
   jobs,
   lock,
@@ -68,7 +68,7 @@ test.serial('three sides call merge only for keys that several have changed, and
     await shop.advance(10);
   }
   await now(
-    Promise.all([b.set('one', 'b'), a.delete('half'), c.set('half', 'c'), a.set('none', 'a'), b.set('none', 'b')]),
+    Promise.all([b.set('one', 'b'), a.delete('half'), c.set('half', 'c'), a.delete('none'), b.set('none', 'b')]),
   );
   t.deepEqual(await healed(shop), { same: 'o', one: 'b', half: '-c', all: 'abc', bad: 'c' });
   t.deepEqual([...asked].sort(), ['all', 'bad', 'half', 'none']);
@@ -167,4 +167,27 @@ test.serial('options that disagree or cannot be followed are refused with the re
   await shop.advance(500);
   await fails(odd.ready(), 'InvalidOption');
   t.is(await now(a.increment('x')), 1);
+});
+
+test.serial('an update outlives a cut so short that the majority still gets it, and refuses it there', async (t) => {
+  const merge = (last: string[] = [], other: string[] = []) => [...new Set([...last, ...other])].sort();
+  const shop = await testDomain({ nodes: 4, spawn: both<string[]>({ merge }) });
+  await shop.until(shop.node('a').actors.set('ann', ['0']));
+  shop.partition(['c', 'd']);
+  const updates = ['a', 'c'].map((name) => shop.node(name).actors.update('ann', (old = []) => [...old, name]));
+  await shop.advance(1000);
+  shop.heal();
+  t.deepEqual(await shop.until(Promise.all(updates)), [
+    ['0', 'a'],
+    ['0', 'c'],
+  ]);
+  t.deepEqual(await healed(shop), { ann: ['0', 'a', 'c'] });
+});
+
+test.serial('a merge that lacks its return deletes nothing that both sides have', async (t) => {
+  const { shop, a, c, now } = await trio(t, both<number>({ merge: () => undefined }));
+  shop.partition(['c']);
+  await now(Promise.all([a.set('x', 1), c.set('x', 1)]));
+  t.deepEqual(await healed(shop), { x: 1 });
+  t.regex(shop.log.join('\n'), /merge returned nothing/);
 });

@@ -9,7 +9,7 @@ import { traceAt } from './tracing.js';
 
 /** The ancestry of the member's present state. */
 export function ancestryOf({ membership }: Member): Ancestry {
-  return (membership.ancestry ??= { contents: new Map(), missing: [], senders: [] });
+  return (membership.ancestry ??= { contents: new Map(), missing: [], senders: [], order: 0, orders: [], own: [] });
 }
 
 function keyOf(text: string): string {
@@ -32,7 +32,7 @@ export function noteView(member: Member, view: ViewInfo): void {
   const adopted = founder && !viewInfo ? member.merging?.carried.at(-1) : undefined;
   if (adopted) traceAt(member, view, view.position, { e: 'adopt', c: adopted.id });
   const ancestry = ancestryOf(member);
-  ancestry.senders = [];
+  markOrders(member);
   raise(ancestry.contents, keyOf(`${domain} ${groupId}`), 1);
   const lost = left.filter(({ cause }) => cause !== 'left').map((one) => one.member.name);
   const missing = new Set([...ancestry.missing, ...lost]);
@@ -40,9 +40,36 @@ export function noteView(member: Member, view: ViewInfo): void {
   ancestry.missing = Object.freeze([...missing].slice(-missingMax));
 }
 
+/** A member may have installed so many views that the others have not. */
+const ownMarksMax = 4;
+
+/** Ends a view: leaves a mark for each of its senders. */
+function markOrders(member: Member): void {
+  const ancestry = ancestryOf(member);
+  ancestry.senders.forEach((key, rank) => {
+    const mark = `~${keyOf(`${key} ${member.membership.viewInfo?.id ?? 0} ${ancestry.orders[rank] ?? 0}`)}`;
+    raise(ancestry.contents, mark, 0);
+    if (rank === member.membership.viewInfo?.rank) ancestry.own = [...ancestry.own, mark].slice(-ownMarksMax);
+  });
+  Object.assign(ancestry, { senders: [], order: 0, orders: [] });
+}
+
+/**
+ * The contents at the end of a membership. The group may have applied this member's multicasts in another order, with
+ * other results than those that the member has told its user. Its own marks show that (X10).
+ */
+export function finalContents(member: Member): Contents {
+  markOrders(member);
+  const { contents, own } = ancestryOf(member);
+  for (const mark of own) raise(contents, mark, 1);
+  return contents;
+}
+
 /** Notes a multicast of the user. */
 export function noteMulticast(member: Member, { from, fromRank, message, view }: Delivery): void {
-  const { contents, senders } = ancestryOf(member);
+  const ancestry = ancestryOf(member);
+  const { contents, senders, order } = ancestry;
+  ancestry.orders[fromRank] = ancestry.order = Math.imul((order ^ (order >>> 15)) + fromRank + 1, 0x9e3779b1);
   const key = senders[fromRank];
   if (key !== undefined) contents.set(key, message);
   else raise(contents, (senders[fromRank] = keyOf(`${view.domain} ${from.id} ${from.joined}`)), message);
@@ -50,7 +77,10 @@ export function noteMulticast(member: Member, { from, fromRank, message, view }:
 
 /** True if everything that has gone into `other` has gone into `own`. */
 export function contains(own: Contents, other: Contents): boolean {
-  for (const [key, number] of other) if ((own.get(key) ?? 0) < number) return false;
+  for (const [key, number] of other) {
+    const had = key.startsWith('~') ? Number(own.has(key)) : (own.get(key) ?? 0);
+    if (had < number) return false;
+  }
   return true;
 }
 

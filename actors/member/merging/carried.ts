@@ -6,7 +6,7 @@ import { type Member, recordMerging } from '../../host/host.js';
 import { textOf } from '../../host/logging.js';
 import type { Carried, Merging } from '../../host/merging.js';
 import { NotDecodable } from '../../types/errors.js';
-import { ancestryOf, asContents, asNames, contains } from './ancestry.js';
+import { asContents, asNames, contains, finalContents } from './ancestry.js';
 import { decode } from '../../codec/decoder.js';
 import { encode } from '../../codec/encoder.js';
 import { noRefs } from '../../codec/wire-format.js';
@@ -17,7 +17,7 @@ export async function carryState(member: Member, merging: Merging): Promise<void
   const { membership } = member;
   const { hasState, discarding, viewInfo: view, position: pos } = membership;
   if (!hasState || discarding || !view) return;
-  const { contents } = ancestryOf(member);
+  const contents = finalContents(member);
   const earlier = merging.carried.filter((one) => !contains(contents, one.contents));
   const members = view.members.map(({ name }) => name);
   const id = `${membership.me?.id ?? ''} ${view.domain} ${view.id}`;

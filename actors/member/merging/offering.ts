@@ -71,6 +71,11 @@ export function abandonSide(member: Member, merging: Merging): void {
   }
   merging.carried = [];
   for (const outbox of merging.outboxes.splice(0)) failRest(outbox, 'its member has ended');
+  const missing = view?.missing ?? [];
+  if (hasState && view?.primary && view.members.length === 1 && missing.length > 0) {
+    const who = `${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} missing`;
+    member.log.warn(`'${member.group}' ends here while ${who}: if the network is cut, this side's changes are lost`);
+  }
   if (!hasState || !me || view?.primary !== false) return;
   // the others may end at the same moment, and then none of them is the last
   const others = view.members

@@ -31,7 +31,9 @@ export interface SharedMapOptions<Value> extends ToolOptions {
   readonly whenCut?: 'majority' | 'both' | undefined;
   /**
    * Returns the value of a key that both sides have changed. `last` is the later write, and undefined stands for a
-   * deletion. Every replica calls it and must get the same result. If it throws, `last` stays and the log says so.
+   * deletion. It may return undefined only if one side has deleted the key.
+   *
+   * Every replica calls it and must get the same result. If it throws, `last` stays and the log says so.
    */
   readonly merge?: ((last: Value | undefined, other: Value | undefined, key: string) => Value | undefined) | undefined;
 }

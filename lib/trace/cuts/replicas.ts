@@ -4,6 +4,8 @@
  */
 import type { Traced } from '../format.js';
 import type { Of } from '../history.js';
+import { createDigest, spellDigest, update } from '../../wire/digest.js';
+import { encodeUtf8 } from '../../wire/utf8.js';
 
 /** One membership in a divisible group, from its state to its end. It goes on when its node parts. */
 export interface Replica {
@@ -18,6 +20,8 @@ export interface Replica {
   readonly transmitted: (Of<'send'> | Of<'xmit'>)[];
   /** The index of the last step that the actor is known to have reached. */
   reached: number;
+  /** Set by {@link ordersOf}. */
+  orders?: readonly Ordered[];
   end: Of<'left'> | Of<'excluded'> | undefined;
 }
 
@@ -128,13 +132,15 @@ export function pointOf(
 export interface Content {
   /** A record of each view and of each multicast of the user, by name and id. */
   readonly steps: Map<string, Replica['steps'][number]>;
+  /** Names each multicast together with those before it in its view. True if its sender has applied it so. */
+  readonly orders: Map<string, boolean>;
   /** False if a part comes from a process without a trace. */
   isKnown: boolean;
 }
 
 /** What these states contain together. An undefined point stands for a state that the traces do not show. */
 export function contentOf(group: Divisible, points: readonly (Point | undefined)[]): Content {
-  const content: Content = { steps: new Map(), isKnown: true };
+  const content: Content = { steps: new Map(), orders: new Map(), isKnown: true };
   const taken = new Map<Replica, number>();
   const open = [...points];
   for (const point of open) {
@@ -150,9 +156,29 @@ export function contentOf(group: Divisible, points: readonly (Point | undefined)
       if (one.e === 'view') content.steps.set(nameOf(one), one);
       else if (!group.internal.has(one.id)) content.steps.set(one.id, one);
     }
+    for (const { step, name, isOwn } of ordersOf(group, replica))
+      if (step >= first && step <= last) content.orders.set(name, isOwn || content.orders.get(name) === true);
     if (first === 0 && replica.donor) open.push(group.points.get(`${replica.donor} ${nameOf(replica.steps[0]!)}`));
     for (const { step, record } of replica.merges)
       if (step >= first && step <= last) open.push(group.carried.get(record.c));
   }
   return content;
+}
+
+/** A delivery of a user's multicast. Its name is the same at replicas that have had the same order in its view. */
+export interface Ordered {
+  readonly step: number;
+  readonly name: string;
+  readonly isOwn: boolean;
+}
+
+/** The deliveries of a replica. */
+export function ordersOf({ internal }: Divisible, replica: Replica): readonly Ordered[] {
+  let order = createDigest();
+  return (replica.orders ??= replica.steps.flatMap((one, step) => {
+    if (one.e === 'view') order = createDigest();
+    if (one.e === 'view' || internal.has(one.id)) return [];
+    update(order, encodeUtf8(one.id));
+    return { step, name: spellDigest(order), isOwn: one.id.startsWith(`${replica.process}:`) };
+  }));
 }

@@ -1,5 +1,5 @@
 /** Checks that the members of a divisible group merge alike, that they merge no state twice, and that they lose none. */
-import type { Content, Divisible, Point, Replica } from '../cuts/replicas.js';
+import { type Content, type Divisible, type Point, type Replica, ordersOf } from '../cuts/replicas.js';
 import { contentOf, nameOf, pointOf } from '../cuts/replicas.js';
 import type { Finding } from '../finding.js';
 import { finding, violate } from '../finding.js';
@@ -55,7 +55,10 @@ function spell({ merges }: Passage): string {
   return merges.map(({ c, pos }) => `'${c}' at ${pos}`).join(', ') || 'nothing';
 }
 
-/** MERGE-ONCE: each state that a member merges has a view or a multicast that the member's own state lacks. */
+/**
+ * MERGE-ONCE: each state that a member merges has something that the member's own state lacks: a view, a multicast, or the
+ * order in which a sender has applied its own multicast.
+ */
 export function mergeOnce(groups: readonly Divisible[]): Finding {
   const found = finding('MERGE-ONCE');
   for (const group of groups) for (const replica of group.replicas) checkNews(found, group, replica);
@@ -69,6 +72,7 @@ function checkNews(found: Finding, group: Divisible, replica: Replica): void {
     if (record.e !== 'merge' || !other.isKnown) continue;
     found.held += 1;
     const own = contentOf(group, [{ replica, step: step - 1 }, ...states.slice(0, i)]);
+    if ([...other.orders].some(([name, isOwn]) => isOwn && !own.orders.has(name))) continue;
     if ([...other.steps.keys()].every((key) => own.steps.has(key)))
       violate(found, `${record.p} merges '${record.c}', which its state contains`, record);
   }
@@ -87,8 +91,12 @@ export function mergeAll(history: History, groups: readonly Divisible[], records
     const reported = group.records.flatMap((one) => (one.e === 'unmerged' ? (group.carried.get(one.c) ?? []) : []));
     const compare = (owed: (Point | undefined)[], own: Point | undefined, record: Traced): void =>
       checkContains(found, contentOf(group, owed), contentOf(group, [own, ...reported]), record);
-    for (const record of group.records)
-      if (record.e === 'contained') compare([group.carried.get(record.c)], pointOf(group, record), record);
+    for (const record of group.records) {
+      if (record.e !== 'contained') continue;
+      const [carried, own] = [group.carried.get(record.c), pointOf(group, record)];
+      compare([carried], own, record);
+      if (carried) checkOrders(found, group, carried, contentOf(group, [own, ...reported]), record);
+    }
     for (const replica of finalOnes(history, group))
       compare(sinceLeaving(group, replica.process, formerLives).map(endOf), endOf(replica), replica.view);
   }
@@ -116,4 +124,16 @@ function checkContains(found: Finding, owed: Content, own: Content, record: Trac
     if (own.steps.has(id)) continue;
     return violate(found, `${record.p} has lost ${id} of ${step.g}, and no member reports that`, step, record);
   }
+}
+
+/** A member has told its user the results of its own multicasts, and these depend on their order (X10). */
+function checkOrders(found: Finding, group: Divisible, { replica, step }: Point, own: Content, record: Traced): void {
+  const lost = ordersOf(group, replica).find((one) => one.isOwn && one.step <= step && !own.orders.has(one.name));
+  if (lost && own.isKnown)
+    violate(
+      found,
+      `${record.p} drops a state with its own multicast in an order that the group lacks`,
+      replica.steps[lost.step],
+      record,
+    );
 }

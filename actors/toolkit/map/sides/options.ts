@@ -44,6 +44,8 @@ function combining<Value>(
   return (last, other, key) => {
     try {
       const value = merge(valueOf(last), valueOf(other), key);
+      if (value === undefined && last !== undefined && other !== undefined)
+        throw new InvalidOption('merge returned nothing, although neither side has deleted the key: return a value');
       if (!(value instanceof Promise)) return value === undefined ? undefined : pack(codec, value);
       value.catch(ignore);
       throw new InvalidOption('merge must return the value itself, not a promise');
