@@ -51,8 +51,8 @@ export const flushRepeatEveryWay = 8 * flushRepeat;
 export const crowdGroups = 32;
 /** The time that busy nodes need to answer for {@link crowdGroups} groups. */
 export const crowdMillis = 16;
-/** In a large view, repetitions wait this much longer for each further member. */
-export const memberMillis = 5;
+/** Rows that the members of a large view send together in a heartbeat, or one each if they are more. */
+export const rowsPerHeartbeat = 64;
 /** The longest time between two repetitions of a flush message. */
 export const flushRepeatMax = 400;
 /** After this many unanswered requests for a gap, requests and answers go by other ways in turn. */

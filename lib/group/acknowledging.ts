@@ -19,7 +19,7 @@ import { acknowledgeWithData } from './transmit.js';
 import { acknowledgedAfter } from './window.js';
 import { Writer } from '../wire/bytes.js';
 import { hasSyncedLess } from '../durable/confirming.js';
-import { crowdDelay, ackStretch } from './crowding.js';
+import { crowdDelay, ackStretch, rowPause } from './crowding.js';
 
 const scratch = new Writer();
 
@@ -32,6 +32,8 @@ function sendRow(node: Node, group: Group, state: ViewState, lagging: readonly R
   addSection(node.out, node.out.all, Section.row, rowOf(node, group, state, lagging, 0));
   for (let rank = 0; rank < state.size; rank++) state.rowSent[rank] = state.stability.received(state.rank, rank);
   state.rowAsked = false;
+  const pause = rowPause(node, state.view);
+  if (pause > 0) state.nextRowAt = node.now + pause;
   noteRowSent(state);
 }
 
@@ -72,7 +74,7 @@ export function acknowledge(node: Node, group: Group, state: ViewState): void {
     state.ackAt = Infinity;
     return;
   }
-  const due = state.ackNow || state.rowAsked || isMuch || node.now >= state.ackAt;
+  const due = state.ackNow || (state.rowAsked && node.now >= state.nextRowAt) || isMuch || node.now >= state.ackAt;
   if (due) {
     const { rowAsked } = state;
     if (rowAsked) sendRow(node, group, state, []);
@@ -84,7 +86,8 @@ export function acknowledge(node: Node, group: Group, state: ViewState): void {
     if (state.ackAt === Infinity) state.owesSince = node.now;
     const last = Math.max(state.receivedAt, state.owesSince);
     const stretch = ackStretch(state.view);
-    state.ackAt = Math.min(last + stretch * ackDelay, state.owesSince + stretch * ackDelayMax);
+    const at = Math.min(last + stretch * ackDelay, state.owesSince + stretch * ackDelayMax);
+    state.ackAt = Math.max(at, state.nextRowAt);
   }
 }
 

@@ -3,14 +3,21 @@
  * wait. The repetitions would then be most of the work. So they wait for the time that the nodes need for the crowd.
  */
 import type { Millis } from '../ids.js';
-import { crowdGroups, crowdMillis, memberMillis, smallDomainMax } from '../limits.js';
+import { crowdGroups, crowdMillis, rowsPerHeartbeat, smallDomainMax } from '../limits.js';
 import type { Node } from '../state/node.js';
 import type { View } from '../state/view.js';
 
 /** How much longer a repetition in this view waits now; 0 if the view is small and few groups have work. */
-export function crowdDelay({ dirty, timed }: Node, { members }: View): Millis {
-  const forGroups = Math.floor((dirty.size + timed.size) / crowdGroups) * crowdMillis;
-  return forGroups + Math.max(0, members.length - smallDomainMax) * memberMillis;
+export function crowdDelay(node: Node, view: View): Millis {
+  return Math.floor((node.dirty.size + node.timed.size) / crowdGroups) * crowdMillis + 2 * rowPause(node, view);
+}
+
+/**
+ * The least time between two rows of a member, unless a sender needs one at once; 0 in a small view. Otherwise each
+ * reminder would make all members answer to all. The heartbeat says how often the nodes can bear to hear each other.
+ */
+export function rowPause({ options }: Node, { members: { length } }: View): Millis {
+  return length > smallDomainMax ? options.heartbeat * Math.min(1, length / rowsPerHeartbeat) : 0;
 }
 
 /**

@@ -42,6 +42,7 @@ export function createViewState(view: View, info: ViewInfo, rank: Rank, arena: A
     receivedAt: -Infinity,
     ackAt: Infinity,
     ackNow: false,
+    nextRowAt: -Infinity,
     owesSynced: false,
     rowAsked: false,
     askedInVain: new Set(),

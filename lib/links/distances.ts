@@ -10,7 +10,7 @@
  * and skips the section. So its nodes count as near.
  */
 import { type Millis, type NodeId, incarnationOf } from '../ids.js';
-import { echoEvery, echoRepeat, echoSamples, echoesInVainMax, roundTripMax, smallDomainMax } from '../limits.js';
+import { echoEvery, echoRepeat, echoSamples, echoesInVainMax, roundTripMax } from '../limits.js';
 import { Malformed, type Reader, Writer } from '../wire/bytes.js';
 import { Section } from '../wire/packet.js';
 import { type PacketOutbox, addSection, toNode } from './outbox.js';
@@ -76,9 +76,9 @@ export function measureAgain({ to, open }: Distances, peer: NodeId): void {
 }
 
 /** Sends the questions that are due. They need no timer, since a node wakes once a heartbeat. */
-export function askForEchoes(out: PacketOutbox, distances: Distances, heartbeat: Millis, now: Millis): void {
-  const { open, to } = distances;
-  for (const distance of to.size < smallDomainMax ? open : nextInTurn(distances, heartbeat, now)) {
+export function askForEchoes(out: PacketOutbox, distances: Distances, pause: Millis, now: Millis): void {
+  const { open } = distances;
+  for (const distance of pause === 0 ? open : nextInTurn(distances, pause, now)) {
     if (now < distance.askAt) continue;
     send(out, distance, false, Math.floor(now));
     distance.inVain++;
@@ -90,12 +90,12 @@ export function askForEchoes(out: PacketOutbox, distances: Distances, heartbeat:
 }
 
 /**
- * In a large domain a node asks one other a heartbeat. Echoes between all pairs would keep the nodes so busy that they
+ * Among many nodes, each asks one other and then pauses. Echoes between all pairs would keep the nodes so busy that they
  * seemed far, and were measured for ever.
  */
-function nextInTurn(distances: Distances, heartbeat: Millis, now: Millis): readonly Distance[] {
+function nextInTurn(distances: Distances, pause: Millis, now: Millis): readonly Distance[] {
   if (now < distances.turnAt || distances.open.size === 0) return [];
-  distances.turnAt = now + heartbeat;
+  distances.turnAt = now + pause;
   return [[...distances.open].reduce((next, each) => (each.askAt < next.askAt ? each : next))];
 }
 

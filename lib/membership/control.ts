@@ -24,7 +24,7 @@ import { peersMax } from '../limits.js';
 import type { ControlMessage } from './messages.js';
 import { createRandom, draw } from './random.js';
 import type { Random } from './random.js';
-import { nodeByIncarnation } from './state.js';
+import { nodeByIncarnation, isLarge } from './state.js';
 import type { Change, Decree, DomainState, GroupSettings, NodeInfo } from './state.js';
 import { createLedger, type Ledger } from './restart/ledger.js';
 import type { Estate } from './restart/estate.js';
@@ -427,6 +427,14 @@ export function wake(m: Membership, at: Millis): void {
 /** A span between one and two times this long, so that nodes do not act in step. */
 export function jittered(m: Membership, span: Millis): Millis {
   return span * (1 + draw(m.random));
+}
+
+/**
+ * True if a message that was in vain may go by every way now. One of the ways reaches all nodes, so in a large domain a
+ * few nodes at a time take it, by lot.
+ */
+export function mayTryEveryWay({ random }: Membership, state: DomainState): boolean {
+  return !isLarge(state) || draw(random) < 1 / 8;
 }
 
 /** Sends to everybody. */

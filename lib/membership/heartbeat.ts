@@ -38,6 +38,16 @@ export function beat(m: Membership, now: Millis, out: Outputs): void {
   wake(m, dueAt(m));
 }
 
+/**
+ * The oldest node of a large domain has sent its heartbeat. This node sends its own along if that is half due. A process
+ * then wakes once for many heartbeats, which costs far less than waking for each.
+ */
+export function beatAlong(m: Membership, now: Millis): void {
+  if (now - m.lastMulticast < m.options.heartbeat / 2) return;
+  m.news = true;
+  wake(m, now);
+}
+
 function dueAt(m: Membership): Millis {
   if (m.news) return -Infinity;
   const { heartbeat, timeout } = m.options;

@@ -244,16 +244,18 @@ export function exclusions(m: Membership, state: DomainState, now: Millis): read
   const suspects = state.nodes.filter((node) => m.suspects.has(node.id));
   const isDeafItself = !hearsMost(m, state, now);
   const dead = isDeafItself ? suspects.filter(({ id }) => isSurelyGone(m, id)) : suspects;
-  if (m.reports.size === 0 || isDeafItself)
+  const accused = new Set<NodeId>();
+  for (const report of m.reports.values()) for (const id of report.keys()) accused.add(id);
+  if (accused.size === 0 || isDeafItself)
     return dead.map(({ id }) => ({ kind: 'exclude', node: id, cause: 'failed', dead: m.confirmed.has(id) }));
   const outvoted = state.nodes.filter(
-    (node) => node.id !== m.id && !dead.includes(node) && (isDeaf(m, state, node) || isOutvoted(m, state, node)),
+    (node) =>
+      node.id !== m.id &&
+      !dead.includes(node) &&
+      (isDeaf(m, state, node) || (accused.has(node.id) && isOutvoted(m, state, node))),
   );
-  const unlucky = losers(
-    m,
-    state.nodes.filter((node) => !dead.includes(node) && !outvoted.includes(node)),
-    now,
-  );
+  const rest = state.nodes.filter((node) => !dead.includes(node) && !outvoted.includes(node));
+  const unlucky = rest.some(({ id }) => accused.has(id)) ? losers(m, rest, now) : [];
   return [
     ...dead.map(({ id }) => ({ kind: 'exclude', node: id, cause: 'failed', dead: m.confirmed.has(id) }) as const),
     ...outvoted.map((node) => {

@@ -21,7 +21,7 @@ import { departWhenKnown } from './departing.js';
 import { awake, hear, muteFrom, silentSince } from './detector.js';
 import { forgetSightings, onHello, onInvitation, sight, yieldToStronger } from './discovery.js';
 import { keepForcing, onForce } from './forcing.js';
-import { beat } from './heartbeat.js';
+import { beat, beatAlong } from './heartbeat.js';
 import { join, noteContact, onChallenge, onExpired, onRefusal, onWelcome } from './joining.js';
 import { doubtOneself, judge, takeReport, unsuspect } from './judging.js';
 import { addressBytesMax, nameBytesMax } from '../limits.js';
@@ -31,7 +31,7 @@ import { onAccept, onAccepted, onPrepare, onPromise, onRejected, propose } from 
 import { request, onGroupRefusal, takeRequest } from './requesting.js';
 import { onlyStrangers } from './strength.js';
 import { seek } from './seeking.js';
-import { nodeByIncarnation } from './state.js';
+import { nodeByIncarnation, isLarge } from './state.js';
 import { isGone, noteReach, probeDue } from './tether.js';
 import { receiveRestart, tellSurvivor } from './restart/answering.js';
 import { callRoll } from './restart/roll-call.js';
@@ -169,6 +169,7 @@ function onHeartbeat(m: Membership, from: Sender, message: ControlMessageOf<'hea
   const node = nodeByIncarnation(m.state, from.incarnation);
   if (node !== undefined) {
     peerOf(m, node, now).lag = message.lag;
+    if (node === m.state.nodes[0] && isLarge(m.state)) beatAlong(m, now);
     const strangers = onlyStrangers(message.strangers);
     if (strangers.length === 0) m.strangers.delete(node.id);
     else m.strangers.set(node.id, new Set(strangers));

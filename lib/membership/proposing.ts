@@ -19,7 +19,7 @@ import {
   valueToCarry,
 } from './consensus.js';
 import type { Ballot } from './consensus.js';
-import { jittered, multicast, replyTo, unicast, wake } from './control.js';
+import { jittered, multicast, replyTo, unicast, wake, mayTryEveryWay } from './control.js';
 import type { Membership, Outputs, Sender } from './control.js';
 import { canDecide } from './deaths.js';
 import { isQuorate, mayPropose } from './judging.js';
@@ -119,7 +119,7 @@ export function onPrepare(
   if (state === null) return;
   const { number, ballot } = message;
   const reply = { domain: state.id, number };
-  const isAgain = compareBallots(m.instance.acceptor.promised, ballot) === 0;
+  const isAgain = compareBallots(m.instance.acceptor.promised, ballot) === 0 && mayTryEveryWay(m, state);
   if (promise(m.instance, ballot)) {
     giveWay(m, now);
     const { accepted } = m.instance.acceptor;
@@ -143,7 +143,7 @@ export function onAccept(
   const { number, ballot, decree } = message;
   const reply = { domain: state.id, number };
   const { accepted } = m.instance.acceptor;
-  const isAgain = accepted !== null && compareBallots(accepted.ballot, ballot) === 0;
+  const isAgain = accepted !== null && compareBallots(accepted.ballot, ballot) === 0 && mayTryEveryWay(m, state);
   if (accept(m.instance, { ballot, decree })) {
     giveWay(m, now);
     unicast(replyTo(m, from), { kind: 'accepted', ...reply, ballot }, out, isAgain);

@@ -7,7 +7,7 @@
  * that the node does not want is a wish to leave.
  */
 import type { DecreeNumber, Millis, NodeId, ViewId } from '../ids.js';
-import { end, lastResort, log, unicast, wake } from './control.js';
+import { end, lastResort, log, unicast, wake, mayTryEveryWay } from './control.js';
 import type { Membership, Outputs, Sender } from './control.js';
 import { believedProposer } from './judging.js';
 import { datagramsInVain, groupNameBytesMax, crowdGroups } from '../limits.js';
@@ -112,7 +112,7 @@ export function request(m: Membership, now: Millis, out: Outputs): void {
   if (now >= m.requestAt) {
     const changes = wishesOf(m);
     m.requestTries += 1;
-    const isAgain = m.requestTries > datagramsInVain;
+    const isAgain = m.requestTries > datagramsInVain && mayTryEveryWay(m, m.state);
     unicast(proposer, { kind: 'request', domain: m.state.id, at: m.state.number, changes }, out, isAgain);
     m.requestAt = now + m.options.heartbeat;
   }

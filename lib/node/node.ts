@@ -48,6 +48,7 @@ import { forceGroups } from '../durable/resuming.js';
 import { updateStatus } from '../group/replica.js';
 import { inherit, readVotes, votesToKeep } from '../membership/restart/votes.js';
 import { createCut } from '../state/cut.js';
+import { smallDomainMax } from '../limits.js';
 
 export { turnAway } from './inbound.js';
 export type { Node } from '../state/node.js';
@@ -200,7 +201,7 @@ function tick(node: Node, behind: boolean, now: Millis): void {
   for (const group of node.timed) if (groupDue(group) <= now) node.dirty.add(group);
   // the status says for whom a restart waits
   if (node.membership.estate && !node.domain) for (const group of node.groups.values()) updateStatus(node, group);
-  askForEchoes(node.out, node.distances, node.options.heartbeat, now);
+  askForEchoes(node.out, node.distances, node.membership.peers.size < smallDomainMax ? 0 : node.options.heartbeat, now);
   tickAsks(node);
   noteWaits(node, now);
 }

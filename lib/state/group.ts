@@ -118,6 +118,8 @@ export interface ViewState {
   owesSince: Millis;
   ackAt: Millis;
   ackNow: boolean;
+  /** The end of the pause after this member's last row: see `crowding.ts`. */
+  nextRowAt: Millis;
   /** True if this member's disk has come further since its last frame or row. */
   owesSynced: boolean;
   /** Another member has asked for this member's row. Earlier rows may be lost, so this member sends the whole row again. */

@@ -18,14 +18,14 @@ export const settings: GroupSettings = { kind: 'replicated', order: 'total', cod
 /** A LAN's, in milliseconds. */
 const latency = 0.1;
 
-/** An empty world. Its nodes write no trace, and each goes through `adapt` when it starts. */
+/** An empty world. Its nodes write no trace and measure no distances. Each goes through `adapt` when it starts. */
 export function calmWorld(adapt = (node: Node) => node, options: Partial<NodeOptions> = {}): World {
   const createNode = (given: NodeOptions, now: number) =>
     adapt(libraryCore.createNode({ ...given, trace: false }, now));
   return createWorld({
     core: { ...libraryCore, createNode },
     random: createRandom(1),
-    node: { ...defaults, ...options, domain: 'growth' },
+    node: { ...defaults, farFrom: Infinity, ...options, domain: 'growth' },
     weighing: null,
     delayMin: latency,
     delayMax: latency,

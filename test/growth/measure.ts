@@ -129,8 +129,8 @@ function underLoad(world: World, senders: readonly Process[]): Counts {
   };
   const accepted = () => senders.reduce((sum, { replicas }) => sum + (replicas.get(group)?.accepted ?? 0), 0);
   senders.forEach((process, i) => after(world, (interval * i) / senders.length, () => send(process)));
-  // a lone sender is measured for a whole round of acknowledgements; many senders acknowledge with their frames
-  const stretch = senders.length > 1 ? 1 : Math.max(1, world.processes.length / smallDomainMax);
+  // in a large view a lone sender needs longer for a round of acknowledgements, and many senders need less time
+  const stretch = Math.max(1, world.processes.length / smallDomainMax) ** (senders.length > 1 ? -1 : 1);
   pass(world, stretch * warmUp);
   const before = accepted();
   const counts = counted(world, () => pass(world, stretch * measured));
