@@ -169,7 +169,7 @@ function onHeartbeat(m: Membership, from: Sender, message: ControlMessageOf<'hea
   const node = nodeByIncarnation(m.state, from.incarnation);
   if (node !== undefined) {
     peerOf(m, node, now).lag = message.lag;
-    if (node === m.state.nodes[0] && isLarge(m.state)) beatAlong(m, now);
+    if (node === m.state.nodes[0] && isLarge(m.state) && message.suspected.length === 0) beatAlong(m, now);
     const strangers = onlyStrangers(message.strangers);
     if (strangers.length === 0) m.strangers.delete(node.id);
     else m.strangers.set(node.id, new Set(strangers));
