@@ -8,7 +8,7 @@ import type { Outbox } from '../queues/receipts.js';
  * counts anew in each of its stays, so that its numbers have no gaps. Insertion order is age.
  *
  * Keys that begin with `~` are *marks*: each stands for the order of a view up to the last multicast of one sender. The
- * value is 1 if that sender has brought the mark, and 0 otherwise.
+ * value is 1 if that sender has brought the mark, and 0 otherwise. A merged state as a whole has a mark too.
  */
 export type Contents = Map<string, number>;
 

@@ -7,6 +7,8 @@ import { describePacket } from '../../lib/looking/inspect.js';
 import { nextTick } from '../../lib/sides/node.js';
 import type { Packet } from '../../transport/simulation/network.js';
 import { boardAt, cut, formed, healed, office, pin, viewAt } from './board.js';
+import { contains, shorten, unite } from '../../actors/member/merging/contents.js';
+import { ancestorsMax } from '../../lib/limits.js';
 
 test('X2: a node enters the same side again, and the packets of its first stay come once more', async (t) => {
   const letters: unknown[] = [];
@@ -128,4 +130,14 @@ test('X3: a request that waits at a side is not overtaken by a later one', async
   domain.partition(['c', 'd']);
   await domain.until(Promise.all([first, second]));
   t.is((await healed(domain))[0], 'x1 x2');
+});
+
+test('X7: a state that has forgotten old senders is still merged, and only once', (t) => {
+  const past = Array.from({ length: ancestorsMax - 1 }, (_, i) => [`old${i}`, 1] as const);
+  const [a, b] = [new Map<string, number>([...past, ['a', 1]]), new Map<string, number>([...past, ['b', 1]])];
+  unite(a, b);
+  shorten(a);
+  t.true(a.size < ancestorsMax);
+  t.true(contains(a, b));
+  t.false(contains(b, a));
 });

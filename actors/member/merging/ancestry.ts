@@ -1,28 +1,15 @@
 /** Keeps track of what has gone into a state, so that no side is merged twice and none is left out (X7). */
-import { createHash } from 'node:crypto';
 import type { Delivery, ViewInfo } from '../../../lib/events.js';
-import { ancestorsMax, missingMax } from '../../../lib/limits.js';
+import { missingMax } from '../../../lib/limits.js';
 import type { Member } from '../../host/host.js';
 import type { Ancestry, Contents } from '../../host/merging.js';
 import { NotDecodable } from '../../types/errors.js';
 import { traceAt } from './tracing.js';
+import { keyOf, raise, shorten, unite } from './contents.js';
 
 /** The ancestry of the member's present state. */
 export function ancestryOf({ membership }: Member): Ancestry {
   return (membership.ancestry ??= { contents: new Map(), missing: [], senders: [], order: 0, orders: [], own: [] });
-}
-
-function keyOf(text: string): string {
-  return createHash('sha256').update(text).digest('base64url').slice(0, 16);
-}
-
-/** Makes an entry the youngest. If an old one is forgotten for it, the worst that can happen is a needless merge. */
-function raise(contents: Contents, key: string, number: number): void {
-  const highest = Math.max(number, contents.get(key) ?? 0);
-  contents.delete(key);
-  contents.set(key, highest);
-  const [oldest = ''] = contents.keys();
-  if (contents.size > ancestorsMax) contents.delete(oldest);
 }
 
 /** Notes a view, before a joiner gets the state for it: the joiner does not know who has left. */
@@ -34,6 +21,7 @@ export function noteView(member: Member, view: ViewInfo): void {
   const ancestry = ancestryOf(member);
   markOrders(member);
   raise(ancestry.contents, keyOf(`${domain} ${groupId}`), 1);
+  shorten(ancestry.contents);
   const lost = left.filter(({ cause }) => cause !== 'left').map((one) => one.member.name);
   const missing = new Set([...ancestry.missing, ...lost]);
   for (const { name } of members) missing.delete(name);
@@ -75,18 +63,9 @@ export function noteMulticast(member: Member, { from, fromRank, message, view }:
   else raise(contents, (senders[fromRank] = keyOf(`${view.domain} ${from.id} ${from.joined}`)), message);
 }
 
-/** True if everything that has gone into `other` has gone into `own`. */
-export function contains(own: Contents, other: Contents): boolean {
-  for (const [key, number] of other) {
-    const had = key.startsWith('~') ? Number(own.has(key)) : (own.get(key) ?? 0);
-    if (had < number) return false;
-  }
-  return true;
-}
-
 /** Notes that a state was merged into the member's. */
 export function noteMerged(member: Member, other: Contents): void {
-  for (const [key, number] of other) raise(ancestryOf(member).contents, key, number);
+  unite(ancestryOf(member).contents, other);
 }
 
 /** Checks contents that another member has sent. Throws {@link NotDecodable}. */

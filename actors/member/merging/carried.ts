@@ -6,11 +6,12 @@ import { type Member, recordMerging } from '../../host/host.js';
 import { textOf } from '../../host/logging.js';
 import type { Carried, Merging } from '../../host/merging.js';
 import { NotDecodable } from '../../types/errors.js';
-import { asContents, asNames, contains, finalContents } from './ancestry.js';
+import { asContents, asNames, finalContents } from './ancestry.js';
 import { decode } from '../../codec/decoder.js';
 import { encode } from '../../codec/encoder.js';
 import { noRefs } from '../../codec/wire-format.js';
 import { traceAt } from './tracing.js';
+import { contains } from './contents.js';
 
 /** Keeps the member's state, whose membership has ended. Never rejects: the log says if the state cannot be kept. */
 export async function carryState(member: Member, merging: Merging): Promise<void> {

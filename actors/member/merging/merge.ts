@@ -6,11 +6,12 @@ import { textOf } from '../../host/logging.js';
 import type { Carried, Merging } from '../../host/merging.js';
 import { contextOf } from '../context.js';
 import { account } from '../deliveries.js';
-import { ancestryOf, contains, noteMerged } from './ancestry.js';
+import { ancestryOf, noteMerged } from './ancestry.js';
 import { reportLoss, stateOf, unpackCarried } from './carried.js';
 import { offerInTurn, dropContained } from './offering.js';
 import { must } from '../../../lib/assert.js';
 import { traceAt } from './tracing.js';
+import { contains } from './contents.js';
 
 /**
  * Merges each state of a multicast that the group's state does not contain. Rejects with the first error, after it has

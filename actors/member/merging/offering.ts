@@ -7,10 +7,11 @@
 import { type Member, tell } from '../../host/host.js';
 import type { Merging } from '../../host/merging.js';
 import { emitStatus } from '../../host/observables.js';
-import { ancestryOf, contains } from './ancestry.js';
+import { ancestryOf } from './ancestry.js';
 import { packCarried, reportLoss } from './carried.js';
 import { traceAt } from './tracing.js';
 import { failRest } from '../../queues/receipts.js';
+import { contains } from './contents.js';
 
 /** A member waits a timeout for an older member of its side to send the state, and another for each so many chunks. */
 const chunksPerTimeout = 64;
