@@ -1,6 +1,6 @@
 /** The fuzz targets of cuts: the packets of sides, and the states that a member brings back. */
 import assert from 'node:assert/strict';
-import { contains } from '../../actors/member/merging/ancestry.js';
+import { contains } from '../../actors/member/merging/contents.js';
 import { packCarried, unpackCarried } from '../../actors/member/merging/carried.js';
 import { NotDecodable } from '../../actors/types/errors.js';
 import { laterMark } from '../../lib/membership/restart/marks.js';
