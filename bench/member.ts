@@ -8,7 +8,16 @@
  */
 import { createHash } from 'node:crypto';
 import { dispatch, start } from 'nact';
-import { domain as domainOf, groups, multicast, ready, spawnMember, tcp, udpMulticast } from '../actors/index.js';
+import {
+  domain as domainOf,
+  groups,
+  leaveDomain,
+  multicast,
+  ready,
+  spawnMember,
+  tcp,
+  udpMulticast,
+} from '../actors/index.js';
 import type { GroupRef, Receipt } from '../actors/index.js';
 import type { Load } from './child.js';
 import { serve } from './child.js';
@@ -86,8 +95,8 @@ async function open({ contender, point, index, domain, address, port }: Assignme
       };
     },
     progress: () => sum(tally.delivered),
-    // the parent wants the process to end at once, without a graceful leave
-    close: () => undefined,
+    // a process ends at once; a thread that ends while datagrams arrive can make Node.js 20 abort
+    close: () => (contender.transport === 'threads' ? leaveDomain(system) : undefined),
   };
 }
 

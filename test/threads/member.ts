@@ -1,7 +1,17 @@
 /** A replica that sends numbered messages without a pause, in a worker thread or in a process. */
 import { parentPort } from 'node:worker_threads';
 import { start } from 'nact';
-import { domain, groups, multicast, read, spawnReplicated, views } from '../../actors/index.js';
+import {
+  domain,
+  groups,
+  leaveDomain,
+  multicast,
+  read,
+  spawnReplicated,
+  tcp,
+  udpMulticast,
+  views,
+} from '../../actors/index.js';
 
 /** How many messages of each sender were applied, how many were out of turn, and a hash of their order. */
 interface State {
@@ -10,7 +20,7 @@ interface State {
   hash: number;
 }
 
-/** The answer to every order but `burst`. */
+/** The answer to every order but `burst` and `leave`. */
 export interface Report {
   readonly state: State;
   readonly members: number;
@@ -20,7 +30,7 @@ export interface Report {
 }
 
 /** Shared memory stalls the thread: it sets the word to 1, and waits until the word changes. */
-export type Order = 'send' | 'burst' | 'stop' | 'report' | Int32Array;
+export type Order = 'send' | 'burst' | 'stop' | 'report' | 'leave' | Int32Array;
 
 function apply(state: State, [from, number]: readonly [string, number, Uint8Array?]): State {
   if (number !== (state.counts[from] ?? 0)) state.faults++;
@@ -29,9 +39,11 @@ function apply(state: State, [from, number]: readonly [string, number, Uint8Arra
   return state;
 }
 
-const [domainName = '', name = ''] = process.argv.slice(2);
+const [domainName = '', name = '', ...seeds] = process.argv.slice(2);
+const transport =
+  seeds.length > 0 ? tcp({ listen: seeds['ab'.indexOf(name)] ?? '127.0.0.1:0', seeds }) : udpMulticast();
 const system = start(
-  groups({ domain: domainName, name, detector: { heartbeat: 1000, timeout: 60_000, discovery: 50 } }),
+  groups({ domain: domainName, name, transport, detector: { heartbeat: 1000, timeout: 60_000, discovery: 50 } }),
 );
 const ref = spawnReplicated(system, apply, 'numbers', { initialState: { counts: {}, faults: 0, hash: 0 } });
 let [members, sent, stable, isSending] = [0, 0, 0, false];
@@ -48,6 +60,7 @@ async function send(): Promise<void> {
 }
 
 async function obey(order: Order): Promise<void> {
+  if (order === 'leave') return leaveDomain(system).then(() => parentPort?.postMessage(null));
   if (order === 'burst') {
     for (let i = 0; i < 100; i++) multicast(ref, [name, sent++, new Uint8Array(100_000)]);
     return void setImmediate(() => parentPort?.postMessage(null));

@@ -7,6 +7,7 @@ import test, { type ExecutionContext } from 'ava';
 import { udpMulticast } from '../../actors/index.js';
 import { Ring, ringMemory } from '../../transport/threads/ring.js';
 import { allowsShortcut } from '../../transport/threads/shortcut.js';
+import { freePort } from '../harness/ports.js';
 import { eventually, freshDomain } from '../harness/waiting.js';
 import type { Order, Report } from './member.js';
 
@@ -87,13 +88,30 @@ async function agree(t: ExecutionContext, members: Record<string, Member>): Prom
   return first;
 }
 
+const file = new URL('./member.js', import.meta.url);
+
+function startThread(t: ExecutionContext, ...argv: string[]): Worker {
+  const worker = new Worker(file, { argv });
+  t.teardown(async () => void (await worker.terminate()));
+  return worker;
+}
+
+test('threads with UDP multicast choose shared memory', async (t) => {
+  const domain = freshDomain();
+  const a = startThread(t, domain, 'a');
+  await ask(a, 'report');
+  const b = startThread(t, domain, 'b');
+  for (const member of [b, a]) await ask(member, 'send');
+  await usesMemory(b);
+  await agree(t, { a, b });
+  for (const member of [b, a]) await ask(member, 'leave');
+});
+
+// over TCP, because Node.js 20 can abort if a thread is terminated while it receives a datagram
 test('threads lose nothing when one stalls, one is terminated, and a process joins and dies', async (t) => {
-  const [file, domain] = [new URL('./member.js', import.meta.url), freshDomain()];
-  const thread = (name: string): Worker => {
-    const worker = new Worker(file, { argv: [domain, name] });
-    t.teardown(async () => void (await worker.terminate()));
-    return worker;
-  };
+  const domain = freshDomain();
+  const seeds = [await freePort(), await freePort()].map((port) => `127.0.0.1:${port}`);
+  const thread = (name: string): Worker => startThread(t, domain, name, ...seeds);
   const a = thread('a');
   await ask(a, 'report');
   const [b, c] = [thread('b'), thread('c')];
@@ -114,7 +132,7 @@ test('threads lose nothing when one stalls, one is terminated, and a process joi
   await a.terminate();
   await usesMemory(b);
 
-  const d = fork(file, [domain, 'd']);
+  const d = fork(file, [domain, 'd', ...seeds]);
   t.teardown(() => void d.kill('SIGKILL'));
   await ask(d, 'send');
   const before = await ask(b, 'report');
