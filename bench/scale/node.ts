@@ -1,5 +1,5 @@
 /** A node with a member in each of many groups, in a process of its own. Needs the option --expose-gc. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { dispatch, start } from 'nact';
 import type { Ref } from 'nact';
 import { firstValueFrom } from 'rxjs';
@@ -20,6 +20,8 @@ export interface NodeAssignment extends Network {
 
 /** The pause between two multicasts that show whether the domain answers, in milliseconds. */
 const pulseMillis = 20;
+/** A loop over all groups lets the node work after so many. Otherwise the process would stand still for a timeout. */
+const groupsPerTurn = 500;
 
 const { name, heartbeat, domain, address, port } = assignmentOf<NodeAssignment>();
 const refs: GroupRef<number, number>[] = [];
@@ -27,6 +29,7 @@ const refs: GroupRef<number, number>[] = [];
 const sizes: number[] = [];
 const groupsOfSize = new Map<number, number>();
 let system: Ref<never>;
+let wanted = 0;
 let delivered = 0;
 /** Depends on all deliveries and their order. */
 let checksum = 0;
@@ -69,18 +72,21 @@ const served = {
       transports: [new winston.transports.Console({ stderrLevels: ['error'] })],
     });
     system = start({ name }, groups({ domain, name, detector, logger, transport: udpMulticast({ address, port }) }));
-    served.spawn(1);
-    await ready(system);
+    await Promise.all([served.spawn(1), ready(system)]);
   },
-  /** Spawns members of so many more groups, in one go. */
-  spawn(count: number): void {
+  /** Spawns members of so many more groups. */
+  async spawn(count: number): Promise<void> {
+    wanted += count;
     for (let i = 0; i < count; i++) {
+      if ((i + 1) % groupsPerTurn === 0) await nextTurn();
       sizes.push(0);
-      refs.push(spawnReplicated(system, take, `group-${refs.length}`, { initialState: 0, onView }));
+      refs.push(
+        spawnReplicated(system, take, `group-${refs.length}`, { initialState: 0, onView, whileWedged: 'queue' }),
+      );
     }
   },
   /** Resolves with the time at which all groups have this many members. */
-  sized: (members: number): Promise<number> => when(() => groupsOfSize.get(members) === refs.length),
+  sized: (members: number): Promise<number> => when(() => groupsOfSize.get(members) === wanted),
   /** Multicasts in the first group until `rest`. Resolves with the longest wait for all members to have a message. */
   async pulse(_: null): Promise<number> {
     let longest = 0;
@@ -96,8 +102,11 @@ const served = {
     isPulsing = false;
   },
   /** Multicasts so many messages in each group. */
-  send(count: number): void {
-    for (const ref of refs) for (let i = 0; i < count; i++) dispatch(ref, process.pid + i);
+  async send(count: number): Promise<void> {
+    for (const [at, ref] of refs.entries()) {
+      if ((at + 1) % groupsPerTurn === 0) await nextTurn();
+      for (let i = 0; i < count; i++) dispatch(ref, process.pid + i);
+    }
   },
   /** Resolves with the time at which this many messages have been delivered here. */
   delivered: (count: number): Promise<number> => when(() => delivered === count),
