@@ -12,7 +12,7 @@ import { measure } from './measure.js';
 import { countNodes } from './nodes.js';
 
 const usage = `npm run growth -- [options]
-  --quick                up to 32 members, 1,000 groups and 100 nodes only
+  --quick                up to 32 members, 1,000 groups and 100 nodes only; without it, minutes and 3 GB
 ${jsonHelp}
   --help`;
 
