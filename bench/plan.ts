@@ -13,7 +13,6 @@ export type OrderChoice = (typeof orders)[number];
 
 /** Transports of the library between processes of one machine. */
 export const transports = ['udp', 'tcp'] as const;
-export type TransportChoice = (typeof transports)[number];
 
 /** The same, or `threads`: the members are worker threads of one process, with the default transport. */
 export const ways = [...transports, 'threads'] as const;

@@ -43,7 +43,7 @@ ${jsonHelp}
 The receiver's function counts the messages and touches each one. A lost or repeated message is an error, and so is one out
 of its sender's order. The benchmark starts the servers, on loopback and without data on disk, and counts their CPU time. For
 systems without flow control it limits the messages under way to a window; the best window without a loss counts. corosync
-needs Linux and root. Java needs about --warm-up 8 to reach its full rate.
+needs Linux and root. Give Java a long --warm-up.
 `;
 
 const spec = {
