@@ -2,3 +2,4 @@
 import './errors.js';
 import './operating.js';
 import './options.js';
+import './reference.js';

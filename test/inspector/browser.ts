@@ -68,7 +68,7 @@ export async function openPage(
   });
   t.teardown(async () => {
     page.removeAllListeners('request');
-    await (beside || !t.passed ? page.close() : putAside(page));
+    await (beside || !t.passed || page.isClosed() ? page.close() : putAside(page));
     if (wrong.length > 0) throw new Error(wrong.join('\n'));
   });
   page.setDefaultTimeout(15_000);

@@ -53,5 +53,5 @@ export function everyKind(watch: (net: Network, packet: Packet) => void): Networ
 /** The kinds of packets in it. */
 export const kinds = [
   ...['data', 'row', 'nak', 'report', 'cut', 'have-all', 'fetch', 'fetched', 'install', 'link', 'link-ack'],
-  ...['heartbeat', 'hello', 'invitation', 'offer', 'request', 'accept', 'accepted', 'decided', 'welcome'],
+  ...['heartbeat', 'hello', 'invitation', 'offer', 'request', 'accept', 'accepted', 'decided', 'welcome', 'echo'],
 ];

@@ -125,3 +125,17 @@ test('members that leave one after the other hand their state to a joiner', (t) 
     }
   }
 });
+
+test('members whose leaves wait for one decree hand their state to a joiner of that decree', (t) => {
+  const net = grouped(['x', 'a', 'b']);
+  multicast(net, 'a', 'kept');
+  act(net, at(net, 'x'), { kind: 'leave-group', group: 'g' });
+  run(net, 500);
+  for (const name of ['a', 'b']) act(net, at(net, name), { kind: 'leave-group', group: 'g' });
+  // the proposer is busy with another decree when the requests come
+  join(net, 'x', 'other');
+  act(net, at(net, 'x'), { kind: 'tick' });
+  join(net, 'x');
+  run(net, 1000);
+  t.regex(stateOf(net, 'x'), /kept/);
+});

@@ -42,8 +42,10 @@ function apply(state: State, [from, number]: readonly [string, number, Uint8Arra
 const [domainName = '', name = '', ...seeds] = process.argv.slice(2);
 const transport =
   seeds.length > 0 ? tcp({ listen: seeds['ab'.indexOf(name)] ?? '127.0.0.1:0', seeds }) : udpMulticast();
+// only the first may found the domain: on a busy machine the others can take longer than that to hear it
+const discovery = name === 'a' ? 50 : 60_000;
 const system = start(
-  groups({ domain: domainName, name, transport, detector: { heartbeat: 1000, timeout: 60_000, discovery: 50 } }),
+  groups({ domain: domainName, name, transport, detector: { heartbeat: 1000, timeout: 60_000, discovery } }),
 );
 const ref = spawnReplicated(system, apply, 'numbers', { initialState: { counts: {}, faults: 0, hash: 0 } });
 let [members, sent, stable, isSending] = [0, 0, 0, false];
