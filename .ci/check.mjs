@@ -13,7 +13,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { bundle } from './bundle.mjs';
-import { lanes } from './lanes.mjs';
+import { lanes, shortLived } from './lanes.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const folders = ['lib', 'transport', 'actors', 'examples', 'bench', 'test'];
@@ -125,9 +125,12 @@ const network = spawnSync(privateNetwork, ['true']).status === 0 ? [privateNetwo
 /** The command that makes another yield the processor to the tests in real time. */
 const yielding = spawnSync('nice', ['true']).status === 0 ? ['nice', '-n', '10'] : [];
 
+/** The arguments with which Node.js runs a tool of node_modules/.bin for a few seconds. */
+const briefly = (name, ...args) => [...shortLived, `node_modules/.bin/${name}`, ...args];
+
 const lint = ['lint', 'node', ['.ci/lint.mjs']];
 const format = ['format', 'node', ['.ci/format.mjs']];
-const importRules = ['import rules', 'depcruise', ['--config', '.dependency-cruiser.cjs', ...folders]];
+const importRules = ['import rules', 'node', briefly('depcruise', '--config', '.dependency-cruiser.cjs', ...folders)];
 const dependencies = [
   'no install scripts and no known vulnerabilities',
   'node',
@@ -135,9 +138,9 @@ const dependencies = [
   { isShown: true },
 ];
 const others = [
-  ['API reference without warnings', 'typedoc', ['--emit', 'none']],
-  ['API as in its report', 'node', ['.ci/api.mjs']],
-  ['nothing unused', 'knip', []],
+  ['API reference without warnings', 'node', briefly('typedoc', '--emit', 'none')],
+  ['API as in its report', 'node', [...shortLived, '.ci/api.mjs']],
+  ['nothing unused', 'node', briefly('knip')],
 ];
 /** This check runs the demo in real time, so it must not yield. */
 const installed = [
@@ -156,7 +159,11 @@ async function checkCore() {
   const { computing, realTime } = lanes(true);
   const env = await shortcuts();
   // fewer random runs than in `npm test`
-  await Promise.all([checks([importRules]), ava(computing, { SEEDS: '20' }, yielding), ava(realTime, env)]);
+  await Promise.all([
+    checks([importRules]),
+    ava(computing, { SEEDS: '20' }, yielding),
+    ava(realTime, { ...env, TEST_V8_FLAGS: shortLived.join(' ') }),
+  ]);
 }
 
 async function checkAll() {
@@ -165,7 +172,7 @@ async function checkAll() {
   const beside = [checks([lint, format, importRules, ...others, dependencies]), ava(computing, {}, yielding)];
   // the trials compare measured figures with limits, so only work that yields runs beside them
   await ava(trials, env);
-  await Promise.all([ava(realTime, env), check(...installed), ...beside]);
+  await Promise.all([ava(realTime, { ...env, TEST_V8_FLAGS: shortLived.join(' ') }), check(...installed), ...beside]);
 }
 
 mkdirSync('dist', { recursive: true });

@@ -15,6 +15,7 @@ import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, wr
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { shortLived } from './lanes.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const project = mkdtempSync(path.join(tmpdir(), 'nact-groups-installed-'));
@@ -156,7 +157,7 @@ function check() {
       path.join(folder, 'tsconfig.json'),
       JSON.stringify({ compilerOptions: { ...compilerOptions, skipLibCheck: true } }),
     );
-    must(`TypeScript, ${moduleResolution}`, process.execPath, [tsc, '-p', folder]);
+    must(`TypeScript, ${moduleResolution}`, process.execPath, [...shortLived, tsc, '-p', folder]);
   }
   if (process.argv.includes('--sources')) checkSources();
   report(packed);

@@ -34,3 +34,13 @@ promises.readFile = (file, ...rest) =>
         `export const { ${modules[file.href]} } = globalThis[Symbol.for('bundled module')](import.meta.url);`,
       )
     : readFile(file, ...rest);
+
+// NODE_OPTIONS takes no such flags. They come after the start, because V8 refuses cached code once its flags have changed
+const flags = process.env.TEST_V8_FLAGS;
+if (flags) {
+  const timer = setInterval(() => {
+    if (!library) return;
+    clearInterval(timer);
+    require('node:v8').setFlagsFromString(flags);
+  }, 500).unref();
+}
