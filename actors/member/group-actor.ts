@@ -104,7 +104,7 @@ function sendToken({ actor }: Member): void {
  * member gets a token instead if the turn has taken too long, or if nact must see that the actor is busy.
  */
 export function drainFed(host: Host, from: number): void {
-  if (host.fed.length >= crowd) return drainCrowd(host.fed.splice(0));
+  if (host.fed.length >= crowd) return drainCrowd(host, from);
   for (const member of host.fed.splice(0)) {
     // the same turn may have ended this member
     if (member.phase === 'gone') continue;
@@ -118,15 +118,22 @@ function isSeen({ asynchronous, actor }: Member): boolean {
   return asynchronous || actor.shutdownPeriod !== undefined;
 }
 
-/** Has many members handle their items in the next turn of the event loop. A token for each would cost more than that. */
-function drainCrowd(members: readonly Member[]): void {
-  setImmediate(inOneGo, () => {
-    for (const member of members) {
+/**
+ * Has many members handle their items: at once, so that no letter overtakes them, and the rest in the next turn of the
+ * event loop. A token for each would cost more than that.
+ */
+function drainCrowd({ fed, runtime }: Host, from: number): void {
+  const waiting = fed.splice(0).reverse();
+  const drainUntil = (deadline: number): void => {
+    while (waiting.length > 0 && runtime.now() <= deadline) {
+      const member = waiting.pop() as Member;
       if (member.phase === 'gone') continue;
       if (isSeen(member)) sendToken(member);
       else void drain(member);
     }
-  });
+  };
+  inOneGo(() => drainUntil(from + sliceMillis));
+  if (waiting.length > 0) setImmediate(inOneGo, () => drainUntil(Infinity));
 }
 
 /** Handles a batch. nact calls this when the actor gets a token. */

@@ -85,7 +85,8 @@ export function reconsider(m: Membership, touched: Iterable<string> | null, now:
   const isComplete = m.state.nodes.length >= m.options.minimumNodes && isHeavy(m.state, m.state.nodes);
   m.complete ||= isComplete || m.state.groups.size > 0;
   const names =
-    touched ?? new Set([...m.wanted.keys(), ...m.state.groups.keys(), ...m.left.keys(), ...m.barriers.keys()]);
+    touched ??
+    new Set([...m.wanted.keys(), ...m.state.groups.keys(), ...m.left.keys(), ...m.barriers.keys(), ...m.wishes.leaves]);
   const { joins, leaves } = m.wishes;
   const before = joins.size + leaves.size;
   for (const name of names) reviewGroup(m, m.state, name, out);

@@ -177,13 +177,14 @@ function followState(node: Node, state: DomainState, decree: Decree | null): voi
   const nodes = new Set(node.addresses.keys());
   const touched = decree && groupsTouchedBy(decree);
   const groups = touched ? [...touched].flatMap((name) => node.groups.get(name) ?? []) : [...node.groups.values()];
-  // first, so that each flush knows in what a crowd it begins
-  for (const group of groups) node.dirty.add(group);
+  // first the groups that change, so that each flush knows how many begin with it
+  for (const group of groups) if (state.groups.get(group.name)?.view !== group.current?.view.id) node.dirty.add(group);
   for (const group of groups) {
     const after = node.membership.wanted.get(group.name)?.after ?? 0;
     followDecree(node, group, state.groups.get(group.name), decree, nodes, after);
     if (group.id !== 0) node.groupsById.set(group.id, group);
   }
+  for (const group of groups) node.dirty.add(group);
 }
 
 function traceDomain(node: Node, before: DomainState | null, state: DomainState, decree: Decree | null): void {

@@ -69,7 +69,7 @@ export const holdingsForm = struct({
 /** See {@link holdingsForm}. */
 export type Holdings = Of<typeof holdingsForm>;
 
-/** What an install says in a durable group besides. */
+/** The fields that an install has only in a durable group. */
 export const durableInstallForm = struct({
   history: historyForm,
   /** The founder's log from which the group resumes with this view, if it does. */

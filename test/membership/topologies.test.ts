@@ -4,6 +4,7 @@
  */
 import test from 'ava';
 import { World, letters } from './world.js';
+import { chance, createRandom } from '../../transport/simulation/random.js';
 
 const timeout = 1000;
 /** By then it has to be over, and for so long it is watched afterwards. */
@@ -100,12 +101,11 @@ test('a domain settles when random links are gone, each in one direction', (t) =
   for (let seed = 1; seed <= 40; seed++) {
     const count = 3 + (seed % 4);
     const share = [0.1, 0.25, 0.5][seed % 3] as number;
-    let word = Math.imul(seed, 0x9e3779b1) >>> 0;
+    const random = createRandom(Math.imul(seed, 0x9e3779b1) >>> 0);
     const gone = new Set<string>();
     for (let i = 0; i < count; i++) {
       for (let j = 0; j < count; j++) {
-        word = (Math.imul(word, 1664525) + 1013904223) >>> 0;
-        if (word / 2 ** 32 < share) gone.add(`${i} ${j}`);
+        if (chance(random, share)) gone.add(`${i} ${j}`);
       }
     }
     const outcome = outcomeOf(count, seed, (i, j) => !gone.has(`${i} ${j}`));

@@ -1,5 +1,6 @@
 /** A transport's handlers that remember what they were told, and let a test wait for it. */
 import type { Transport, TransportFactory, TransportHandlers } from '../../transport/transport.js';
+import { createRandom, draw } from '../../transport/simulation/random.js';
 
 /** Bytes and where they came from. */
 export interface Heard {
@@ -82,11 +83,8 @@ export async function listen(
 /** Bytes that differ with the seed and from place to place. */
 export function pattern(length: number, seed: number): Uint8Array {
   const bytes = new Uint8Array(length);
-  let x = (seed + 1) * 2654435761;
-  for (let i = 0; i < length; i++) {
-    x = (Math.imul(x, 1664525) + 1013904223) >>> 0;
-    bytes[i] = x >>> 24;
-  }
+  const random = createRandom(seed);
+  for (let i = 0; i < length; i++) bytes[i] = 256 * draw(random);
   return bytes;
 }
 

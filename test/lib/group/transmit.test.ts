@@ -23,11 +23,13 @@ import {
   texts,
   type Network,
 } from '../network.js';
+import { createRandom, draw } from '../../../transport/simulation/random.js';
 
 /** Bytes that are not the same anywhere. */
 function filler(length: number, seed = 1): Uint8Array {
   const bytes = new Uint8Array(length);
-  for (let i = 0, x = seed; i < length; i++) bytes[i] = (x = (Math.imul(x, 1664525) + 1013904223) >>> 0) >>> 24;
+  const random = createRandom(seed);
+  for (let i = 0; i < length; i++) bytes[i] = 256 * draw(random);
   return bytes;
 }
 
