@@ -368,6 +368,7 @@ const comings: readonly Mutant[] = [
 const flush: readonly Mutant[] = [
   {
     name: 'an earlier target is installed after a report',
+    shownBy: 'late-install',
     rule: 'F6',
     why: 'To report for a target is a promise: an install of an earlier one that comes late divides the members.',
     file: 'group/flush.js',
@@ -386,6 +387,7 @@ const flush: readonly Mutant[] = [
   },
   {
     name: 'frames of the departed are taken after the report',
+    shownBy: 'late-frame',
     rule: 'F7',
     why: 'What comes after the report is in no row: one member delivers it and the others do not.',
     file: 'group/flush.js',
@@ -516,6 +518,7 @@ const order: readonly Mutant[] = [
   },
   {
     name: 'a uniform multicast does not wait for what is before it',
+    shownBy: 'uniform-prefix',
     rule: 'O4',
     why: 'If what is before it is lost with the dead, it gets another position at the survivors.',
     file: 'group/delivery.js',
@@ -658,7 +661,8 @@ const transfer: readonly Mutant[] = [
     file: 'group/transfer.js',
     find: `if (group.leaving === 'aborted')`,
     replace: `if (group.leaving === 'aborted' && !hit())`,
-    foundBy: 'actors/carrying',
+    foundBy: 'lib/group/transfer',
+    title: 'a joiner that has asked to leave',
   },
 ];
 
@@ -878,6 +882,7 @@ const barriers: readonly Mutant[] = [
   },
   {
     name: 'a wish for the end of a view ends a later one',
+    foundBy: 'membership/decree',
     rule: 'D11',
     why: 'The wish is kept by its proposer and comes again: view follows on view.',
     file: 'membership/decree.js',

@@ -6,6 +6,16 @@ import type { RunResult } from './run.js';
 
 /** Antecedents and the like are only judged over so many seeds. */
 export const seedsToJudge = 200;
+/** These runs have neither disks nor sides. `--durable` and `--cuts` put their properties to the test. */
+const ofOtherRuns = new Set([
+  'DURABLE',
+  'ONE-HISTORY',
+  'SIDES',
+  'TRANSITIONAL',
+  'MERGE-AGREE',
+  'MERGE-ONCE',
+  'MERGE-ALL',
+]);
 /** And rare moments over so many: what one night plays. */
 export const seedsToMark = 3000;
 /** Of the median seed. */
@@ -110,7 +120,7 @@ export function summarize(results: readonly RunResult[]): { readonly lines: stri
   }
   if (results.length >= seedsToJudge) {
     for (const [property, count] of antecedents) {
-      if (count === 0) complaints.push(`${property} was never at stake`);
+      if (count === 0 && !ofOtherRuns.has(property)) complaints.push(`${property} was never at stake`);
     }
     if (wedged > wedgedShareMax * results.length) complaints.push(`${wedged} of ${results.length} runs wedged`);
   }

@@ -278,3 +278,16 @@ test("a joiner of a plain group gets no state, but the protocol's own records", 
   t.true(kinds.has('state'));
   t.deepEqual(texts(actorOf(at(net, 'b'))), ['m']);
 });
+
+test('a joiner that has asked to leave takes no more of its state, and sends nothing', (t) => {
+  const net = withState(['a', 'b', 'c'], 3);
+  start(net, 'd');
+  join(net, 'd');
+  multicast(net, 'd', 'waiting');
+  halfway(net);
+  net.rule = ({ holds }) => (holds.includes('request') ? 'hold' : 'pass');
+  act(net, at(net, 'd'), { kind: 'leave-group', group: 'g', abort: true });
+  run(net, 100);
+  t.is(actorOf(at(net, 'd')).state, null);
+  t.false(texts(actorOf(at(net, 'a'))).includes('waiting'));
+});
