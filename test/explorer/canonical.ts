@@ -10,6 +10,8 @@ import { Queue } from '../../lib/queue.js';
 import { isImmutable } from './copy.js';
 import type { Process } from './process.js';
 import { LazyMap } from '../../lib/lazy-map.js';
+import { lastResort } from '../../lib/membership/control.js';
+import { silentSince } from '../../lib/membership/detector.js';
 
 const ignored: ReadonlySet<string> = new Set([
   // the same for the whole life
@@ -100,7 +102,9 @@ const depthMax = 40;
 export function canonical(process: Process): string {
   const { node, replica, sent, now, over } = process;
   const sending = { own: node.window.unstable, waiting: node.window.waiting.size };
-  return spell({ node, sending, replica, sent, over }, now, 0);
+  const { membership } = node;
+  const outwaited = [...membership.peers].filter(([, peer]) => silentSince(peer) + lastResort(membership) <= now);
+  return spell({ node, sending, outwaited: new Set(outwaited.map(([who]) => who)), replica, sent, over }, now, 0);
 }
 
 function spell(value: unknown, now: number, depth: number): string {

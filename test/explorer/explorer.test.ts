@@ -11,7 +11,7 @@ import { canonical } from './canonical.js';
 import { copyProcess } from './copy.js';
 import { createJudge } from './judge.js';
 import { eventCode, moveOf, processOf } from './locals.js';
-import { worlds } from './mutants.js';
+import { worlds, tryMutants } from './mutants.js';
 import { type Task, readWords } from './plan.js';
 import { showsIt, writeScenario } from './scenario.js';
 import { type Found, explore } from './search.js';
@@ -90,4 +90,8 @@ test('the mutants that it must find are there, and their worlds can be read', (t
     t.notThrows(() => readWords(world.options.split(' ')));
     for (const name of world.mutants) t.true(names.includes(name), name);
   }
+});
+
+test('it finds a mutant behind the long wait for a dead member that alone had the state', async (t) => {
+  t.true(await tryMutants(['nobody founds a group whose founder died'], undefined, false));
 });

@@ -9,7 +9,7 @@ import type { GroupSettings, Order } from '../../lib/membership/state.js';
 import type { Node } from '../../lib/node/node.js';
 import type { TraceRecord } from '../../lib/trace/format.js';
 import { type Habits, type Replica, createReplica, payloadOf, take } from '../simulation/application.js';
-import { keepAwake, silence } from '../simulation/by-hand.js';
+import { silence, skipTo } from '../simulation/by-hand.js';
 import type { Core } from '../simulation/core.js';
 
 /** What the explorer does not vary. */
@@ -86,7 +86,7 @@ function begin(setting: Setting, process: Process, event: LocalEvent, outcome: O
       return run(setting, process, [{ kind: event.channel, bytes: event.bytes.slice(), from: event.from }], outcome);
     case 'time':
       process.now += setting.rest;
-      keepAwake(process.node, process.now);
+      skipTo(process.node, process.now);
       return run(setting, process, [{ kind: 'tick' }], outcome);
     case 'suspect':
       silence(process.node, event.who, process.now);

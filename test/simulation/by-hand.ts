@@ -6,6 +6,10 @@ import { type NodeId, incarnationOf } from '../../lib/ids.js';
 import type { Node } from '../../lib/node/node.js';
 import type { Packet } from '../../transport/simulation/network.js';
 import { type Process, type World, onTimer, post, runUntil } from './world.js';
+import { lastResort, type Membership } from '../../lib/membership/control.js';
+import { sparingHolders } from '../../lib/membership/holders.js';
+import { exclusions, mayPropose, believedProposer } from '../../lib/membership/judging.js';
+import { ageRank } from '../../lib/membership/state.js';
 
 /** Takes the world in hand: what is under way is lost, timers wait. */
 export function takeInHand(world: World): Packet[] {
@@ -36,7 +40,7 @@ export function letPass(world: World, millis: number): void {
   world.now += millis;
   for (const process of world.processes) {
     if (process.node === null || process.tickDue > world.now) continue;
-    keepAwake(process.node, process.clockOffset + world.now * process.clockRate);
+    skipTo(process.node, process.clockOffset + world.now * process.clockRate);
     onTimer(world, process);
   }
   comeToRest(world);
@@ -67,8 +71,32 @@ export function comeToRest(world: World): void {
   runUntil(world, world.now);
 }
 
+/** Prepares a node for a jump of its clock. */
+export function skipTo(node: Node, now: number): void {
+  keepAwake(node, now);
+  outwait(node, now);
+}
+
+/** Ends the waits of several timeouts, since no jump of the clock is long enough for them. */
+function outwait({ membership: m }: Node, now: number): void {
+  for (const who of awaitedBy(m, now)) {
+    const peer = m.peers.get(incarnationOf(who));
+    if (peer && m.suspects.has(who)) peer.heardAt = peer.watchedAt = now - lastResort(m);
+  }
+}
+
+/** For whom the next proposer waits: older nodes that too few others report, or the last nodes with a group's state. */
+function awaitedBy(m: Membership, now: number): NodeId[] {
+  const { state } = m;
+  if (state === null || m.phase.kind !== 'member' || believedProposer(m, state).id !== m.id) return [];
+  if (!mayPropose(m, state, now)) return state.nodes.slice(0, ageRank(state, m.id)).map(({ id }) => id);
+  const wanted = exclusions(m, state, now);
+  const allowed = sparingHolders(m, state, wanted, now);
+  return wanted.filter((change) => !allowed.includes(change)).map(({ node }) => node);
+}
+
 /** Time passes at once, but nobody stands still meanwhile for so long that others could go on without it. */
-export function keepAwake({ membership: { detector } }: Node, now: number): void {
+function keepAwake({ membership: { detector } }: Node, now: number): void {
   const { heartbeat, timeout } = detector.patience;
   detector.awakeAt = Math.max(detector.awakeAt, now - timeout + heartbeat);
 }
