@@ -16,6 +16,7 @@ import type * as Cbor from 'cbor-x';
 import { depthMax, itemsMax } from '../../lib/limits.js';
 import { NotDecodable } from '../types/errors.js';
 import { Tag, arrayTagsKnown, longBytes, recordTag, type RefCodec } from './wire-format.js';
+import { noteAllocated } from './scavenging.js';
 
 const cbor = ownInstance();
 
@@ -216,6 +217,8 @@ function scan(
       }
       if (major === 2) {
         if (info === 26 && isBuffer(argument, kinds[depth] as number, isKeyTelling)) (buffers ??= []).push(at - 5);
+        // cbor-x will copy these bytes
+        if (argument <= length) noteAllocated(argument);
         at += argument;
       } else if (major === 3) {
         if (!(argument <= length - at)) throw new NotDecodable('truncated');

@@ -11,12 +11,18 @@ import { runInNewContext } from 'node:vm';
 
 /** Bytes of new arrays between two collections. */
 const bytesMax = 8 * 1024 * 1024;
+/**
+ * With a small heap V8 begins to mark at 7 MB. So fewer bytes suffice if the last collection is so long ago that the
+ * messages which waited then are gone.
+ */
+const early = { bytes: 2 * 1024 * 1024, millis: 50 };
 
 /** So many messages, sent or delivered, fill V8's young generation by themselves. */
 const messagesMax = 64 * 1024;
 
 let allocated = 0;
 let messages = 0;
+let collectedAt = 0;
 let collect: ((options: { readonly type: 'minor' }) => void) | undefined | null;
 
 /** Notes memory that was allocated for frames, or that arrived with them. */
@@ -32,7 +38,10 @@ export function noteMessages(count: number): void {
 
 /** Collects if enough memory was noted. Call it while the stack holds few references. */
 export function maybeCollect(): void {
-  if (allocated < bytesMax) return;
+  if (allocated < early.bytes) return;
+  const now = performance.now();
+  if (allocated < bytesMax && now - collectedAt < early.millis) return;
+  collectedAt = now;
   messages = allocated = 0;
   if (collect === undefined) collect = collector();
   collect?.({ type: 'minor' });
