@@ -3,7 +3,7 @@ import { dispatch } from 'nact';
 import { ask, flush, groupRef, leave, leaveDomain, multicast, read } from 'nact-groups';
 import { mayDie, mayLeave, mayStandStill } from './guard.js';
 import type { Said } from './ledger.js';
-import { isInView, type Life, type Log } from './life.js';
+import { isInView, type Life, type Log, hasOffered } from './life.js';
 import type { Deed, Part, Saying, Step } from './program.js';
 import { reach, reachMoment, spawnLog, startAgain, startNew, type Stage } from './stage.js';
 
@@ -11,6 +11,8 @@ import { reach, reachMoment, spawnLog, startAgain, startNew, type Stage } from '
 export const leaveWithin = 11_000;
 /** No node is excluded for a shorter pause, in milliseconds. */
 const shortStall = 700;
+/** No node takes a shorter pause for a stall, in milliseconds. */
+const unnoticedStall = 350;
 
 /** Waits until a step is due, and runs it. */
 export async function doStep(stage: Stage, step: Step): Promise<void> {
@@ -86,6 +88,7 @@ function standStill(stage: Stage, life: Life, millis: number, says: boolean): vo
     at: domain.now + millis,
     ring() {
       if (millis >= shortStall) life.stoodStillAt = domain.now;
+      if (millis >= shortStall || (millis >= unnoticedStall && hasOffered(life))) life.dozedAt = domain.now;
       // before anything else happens, as at the end of a long computation
       if (says && life.phase === 'up') say(stage, life, 'dispatch');
       goOn(stage, life);

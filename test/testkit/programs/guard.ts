@@ -25,7 +25,7 @@ export function mayDie(victim: Life, lives: readonly Life[], { quorum }: Program
     const members = nodes.map(({ id }): string => id);
     const left = staying.filter(({ node }) => members.includes(node.id));
     if (left.length === 0 || keepsQuorum(members, rest, staying, joinersOf(members, lives, now))) return true;
-    return quorum === 'verified-deaths' && left.every((life) => !life.isStill && now - life.stoodStillAt > awakeMillis);
+    return quorum === 'verified-deaths' && left.every((life) => !life.isStill && now - life.dozedAt > awakeMillis);
   });
 }
 

@@ -18,6 +18,8 @@ export interface Life {
   isStill: boolean;
   /** The end of its last pause after which others may have gone on without it. */
   stoodStillAt: number;
+  /** The end of its last pause after which no death counts at it for a while (D15). */
+  dozedAt: number;
   /** The time of its death or leave; infinite until then. */
   endedAt: number;
   /** Number of its messages. */
@@ -33,6 +35,7 @@ export function createLife(name: string, number: number, node: TestNode<Log>): L
     phase: 'up',
     isStill: false,
     stoodStillAt: -Infinity,
+    dozedAt: -Infinity,
     endedAt: Infinity,
     count: 0,
   };
@@ -51,4 +54,9 @@ export function isInView({ node }: Life): boolean {
 
 export function isInDomain({ node }: Life): boolean {
   return hostOf(node.system).life.domain !== undefined;
+}
+
+/** True if it has founded a domain or asked to be let in. */
+export function hasOffered(life: Life): boolean {
+  return isInDomain(life) || Number.isFinite(hostOf(life.node.system).life.core?.membership.offeredAt);
 }
