@@ -50,6 +50,15 @@ const failedOnce: Readonly<Record<string, Program>> = {
     { when: 'offered', who: 'newcomers', do: 'say', how: 'dispatch' },
     { when: 'started', who: 'oldest', do: 'leave' },
   ]),
+  'a newcomer stands still before its offer, and the only other process is killed': program(
+    1,
+    [
+      { when: 0, do: 'start', count: 1 },
+      { when: 'seeking', who: 'newcomers', do: 'stall', millis: 488, says: false },
+      { when: 'in', who: 'oldest', do: 'crash' },
+    ],
+    { quorum: 'verified-deaths' },
+  ),
   'a joiner and the one that let it in are killed': program(
     2,
     [
