@@ -107,7 +107,7 @@ function whyNot(m: Membership, state: DomainState, peer: Peer, now: Millis): str
   if (!isHere) return 'it was not heard in this state';
   // for a timeout after its first offer nobody can suspect this node, so nothing was decided without its vote: a node
   // that died unheard has decided nothing either
-  const isNewHere = now <= m.offeredAt + timeout && m.detector.awakeSince <= m.offeredAt;
+  const isNewHere = now <= m.offeredAt + timeout && m.detector.awakeSince === -Infinity;
   if (isNewHere && peer.heardAt === -Infinity) return null;
   if (now - peer.heardAt > timeout) return 'it had not been heard for longer than the timeout';
   const sameAt = peer.number <= state.number ? peer.heardAt : peer.sameAt;

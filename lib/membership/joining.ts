@@ -37,8 +37,8 @@ export function join(m: Membership, phase: Joining, now: Millis, out: Outputs): 
   }
   lookAtContact(m, phase, sighting, now, out);
   if (now >= phase.offerAt) {
-    // before its first offer a node is in no state, so a stall until then is only a later start (D15)
-    if (m.offeredAt === -Infinity) m.detector.awakeSince = -Infinity;
+    // a stall before the first offer is only a later start, unless a roll call may have let this node in (D15)
+    if (m.offeredAt === -Infinity && m.estate === null) m.detector.awakeSince = -Infinity;
     if (phase.offers === 0) m.offeredAt = now;
     phase.offers += 1;
     const crowding = isThronged(m) ? crowdedOffers : 1;
