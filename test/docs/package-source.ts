@@ -16,19 +16,22 @@ export interface PackageSource {
   readonly checker: ts.TypeChecker;
 }
 
+/** The options of a user's strict project. */
+export const compilerOptions: ts.CompilerOptions = {
+  target: ts.ScriptTarget.ES2023,
+  module: ts.ModuleKind.NodeNext,
+  moduleResolution: ts.ModuleResolutionKind.NodeNext,
+  strict: true,
+  noEmit: true,
+  skipLibCheck: true,
+  types: ['node'],
+};
+
 let program: ts.Program | undefined;
 
 /** Reads the package, once. Nothing is checked or written. */
 export function readPackage(): PackageSource {
-  program ??= ts.createProgram(entries, {
-    target: ts.ScriptTarget.ES2023,
-    module: ts.ModuleKind.NodeNext,
-    moduleResolution: ts.ModuleResolutionKind.NodeNext,
-    strict: true,
-    noEmit: true,
-    skipLibCheck: true,
-    types: ['node'],
-  });
+  program ??= ts.createProgram(entries, compilerOptions);
   return { program, checker: program.getTypeChecker() };
 }
 

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import ts from 'typescript';
+import { compilerOptions } from './package-source.js';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 
@@ -70,22 +71,12 @@ export const stock = (state: Readonly<Record<string, number>>, { sku, n }: { rea
   ({ ...state, [sku]: (state[sku] ?? 0) + n });
 `;
 
-const options: ts.CompilerOptions = {
-  target: ts.ScriptTarget.ES2023,
-  module: ts.ModuleKind.NodeNext,
-  moduleResolution: ts.ModuleResolutionKind.NodeNext,
-  strict: true,
-  noEmit: true,
-  skipLibCheck: true,
-  types: ['node'],
-};
-
 /** Files that are parsed already. All programs here share the types of Node.js and of the packages. */
 const parsed = new Map<string, ts.SourceFile | undefined>();
 
 /** A compiler host that has these files beside those on the disk. */
 function hostWith(files: ReadonlyMap<string, string>): ts.CompilerHost {
-  const host = ts.createCompilerHost(options);
+  const host = ts.createCompilerHost(compilerOptions);
   const parse = host.getSourceFile.bind(host);
   host.fileExists = (file) => files.has(file) || ts.sys.fileExists(file);
   host.readFile = (file) => files.get(file) ?? ts.sys.readFile(file);
@@ -112,7 +103,7 @@ function readReference(): ReadonlyMap<string, ReadonlyMap<string, readonly Examp
   );
   const program = ts.createProgram(
     entries.map(([, file]) => file),
-    options,
+    compilerOptions,
     hostWith(new Map()),
   );
   const checker = program.getTypeChecker();
@@ -143,7 +134,7 @@ function examplesOf(of: string, symbol: ts.Symbol, checker: ts.TypeChecker): Exa
 
 /** What the compiler has to say about these files, by path. */
 function faultsOf(files: ReadonlyMap<string, string>): string[] {
-  const program = ts.createProgram([...files.keys()], options, hostWith(files));
+  const program = ts.createProgram([...files.keys()], compilerOptions, hostWith(files));
   return ts.getPreEmitDiagnostics(program).map(({ file, start, messageText }) => {
     const line = file?.text.slice(0, start).split('\n').length ?? 1;
     const shown = file?.text.split('\n')[line - 1]?.trim() ?? '';
