@@ -119,8 +119,8 @@ function isSeen({ asynchronous, actor }: Member): boolean {
 }
 
 /**
- * Has many members handle their items: at once, so that no letter overtakes them, and the rest in the next turn of the
- * event loop. A token for each would cost more than that.
+ * Has many members handle their items: at once while this turn has time, and the rest in the next turn of the event
+ * loop, where a letter may have overtaken them. A token for each would cost more than that.
  */
 function drainCrowd({ fed, runtime }: Host, from: number): void {
   const waiting = fed.splice(0).reverse();
