@@ -110,10 +110,17 @@ export interface Mark {
   readonly lives: readonly [number, number];
 }
 
+function writeLong(bytes: Buffer, value: number, at: number): void {
+  bytes.writeUInt32LE(value >>> 0, at);
+  bytes.writeUInt32LE(Math.floor(value / 2 ** 32), at + 4);
+}
+
 /** The bytes of the mark at this offset. */
 export function encodeMark({ synced, lives }: Mark, salt: number, offset: number): Buffer {
   const bytes = Buffer.allocUnsafe(markBytes);
-  [synced, ...lives].forEach((value, i) => bytes.writeBigUInt64LE(BigInt(value), frameBytes + 8 * i));
+  writeLong(bytes, synced, frameBytes);
+  writeLong(bytes, lives[0], frameBytes + 8);
+  writeLong(bytes, lives[1], frameBytes + 16);
   seal(bytes, 0, markBytes, seedOf(salt, offset));
   return bytes;
 }

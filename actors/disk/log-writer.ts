@@ -128,10 +128,12 @@ export class Writer implements LogWriter {
     return done;
   }
 
-  #mark(file: OpenFile): void {
-    const offset = markOffsets[this.#slot];
-    const lives = [this.#lifeInName, this.identity.life] as const;
-    file.writeNow(encodeMark({ synced: this.#synced, lives }, this.#salt, offset), offset);
+  #nextMark(synced: number): Uint8Array {
+    return encodeMark({ synced, lives: [this.#lifeInName, this.identity.life] }, this.#salt, markOffsets[this.#slot]);
+  }
+
+  #mark(file: OpenFile, mark = this.#nextMark(this.#synced)): void {
+    file.writeNow(mark, markOffsets[this.#slot]);
     this.#slot = this.#slot === 0 ? 1 : 0;
   }
 
@@ -173,12 +175,17 @@ export class Writer implements LogWriter {
 
   async #flush(file: OpenFile): Promise<void> {
     await this.#tail.writeTo(file);
-    await file.sync();
-    // the system syncs a removed file without complaint
-    this.home.checkHeld();
-    if (!this.home.files.exists(this.path)) throw vanished(this.path);
+    const syncing = file.sync();
+    const mark = this.#nextMark(this.#tail.written);
+    try {
+      // The system syncs a removed file without complaint. The records are in the file, so the look need not wait.
+      this.home.checkHeld();
+      if (!this.home.files.exists(this.path)) throw vanished(this.path);
+    } finally {
+      await syncing;
+    }
     this.#synced = this.#tail.written;
-    this.#mark(file);
+    this.#mark(file, mark);
   }
 
   publish(): Promise<void> {
