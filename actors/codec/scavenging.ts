@@ -20,6 +20,10 @@ const early = { bytes: 2 * 1024 * 1024, millis: 50 };
 /** So many messages, sent or delivered, fill V8's young generation by themselves. */
 const messagesMax = 64 * 1024;
 
+/** More than a collection frees, and below the 32 MB up to which glibc adapts. */
+const blockBytes = 2 * bytesMax;
+
+let hasFreedBlock = false;
 let allocated = 0;
 let messages = 0;
 let collectedAt = 0;
@@ -41,10 +45,21 @@ export function maybeCollect(): void {
   if (allocated < early.bytes) return;
   const now = performance.now();
   if (allocated < bytesMax && now - collectedAt < early.millis) return;
+  if (now - collectedAt < early.millis) keepFreedMemory();
   collectedAt = now;
   messages = allocated = 0;
   if (collect === undefined) collect = collector();
   collect?.({ type: 'minor' });
+}
+
+/**
+ * Makes the allocator keep the memory that a collection frees. Otherwise it goes back to the system, and the next frames
+ * fetch it again page by page. glibc keeps twice the largest block that was ever freed: see `M_MMAP_THRESHOLD` in
+ * mallopt(3). This block is never written, so it takes no memory.
+ */
+function keepFreedMemory(): void {
+  if (!hasFreedBlock) Buffer.allocUnsafeSlow(blockBytes);
+  hasFreedBlock = true;
 }
 
 /**
