@@ -54,6 +54,10 @@ let refs: RefCodec;
 
 /** Short values are read from here: cbor-x makes a view of its input, and caches the view for the next call. */
 const scratch = new Uint8Array(4096);
+/** The same memory. What cbor-x copies out of a Buffer is a Buffer. */
+const scratchBuffer = Buffer.from(scratch.buffer);
+/** The number of byte strings in the value that was scanned last. */
+let byteStrings = 0;
 
 /** Decodes a value that begins at `bytes[from]`. Copies everything that it keeps. Throws {@link NotDecodable}. */
 export function decode(bytes: Uint8Array, refCodec: RefCodec, reader: Reader = inline, from = 0): unknown {
@@ -87,6 +91,7 @@ function read(bytes: Uint8Array, length: number, refCodec: RefCodec, reader: Rea
     // the type declarations lack the parameter `end`
     const { decoder } = reader as { decoder: { decode(bytes: Uint8Array, end: number): unknown } };
     if (buffers === undefined || refCodec.bytesOnly) return decoder.decode(bytes, length);
+    if (bytes === scratch && buffers.length === byteStrings) return decoder.decode(scratchBuffer, length);
     return decoder.decode(withTags(bytes, length, buffers), length + tagBytes * buffers.length);
   } catch (error) {
     throw error instanceof NotDecodable
@@ -184,6 +189,7 @@ function scan(
   let at = 0;
   let depth = 0;
   let items = 0;
+  byteStrings = 0;
   pending[0] = 1;
   kinds[0] = Kind.telling;
   for (;;) {
@@ -216,7 +222,11 @@ function scan(
         for (let width = 1 << (info - 24); width > 0; width--) argument = argument * 256 + (bytes[at++] ?? NaN);
       }
       if (major === 2) {
-        if (info === 26 && isBuffer(argument, kinds[depth] as number, isKeyTelling)) (buffers ??= []).push(at - 5);
+        byteStrings += 1;
+        if (info === 26 && isBuffer(argument, kinds[depth] as number, isKeyTelling)) {
+          if (buffers) buffers.push(at - 5);
+          else buffers = [at - 5];
+        }
         // cbor-x will copy these bytes
         if (argument <= length) noteAllocated(argument);
         at += argument;

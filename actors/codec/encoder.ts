@@ -9,7 +9,7 @@
  * then written after those of the outer value so far.
  */
 import { depthMax, itemsMax } from '../../lib/limits.js';
-import { copyOf } from './pool.js';
+import { copyByWords } from './pool.js';
 import { homePrototype } from './realms.js';
 import { unsendable } from './unsendable.js';
 import { Marker, Tag, arrayTags, extraKeys, isWellFormed, longBytes, recordTag, type RefCodec } from './wire-format.js';
@@ -19,6 +19,7 @@ const scratchBytes = 64 * 1024;
 const scratchBytesMax = 1024 * 1024;
 /** Shorter strings are written here, without a native call, which would cost more. */
 const shortString = 64;
+const shortArray = 4;
 /** Longer strings are measured before they are written. */
 const longString = 16 * 1024;
 /** Room for a head, a number, or a short string with its head. */
@@ -101,7 +102,7 @@ function encodeAlone(
     let from = start;
     if (whole >= 0) from = shortened(epoch);
     else if (!hasRecords) from = inline;
-    return copyOf(plain, from, end);
+    return copyByWords(plain, view, from, end);
   } catch (error) {
     if (error === again) {
       at = start;
@@ -411,8 +412,9 @@ function writeRecord(value: Record<string, unknown>, keys: readonly string[], id
 
 function writeArray(value: readonly unknown[], depth: number): void {
   const { length } = value;
-  // the fastest way to count the properties
-  if (Object.values(value).length !== length || hasSymbols(value)) throw refused;
+  // the fastest ways to count the properties
+  const count = (length <= shortArray ? Object.keys(value) : Object.values(value)).length;
+  if (count !== length || hasSymbols(value)) throw refused;
   writeListHead(length, value);
   for (let i = 0; i < length; i++) {
     const item = value[i];

@@ -19,6 +19,7 @@ const shortBytes = 64;
 let slab = new Uint8Array(0);
 /** The getters `buffer` and `byteOffset` of an array cost as much as a new view, so this file calls them seldom. */
 let slabBuffer = slab.buffer;
+let slabWords = new DataView(slabBuffer);
 let used = 0;
 
 /** The bytes with one more in front. */
@@ -102,6 +103,17 @@ export function copyOf(bytes: Uint8Array, start: number, end: number): Uint8Arra
   return new Uint8Array(slabBuffer, at, length);
 }
 
+/** As {@link copyOf}, for a caller that has a view of the same bytes. That makes a short copy faster. */
+export function copyByWords(bytes: Uint8Array, words: DataView, start: number, end: number): Uint8Array {
+  const length = end - start;
+  if (length < 4 || length > 4 * shortBytes) return copyOf(bytes, start, end);
+  const at = reserve(length);
+  const into = slabWords;
+  for (let i = 0; i < length - 4; i += 4) into.setInt32(at + i, words.getInt32(start + i, true), true);
+  into.setInt32(at + length - 4, words.getInt32(end - 4, true), true);
+  return new Uint8Array(slabBuffer, at, length);
+}
+
 /** The place in the slab for this many bytes. Starts a new slab if they do not fit. */
 function reserve(length: number): number {
   if (used + length > slab.length) {
@@ -109,6 +121,7 @@ function reserve(length: number): number {
     noteAllocated(slabBytes);
     slab = new Uint8Array(Buffer.allocUnsafeSlow(Math.max(slabBytes, length)).buffer);
     slabBuffer = slab.buffer;
+    slabWords = new DataView(slabBuffer);
     markAsUntransferable(slabBuffer);
     used = 0;
   }

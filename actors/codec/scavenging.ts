@@ -19,6 +19,8 @@ const early = { bytes: 2 * 1024 * 1024, millis: 50 };
 
 /** So many messages, sent or delivered, fill V8's young generation by themselves. */
 const messagesMax = 64 * 1024;
+/** With fewer bytes than this for each message, V8 comes before an early collection. */
+const smallBytes = 256;
 
 /** More than a collection frees, and below the 32 MB up to which glibc adapts. */
 const blockBytes = 2 * bytesMax;
@@ -44,7 +46,7 @@ export function noteMessages(count: number): void {
 export function maybeCollect(): void {
   if (allocated < early.bytes) return;
   const now = performance.now();
-  if (allocated < bytesMax && now - collectedAt < early.millis) return;
+  if (allocated < bytesMax && (now - collectedAt < early.millis || allocated < messages * smallBytes)) return;
   if (now - collectedAt < early.millis) keepFreedMemory();
   collectedAt = now;
   messages = allocated = 0;

@@ -175,6 +175,16 @@ test('a Buffer arrives as a Buffer and a Uint8Array as a Uint8Array', (t) => {
   t.true(isDeepStrictEqual(roundTrip(both), withoutBuffers(both)));
 });
 
+test('a short Buffer has its memory to itself, at every length', (t) => {
+  const sent = Array.from(
+    { length: 300 },
+    (_, length) => ['k', Buffer.from(Array.from({ length }, (_, i) => i + length))] as const,
+  );
+  const received = sent.map((message) => roundTrip(message) as (typeof sent)[number]);
+  t.true(isDeepStrictEqual(received, sent));
+  t.true(received.every(([, bytes]) => bytes.buffer.byteLength === bytes.length));
+});
+
 /** The same with Uint8Arrays for Buffers, as release 0.1.0 reads it. */
 function withoutBuffers(value: unknown): unknown {
   if (Buffer.isBuffer(value)) return new Uint8Array(value);
