@@ -9,7 +9,7 @@ const blockingBytesMax = 2 * chunkBytes;
 /** Zeros are written ahead of writes up to this size. For larger ones they cost more than they save. */
 const smallBytes = 32 * 1024;
 const pageBytes = 4096;
-const zeros = new Uint8Array(pageBytes);
+const zeros = new Uint8Array(smallBytes);
 const zerosBytesMax = 256 * 1024;
 const headroomBytes = { min: 256 * 1024, max: 16 * 1024 * 1024 };
 
@@ -74,17 +74,18 @@ export class LogTail {
     }
     // a new chunk for each quarter of a megabyte would make V8 mark its whole heap more often
     if (this.#from === this.#to && this.#full.length === 0) this.#from = this.#to = 0;
-    if (bytes <= smallBytes && offset >= this.#zeroed) this.#writeZeros(file);
+    if (bytes <= smallBytes && offset >= this.#zeroed)
+      this.#writeZeros(file, bytes > pageBytes ? smallBytes : pageBytes);
     this.#keepHeadroom(file, bytes);
   }
 
   /** A sync is faster if the file has its blocks already. A disk that has no room for them gets them back. */
-  #writeZeros(file: OpenFile): void {
+  #writeZeros(file: OpenFile, step: number): void {
     this.#zeroed = this.written + Math.min(zerosBytesMax, 4 * this.written);
     try {
-      // one large write would get large pages in the cache, and each sync would write a whole one
-      for (let at = this.written; at < this.#zeroed; at += pageBytes - (at % pageBytes))
-        file.writeNow(zeros.subarray(at % pageBytes), at);
+      // a large step gets large pages in the cache, which slow down the sync of a few bytes
+      for (let at = this.written; at < this.#zeroed; at += step - (at % step))
+        file.writeNow(zeros.subarray(at % step, step), at);
     } catch {
       file.resize(this.written);
       this.#size = this.written;

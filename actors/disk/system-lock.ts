@@ -47,6 +47,17 @@ function isAt(path: string, file: fs.BigIntStats): boolean {
   return found?.ino === file.ino && found.dev === file.dev;
 }
 
+/** As {@link isAt}, for each sync: plain numbers cost less than BigInts, and will do where they are exact. */
+function lookFor(path: string, file: fs.BigIntStats): () => boolean {
+  const [ino, dev] = [Number(file.ino), Number(file.dev)];
+  if (![ino, dev].every((one) => Number.isSafeInteger(one) && one >= 0)) return () => isAt(path, file);
+  const stat = (): fs.Stats => fs.statSync(path);
+  return () => {
+    const found = ifPossible(stat);
+    return found?.ino === ino && found.dev === dev;
+  };
+}
+
 function tryLock(path: string): Lock | undefined {
   const fd = openLocked(path);
   if (fd === undefined) return undefined;
@@ -54,9 +65,10 @@ function tryLock(path: string): Lock | undefined {
   // the last holder may have removed the file after this process opened it
   if (!isAt(path, file)) return void fs.closeSync(fd);
   ifPossible(() => fs.writeSync(fd, `${`${process.pid} ${fd}`.padEnd(noteBytes - 1)}\n`, 0));
+  const isThere = lookFor(path, file);
   let isHeld = true;
   return {
-    isInPlace: () => isHeld && isAt(path, file),
+    isInPlace: () => isHeld && isThere(),
     release(remove) {
       if (!isHeld) return;
       isHeld = false;
