@@ -22,12 +22,11 @@ export function isDead(identity: string): boolean {
   try {
     const [boot = '', space = '', pid, started, ...rest] = identity.split(' ');
     const number = Number(pid);
-    if (`${boot} ${space}` !== whereabouts() || !Number.isSafeInteger(number) || number < 1 || rest.length > 0)
-      return false;
+    if (!Number.isSafeInteger(number) || number < 1 || rest.length > 0) return false;
     const stat = statOf(number);
+    if (stat && stat.started === started && stat.state !== 'Z' && stat.state !== 'X') return false;
     // /proc may hide the processes of other users
-    if (stat === undefined) return isNobody(number);
-    return stat.started !== started || stat.state === 'Z' || stat.state === 'X';
+    return `${boot} ${space}` === whereabouts() && (stat !== undefined || isNobody(number));
   } catch {
     return false;
   }
