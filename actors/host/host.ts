@@ -112,8 +112,16 @@ export interface Host {
   phase: 'opening' | 'running' | 'leaving' | 'left' | 'refused';
   /** Events for the core that it has not seen yet. */
   inbox: NodeEvent[];
-  /** True if a nact message is under way that will empty the inbox. */
+  /** True if a turn is coming that will empty the inbox. */
   woken: boolean;
+  /** Takes a turn of the transport actor without a nact message: see waking.ts. Undefined in virtual time. */
+  hurriedTurn: (() => void) | undefined;
+  /** The time when the last turn ended. */
+  turnedAt: number;
+  /** The number of hurried turns since the last one that a nact message began. */
+  hurried: number;
+  /** True if the last turn was hurried for a multicast of this node. */
+  hasJustSent: boolean;
   /** The buffers of packets to all nodes that the transport has taken but not sent at once. It may still read them. */
   readonly beingSent: WeakSet<ArrayBufferLike>;
   /** The members that have got something into their mailboxes in this turn. */

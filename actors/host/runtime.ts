@@ -16,6 +16,8 @@ export type Timer = object;
 
 /** The source of a node's time and randomness. */
 export interface Runtime {
+  /** True in the test kit, which holds back nact's messages to pause a process. */
+  readonly isVirtual?: boolean;
   /** The monotonic clock, in milliseconds. */
   now(): number;
   /** A monotonic clock in nanoseconds, for traces. All processes of a machine share its starting point. */

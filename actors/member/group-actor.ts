@@ -104,6 +104,7 @@ function sendToken({ actor }: Member): void {
  * member gets a token instead if the turn has taken too long, or if nact must see that the actor is busy.
  */
 export function drainFed(host: Host, from: number): void {
+  if (host.fed.length === 0) return;
   if (host.fed.length >= crowd) return drainCrowd(host, from);
   for (const member of host.fed.splice(0)) {
     // the same turn may have ended this member

@@ -6,13 +6,14 @@ import type { Order } from '../../lib/membership/state.js';
 import { wedgedFor } from '../../lib/looking/inspect.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, NotEncodable, OrderTooWeak } from '../types/errors.js';
 import { guard } from '../host/calls.js';
-import { tell, type Host, type Member, isSending } from '../host/host.js';
+import { type Host, type Member, isSending } from '../host/host.js';
 import { internal, kindStructure } from '../codec/internal.js';
 import { encodePayload } from './payload.js';
 import { classOf, createOutbox, nextNumber, queuedBytes, type Outbox } from '../queues/receipts.js';
 import { contextIfFits } from '../codec/trace-context.js';
 import { definition, takeWanted, type StructureTable } from '../codec/structures.js';
 import { Queue } from '../../lib/queue.js';
+import { wakeToSend } from '../host/waking.js';
 
 const orders: readonly Order[] = ['fifo', 'causal', 'total', 'barrier'];
 
@@ -169,8 +170,10 @@ function hand(member: Member, payload: Uint8Array, order: Order, uniform: boolea
   const number = nextNumber(outbox, payload.length, classOf(order, uniform));
   const event = new MulticastEvent(group, number, payload, order, uniform);
   if (carried) Object.assign(event, carried);
-  if (isSending(member)) tell(host, event);
-  else member.held.push(event);
+  if (isSending(member)) {
+    host.inbox.push(event);
+    wakeToSend(host);
+  } else member.held.push(event);
   host.meter?.sent(member, number);
   return number;
 }

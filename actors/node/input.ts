@@ -3,13 +3,14 @@ import type { Node } from '../../lib/node/node.js';
 import { allowsShortcut, Shortcut } from '../../transport/threads/shortcut.js';
 import { noteAllocated } from '../codec/scavenging.js';
 import { type Host, wake } from '../host/host.js';
+import { wakeToReceive } from '../host/waking.js';
 
 /** Queues received bytes for the next turn of the transport actor. */
 export function take(host: Host, kind: 'datagram' | 'stream', bytes: Uint8Array, from: string): void {
   if (kind === 'datagram') host.watcher?.packet(bytes);
   host.inbox.push({ kind, bytes, from });
   host.datagramsTaken += 1;
-  wake(host);
+  wakeToReceive(host);
 }
 
 /** Opens the way to other threads. With `rekey` there is none, since each message must go under the group key. */

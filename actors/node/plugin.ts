@@ -21,6 +21,7 @@ import { openHost } from './opening.js';
 import { newLife } from './starting.js';
 import { turn } from './transport-actor.js';
 import type { GroupsOptions } from '../types/options.js';
+import { noteUnhurried } from '../host/waking.js';
 
 /** The name of the actor that runs the protocol. Its parent is the system. */
 const actorName = 'nact-groups';
@@ -73,6 +74,10 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       inbox: [],
       fed: [],
       woken: false,
+      hurriedTurn: undefined,
+      turnedAt: 0,
+      hurried: 0,
+      hasJustSent: false,
       timer: undefined,
       timerDue: Infinity,
       wall: 0,
@@ -108,15 +113,28 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
     logActors(host);
     patchFind(host);
     wrapSystem(host);
-    const ref = spawn(
-      outside<never>(nactSystem.reference),
-      () => (host.tracing ? host.tracing.apart(() => turn(host)) : turn(host)),
-      actorName,
-    );
-    host.actor = nactSystem.find(ref) as NactActor;
-    logFaults(host, host.actor);
-    host.actor.stop = () => beginLeaveDomain(host);
+    spawnTransportActor(host);
     void openHost(host);
+  };
+}
+
+function spawnTransportActor(host: Host): void {
+  const run = (): void => (host.tracing ? host.tracing.apart(() => turn(host)) : turn(host));
+  const onMessage = (): void => {
+    noteUnhurried(host);
+    run();
+  };
+  const actor = host.system.find(spawn(outside<never>(host.system.reference), onMessage, actorName)) as NactActor;
+  host.actor = actor;
+  logFaults(host, actor);
+  actor.stop = () => beginLeaveDomain(host);
+  if (host.runtime.isVirtual) return;
+  host.hurriedTurn = () => {
+    try {
+      run();
+    } catch (error) {
+      actor.handleFault(undefined, undefined, error);
+    }
   };
 }
 

@@ -1,6 +1,7 @@
 /**
  * The nact actor that runs the core. Sockets, timers and members put events into the host's inbox. In each turn of the
  * event loop, one nact message makes the actor step the core with all these events and carry out the effects, in order.
+ * An idle actor does not wait for that message: see host/waking.ts.
  *
  * After a process was stopped or stalled, its timers are overdue before it has read the packets that are queued. It
  * would suspect nodes that it has only not read yet. So after an overdue tick the core suspects nobody until a turn has
@@ -17,6 +18,8 @@ import { drainFed } from '../member/group-actor.js';
 import { perform } from './effects.js';
 import { consentDeadline } from './ending.js';
 import { restartAfterBug, conclude } from './lives.js';
+import { noteTurn } from '../host/waking.js';
+import { takeInbox } from './staggering.js';
 
 /** A tick that is late by more than this shows that the process has stalled. In milliseconds. */
 const overdueMillis = 50;
@@ -38,20 +41,20 @@ const wallDriftMillis = 10;
 /** How often a traced node records the size of its buffers, in milliseconds. */
 const gaugeMillis = 1000;
 
-/** Handles one nact message: steps the core with all events since the last one. */
+/** Takes one turn: steps the core with all events since the last one. */
 export function turn(host: Host): void {
-  work(host);
+  const now = host.runtime.now();
+  work(host, now);
   maybeCollect();
+  noteTurn(host, now);
 }
 
-function work(host: Host): void {
+function work(host: Host, now: number): void {
   host.woken = false;
   const { core } = host.life;
   if (!core) return;
-  const now = host.runtime.now();
   try {
-    const events = host.inbox;
-    host.inbox = [];
+    const events = takeInbox(host);
     host.life.posted = 0;
     const wall = host.runtime.wall() - now;
     if (Math.abs(wall - host.wall) > wallDriftMillis) {

@@ -168,6 +168,7 @@ export function runtimeOf(
 ): Runtime {
   const { life } = process;
   return {
+    isVirtual: true,
     now: () => medium.now,
     nanos: () => Math.round(medium.now * 1e6),
     wall: () => wallTime + Math.floor(medium.now),

@@ -5,13 +5,14 @@
 import { loggedView, messagesOf } from '../../../lib/durable/records.js';
 import type { GroupItem } from '../../../lib/events.js';
 import { must } from '../../../lib/assert.js';
-import { tell, type Member } from '../../host/host.js';
+import type { Member } from '../../host/host.js';
 import { append, Journal, type Disk } from '../../host/journal.js';
 import { takeMissed } from './catching-up.js';
 import { giveUpLog, stopNode } from './failing.js';
 import { oldLogOf, refuseOtherHistory, removeOldLogs, survey } from './old-logs.js';
 import { recoverFrom } from './recovering.js';
 import { beginSnapshot, snapshotAtEnd, snapshotIfDue } from './snapshots.js';
+import { hurry } from '../../host/waking.js';
 
 /** A state that comes in is synced after this many bytes, so that it does not fill the memory. */
 const incomingBytesMax = 32 * 1024 * 1024;
@@ -39,8 +40,10 @@ function openJournal(member: Member, { folder, journals }: Disk, schedule: (memb
     group,
     life,
     {
-      synced(progress) {
-        if (host.life === life) tell(host, { kind: 'synced', group, ...progress });
+      synced({ view, position, bytes }) {
+        if (host.life !== life) return;
+        host.inbox.push({ kind: 'synced', group, view, position, bytes });
+        hurry(host);
       },
       applied() {
         const { hasState, discarding, position } = member.membership;

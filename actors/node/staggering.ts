@@ -1,0 +1,35 @@
+/**
+ * Staggers a burst to a durable group. Callers that await `durable` are woken by one sync, and then send together
+ * again. So the disk and the processor would wait for each other in turn. In two halves, one is synced while the other
+ * is encoded and applied.
+ *
+ * Invariant: the core gets all events in the order in which they came.
+ */
+import type { NodeEvent } from '../../lib/events.js';
+import { wake, type Host } from '../host/host.js';
+
+/** For fewer multicasts than this for each member, a second sync at all members costs more than it saves. */
+const burstMin = 64;
+
+/** Empties the inbox for a turn. The second half of a burst stays for the next turn. */
+export function takeInbox(host: Host): NodeEvent[] {
+  const events = host.inbox;
+  if (events.length >= burstMin && meetsIdleDisk(host, events)) {
+    host.inbox = events.splice(events.length >> 1);
+    wake(host);
+  } else host.inbox = [];
+  return events;
+}
+
+/** True if the events are a burst of multicasts to one durable group, and all earlier ones of this node are confirmed. */
+function meetsIdleDisk({ members }: Host, events: readonly NodeEvent[]): boolean {
+  const [first] = events;
+  if (first?.kind !== 'multicast') return false;
+  const member = members.get(first.group);
+  if (!member?.membership.view || events.length < burstMin * member.membership.view.members.length) return false;
+  const { outbox } = member;
+  if (outbox.unconfirmed?.length !== 0 || outbox.stable !== first.message - 1) return false;
+  // without a receipt nobody waits for the disk
+  if (outbox.receipts.get(first.message) === undefined) return false;
+  return events.every((event) => event.kind === 'multicast' && event.group === first.group);
+}

@@ -1,0 +1,46 @@
+/** An idle node takes its turn at once. That must neither starve the event loop nor cost a burst its packing. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import test, { type ExecutionContext } from 'ava';
+import { hostOf } from '../../actors/host/registry.js';
+import { hurry } from '../../actors/host/waking.js';
+import { memoryHub, multicast, read, spawnReplicated } from '../../actors/index.js';
+import { append, patient, system, viewOf } from '../harness/systems.js';
+import { eventually } from '../harness/waiting.js';
+
+/** A group of one, whose transport actor is idle and may hurry. */
+async function idleMember(t: ExecutionContext) {
+  const node = system(t, memoryHub(), 'a', patient);
+  const ref = spawnReplicated(node, append, 'list', { initialState: [] });
+  await viewOf(ref, 1);
+  const host = hostOf(node);
+  await eventually(() => !host.woken && host.hurried === 0, 'the node is idle');
+  return { ref, host };
+}
+
+test.serial('the multicasts of one callback leave in one packet, before the event loop goes on', async (t) => {
+  const { ref, host } = await idleMember(t);
+  const before = host.life.core!.packetsOut;
+  const sent = nextTurn().then(() => host.life.core!.packetsOut - before);
+  for (const number of [1, 2, 3]) multicast(ref, number);
+  t.is(host.life.core!.packetsOut, before, 'nothing runs inside the call');
+  t.is(await sent, 1);
+  t.deepEqual(await read(ref, (list) => list), [1, 2, 3]);
+});
+
+test.serial('a loop that awaits each delivery lets the event loop go on', async (t) => {
+  const { ref } = await idleMember(t);
+  let sent = 0;
+  const seen = nextTurn().then(() => sent);
+  while (sent < 100) await multicast(ref, sent++).delivered;
+  t.true((await seen) <= 2);
+});
+
+test.serial('news that never ends lets the event loop go on', async (t) => {
+  const { host } = await idleMember(t);
+  let turns = 0;
+  for (; turns < 1000 && !host.woken; turns++) {
+    hurry(host);
+    await new Promise((resolve) => process.nextTick(resolve));
+  }
+  t.true(turns <= 17, `${turns} turns without the event loop`);
+});
