@@ -2,10 +2,12 @@
  * Crowding: when thousands of groups or a hundred members have work at once, answers take longer than repetitions would
  * wait. The repetitions would then be most of the work. So they wait for the time that the nodes need for the crowd.
  */
-import type { Millis } from '../ids.js';
+import type { Millis, Rank } from '../ids.js';
 import { crowdGroups, crowdMillis, rowsPerHeartbeat, smallDomainMax } from '../limits.js';
 import type { Node } from '../state/node.js';
 import type { View } from '../state/view.js';
+import type { Group } from '../state/group.js';
+import { draw } from '../membership/random.js';
 
 /** How much longer a repetition in this view waits now; 0 if the view is small and few groups have work. */
 export function crowdDelay(node: Node, view: View): Millis {
@@ -26,4 +28,24 @@ export function rowPause({ options }: Node, { members: { length } }: View): Mill
  */
 export function ackStretch({ members }: View): number {
   return Math.max(1, members.length / smallDomainMax);
+}
+
+/**
+ * When a member first reports for a target. The coordinator needs no report of the newest joiners, unless they may have
+ * logs, and answers each with a second install. So in a crowd they report only if the first install fails to come.
+ */
+export function firstReportAt(node: Node, group: Group, target: View): Millis {
+  const isNeeded = group.joined < target.id || group.keeping !== null || target.members[0]?.node === node.self;
+  const delay = isNeeded ? 0 : crowdDelay(node, target);
+  return delay > 0 ? node.now + delay : 0;
+}
+
+/**
+ * The members that are reminded by other ways than multicast. In a large view that is one at a time, by lot: otherwise
+ * a busy machine would make each member open a connection to each other.
+ */
+export function fewOf({ membership }: Node, view: View, behind: readonly Rank[]): readonly Rank[] {
+  if (view.members.length <= smallDomainMax) return behind;
+  const at = Math.floor(draw(membership.random) * behind.length);
+  return behind.slice(at, at + 1);
 }

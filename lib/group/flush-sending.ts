@@ -2,12 +2,13 @@
 import type { Node } from '../state/node.js';
 import type { NodeId } from '../ids.js';
 import { flushRepeatEveryWay, flushRepeatOverStream } from '../limits.js';
-import { addEveryWay, addSection, overStream, toNode } from '../links/outbox.js';
+import { addEveryWay, addSection, overStream, toNode, addBesides } from '../links/outbox.js';
 import { incarnationOf } from '../ids.js';
 import { Writer } from '../wire/bytes.js';
 import { Section } from '../wire/packet.js';
 import { type FlushMessage, flushFormOf } from '../wire/flush-messages.js';
 import type { Group } from '../state/group.js';
+import { mayTryEveryWay } from '../membership/control.js';
 
 /**
  * Sends a message by datagram. It also goes by other ways if this member has repeated its messages in vain, or if the
@@ -20,7 +21,8 @@ export function sendTo(node: Node, group: Group, to: NodeId, message: FlushMessa
   const incarnation = incarnationOf(to);
   const delay = group.flush?.repeatDelay ?? flushRepeatOverStream;
   if (inVain || delay >= flushRepeatEveryWay) {
-    addEveryWay(node.out, incarnation, address, Section.flush, body);
+    const add = !node.domain || mayTryEveryWay(node.membership, node.domain) ? addEveryWay : addBesides;
+    add(node.out, incarnation, address, Section.flush, body);
     return;
   }
   addSection(node.out, toNode(node.out, incarnation, address), Section.flush, body);

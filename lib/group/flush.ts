@@ -34,7 +34,7 @@ import { freeze } from '../multicasts/stream.js';
 import { assignTransfers } from './transfer.js';
 import { type View, rankIn } from '../state/view.js';
 import { durableInstall, holdingsOf, noteObstacle } from '../durable/resuming.js';
-import { crowdDelay } from './crowding.js';
+import { crowdDelay, firstReportAt } from './crowding.js';
 import { createViewState } from './view-state.js';
 
 /** A decree has made a new view of the group: it is the target from now on. */
@@ -60,7 +60,7 @@ export function startFlush(node: Node, group: Group): void {
   group.flush = {
     target,
     cut: null,
-    repeatAt: 0,
+    repeatAt: firstReportAt(node, group, target),
     repeatDelay: flushRepeat,
     coordination:
       rankIn(target, selfIn(node.self, group)) === 0 ? { reports: new Map(), cut: null, haveAll: new Set() } : null,

@@ -15,9 +15,12 @@ import { believedProposer } from './judging.js';
 import { learn } from './learning.js';
 import { answersPerHeartbeat, datagramsInVain } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
-import { nodeByIncarnation } from './state.js';
+import { nodeByIncarnation, isLarge } from './state.js';
 import type { Decree, DomainState } from './state.js';
 import { laterMark } from './restart/marks.js';
+import { draw } from './random.js';
+
+const pushersInLargeDomain = 3;
 
 /** Notes which state a packet shows its sender to be in. */
 export function noteNumber(
@@ -63,6 +66,15 @@ function patienceToPush(m: Membership, state: DomainState): Millis {
   return first ? m.options.heartbeat / 2 : 1.5 * jittered(m, m.options.heartbeat);
 }
 
+/**
+ * True if this node sends what another lacks. In a large domain the proposer does, and a few others by lot. A node that
+ * is behind is most often only slow, and a copy from every node would make it slower.
+ */
+function isTurnToPush(m: Membership, state: DomainState): boolean {
+  if (!isLarge(state) || m.phase.kind !== 'member' || believedProposer(m, state).id === m.id) return true;
+  return draw(m.random) * state.nodes.length < pushersInLargeDomain;
+}
+
 function askSoon(m: Membership, from: Sender, now: Millis): void {
   m.behindSince ??= now;
   if (m.ask === null) m.ask = { to: from.incarnation, at: now + jittered(m, m.options.heartbeat / 8) };
@@ -78,7 +90,7 @@ export function catchUp(m: Membership, now: Millis, out: Outputs): void {
     if (!isBehind(peer, m.state, { incarnation })) peer.pushAt = null;
     else if (peer.pushAt > now) wake(m, peer.pushAt);
     else {
-      supply(m, m.state, { incarnation, address: peer.address }, peer, out);
+      if (isTurnToPush(m, m.state)) supply(m, m.state, { incarnation, address: peer.address }, peer, out);
       peer.pushAt = null;
       peer.pushFrom = now + 2 * m.options.heartbeat;
     }

@@ -24,7 +24,7 @@ import type { Membership, Outputs, Sender } from './control.js';
 import { canDecide } from './deaths.js';
 import { isQuorate, mayPropose } from './judging.js';
 import { joinersOf, learn } from './learning.js';
-import { datagramsInVain, messageBytesMax } from '../limits.js';
+import { datagramsInVain, messageBytesMax, crowdGroups, crowdMillis } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
 import { ageRank, nodeByIncarnation } from './state.js';
 import type { Decree, DomainState } from './state.js';
@@ -82,7 +82,10 @@ function ballotSaid(m: Membership, state: DomainState, now: Millis, out: Outputs
     const { ballot, decree } = proposer;
     multicast(m, { kind: 'accept', domain: state.id, number, ballot, decree, previous }, now, out, isAgain);
   }
-  m.retryAt = now + backoff(m);
+  // the voters carry out the previous decree before they answer
+  const changes =
+    (previous?.changes.length ?? 0) + (proposer.kind === 'proposing' ? proposer.decree.changes.length : 0);
+  m.retryAt = now + backoff(m) + Math.min(m.options.timeout / 4, Math.floor(changes / crowdGroups) * crowdMillis);
   wake(m, m.retryAt);
 }
 

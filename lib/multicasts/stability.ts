@@ -38,7 +38,7 @@ export class Stability {
     this.#entries[at] = seqno;
     if (before > (this.#stable[sender] as number)) return false;
     let least = seqno;
-    for (let row = sender; row < this.#entries.length; row += this.size) {
+    for (let row = sender; row < this.#entries.length && least > before; row += this.size) {
       if ((this.#entries[row] as number) < least) least = this.#entries[row] as number;
     }
     if (least === this.#stable[sender]) return false;
