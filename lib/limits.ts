@@ -17,6 +17,8 @@
 export const ackDelay = 4;
 /** A receiver acknowledges after this long even if more keeps coming. */
 export const ackDelayMax = 20;
+/** After a member has asked for rows, the members of a durable group tell all of each sync for this long. */
+export const rowsAskedFor = 100;
 /** A receiver acknowledges at once when it has taken in this share of a sender's window, so that the window never empties. */
 export const ackShare = 1 / 2;
 /**

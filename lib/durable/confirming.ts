@@ -3,8 +3,8 @@
  * a whole state (rule P2). Members say how far they have synced in their frames and rows.
  */
 import type { Deliveries, NodeEvent } from '../events.js';
-import type { Position, Rank } from '../ids.js';
-import { repeatDelay } from '../limits.js';
+import type { Position, Rank, Millis } from '../ids.js';
+import { repeatDelay, ackDelay, rowsAskedFor } from '../limits.js';
 import { forgetBefore } from '../membership/restart/ledger.js';
 import { tellClient } from '../requests/serving.js';
 import type { Group, ViewState } from '../state/group.js';
@@ -19,7 +19,11 @@ export function noteUnsynced(
 ): void {
   keeping.unsyncedBytes += payloadBytes;
   if (fromRank === view.rank) keeping.ownDelivered = message + count - 1;
-  if (fromRank !== view.rank || request !== null) keeping.awaited = position + count - 1;
+  if (fromRank === view.rank && request === null) return;
+  const waiter = request === null ? fromRank : null;
+  if (waiter !== keeping.waiter) keeping.awaitedByOthers = keeping.awaited;
+  keeping.waiter = waiter;
+  keeping.awaited = position + count - 1;
 }
 
 /** This member's own disk has come further. */
@@ -32,9 +36,21 @@ export function takeSynced(node: Node, group: Group, { view, position, bytes }: 
   if (view !== current.view.id) return;
   const before = keeping.synced[current.rank] as number;
   keeping.synced[current.rank] = position + 1;
-  // news of this member's own multicasts can wait a moment for its next frame
-  if (current.size > 1 && before <= keeping.awaited) current.ackNow = true;
-  else if (current.size > 1) current.owesSynced = true;
+  if (current.size > 1) oweNews(keeping, current, before, node.now);
+  keeping.syncedAt = node.now;
+}
+
+/**
+ * Notes who has to hear at once of a sync that began at position `from`. All others hear with the next acknowledgement.
+ * While one sender keeps the disk busy, a row to all after each sync would wake members that do not wait for it.
+ */
+function oweNews(keeping: Keeping, state: ViewState, from: Position, now: Millis): void {
+  state.owesSynced = true;
+  if (from > keeping.awaited) return;
+  const isOneWaiting =
+    keeping.waiter !== null && from > keeping.awaitedByOthers && now >= keeping.rowsAskedAt + rowsAskedFor;
+  if (isOneWaiting && now - keeping.syncedAt < ackDelay) keeping.owedTo = keeping.waiter;
+  else state.ackNow = true;
 }
 
 /** Another member says how far it has synced in the current view. */
@@ -52,7 +68,9 @@ export function hasSyncedLess({ keeping }: Group, state: ViewState, rank: Rank):
 
 /** The last position that all members of the current view have on disk; -1 while one of them lacks the view. */
 export function onAllDisks({ synced }: Keeping): Position {
-  return Math.min(...synced) - 1;
+  let least = Infinity;
+  for (let rank = 0; rank < synced.length; rank++) least = Math.min(least, synced[rank] as number);
+  return least - 1;
 }
 
 /** Tells the actor what has become durable, and sends the answers that have waited for it. */
@@ -85,6 +103,7 @@ export function hasHandedOver({ keeping, replica, leaving, position }: Group): b
 /** A view begins: no member has it on disk yet. */
 export function openKeeping(keeping: Keeping, { members }: View): void {
   keeping.synced = new Float64Array(members.length);
+  keeping.waiter = keeping.owedTo = null;
   keeping.obstacle = null;
   keeping.readySince = null;
 }

@@ -7,9 +7,9 @@
  */
 import type { Rank } from '../ids.js';
 import { must } from '../assert.js';
-import { ackDelay, ackDelayMax, repeatDelay, repeatDelayMax, repeatEveryWay } from '../limits.js';
+import { ackDelay, ackDelayMax, repeatDelay, repeatDelayMax, repeatEveryWay, rowsAskedFor } from '../limits.js';
 import { measureAgain } from '../links/distances.js';
-import { addBesides, addSection } from '../links/outbox.js';
+import { addBesides, addSection, toNode } from '../links/outbox.js';
 import { incarnationOf } from '../ids.js';
 import type { Node } from '../state/node.js';
 import { Section } from '../wire/packet.js';
@@ -19,7 +19,8 @@ import { acknowledgeWithData } from './transmit.js';
 import { acknowledgedAfter } from './window.js';
 import { Writer } from '../wire/bytes.js';
 import { hasSyncedLess } from '../durable/confirming.js';
-import { crowdDelay, ackStretch, rowPause } from './crowding.js';
+import { crowdDelay, ackStretch, rowPause, fewOf } from './crowding.js';
+import type { Keeping } from '../state/keeping.js';
 
 const scratch = new Writer();
 
@@ -44,6 +45,28 @@ function sendRowTo(node: Node, group: Group, state: ViewState, to: Rank, flags: 
   if (address === undefined) return;
   const row = rowOf(node, group, state, [to], flags);
   addBesides(node.out, incarnationOf(peer), address, Section.row, row);
+}
+
+/** Tells the one sender that waits how far this member has synced, unless all have just been told. */
+export function tellWaiter(node: Node, group: Group, keeping: Keeping, state: ViewState): void {
+  if (keeping.owedTo === null) return;
+  const peer = state.view.members[keeping.owedTo]?.node;
+  keeping.owedTo = null;
+  const address = peer && node.addresses.get(peer);
+  if (!state.owesSynced || !peer || address === undefined) return;
+  addSection(node.out, toNode(node.out, incarnationOf(peer), address), Section.row, rowOf(node, group, state, [], 0));
+}
+
+/** Asks for rows if a flush waits here, while the others may tell only a busy sender of their syncs. */
+export function askForSyncs(node: Node, group: Group, keeping: Keeping, state: ViewState): void {
+  if (group.settling.length === 0 || keeping.waiter === null || keeping.awaited <= keeping.durable) return;
+  if (node.now >= keeping.syncedAt + ackDelay || node.now < keeping.rowsAskedAt + rowsAskedFor / 2) return;
+  const behind = [...keeping.synced.keys()].filter(
+    (rank) => rank !== state.rank && (keeping.synced[rank] as number) <= keeping.awaited,
+  );
+  if (behind.length === 0) return;
+  keeping.rowsAskedAt = node.now;
+  sendRow(node, group, state, behind);
 }
 
 function rowOf(node: Node, group: Group, state: ViewState, lagging: readonly Rank[], flags: number): Uint8Array {
@@ -137,7 +160,7 @@ export function remind(node: Node, group: Group, state: ViewState): void {
     sendRow(node, group, state, behind);
     acknowledgeWithData(node, group, state);
     if (state.repeatDelay >= repeatEveryWay) {
-      for (const rank of behind) sendRowTo(node, group, state, rank, inVainFlag);
+      for (const rank of fewOf(node, state.view, behind)) sendRowTo(node, group, state, rank, inVainFlag);
     }
     state.repeatDelay = Math.min(state.repeatDelay * 2, repeatDelayMax);
     state.repeatAt = node.now + state.repeatDelay + crowdDelay(node, state.view) + node.distances.longest / 2;

@@ -3,7 +3,7 @@
  * of steps. `following.ts` says what a new state of the domain means for the group, and `leaving.ts` how the membership
  * ends.
  */
-import { acknowledge, remind } from './acknowledging.js';
+import { acknowledge, remind, tellWaiter, askForSyncs } from './acknowledging.js';
 import { askToLeave, mayGo } from './leaving.js';
 import type { Node } from '../state/node.js';
 import type { NodeEvent } from '../events.js';
@@ -147,7 +147,9 @@ function serveView(node: Node, group: Group, state: ViewState): void {
     endView(node.membership, group.name, state.view.id, node.now, node.outputs);
   }
   advanceStable(node, group, state);
+  if (group.keeping) askForSyncs(node, group, group.keeping, state);
   acknowledge(node, group, state);
+  if (group.keeping) tellWaiter(node, group, group.keeping, state);
   askForGaps(node, group, state);
   remind(node, group, state);
 }

@@ -136,8 +136,12 @@ export function receiveRow(node: Node, group: Group, source: NodeId, view: ViewI
   notePaused(state, observer, flags);
   raiseSynced(node, group, observer, synced);
   r.at = rowAt;
-  for (let rank = 0; rank < state.size; rank++) raise(node, group, state, observer, rank, r.varint());
+  for (let rank = 0; rank < state.size; rank++) {
+    const seqno = r.varint();
+    if (seqno > state.stability.received(observer, rank)) raise(node, group, state, observer, rank, seqno);
+  }
   state.rowAsked ||= isAsked;
+  if (lagging > 0 && group.keeping) group.keeping.rowsAskedAt = node.now;
   if (isAsked && (flags & inVainFlag) !== 0) state.askedInVain.add(observer);
   node.dirty.add(group);
 }

@@ -96,6 +96,7 @@ export function openWindow(node: Node, bytes: number): void {
   const { window, options } = node;
   window.unstable -= bytes;
   window.opened = Math.min(options.windowBytes, window.opened + bytes);
+  if (window.waiting.size === 0) return;
   if (window.waiting.size > crowdGroups) return wakeFirst(node);
   for (const group of window.waiting) node.dirty.add(group);
   window.waiting.clear();

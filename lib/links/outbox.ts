@@ -282,7 +282,7 @@ function finishOpen(out: PacketOutbox): void {
 /** Sends off everything and returns the packets. */
 export function finishAll(out: PacketOutbox): Effect[] {
   finishOpen(out);
-  out.packers.clear();
+  if (out.packers.size > 0) out.packers.clear();
   out.recent = null;
   const packets = out.packets;
   out.packets = [];

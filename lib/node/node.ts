@@ -219,7 +219,10 @@ export function ready(node: Node, now: Millis): readonly Effect[] {
   }
   for (const packet of packets) if ('bytes' in packet) node.bytesOut += packet.bytes.length;
   node.packetsOut += packets.length;
-  const effects = [...node.effects, ...packets, ...deliveries, ...node.lastEffects];
+  const { effects } = node;
+  for (const packet of packets) effects.push(packet);
+  for (const delivery of deliveries) effects.push(delivery);
+  for (const last of node.lastEffects) effects.push(last);
   const votes = votesToKeep(node.membership);
   if (votes !== null) effects.unshift({ kind: 'votes', bytes: votes });
   node.effects = [];

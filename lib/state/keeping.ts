@@ -1,6 +1,6 @@
 /** What a member of a durable group holds besides, as plain data. The functions that work on it are in `durable/`. */
 import type { FoundLog, TransferToken } from '../events.js';
-import type { MessageNumber, Millis, NodeId, Position, ViewId } from '../ids.js';
+import type { MessageNumber, Millis, NodeId, Position, ViewId, Rank } from '../ids.js';
 import type { LinkMessage } from '../links/messages.js';
 import { Queue } from '../queue.js';
 import type { Obstacle } from '../wire/durable-messages.js';
@@ -38,6 +38,16 @@ export interface Keeping {
   ownDelivered: MessageNumber;
   /** The last position whose sender or client waits for this member's disk. */
   awaited: Position;
+  /** The sender of that position; null for a request, whose answer any member may hold. */
+  waiter: Rank | null;
+  /** The last position for which somebody else than `waiter` waits. */
+  awaitedByOthers: Position;
+  /** The member that alone has to hear at once how far this one has synced; null if there is none. */
+  owedTo: Rank | null;
+  /** When this member's last sync ended. */
+  syncedAt: Millis;
+  /** When some member last asked for rows. For a while, all then hear of each sync. */
+  rowsAskedAt: Millis;
   /** The position that has to be durable before this member leaves; null while it has more to send. */
   leavesAt: Position | null;
   readonly answers: Queue<HeldAnswer>;
@@ -60,6 +70,11 @@ export function createKeeping(lastMessage: MessageNumber): Keeping {
     durable: 0,
     ownDelivered: lastMessage,
     awaited: 0,
+    waiter: null,
+    awaitedByOthers: 0,
+    owedTo: null,
+    syncedAt: -Infinity,
+    rowsAskedAt: -Infinity,
     leavesAt: null,
     answers: new Queue(),
     lastChunks: [],

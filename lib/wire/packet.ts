@@ -87,10 +87,13 @@ export function writeHeader(w: Writer, header: PacketHeader): void {
  * which it leaves.
  */
 export function stampHeader(packet: Uint8Array, { founding, number }: Pick<PacketHeader, 'founding' | 'number'>): void {
-  const view = new DataView(packet.buffer, packet.byteOffset);
-  view.setUint32(stampAt, founding, true);
-  view.setUint32(stampAt + 4, number % 2 ** 32, true);
-  view.setUint32(stampAt + 8, Math.floor(number / 2 ** 32), true);
+  putU32(packet, stampAt, founding);
+  putU32(packet, stampAt + 4, number % 2 ** 32);
+  putU32(packet, stampAt + 8, Math.floor(number / 2 ** 32));
+}
+
+function putU32(bytes: Uint8Array, at: number, value: number): void {
+  for (let i = 0; i < 4; i++) bytes[at + i] = value >>> (8 * i);
 }
 
 /** Reads a header; {@link Malformed} if the bytes are no packet. */

@@ -1,0 +1,69 @@
+/** What makes confirmations quick must not make them early, nor leave a member without them. */
+import { flush } from '../../actors/index.js';
+import type { Cluster } from './cluster.js';
+import { scenario } from './scenario.js';
+
+/** Has a node confirm so many messages, one after the other. */
+async function sendInTurn(cluster: Cluster, name: string, count: number): Promise<void> {
+  for (let i = 0; i < count; i++) if (!(await cluster.send(name))) throw new Error(`${name} cannot confirm`);
+}
+
+/** Makes syncs and packets so quick that members are busy. */
+function speedUp({ domain, names }: Cluster): void {
+  for (const name of names) domain.disk(name).syncDelay = [0.2, 0.3];
+}
+
+scenario(
+  'a busy sender alone hears of each sync, and the others a moment later',
+  { nodes: 'a b c d e' },
+  async (t, cluster) => {
+    const { domain } = cluster;
+    speedUp(cluster);
+    const core = cluster.host('c').life.core!;
+    const [from, before] = [domain.now, core.packetsIn];
+    await domain.until(sendInTurn(cluster, 'a', 100));
+    t.true(core.packetsIn - before < 250, `${core.packetsIn - before} packets`);
+    t.true(domain.now - from < 250, `${domain.now - from} ms: the sender waits for no delayed acknowledgement`);
+    await domain.until(flush(cluster.ref('c')), 15);
+    domain.losePower();
+    await cluster.bringUp('c', 'd', 'e');
+  },
+);
+
+scenario(
+  'a flush beside a busy sender waits for no delayed acknowledgement',
+  { nodes: 'a b c' },
+  async (t, cluster) => {
+    const { domain } = cluster;
+    speedUp(cluster);
+    const sending = sendInTurn(cluster, 'a', 300);
+    for (const pause of [10, 1, 1, 3, 110, 7]) {
+      await domain.advance(pause);
+      await t.notThrowsAsync(domain.until(flush(cluster.ref('c')), 3));
+    }
+    await domain.until(sending);
+  },
+);
+
+scenario('several busy senders wait for no delayed acknowledgement', { nodes: 'a b c d' }, async (t, cluster) => {
+  const { domain } = cluster;
+  speedUp(cluster);
+  const from = domain.now;
+  await domain.until(Promise.all(['a', 'b', 'c'].map((name) => sendInTurn(cluster, name, 50))));
+  t.true(domain.now - from < 150, `${domain.now - from} ms`);
+});
+
+scenario('a burst goes to the disk in two halves, in its order', { nodes: 'a' }, async (t, cluster) => {
+  const { domain } = cluster;
+  domain.disk('a').syncDelay = [5, 5];
+  const confirmed: number[] = [];
+  const numbers = Array.from({ length: 100 }, (_, i) => i);
+  for (const number of numbers) void cluster.send('a').then((isDurable) => isDurable && confirmed.push(number));
+  await domain.advance(7);
+  // the burst also holds definitions of structures
+  t.true(confirmed.length > 40 && confirmed.length < 60, `${confirmed.length} by the first sync`);
+  await domain.advance(7);
+  t.deepEqual(confirmed, numbers);
+  domain.losePower();
+  await cluster.bringUp('a');
+});
