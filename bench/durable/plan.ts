@@ -34,9 +34,9 @@ ${commandLine('durable')} [options]
   --members 1,3          processes that keep a copy
   --sizes 100,1k         bytes of a value
   --outstanding 1,10,100,1000  writes that wait for their confirmation at a time
-  --rounds 3             turns of each system at each point
-  --seconds 0.5          time of a turn
-  --warm-up 3            seconds of writes at each system before the first turn; by default six turns, at most 10
+  --rounds 20            turns of each system at each point
+  --seconds 0.25         time of a turn
+  --warm-up 10           seconds of writes at each system before the first turn; by default twice its turns at a point, at most 10
   --state 1000           megabytes of state to recover
   --messages 1000000     logged messages to recover
   --directory FOLDER     a folder on the disk to measure, by default the current one
@@ -55,8 +55,8 @@ const spec = {
   members: { type: 'string', default: '1,3' },
   sizes: { type: 'string', default: '100,1k' },
   outstanding: { type: 'string', default: '1,10,100,1000' },
-  rounds: { type: 'string', default: '3' },
-  seconds: { type: 'string', default: '0.5' },
+  rounds: { type: 'string', default: '20' },
+  seconds: { type: 'string', default: '0.25' },
   'warm-up': { type: 'string' },
   state: { type: 'string', default: '1000' },
   messages: { type: 'string', default: '1000000' },
@@ -74,15 +74,17 @@ export function readPlan(args: readonly string[]): { plan: DurablePlan; json: st
   const counts = (option: 'members' | 'outstanding', most: number) =>
     list(option, values[option], (item) => number(option, item, 1, most, true));
   const measuredMillis = 1000 * number('seconds', values.seconds, 0.05, 5, false);
+  const rounds = number('rounds', values.rounds, 1, 100, true);
   const plan: DurablePlan = {
     parts: list('parts', values.parts, (item) => oneOf('parts', item, parts)),
     systems: list('systems', values.systems, (item) => oneOf('systems', item, systems)),
     members: counts('members', 5),
     sizes: list('sizes', values.sizes, (item) => size('sizes', item, 1, 8192)),
     outstanding: counts('outstanding', 2000),
-    rounds: number('rounds', values.rounds, 1, 20, true),
+    rounds,
     warmUpMillis:
-      1000 * number('warm-up', values['warm-up'] ?? String(Math.min((6 * measuredMillis) / 1000, 10)), 0, 60, false),
+      1000 *
+      number('warm-up', values['warm-up'] ?? String(Math.min((2 * rounds * measuredMillis) / 1000, 10)), 0, 60, false),
     measuredMillis,
     stateMegabytes: number('state', values.state, 1, 4000, true),
     messages: number('messages', values.messages, 1, 1_000_000, true),

@@ -22,6 +22,7 @@ ${commandLine('latency')} [options]
   --rounds 5             each ratio is the median of this many; each round starts new processes
   --messages 500         messages in a trial at low load
   --seconds 1            duration of a trial at half load and of a trial that asks
+  --warm-up 20000        messages of each contender before the first trial, 10,000 a second
   --no-ask               do not measure asking
 ${jsonHelp}
   --quick                one short round at low load, under 30 seconds
@@ -41,6 +42,7 @@ const spec = {
   rounds: { type: 'string' },
   messages: { type: 'string' },
   seconds: { type: 'string' },
+  'warm-up': { type: 'string' },
   'no-ask': { type: 'boolean' },
   json: { type: 'string' },
   quick: { type: 'boolean' },
@@ -69,7 +71,7 @@ export function readPlan(args: readonly string[]): { plan: LatencyPlan; json: st
     messages: number('messages', values.messages ?? (quick ? '100' : '500'), 10, 100_000, true),
     halfMillis: millis,
     askMillis: values['no-ask'] ? 0 : millis,
-    warmUp: warmUpMessages(quick),
+    warmUp: number('warm-up', values['warm-up'] ?? String(warmUpMessages(quick)), 100, 300_000, true),
   };
   return { plan, json: values.json };
 }

@@ -279,7 +279,7 @@ export function warmUpMessages(quick: boolean): number {
   return quick ? 3000 : 20_000;
 }
 
-/** Lets code be compiled and optimized at sender and receivers, as in a program that has run for some minutes. */
+/** Lets code be compiled and optimized at sender and receivers. */
 async function warmUp(crews: Crews, { sizes, warmUp: count }: LatencyPlan, contender: Contender): Promise<void> {
   const bytes = Math.min(...sizes, warmUpBytesMax);
   await timeMessages(crews[crewOf(contender)], { contender, pace: warmUpPace, count, bytes });
