@@ -111,8 +111,9 @@ async function move(host: Host, why: string): Promise<void> {
     const heard: TransportHandlers = {
       ...own,
       datagram(bytes, from) {
-        const { core } = host.life;
-        takeIf(core !== undefined && isLater(core, bytes));
+        const { core, domain, forced } = host.life;
+        // the old transport may have brought the exclusion first, and a life that is in no domain has nothing to keep
+        takeIf(core !== undefined && ((domain === undefined && !forced) || isLater(core, bytes)));
         own.datagram(bytes, from);
       },
       moved(again) {

@@ -3,10 +3,20 @@
  * without it, and not before.
  */
 import test from 'ava';
-import { domain, leaveDomain, memory, multicast, read, spawnReplicated, type MemoryHub } from '../../actors/index.js';
+import {
+  domain,
+  leaveDomain,
+  memory,
+  multicast,
+  read,
+  spawnReplicated,
+  type MemoryHub,
+  memoryHub,
+} from '../../actors/index.js';
 import type { TransportFactory, TransportHandlers } from '../../transport/transport.js';
 import { append, cuttable, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
+import { hostOf } from '../../actors/host/registry.js';
 
 /** Transports on a hub, and what they tell and were told. */
 function watched(hub: MemoryHub) {
@@ -50,6 +60,26 @@ test('a moved node begins a new life when it hears that the others have gone on'
   t.is(opened.length, 2);
   t.is(closed(), 1);
   t.true(lines.some((line) => /^warn .*10\.0\.0\.2 now: c#\d+ waits to hear from the others at/.test(line)));
+});
+
+test('a moved node takes its new address if it has learned of its exclusion at the old one', async (t) => {
+  const deaf = new Set<string>();
+  const mute = new Set<string>();
+  const hub = memoryHub(({ from, to }) => ({ kind: mute.has(from) || deaf.has(to) ? 'drop' : 'pass' }));
+  const { transport, opened, closed } = watched(hub);
+  const nodes = [system(t, hub, 'a'), system(t, hub, 'b'), system(t, hub, 'c', { transport })];
+  const refs = nodes.map((node) => spawnReplicated(node, append, 'g', { initialState: [] }));
+  await Promise.all(refs.map((ref) => viewOf(ref, 3)));
+  const host = hostOf(nodes[2]!);
+  const { life } = host;
+  opened[0]?.moved('its address is gone');
+  await eventually(() => host.next !== undefined, 'another transport');
+  deaf.add(host.next!.address);
+  mute.add(host.transport!.address);
+  await eventually(() => host.life !== life, 'a new life');
+  deaf.clear();
+  await eventually(() => closed() === 1, 'the end of the old transport');
+  await t.notThrowsAsync(Promise.all(refs.map((ref) => viewOf(ref, 3))));
 });
 
 test('a node can move again after its new life began', async (t) => {
