@@ -28,6 +28,8 @@ export interface FileSystem {
   /** A cheap look at a lock: true if somebody holds it, false if only `lock` can tell. */
   seemsLocked(path: string): boolean;
   sleep(millis: number): Promise<void>;
+  /** The monotonic clock, in milliseconds. */
+  now(): number;
   /** 32 random bits. */
   salt(): number;
 }

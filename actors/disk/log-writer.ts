@@ -14,6 +14,8 @@ import type { LogWriter } from './store.js';
 
 /** So many bytes go to the file without waiting for a sync. */
 const waitingBytesMax = 1024 * 1024;
+/** No other process can lock a folder, inherit its votes and continue its log in less time than this. */
+const takeoverMillis = 2;
 
 /** What a log needs of its folder. */
 export interface Home {
@@ -34,6 +36,7 @@ export interface Former extends LogExtent {
 /** A new log, or one that goes on behind the records of a former one. */
 export class Writer implements LogWriter {
   path: string;
+  syncMillis = Infinity;
   readonly #salt: number;
   readonly #tail: LogTail;
   #file: OpenFile | undefined;
@@ -175,17 +178,27 @@ export class Writer implements LogWriter {
 
   async #flush(file: OpenFile): Promise<void> {
     await this.#tail.writeTo(file);
+    const from = this.home.files.now();
     const syncing = file.sync();
     const mark = this.#nextMark(this.#tail.written);
     try {
-      // The system syncs a removed file without complaint. The records are in the file, so the look need not wait.
-      this.home.checkHeld();
-      if (!this.home.files.exists(this.path)) throw vanished(this.path);
+      // the records are in the file, so this need not wait for the disk
+      this.#checkInPlace();
     } finally {
       await syncing;
     }
+    const millis = this.home.files.now() - from;
+    if (millis >= takeoverMillis) this.#checkInPlace();
+    // a busy event loop makes a sync seem longer, so the estimate rises slowly
+    this.syncMillis = Math.min(millis, 1.1 * this.syncMillis + 0.01);
     this.#synced = this.#tail.written;
     this.#mark(file, mark);
+  }
+
+  /** The system syncs a removed file without complaint. */
+  #checkInPlace(): void {
+    this.home.checkHeld();
+    if (!this.home.files.exists(this.path)) throw vanished(this.path);
   }
 
   publish(): Promise<void> {

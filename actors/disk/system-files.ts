@@ -101,5 +101,6 @@ export const systemFiles: FileSystem = {
   lock,
   seemsLocked,
   sleep: (millis) => sleep(millis),
+  now: () => performance.now(),
   salt: () => randomInt(2 ** 32),
 };

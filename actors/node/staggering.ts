@@ -1,5 +1,7 @@
 /**
- * Staggers a burst to a durable group. Callers that await `durable` are woken by one sync, and then send together
+ * Staggers a burst to a durable group of one member.
+ *
+ * Callers that await `durable` are woken by one sync, and then send together
  * again. So the disk and the processor would wait for each other in turn. In two halves, one is synced while the other
  * is encoded and applied.
  *
@@ -8,8 +10,10 @@
 import type { NodeEvent } from '../../lib/events.js';
 import { wake, type Host } from '../host/host.js';
 
-/** For fewer multicasts than this for each member, a second sync at all members costs more than it saves. */
+/** For fewer multicasts, a second sync costs more than it saves. */
 const burstMin = 64;
+/** About the least processor time of a multicast. A sync that takes longer than a whole burst is better done once. */
+const multicastMillis = 0.004;
 
 /** Empties the inbox for a turn. The second half of a burst stays for the next turn. */
 export function takeInbox(host: Host): NodeEvent[] {
@@ -21,12 +25,15 @@ export function takeInbox(host: Host): NodeEvent[] {
   return events;
 }
 
-/** True if the events are a burst of multicasts to one durable group, and all earlier ones of this node are confirmed. */
-function meetsIdleDisk({ members }: Host, events: readonly NodeEvent[]): boolean {
+/** True if the events are a burst of multicasts to one such group, whose disk is quick and has nothing to do. */
+function meetsIdleDisk({ members, disk }: Host, events: readonly NodeEvent[]): boolean {
   const [first] = events;
   if (first?.kind !== 'multicast') return false;
   const member = members.get(first.group);
-  if (!member?.membership.view || events.length < burstMin * member.membership.view.members.length) return false;
+  // the others' disks and the network between them may be slow
+  if (member?.membership.view?.members.length !== 1) return false;
+  const syncMillis = disk?.journals.get(first.group)?.current?.writer.syncMillis ?? Infinity;
+  if (syncMillis > events.length * multicastMillis) return false;
   const { outbox } = member;
   if (outbox.unconfirmed?.length !== 0 || outbox.stable !== first.message - 1) return false;
   // without a receipt nobody waits for the disk

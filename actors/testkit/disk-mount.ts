@@ -32,6 +32,7 @@ export class Mount implements FileSystem {
   constructor(
     private readonly device: Device,
     private readonly after: After,
+    readonly now: () => number,
   ) {}
 
   /** Ends the process. Its locks are free, and what it wrote stays in the cache. */

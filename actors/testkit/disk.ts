@@ -55,8 +55,8 @@ export class SimulatedDisk implements TestDisk, Device {
   constructor(readonly random: Random) {}
 
   /** The file system for a new process with this clock. */
-  mount(after: After): Mount {
-    const mount = new Mount(this, after);
+  mount(after: After, now = (): number => 0): Mount {
+    const mount = new Mount(this, after, now);
     this.#mounts.push(mount);
     return mount;
   }

@@ -34,9 +34,12 @@ export class Machines {
   /** The file system for a new life of the process. It outlasts the transport, which a leaving node may close first. */
   mount(medium: Medium<Process>, process: Process): Mount {
     this.kill(process.name);
-    const mount = this.diskOf(process.name).mount((millis, run) => {
-      schedule(medium.agenda, medium.now + millis, () => (process.paused ? void process.overdue.push(run) : run()));
-    });
+    const mount = this.diskOf(process.name).mount(
+      (millis, run) => {
+        schedule(medium.agenda, medium.now + millis, () => (process.paused ? void process.overdue.push(run) : run()));
+      },
+      () => medium.now,
+    );
     this.#mounts.set(process.name, mount);
     return mount;
   }

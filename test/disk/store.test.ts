@@ -170,6 +170,20 @@ test('nothing is confirmed in a log that was removed, rolled back or closed', as
   }
 });
 
+test('nothing is confirmed in a log that was removed during a slow sync', async (t) => {
+  const disk = newDisk();
+  let now = 0;
+  const writer = await published(await open(Object.assign(processOn(disk), { now: () => now }), 'a'), []);
+  const release = disk.holdSyncs();
+  writer.append(Buffer.from('x'));
+  const syncing = writer.sync();
+  await turn();
+  disk.wipe('data');
+  now += 10;
+  release();
+  await t.throwsAsync(syncing, { message: /removed or replaced/ });
+});
+
 test('a node that has kept nothing leaves nothing', async (t) => {
   const files = processOn(newDisk());
   const folder = await open(files, 'a');

@@ -53,17 +53,27 @@ scenario('several busy senders wait for no delayed acknowledgement', { nodes: 'a
   t.true(domain.now - from < 150, `${domain.now - from} ms`);
 });
 
-scenario('a burst goes to the disk in two halves, in its order', { nodes: 'a' }, async (t, cluster) => {
-  const { domain } = cluster;
-  domain.disk('a').syncDelay = [5, 5];
-  const confirmed: number[] = [];
-  const numbers = Array.from({ length: 100 }, (_, i) => i);
-  for (const number of numbers) void cluster.send('a').then((isDurable) => isDurable && confirmed.push(number));
-  await domain.advance(7);
-  // the burst also holds definitions of structures
-  t.true(confirmed.length > 40 && confirmed.length < 60, `${confirmed.length} by the first sync`);
-  await domain.advance(7);
-  t.deepEqual(confirmed, numbers);
-  domain.losePower();
-  await cluster.bringUp('a');
-});
+for (const [disk, millis, syncs] of [
+  ['quick', 0.2, 2],
+  ['slow', 2, 1],
+] as const) {
+  scenario(
+    `a burst takes ${syncs} of a ${disk} disk's syncs, and keeps its order`,
+    { nodes: 'a' },
+    async (t, cluster) => {
+      const { domain } = cluster;
+      domain.disk('a').syncDelay = [millis, millis];
+      await domain.until(sendInTurn(cluster, 'a', 40));
+      await domain.advance(10);
+      const confirmedAt = new Map<number, number>();
+      const numbers = Array.from({ length: 100 }, (_, i) => i);
+      await domain.until(
+        Promise.all(numbers.map(async (number) => (await cluster.send('a')) && confirmedAt.set(number, domain.now))),
+      );
+      t.deepEqual([...confirmedAt.keys()], numbers);
+      t.is(new Set(confirmedAt.values()).size, syncs);
+      domain.losePower();
+      await cluster.bringUp('a');
+    },
+  );
+}
