@@ -95,6 +95,11 @@ export function apart<Result>(f: () => Result): Result {
   return calls.getStore() === undefined ? f() : calls.exit(f);
 }
 
+/** True if the caller is a part of a function's call that may still await something. */
+export function isInsideCall(): boolean {
+  return callsOpen > 0 && calls.getStore()?.open === true;
+}
+
 /** True for a promise, or another object with a `then`. */
 export function isPromise(value: unknown): value is Promise<unknown> {
   return typeof value === 'object' && value !== null && typeof (value as { then?: unknown }).then === 'function';

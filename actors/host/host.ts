@@ -338,7 +338,7 @@ export interface Member {
   restoring: Promise<void> | undefined;
 }
 
-/** Puts an event into the inbox of the core, which handles it in the next turn of the event loop. */
+/** Puts an event into the inbox of the core, which handles it in the transport actor's next turn. */
 export function tell(host: Host, event: NodeEvent): void {
   host.inbox.push(event);
   wake(host);

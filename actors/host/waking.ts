@@ -4,10 +4,12 @@
  * A nact message waits for the event loop, and so packs many events into one turn. For a single event that wait only
  * costs time. So an idle actor *hurries*: it takes its turn as soon as the running callback has returned.
  *
- * Invariant: only a bounded number of hurried turns follow each other, so timers and sockets always get theirs.
+ * Invariant: only a bounded number of hurried turns follow each other, so timers and sockets always get theirs. No hurried
+ * turn has a tick.
  */
 import { wake, type Host } from './host.js';
 import { smallDomainMax } from '../../lib/limits.js';
+import { isInsideCall } from './calls.js';
 
 /** A node is idle after this many milliseconds without a turn. The packets of a burst follow each other faster. */
 const idleMillis = 0.1;
@@ -18,11 +20,12 @@ const longMillis = 1;
 /** Wakes the transport actor for news that comes alone, such as the end of a sync. */
 export function hurry(host: Host, isSending = false): void {
   if (host.woken) return;
-  if (!host.hurriedTurn || host.hurried >= hurriedMax) return wake(host);
+  // a turn that began before a function's call has ended would count as a part of that call
+  if (!host.hurriedTurn || host.hurried >= hurriedMax || isInsideCall()) return wake(host);
   host.woken = true;
   host.hurried += 1;
   host.hasJustSent = isSending;
-  // a tick that a promise's handler asks for comes after all other handlers, so their multicasts share a frame
+  // from a promise's handler this comes after all other handlers, so their multicasts share a frame
   process.nextTick(host.hurriedTurn);
 }
 
@@ -51,4 +54,10 @@ export function noteUnhurried(host: Host): void {
 export function noteTurn(host: Host, from: number): void {
   host.turnedAt = host.runtime.now();
   if (host.turnedAt - from >= longMillis) host.hurried = hurriedMax;
+}
+
+/** Gives up a hurried turn for one that waits for the event loop. */
+export function postpone(host: Host): void {
+  host.woken = false;
+  wake(host);
 }

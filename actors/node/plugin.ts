@@ -21,7 +21,6 @@ import { openHost } from './opening.js';
 import { newLife } from './starting.js';
 import { turn } from './transport-actor.js';
 import type { GroupsOptions } from '../types/options.js';
-import { noteUnhurried } from '../host/waking.js';
 
 /** The name of the actor that runs the protocol. Its parent is the system. */
 const actorName = 'nact-groups';
@@ -119,11 +118,9 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
 }
 
 function spawnTransportActor(host: Host): void {
-  const run = (): void => (host.tracing ? host.tracing.apart(() => turn(host)) : turn(host));
-  const onMessage = (): void => {
-    noteUnhurried(host);
-    run();
-  };
+  const run = (isHurried: boolean): void =>
+    host.tracing ? host.tracing.apart(() => turn(host, isHurried)) : turn(host, isHurried);
+  const onMessage = (): void => run(false);
   const actor = host.system.find(spawn(outside<never>(host.system.reference), onMessage, actorName)) as NactActor;
   host.actor = actor;
   logFaults(host, actor);
@@ -131,7 +128,7 @@ function spawnTransportActor(host: Host): void {
   if (host.runtime.isVirtual) return;
   host.hurriedTurn = () => {
     try {
-      run();
+      run(true);
     } catch (error) {
       actor.handleFault(undefined, undefined, error);
     }

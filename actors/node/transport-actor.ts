@@ -18,7 +18,7 @@ import { drainFed } from '../member/group-actor.js';
 import { perform } from './effects.js';
 import { consentDeadline } from './ending.js';
 import { restartAfterBug, conclude } from './lives.js';
-import { noteTurn } from '../host/waking.js';
+import { noteTurn, noteUnhurried, postpone } from '../host/waking.js';
 import { takeInbox } from './staggering.js';
 
 /** A tick that is late by more than this shows that the process has stalled. In milliseconds. */
@@ -42,8 +42,12 @@ const wallDriftMillis = 10;
 const gaugeMillis = 1000;
 
 /** Takes one turn: steps the core with all events since the last one. */
-export function turn(host: Host): void {
+export function turn(host: Host, isHurried: boolean): void {
   const now = host.runtime.now();
+  const { core } = host.life;
+  if (!isHurried) noteUnhurried(host);
+  // a tick judges silence, so it belongs behind the event loop's look at the sockets (E6)
+  else if (core && now >= nextTick(core)) return postpone(host);
   work(host, now);
   maybeCollect();
   noteTurn(host, now);

@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../actors/host/registry.js';
 import { hurry } from '../../actors/host/waking.js';
-import { memoryHub, multicast, read, spawnReplicated } from '../../actors/index.js';
+import { memoryHub, multicast, read, spawnReplicated, deliveries } from '../../actors/index.js';
 import { append, patient, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
@@ -14,7 +14,7 @@ async function idleMember(t: ExecutionContext) {
   await viewOf(ref, 1);
   const host = hostOf(node);
   await eventually(() => !host.woken && host.hurried === 0, 'the node is idle');
-  return { ref, host };
+  return { ref, host, node };
 }
 
 test.serial('the multicasts of one callback leave in one packet, before the event loop goes on', async (t) => {
@@ -43,4 +43,35 @@ test.serial('news that never ends lets the event loop go on', async (t) => {
     await new Promise((resolve) => process.nextTick(resolve));
   }
   t.true(turns <= 17, `${turns} turns without the event loop`);
+});
+
+test.serial('after a stall a node lets the event loop read its sockets before it judges anybody', async (t) => {
+  const { ref, host } = await idleMember(t);
+  multicast(ref, 1);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150);
+  await new Promise((resolve) => process.nextTick(resolve));
+  await nextTurn();
+  t.not(host.behindSince, undefined, 'it is still behind at the end of this round of the loop');
+});
+
+test.serial('what an asynchronous function sends is not delivered as a part of its call', async (t) => {
+  const { ref, host, node } = await idleMember(t);
+  const orders = spawnReplicated(
+    node,
+    async (count: number, n: number) => {
+      await eventually(() => !host.woken && host.hurried === 0, 'the node is idle');
+      await new Promise<void>((resolve) =>
+        setImmediate(() => {
+          multicast(ref, n);
+          resolve();
+        }),
+      );
+      return count + 1;
+    },
+    'orders',
+    { initialState: 0 },
+  );
+  const seen = new Promise((resolve) => deliveries(ref).subscribe(() => resolve(read(orders, (count) => count))));
+  multicast(orders, 1);
+  t.is(await seen, 1);
 });
