@@ -57,9 +57,10 @@ export function tellWaiter(node: Node, group: Group, keeping: Keeping, state: Vi
   addSection(node.out, toNode(node.out, incarnationOf(peer), address), Section.row, rowOf(node, group, state, [], 0));
 }
 
-/** Asks for rows if a flush waits here, while the others may tell only a busy sender of their syncs. */
+/** Asks for rows if a flush or an answer waits here, while the others may tell only a busy sender of their syncs. */
 export function askForSyncs(node: Node, group: Group, keeping: Keeping, state: ViewState): void {
-  if (group.settling.length === 0 || keeping.waiter === null || keeping.awaited <= keeping.durable) return;
+  if (group.settling.length + keeping.answers.length === 0) return;
+  if (keeping.waiter === null || keeping.awaited <= keeping.durable) return;
   if (node.now >= keeping.syncedAt + ackDelay || node.now < keeping.rowsAskedAt + rowsAskedFor / 2) return;
   const behind = [...keeping.synced.keys()].filter(
     (rank) => rank !== state.rank && (keeping.synced[rank] as number) <= keeping.awaited,

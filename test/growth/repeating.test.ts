@@ -82,3 +82,17 @@ test('in a view of twenty, a message becomes stable although the multicast rows 
   passUntil(world, 'it is stable', () => group.stableMessage === 1);
   t.is(group.current!.view, view);
 });
+
+test('in a view of twenty, a member reminds only one other at a time over a connection', (t) => {
+  const { world, all } = domainOf(20);
+  for (const process of all) joinGroup(world, process, 'g', settings);
+  passUntil(world, 'all are in the group', () => isSettled(world, 20));
+  multicast(world, all[0]!, 'g', 'total', false, 100);
+  const reminded = new Set<string>();
+  dropFor(world, 1500, (packet) => {
+    if (!kindsOf(packet).includes(Section.row)) return false;
+    if (packet.kind === 'stream') reminded.add(`${packet.from} ${packet.to}`);
+    return packet.kind !== 'stream';
+  });
+  t.true(reminded.size > 0 && reminded.size < 150, `${reminded.size} of 380 pairs`);
+});
