@@ -156,7 +156,8 @@ function noticeCopy(
   millis: number,
   chunks: readonly Snapshot[],
 ): void {
-  if (millis < noticeMillis || member.copyNoticed) return;
+  // with a single chunk the time has gone elsewhere
+  if (millis < noticeMillis || member.copyNoticed || chunks.length === 1) return;
   member.copyNoticed = true;
   const bytes = chunks.reduce((sum, { chunk }) => sum + chunk.length, 0);
   member.log.warn(

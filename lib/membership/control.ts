@@ -153,6 +153,8 @@ export interface Sight {
 /** What this node knows of another one, inside the domain or outside. */
 export interface Peer extends Signals {
   address: string;
+  /** Set once the log says that the node's death does not count. */
+  isDeathLogged?: true;
   /** The tag of the node's domain; 0 while no domain of it is known. An incarnation is never in two domains. */
   tag: number;
   /** The highest state number that the node has shown. */
