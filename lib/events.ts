@@ -19,6 +19,7 @@ import type {
 } from './ids.js';
 import type { Forced } from './membership/control.js';
 import type { DomainState, GroupSettings, LeaveCause, Order } from './membership/state.js';
+import type { Train } from './multicasts/train.js';
 import type { TraceRecord } from './trace/format.js';
 import type { Copy, DurableInstall, History } from './wire/durable-messages.js';
 
@@ -309,6 +310,8 @@ export type NodeEvent =
       readonly ask?: Ask;
       /** This member passes on the request of another node. Such a multicast is total and uniform. */
       readonly request?: RequestId;
+      /** Further multicasts, which take the next numbers. Not with a barrier, a question or a request. */
+      readonly train?: Train | undefined;
     }
   /**
    * This node asks a group, of which it need not be a member. `number` counts up from 1, together with the requests of

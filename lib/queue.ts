@@ -32,6 +32,12 @@ export class Queue<T> {
     else this.#items.push(item);
   }
 
+  /** Puts an item before all others. */
+  unshift(item: T): void {
+    if (this.#head > 0) this.#items[--this.#head] = item;
+    else this.#items = [item, ...this.#items];
+  }
+
   /** Takes the oldest item out. */
   shift(): T | undefined {
     if (this.#head === this.#items.length) return undefined;

@@ -9,7 +9,7 @@
  * then written after those of the outer value so far.
  */
 import { depthMax, itemsMax } from '../../lib/limits.js';
-import { copyByWords } from './pool.js';
+import { copyMessage } from './pool.js';
 import { homePrototype } from './realms.js';
 import { unsendable } from './unsendable.js';
 import { Marker, Tag, arrayTags, extraKeys, isWellFormed, longBytes, recordTag, type RefCodec } from './wire-format.js';
@@ -102,7 +102,7 @@ function encodeAlone(
     let from = start;
     if (whole >= 0) from = shortened(epoch);
     else if (!hasRecords) from = inline;
-    return copyByWords(plain, view, from, end);
+    return copyMessage(plain, view, from, end);
   } catch (error) {
     if (error === again) {
       at = start;

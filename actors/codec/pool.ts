@@ -25,10 +25,40 @@ let used = 0;
 /** The bytes with one more in front. */
 export function withFirst(first: number, bytes: Uint8Array): Uint8Array {
   if (bytes.length >= pieceBytesMax) return alone(first, bytes);
-  const at = reserve(bytes.length + 1);
+  const at = reserveMessage(bytes.length + 1);
   slab[at] = first;
   slab.set(bytes, at + 1);
-  return new Uint8Array(slabBuffer, at, bytes.length + 1);
+  return (lastMessage = new Uint8Array(slabBuffer, at, bytes.length + 1));
+}
+
+/** The last encoded message, and its record. The slab has room for the record's head before the message. */
+let lastMessage: Uint8Array | undefined;
+const lastRecord = { bytes: slab, start: 0, end: 0 };
+
+/** As {@link reserve}, with room before for the head of a record: one byte, and a length of one or two. */
+function reserveMessage(length: number): number {
+  const headBytes = length < 0x80 ? 2 : 3;
+  lastRecord.start = reserve(headBytes + length);
+  lastRecord.end = used;
+  if (lastRecord.bytes !== slab) lastRecord.bytes = slab;
+  return used - length;
+}
+
+/**
+ * Makes a record of the message that was encoded last, where it lies. So messages that are encoded in a row become
+ * adjacent records. Undefined for any other bytes. The result is valid until the next message is encoded.
+ */
+export function asRecord(first: number, message: Uint8Array): Readonly<typeof lastRecord> | undefined {
+  const { length } = message;
+  if (message !== lastMessage || length >= pieceBytesMax) return undefined;
+  const { bytes, start } = lastRecord;
+  bytes[start] = first;
+  if (length < 0x80) bytes[start + 1] = length;
+  else {
+    bytes[start + 1] = length | 0x80;
+    bytes[start + 2] = length >> 7;
+  }
+  return lastRecord;
 }
 
 function alone(first: number, bytes: Uint8Array): Uint8Array {
@@ -103,15 +133,19 @@ export function copyOf(bytes: Uint8Array, start: number, end: number): Uint8Arra
   return new Uint8Array(slabBuffer, at, length);
 }
 
-/** As {@link copyOf}, for a caller that has a view of the same bytes. That makes a short copy faster. */
-export function copyByWords(bytes: Uint8Array, words: DataView, start: number, end: number): Uint8Array {
+/** As {@link copyOf}, for a message that was just encoded. `words` is a view of the same bytes, for short copies. */
+export function copyMessage(bytes: Uint8Array, words: DataView, start: number, end: number): Uint8Array {
   const length = end - start;
-  if (length < 4 || length > 4 * shortBytes) return copyOf(bytes, start, end);
-  const at = reserve(length);
+  if (length > pieceBytesMax) return copyOf(bytes, start, end);
+  const at = reserveMessage(length);
   const into = slabWords;
-  for (let i = 0; i < length - 4; i += 4) into.setInt32(at + i, words.getInt32(start + i, true), true);
-  into.setInt32(at + length - 4, words.getInt32(end - 4, true), true);
-  return new Uint8Array(slabBuffer, at, length);
+  if (length < 4) for (let i = 0; i < length; i++) slab[at + i] = bytes[start + i] as number;
+  else if (length > 4 * shortBytes) slab.set(bytes.subarray(start, end), at);
+  else {
+    for (let i = 0; i < length - 4; i += 4) into.setInt32(at + i, words.getInt32(start + i, true), true);
+    into.setInt32(at + length - 4, words.getInt32(end - 4, true), true);
+  }
+  return (lastMessage = new Uint8Array(slabBuffer, at, length));
 }
 
 /** The place in the slab for this many bytes. Starts a new slab if they do not fit. */

@@ -3,6 +3,7 @@
  * function has returned. The library rejects such a promise with {@link WouldDeadlock}.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import type { Guard } from '../queues/receipts.js';
 import { WouldDeadlock } from '../types/errors.js';
 import type { Host, Member } from './host.js';
 
@@ -120,6 +121,18 @@ export function guard(
   }
   const open = calls.getStore();
   return open?.open && open.host === host && open.group === group ? new WouldDeadlock(group, what) : undefined;
+}
+
+const guards = new WeakMap<Host, Guard>();
+
+/** {@link guard} for the receipts of a host. */
+export function guardOf(host: Host): Guard {
+  const known = guards.get(host) ?? {
+    isOn: () => trusted !== undefined || callsOpen > 0,
+    check: (group, what, refuse) => guard(host, group, what, refuse),
+  };
+  guards.set(host, known);
+  return known;
 }
 
 /** True if the caller is the member's function, which applies a logged message again. It has sent its messages before. */

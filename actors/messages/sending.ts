@@ -5,10 +5,11 @@ import type { Ask, NodeEvent, RequestId } from '../../lib/events.js';
 import type { Order } from '../../lib/membership/state.js';
 import { wedgedFor } from '../../lib/looking/inspect.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, NotEncodable, OrderTooWeak } from '../types/errors.js';
-import { guard } from '../host/calls.js';
+import { guardOf } from '../host/calls.js';
 import { type Host, type Member, isSending } from '../host/host.js';
 import { internal, kindStructure } from '../codec/internal.js';
 import { encodePayload } from './payload.js';
+import { Leader, couple, leaderIn } from './trains.js';
 import { classOf, createOutbox, nextNumber, queuedBytes, type Outbox } from '../queues/receipts.js';
 import { contextIfFits } from '../codec/trace-context.js';
 import { definition, takeWanted, type StructureTable } from '../codec/structures.js';
@@ -48,8 +49,9 @@ interface Extras {
 function commit(member: Member, message: unknown, order: Order, uniform: boolean, extras?: Extras): number {
   checkReady(member, order);
   const payload = encoded(member, message, order, extras?.context);
-  const number = hand(member, payload, order, uniform, extras?.ask && { ask: extras.ask });
-  if (!extras?.ask) member.outbox.waiting.add(number, payload, classOf(order, uniform));
+  const number = extras?.ask
+    ? hand(member, payload, order, uniform, { ask: extras.ask })
+    : handPlain(member, payload, order, uniform);
   keep(member, number, message);
   const { structures } = member.membership;
   if (structures && structures.wanted.length > 0) propose(member, structures);
@@ -111,9 +113,7 @@ const marker = new Uint8Array(0);
  */
 export function sendMarker(member: Member): number {
   checkReady(member, 'total');
-  const number = hand(member, marker, 'total', true);
-  member.outbox.waiting.add(number, marker, classOf('total', true));
-  return number;
+  return handPlain(member, marker, 'total', true);
 }
 
 /** Throws if the member cannot send a multicast of this order now. */
@@ -149,33 +149,40 @@ function checkLength({ host }: Member, { length }: Uint8Array): void {
 /** Set if a multicast carries this member's question (`ask`) or the request of another node (`request`). */
 type Carried = Pick<Extract<NodeEvent, { kind: 'multicast' }>, 'ask' | 'request'>;
 
-/** A class, for the reason that lib/multicasts/queued.ts gives. */
-class MulticastEvent {
-  readonly kind = 'multicast';
-
-  constructor(
-    readonly group: string,
-    readonly message: number,
-    readonly payload: Uint8Array,
-    readonly order: Order,
-    readonly uniform: boolean,
-  ) {}
+/** Numbers a multicast that is no plain message of the user, and hands it to the core. */
+function hand(member: Member, payload: Uint8Array, order: Order, uniform: boolean, carried?: Carried): number {
+  const message = takeNumber(member, payload, classOf(order, uniform));
+  post(member, { kind: 'multicast', group: member.group, message, payload, order, uniform, ...carried });
+  return message;
 }
 
-/** Numbers a multicast and hands it to the core. While the member is not in its group, the multicast waits. */
-function hand(member: Member, payload: Uint8Array, order: Order, uniform: boolean, carried?: Carried): number {
+/** As {@link hand}, for a multicast that a later membership sends if this one does not. It may go in a train. */
+function handPlain(member: Member, payload: Uint8Array, order: Order, uniform: boolean): number {
   const { host, outbox, group } = member;
+  const kind = classOf(order, uniform);
+  const number = takeNumber(member, payload, kind);
+  const leader = isSending(member) ? leaderIn(host.inbox, group, order, uniform) : undefined;
+  const train = leader && couple(leader, number, payload);
+  if (!train) post(member, new Leader(group, number, payload, order, uniform));
+  outbox.waiting.add(number, train ?? payload, kind);
+  return number;
+}
+
+/** The next number. Throws {@link GroupFull} if too many bytes wait. */
+function takeNumber(member: Member, { length }: Uint8Array, kind: number): number {
+  const { host, outbox } = member;
   const queued = queuedBytes(outbox);
-  if (queued > 0 && queued + payload.length > host.options.queueBytesMax) throw full(member);
-  const number = nextNumber(outbox, payload.length, classOf(order, uniform));
-  const event = new MulticastEvent(group, number, payload, order, uniform);
-  if (carried) Object.assign(event, carried);
-  if (isSending(member)) {
-    host.inbox.push(event);
-    wakeToSend(host);
-  } else member.held.push(event);
+  if (queued > 0 && queued + length > host.options.queueBytesMax) throw full(member);
+  const number = nextNumber(outbox, length, kind);
   host.meter?.sent(member, number);
   return number;
+}
+
+/** Puts a multicast into the core's inbox. While the member is not in its group, the multicast waits. */
+function post(member: Member, event: NodeEvent): void {
+  if (!isSending(member)) return void member.held.push(event);
+  member.host.inbox.push(event);
+  wakeToSend(member.host);
 }
 
 function full({ outbox, group }: Member): GroupFull {
@@ -190,7 +197,7 @@ function checkFloor(member: Member, order: Order): void {
 export function outboxOf(host: Host, group: string, isDurable = false): Outbox {
   let outbox = host.life.outboxes.get(group);
   if (!outbox) {
-    outbox = createOutbox(host.life.id, group, (what, refuse) => guard(host, group, what, refuse));
+    outbox = createOutbox(host.life.id, group, guardOf(host));
     host.life.outboxes.set(group, outbox);
   }
   if (isDurable) outbox.unconfirmed ??= new Queue();

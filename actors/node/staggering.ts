@@ -18,7 +18,7 @@ const multicastMillis = 0.004;
 /** Empties the inbox for a turn. The second half of a burst stays for the next turn. */
 export function takeInbox(host: Host): NodeEvent[] {
   const events = host.inbox;
-  if (events.length >= burstMin && meetsIdleDisk(host, events)) {
+  if (events.length > 1 && meetsIdleDisk(host, events)) {
     host.inbox = events.splice(events.length >> 1);
     wake(host);
   } else host.inbox = [];
@@ -32,9 +32,10 @@ function meetsIdleDisk({ members, disk }: Host, events: readonly NodeEvent[]): b
   const member = members.get(first.group);
   // the others' disks and the network between them may be slow
   if (member?.membership.view?.members.length !== 1) return false;
-  const syncMillis = disk?.journals.get(first.group)?.current?.writer.syncMillis ?? Infinity;
-  if (syncMillis > events.length * multicastMillis) return false;
   const { outbox } = member;
+  const count = outbox.last - first.message + 1;
+  const syncMillis = disk?.journals.get(first.group)?.current?.writer.syncMillis ?? Infinity;
+  if (count < burstMin || syncMillis > count * multicastMillis) return false;
   if (outbox.unconfirmed?.length !== 0 || outbox.stable !== first.message - 1) return false;
   // without a receipt nobody waits for the disk
   if (outbox.receipts.get(first.message) === undefined) return false;

@@ -33,11 +33,13 @@ export function ofClass(kind: number): { readonly order: Order; readonly uniform
   return { order: (['fifo', 'causal', 'total'] as const)[kind % 3] as Order, uniform: kind >= 3 };
 }
 
-/**
- * Returns an error if a caller must not await something at this point, because it cannot happen before the group's
- * function returns. Calls `refuse` if that shows only later.
- */
-export type Guard = (what: string, refuse: (error: Error) => void) => Error | undefined;
+/** Keeps a group's function from awaiting something that cannot happen before the function returns. */
+export interface Guard {
+  /** False if no member's function is running, so that there is nothing to check. */
+  isOn(): boolean;
+  /** Returns an error if the caller must not await this. Calls `refuse` if that shows only later. */
+  check(group: string, what: string, refuse: (error: Error) => void): Error | undefined;
+}
 
 /** This node's multicasts in one group during one life of the node. */
 export interface Outbox {
@@ -325,11 +327,7 @@ export class OwnReceipt implements Receipt {
     const promises = (this.promises ??= {});
     if (promises.delivered) return promises.delivered.promise;
     const asked = deferred<number>();
-    const refused = this.outbox.guard('the delivery', (error) => {
-      // a later request from outside the function gets a new promise
-      if (promises.delivered === asked) delete promises.delivered;
-      asked.reject(error);
-    });
+    const refused = this.outbox.guard.isOn() && this.check('delivered', 'the delivery', asked);
     if (refused) return Promise.reject(refused);
     promises.delivered = asked;
     if (this.failure) asked.reject(this.failure);
@@ -350,15 +348,20 @@ export class OwnReceipt implements Receipt {
     const promises = (this.promises ??= {});
     if (promises[name]) return promises[name].promise;
     const asked = deferred<void>();
-    const refused = this.outbox.guard(what, (error) => {
-      // a later request from outside the function gets a new promise
-      if (promises[name] === asked) delete promises[name];
-      asked.reject(error);
-    });
+    const refused = this.outbox.guard.isOn() && this.check(name, what, asked);
     if (refused) return Promise.reject(refused);
     promises[name] = asked;
     if (failure) asked.reject(failure);
     return asked.promise;
+  }
+
+  private check(name: keyof Promises, what: string, asked: Pick<Deferred, 'reject'>): Error | undefined {
+    const { outbox, promises } = this;
+    return outbox.guard.check(outbox.group, what, (error) => {
+      // a later request from outside the function gets a new promise
+      if (promises?.[name] === asked) delete promises[name];
+      asked.reject(error);
+    });
   }
 
   settleAccepted(): void {

@@ -6,6 +6,14 @@
  * an array with reused places is enough: a multicast costs two stores on its way in and one on its way out.
  */
 import { zeros } from '../../lib/lists.js';
+import { type Train, payloadsOf } from '../../lib/multicasts/train.js';
+
+/** A train, with the number of its first multicast. It stands for the payload of each of them. */
+export interface NumberedTrain extends Train {
+  readonly first: number;
+}
+
+type Place = Uint8Array | NumberedTrain | undefined;
 
 /** A multicast that waits. */
 export interface Waiting {
@@ -17,14 +25,14 @@ export interface Waiting {
 
 /** The waiting multicasts. The library's own messages have numbers too, but no place here. */
 export class WaitingRoom {
-  #payloads: (Uint8Array | undefined)[] = [];
+  #payloads: Place[] = [];
   #kinds: number[] = [];
   /** All entries have numbers from `#first` to `#last`. */
   #first = 1;
   #last = 0;
 
   /** Adds a multicast. Its number must be above all earlier ones. */
-  add(number: number, payload: Uint8Array, kind: number): void {
+  add(number: number, payload: Uint8Array | NumberedTrain, kind: number): void {
     if (number - this.#first >= this.#payloads.length) this.#grow(number);
     const place = number & (this.#payloads.length - 1);
     this.#payloads[place] = payload;
@@ -43,7 +51,8 @@ export class WaitingRoom {
     const found: Waiting[] = [];
     const mask = this.#payloads.length - 1;
     for (let number = Math.max(from, this.#first); number <= Math.min(to, this.#last); number++) {
-      const payload = this.#payloads[number & mask];
+      const place = this.#payloads[number & mask];
+      const payload = place && 'first' in place ? payloadsOf(place)[number - place.first] : place;
       if (payload) found.push({ number, payload, kind: this.#kinds[number & mask] as number });
     }
     return found;
@@ -64,11 +73,12 @@ export class WaitingRoom {
   #grow(number: number): void {
     let length = this.#payloads.length || 1;
     while (number - this.#first >= length) length *= 2;
-    const payloads = new Array<Uint8Array | undefined>(length).fill(undefined);
+    const payloads = new Array<Place>(length).fill(undefined);
     const kinds = zeros(length);
-    for (const { number: n, payload, kind } of this.between(this.#first, this.#last)) {
-      payloads[n & (length - 1)] = payload;
-      kinds[n & (length - 1)] = kind;
+    const mask = this.#payloads.length - 1;
+    for (let n = this.#first; n <= this.#last; n++) {
+      payloads[n & (length - 1)] = this.#payloads[n & mask];
+      kinds[n & (length - 1)] = this.#kinds[n & mask] as number;
     }
     this.#payloads = payloads;
     this.#kinds = kinds;

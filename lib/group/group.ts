@@ -22,7 +22,7 @@ import { QueuedMulticast } from '../multicasts/queued.js';
 import { withHead } from '../multicasts/request-head.js';
 import { admitRequest } from '../requests/serving.js';
 import { endSettling } from './settled.js';
-import type { Group, ViewState } from '../state/group.js';
+import { type Group, type ViewState, queueLengthOf } from '../state/group.js';
 import { continueGiving, giveChunk } from './transfer.js';
 import { traceQueued } from '../state/tracing.js';
 import { transmit } from './transmit.js';
@@ -84,10 +84,11 @@ export function takeMulticast(node: Node, group: Group, event: NodeEvent & { kin
   const { messageBytesMax, queueLengthMax } = node.options;
   assert(event.message === group.lastMessage + 1, 'multicasts are numbered without a gap');
   assert(event.payload.length <= messageBytesMax || isDivisible(group.settings), 'a multicast is within its limit');
-  assert(group.queue.length <= queueLengthMax, 'the queue is within its limit');
-  group.lastMessage = event.message;
-  const { message, order, ask, request } = event;
-  if (order !== 'fifo') group.lastOrdered = message;
+  const { message, order, ask, request, train } = event;
+  assert(!train || (order !== 'barrier' && !ask && !request), 'only a plain multicast leads a train');
+  assert(queueLengthOf(group) + (train?.count ?? 0) <= queueLengthMax, 'the queue is within its limit');
+  group.lastMessage = message + (train?.count ?? 0);
+  if (order !== 'fifo') group.lastOrdered = group.lastMessage;
   let { payload } = event;
   if (ask) {
     const head = { client: node.self, number: ask.number, lowest: 0, wantsReply: true, isVoid: false };
@@ -99,7 +100,7 @@ export function takeMulticast(node: Node, group: Group, event: NodeEvent & { kin
   const uniform = event.uniform || order === 'barrier';
   const carried = ask ? { client: node.self, number: ask.number } : (request ?? null);
   group.queue.push(
-    new QueuedMulticast(message, order, uniform, payload, carried, payload.length - event.payload.length),
+    new QueuedMulticast(message, order, uniform, payload, carried, payload.length - event.payload.length, train),
   );
   node.dirty.add(group);
 }

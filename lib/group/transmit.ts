@@ -8,8 +8,8 @@
  *
  * A member sends nothing while its group is wedged, so the row that it has reported to a flush stays true.
  */
-import { traceQueuedOne, traceSend } from '../state/tracing.js';
-import { type Node, trace } from '../state/node.js';
+import { traceQueuedOne, traceSent } from '../state/tracing.js';
+import type { Node } from '../state/node.js';
 import type { Rank, Seqno, WallTime } from '../ids.js';
 import { assert, must } from '../assert.js';
 import { frameOverheadBytes, largeMulticastBytes, safeDatagramBytes } from '../limits.js';
@@ -20,12 +20,11 @@ import {
   type Chunk,
   type RankCount,
   RecordKind,
-  kindOfOrder,
+  firstByteOf,
   lastOf,
   requestFlag,
   recordHeaderBytesMax,
   timeBytesMax,
-  uniformFlag,
   fragmentHeadBytesMax,
   writeFragment,
   writePairs,
@@ -37,7 +36,8 @@ import { deliverReady } from './delivery.js';
 import { isPaused, noteRowSent, writeFlags, raise, windowFlags } from './rows.js';
 import { makeVoid } from '../multicasts/request-head.js';
 import type { Group, ViewState } from '../state/group.js';
-import type { QueuedMulticast } from '../multicasts/queued.js';
+import { QueuedMulticast, followersOf } from '../multicasts/queued.js';
+import { type Train, behind, frontOf, payloadBytesOf } from '../multicasts/train.js';
 import { append } from '../multicasts/stream.js';
 import { fillWindow, hasRest, hasWindow, ownWindow, updateWindow } from './window.js';
 
@@ -202,8 +202,43 @@ function writeRecords(
     if (next.offset > 0 || end >= largeMulticastBytes) wholes.push(next);
     else node.out.all.isLent = true;
     if (next.order === 'barrier') break;
+    if (!next.train) continue;
+    // after the rest of a fragmented leader, the dependencies have to come before its train
+    const bytesLeft = next.order === 'fifo' || untold.length === 0 ? bytesMax - w.length : 0;
+    const front = frontOf(next.train, bytesLeft, countMax - 1 - count);
+    writeFront(node, group, state, w, next, front);
+    requeueRest(group, next, next.train, front);
+    count += front.count;
   }
   return count;
+}
+
+/** Writes the front of the train whose leader was just written. */
+function writeFront(
+  node: Node,
+  group: Group,
+  state: ViewState,
+  w: Writer,
+  leader: QueuedMulticast,
+  front: Train,
+): void {
+  if (front.count === 0) return;
+  w.raw(front.bytes.subarray(front.start, front.end));
+  node.out.all.payloadBytes += payloadBytesOf(front);
+  node.out.all.isLent = true;
+  group.acceptedMessage += front.count;
+  group.undelivered += front.count;
+  if (!node.options.trace) return;
+  for (const each of followersOf(leader, front)) traceSent(node, group, each, leader.traced, state.view.id);
+}
+
+/** Puts what is left of a train back to the head of the queue, with a new leader. */
+function requeueRest(group: Group, { order, uniform, traced }: QueuedMulticast, train: Train, front: Train): void {
+  if (front.count === train.count) return;
+  const rest = behind(train, front);
+  const leader = new QueuedMulticast(group.acceptedMessage + 1, order, uniform, rest.payload, null, 0, rest.train);
+  leader.traced = traced;
+  group.queue.unshift(leader);
 }
 
 function wallTime({ wall, now }: Node): WallTime {
@@ -219,7 +254,7 @@ function writeMulticast(
   end: number,
 ): void {
   const more = end < next.payload.length;
-  const first = kindOfOrder(next.order) | (next.uniform ? uniformFlag : 0) | (next.request ? requestFlag : 0);
+  const first = firstByteOf(next.order, next.uniform) | (next.request ? requestFlag : 0);
   const whole = next.offset === 0 && !more;
   // members forget a client's requests at a view that comes after the client is gone
   if (next.offset === 0 && next.request && node.addresses.get(next.request.client) === undefined)
@@ -236,10 +271,7 @@ function writeMulticast(
   group.acceptedMessage = next.message;
   group.undelivered++;
   if (next.order === 'barrier') state.barrier = 'sent';
-  if (!node.options.trace) return;
-  const v = String(state.view.id);
-  if (next.traced) trace(node, { e: 'xmit', g: group.name, id: `${node.self}:${next.message}`, v });
-  else traceSend(node, group, next, v);
+  if (node.options.trace) traceSent(node, group, next, next.traced, state.view.id);
 }
 
 /** What this member has delivered since its last causal or total multicast, that is, the new part of its past. */

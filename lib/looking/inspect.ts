@@ -8,6 +8,7 @@ import { lagOf } from '../membership/detector.js';
 import { controlMessage } from '../membership/messages.js';
 import { lackOf } from '../membership/judging.js';
 import type { LeaveCause } from '../membership/state.js';
+import { queueLengthOf } from '../state/group.js';
 import type { Node } from '../state/node.js';
 import { Malformed, Reader } from '../wire/bytes.js';
 import { Section, readHeader, readSection } from '../wire/packet.js';
@@ -31,7 +32,7 @@ export interface Gauge {
 export function gauge(node: Node): Gauge {
   let [unstable, unstableBytes, queued, reorder, reassembly] = [0, 0, 0, 0, 0];
   for (const group of node.groups.values()) {
-    queued += group.queue.length;
+    queued += queueLengthOf(group);
     reorder += group.future.length + group.early.length;
     for (const stream of group.current?.streams ?? []) {
       unstable += stream.chunks.length;

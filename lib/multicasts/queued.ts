@@ -2,6 +2,7 @@
 import type { RequestId } from '../events.js';
 import type { MessageNumber } from '../ids.js';
 import type { Order } from '../membership/state.js';
+import { type Train, payloadsOf } from './train.js';
 
 /**
  * A class and no literal: after a burst V8 would make the objects of a literal in its old generation. There each would
@@ -10,7 +11,7 @@ import type { Order } from '../membership/state.js';
 export class QueuedMulticast {
   /** Bytes already sent as fragments in this view. */
   offset = 0;
-  /** True if the trace has its `send` record. */
+  /** True if the trace has its `send` record, and those of its train. */
   traced = false;
 
   constructor(
@@ -21,5 +22,12 @@ export class QueuedMulticast {
     /** The request that it carries, if any. The payload then begins with the request's head, of `headBytes` bytes. */
     readonly request: RequestId | null,
     readonly headBytes: number,
+    /** The multicasts that follow it in the same place of the queue. */
+    readonly train?: Train,
   ) {}
+}
+
+/** The multicasts of a leader's train, or of its front, one by one. */
+export function followersOf({ message, order, uniform }: QueuedMulticast, train: Train): QueuedMulticast[] {
+  return payloadsOf(train).map((payload, i) => new QueuedMulticast(message + 1 + i, order, uniform, payload, null, 0));
 }

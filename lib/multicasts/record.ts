@@ -34,9 +34,9 @@ const kindMask = 0x07;
 /** Upper bound of a record's own header. */
 export const recordHeaderBytesMax = 1 + 5;
 
-/** Record kind of a multicast of this order. */
-export function kindOfOrder(order: Order): number {
-  return RecordKind[order];
+/** The first byte of a whole multicast's record. */
+export function firstByteOf(order: Order, uniform: boolean): number {
+  return RecordKind[order] | (uniform ? uniformFlag : 0);
 }
 
 /** Order of a multicast record's kind. */

@@ -316,6 +316,11 @@ export interface Group {
   why: string;
 }
 
+/** The number of multicasts that wait to be sent. */
+export function queueLengthOf({ queue, lastMessage }: Group): number {
+  return queue.first ? lastMessage - queue.first.message + 1 : 0;
+}
+
 /** This node as a member of the group. */
 export function selfIn(self: NodeId, group: Group): GroupMember {
   return { node: self, joined: group.joined };

@@ -1,13 +1,13 @@
 /** Trace records of when a node takes in its multicasts and when it sends them. */
 import { must } from '../assert.js';
+import type { ViewId } from '../ids.js';
 import type { Group } from './group.js';
-import type { QueuedMulticast } from '../multicasts/queued.js';
+import { type QueuedMulticast, followersOf } from '../multicasts/queued.js';
 import { type Node, trace } from './node.js';
 import { digest } from '../wire/digest.js';
 
 /** Records that a multicast is sent in view `v` or, if `v` is null, that the node has taken it in. */
-export function traceSend(node: Node, group: Group, next: QueuedMulticast, v: string | null): void {
-  if (!node.options.trace) return;
+function traceSend(node: Node, group: Group, next: QueuedMulticast, v: string | null): void {
   const { message, order, uniform, payload, request, headBytes } = next;
   trace(node, {
     e: 'send',
@@ -23,8 +23,17 @@ export function traceSend(node: Node, group: Group, next: QueuedMulticast, v: st
 
 /** Records once that the node has taken a multicast in. The view in which the last fragment goes out is recorded later. */
 export function traceQueuedOne(node: Node, group: Group, next: QueuedMulticast): void {
-  if (!next.traced) traceSend(node, group, next, null);
+  if (next.traced || !node.options.trace) return;
+  traceSend(node, group, next, null);
+  if (next.train) for (const each of followersOf(next, next.train)) traceSend(node, group, each, null);
   next.traced = true;
+}
+
+/** Records that a multicast has gone out in this view. `isTraced`: the trace has its `send` record already. */
+export function traceSent(node: Node, group: Group, sent: QueuedMulticast, isTraced: boolean, view: ViewId): void {
+  const v = String(view);
+  if (isTraced) trace(node, { e: 'xmit', g: group.name, id: `${node.self}:${sent.message}`, v });
+  else traceSend(node, group, sent, v);
 }
 
 /** Records, for each multicast that stays in the queue, that the node has taken it in. */

@@ -29,6 +29,7 @@ import {
 } from './application.js';
 import { type Caller, createCaller, nextLetter, takeAnswer, takeEnd, takeLetter } from './caller.js';
 import { type Chains, type Weighing, createChains, noteDeparture, noteState } from './chains.js';
+import { inTrains } from '../harness/trains.js';
 import type { Core } from './core.js';
 import { type GroupKeyPlan, type KeyedLife, createKeyedLife, followState, keyedBytes, stepKeys } from './group-keys.js';
 import { type Ledger, createLedger } from './toy-cipher.js';
@@ -398,7 +399,7 @@ function planTurn(world: World, process: Process): void {
 
 function takeTurn(world: World, process: Process): void {
   const batch = process.inbox.splice(0, world.options.batchMax);
-  for (const event of batch) stepInto(world, process, event);
+  for (const event of inTrains(batch)) stepInto(world, process, event);
   if (process.inbox.length === 0) process.behind = false;
   endTurn(world, process);
   planTurn(world, process);

@@ -7,7 +7,7 @@ import {
   checkRecords,
   endsMulticast,
   kindOf,
-  kindOfOrder,
+  firstByteOf,
   lastOf,
   moreFlag,
   orderOfKind,
@@ -140,7 +140,7 @@ test('a time is read back as it was written, and refused with anything beside it
 
 test('only the last piece of a multicast has a message number', (t) => {
   for (const order of ['fifo', 'causal', 'total', 'barrier'] as const) {
-    const kind = kindOfOrder(order);
+    const kind = firstByteOf(order, false);
     t.is(orderOfKind(kind), order);
     t.true(endsMulticast(kind));
     t.true(endsMulticast(kind | uniformFlag));

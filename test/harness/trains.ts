@@ -1,0 +1,34 @@
+/** Couples multicasts into trains, as the library does between a member and the core. */
+import type { NodeEvent } from '../../lib/events.js';
+import { largeMulticastBytes } from '../../lib/limits.js';
+import { firstByteOf, writeRecord } from '../../lib/multicasts/record.js';
+import { Writer } from '../../lib/wire/bytes.js';
+
+type Multicast = Extract<NodeEvent, { kind: 'multicast' }>;
+
+function isPlain(event: NodeEvent | undefined): event is Multicast {
+  return event?.kind === 'multicast' && event.order !== 'barrier' && !event.ask && !event.request;
+}
+
+function follows({ group, order, uniform, message, train }: Multicast, next: Multicast): boolean {
+  const isAlike = next.group === group && next.order === order && next.uniform === uniform;
+  return isAlike && next.message === message + (train?.count ?? 0) + 1 && next.payload.length < largeMulticastBytes;
+}
+
+/** The same events, with each multicast that can follow the one before it in that one's train. */
+export function inTrains(events: readonly NodeEvent[]): NodeEvent[] {
+  const coupled: NodeEvent[] = [];
+  let records = new Writer(0);
+  for (const event of events) {
+    const leader = coupled.at(-1);
+    if (!isPlain(event) || !isPlain(leader) || !follows(leader, event)) {
+      coupled.push(event);
+      continue;
+    }
+    if (!leader.train) records = new Writer();
+    writeRecord(records, firstByteOf(event.order, event.uniform), event.payload);
+    const train = { bytes: records.bytes, start: 0, end: records.length, count: event.message - leader.message };
+    coupled[coupled.length - 1] = { ...leader, train };
+  }
+  return coupled;
+}
