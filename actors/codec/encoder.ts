@@ -9,6 +9,7 @@
  * then written after those of the outer value so far.
  */
 import { depthMax, itemsMax } from '../../lib/limits.js';
+import { varintBytes } from '../../lib/wire/bytes.js';
 import { copyMessage } from './pool.js';
 import { homePrototype } from './realms.js';
 import { unsendable } from './unsendable.js';
@@ -146,12 +147,6 @@ function shortened(epoch: number): number {
 function writeVarint(value: number): void {
   for (; value >= 0x80; value = Math.floor(value / 0x80)) scratch[at++] = (value % 0x80) | 0x80;
   scratch[at++] = value;
-}
-
-function varintBytes(value: number): number {
-  let bytes = 1;
-  for (; value >= 0x80; value = Math.floor(value / 0x80)) bytes++;
-  return bytes;
 }
 
 function grow(bytes: number): void {

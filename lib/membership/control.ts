@@ -305,7 +305,7 @@ export interface Membership {
   /** The addresses of excluded nodes. The set forgets the oldest first. */
   readonly excludedFrom: Set<string>;
   /** The nodes outside the domain that each node of the domain hears. */
-  readonly strangers: Map<NodeId, ReadonlySet<Incarnation>>;
+  readonly strangers: Map<NodeId, readonly Incarnation[]>;
   readonly requests: Map<NodeId, DecreeRequest>;
   readonly wanted: Map<string, Want>;
   /**

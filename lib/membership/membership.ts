@@ -29,7 +29,6 @@ import { isInward, isRestart } from './messages.js';
 import type { ControlMessage, ControlMessageOf, InwardMessage, OutwardMessage } from './messages.js';
 import { onAccept, onAccepted, onPrepare, onPromise, onRejected, propose } from './proposing.js';
 import { request, onGroupRefusal, takeRequest } from './requesting.js';
-import { onlyStrangers } from './strength.js';
 import { seek } from './seeking.js';
 import { nodeByIncarnation, isLarge } from './state.js';
 import { isGone, noteReach, probeDue } from './tether.js';
@@ -44,7 +43,7 @@ export { noteDeath } from './deaths.js';
 export { force } from './forcing.js';
 export { noteSight } from './founding.js';
 export { isQuorate, lackOf, missedBy } from './judging.js';
-export { controlMessage, isLasting } from './messages.js';
+export { controlMessage, isLasting, isWelcome } from './messages.js';
 export type { ControlMessage } from './messages.js';
 export { noteArriving, noteStreaming, tetherBroke } from './tether.js';
 export { endView, joinGroup, leaveDomain, leaveGroup, prepareToLeave } from './requesting.js';
@@ -170,9 +169,7 @@ function onHeartbeat(m: Membership, from: Sender, message: ControlMessageOf<'hea
   if (node !== undefined) {
     peerOf(m, node, now).lag = message.lag;
     if (node === m.state.nodes[0] && isLarge(m.state) && message.suspected.length === 0) beatAlong(m, now);
-    const strangers = onlyStrangers(message.strangers);
-    if (strangers.length === 0) m.strangers.delete(node.id);
-    else m.strangers.set(node.id, new Set(strangers));
+    m.strangers.set(node.id, message.strangers);
   }
   return node !== undefined && takeReport(m, node, message.suspected, now);
 }

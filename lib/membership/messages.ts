@@ -6,7 +6,8 @@
  */
 import { incarnationOf, nameOf, nodeId } from '../ids.js';
 import type { DecreeNumber, DomainId, GroupId, Incarnation, NodeId, ViewId } from '../ids.js';
-import { Malformed, Writer } from '../wire/bytes.js';
+import { Malformed, Writer, varintBytes } from '../wire/bytes.js';
+import { utf8Length } from '../wire/utf8.js';
 import type { Reader } from '../wire/bytes.js';
 import { blob, bool, list, nullable, oneOf, recurring, struct, text, uint, union } from '../wire/schema.js';
 import type { Codec, Of } from '../wire/schema.js';
@@ -104,7 +105,8 @@ const change: Codec<Change> = union({
   'group-barrier': struct({ group: groupName, node: id, view: uint<ViewId>() }),
 });
 
-const decree: Codec<Decree> = struct({ number, changes: list(change, changesPerDecreeMax) });
+/** A decree comes three times: in its ballot, as decided, and with the next ballot. */
+const decree: Codec<Decree> = recurring(struct({ number, changes: list(change, changesPerDecreeMax) }), 2);
 
 const node = struct({ name, incarnation, address, weight, process, metadata, publicKey, version, joined: number });
 /** A group. It names each member by the age rank of its node: groups are many, and names are long. */
@@ -343,6 +345,13 @@ export function isLasting(r: Reader): boolean {
   return (r.bytes[r.at] ?? 0xff) < Object.keys(lasting).length;
 }
 
+const welcomeTag = Object.keys(lasting).length;
+
+/** True if the message that comes next is a welcome. */
+export function isWelcome(r: Reader): boolean {
+  return r.left > 0 && r.bytes[r.at] === welcomeTag;
+}
+
 const scratch = new Writer();
 
 /** The size of a message on the wire. */
@@ -361,9 +370,26 @@ export function decreeBytes(value: Decree): number {
 
 /** The size of a change on the wire. */
 export function changeBytes(value: Change): number {
+  if (value.kind === 'group-join') return joinBytes(value);
   scratch.clear();
   change.write(scratch, value);
   return scratch.length;
+}
+
+/** The bytes of each recent node's request to join a group, without the group's name. */
+const joinsWithoutName = new Map<NodeId, { readonly settings: GroupSettings; readonly bytes: number }>();
+
+/** Thousands of joins may wait, and are measured for each decree. They differ only in the group's name. */
+function joinBytes(value: Change & { kind: 'group-join' }): number {
+  let known = joinsWithoutName.get(value.node);
+  if (known?.settings !== value.settings) {
+    scratch.clear();
+    change.write(scratch, { ...value, group: '' });
+    if (joinsWithoutName.size === recurringMax) joinsWithoutName.clear();
+    joinsWithoutName.set(value.node, (known = { settings: value.settings, bytes: scratch.length - 1 }));
+  }
+  const length = utf8Length(value.group);
+  return known.bytes + varintBytes(length) + length;
 }
 
 function atLeastOne<T extends number>(integer: Codec<T>): Codec<T> {

@@ -14,6 +14,7 @@ import type { Membership, Offer } from './control.js';
 import { nodesMax } from '../limits.js';
 import { nodeByIncarnation, nodeOf } from './state.js';
 import type { Decree, DomainState } from './state.js';
+import { onlyStrangers } from './strength.js';
 
 /** The nodes of a domain that this node, which is outside, hears. */
 export function membersHeard(m: Membership, domain: DomainId, now: Millis): readonly Incarnation[] {
@@ -64,7 +65,7 @@ export function isHeardByAll(m: Membership, state: DomainState, offer: Offer, no
   return state.nodes.every(({ id, incarnation }) => {
     if (m.suspects.has(id)) return true;
     if (!offer.hears.has(incarnation)) return false;
-    if (id !== m.id) return m.strangers.get(id)?.has(offer.incarnation) ?? false;
+    if (id !== m.id) return onlyStrangers(m.strangers.get(id) ?? []).includes(offer.incarnation);
     return now - (m.peers.get(offer.incarnation)?.heardToAllAt ?? -Infinity) <= m.options.timeout;
   });
 }

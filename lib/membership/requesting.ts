@@ -16,7 +16,7 @@ import { isHeavy } from './quorum.js';
 import { membershipIn, nodeByIncarnation } from './state.js';
 import type { Change, DomainState, GroupSettings, NodeInfo } from './state.js';
 import { reasonOf } from './authorizing.js';
-import { encodeUtf8 } from '../wire/utf8.js';
+import { utf8Length } from '../wire/utf8.js';
 import { fitting, hasWishes, reviewGroup, wishesOf } from './wishes.js';
 
 /**
@@ -31,7 +31,7 @@ export function joinGroup(
   out: Outputs,
   after: DecreeNumber = 0,
 ): void {
-  if (encodeUtf8(group).length > groupNameBytesMax || encodeUtf8(settings.codec).length > groupNameBytesMax) {
+  if (utf8Length(group) > groupNameBytesMax || utf8Length(settings.codec) > groupNameBytesMax) {
     out.push({
       kind: 'group-refused',
       group,

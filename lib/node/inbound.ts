@@ -12,7 +12,7 @@ import { linkTo } from '../letters/sending.js';
 import { receiveLetter } from './letters.js';
 import { receiveEcho, roundTripTo } from '../links/distances.js';
 import { nextLinkMessage, setRoundTrip, takeLinkAck } from '../links/link.js';
-import { controlMessage, heard, isLasting, receive as receiveControl } from '../membership/membership.js';
+import { controlMessage, heard, isLasting, isWelcome, receive as receiveControl } from '../membership/membership.js';
 import { speaks } from '../membership/protocol.js';
 import type { Node } from '../state/node.js';
 import { show } from '../looking/showing.js';
@@ -74,6 +74,8 @@ function receiveSection(node: Node, header: PacketHeader, from: string, kind: nu
   }
   if (kind === Section.question) return show(node, header, from, r);
   if (kind === Section.control) {
+    // one welcome goes to all for several joiners, and holds the whole state
+    if (header.destination === 0 && node.membership.phase.kind !== 'joining' && isWelcome(r)) return;
     const message = controlMessage.read(r);
     r.mustEnd();
     const sender = { incarnation: header.source, address: from };

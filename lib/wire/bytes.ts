@@ -22,6 +22,13 @@ export type Allocate = (bytes: number) => Uint8Array;
 /** Gives memory as the language does, filled with zeros. */
 export const cleared: Allocate = (bytes) => new Uint8Array(bytes);
 
+/** The bytes that {@link Writer.varint} takes for a number. */
+export function varintBytes(value: number): number {
+  let bytes = 1;
+  for (; value >= 0x80; value = Math.floor(value / 0x80)) bytes++;
+  return bytes;
+}
+
 /** Appends to a buffer of its own, which grows by doubling. */
 export class Writer {
   bytes: Uint8Array;
@@ -97,6 +104,13 @@ export class Reader {
   }
 
   varint(): number {
+    const first = this.at < this.end ? (this.bytes[this.at] as number) : 0x80;
+    if (first >= 0x80) return this.#longVarint();
+    this.at++;
+    return first;
+  }
+
+  #longVarint(): number {
     let value = 0;
     let scale = 1;
     for (let i = 0; i < 8; i++) {

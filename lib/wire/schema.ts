@@ -5,7 +5,7 @@
  * Whatever a codec reads is within its stated bounds. Anything else is {@link Malformed}.
  */
 import { type Reader, type Writer, Malformed } from './bytes.js';
-import { decodeUtf8, encodeUtf8 } from './utf8.js';
+import { decodeUtf8, encodeUtf8, isAscii, shortAscii } from './utf8.js';
 
 /** Writes and reads one kind of value. */
 export interface Codec<T> {
@@ -45,7 +45,7 @@ export function blob(max: number): Codec<Uint8Array> {
       w.varint(value.length);
       w.raw(value);
     },
-    read: (r) => readBytes(r, max).slice(),
+    read: (r) => r.bytes.slice(passOverBytes(r, max), r.at),
   };
 }
 
@@ -56,25 +56,26 @@ export function text<T extends string = string>(max: number): Codec<T> {
   let last = '';
   return {
     write: (w, value) => {
-      if (notAscii.test(value)) return bytes.write(w, encodeUtf8(value));
+      if (!isAscii(value)) return bytes.write(w, encodeUtf8(value));
       w.varint(value.length);
       w.reserve(value.length);
       for (let i = 0; i < value.length; i++) w.bytes[w.length++] = value.charCodeAt(i);
     },
     read: (r) => {
       if (passOverText(r, last)) return last as T;
-      last = decodeUtf8(readBytes(r, max));
+      const start = passOverBytes(r, max);
+      last = shortAscii(r.bytes, start, r.at) ?? decodeUtf8(r.bytes.subarray(start, r.at));
       return last as T;
     },
   };
 }
 
-const notAscii = /[^\0-\x7f]/;
-
-function readBytes(r: Reader, max: number): Uint8Array {
+/** Skips bytes with their length. Returns where the bytes begin. */
+function passOverBytes(r: Reader, max: number): number {
   const length = r.varint();
   if (length > max) throw new Malformed(`${length} bytes, above ${max}`);
-  return r.raw(length);
+  r.skip(length);
+  return r.at - length;
 }
 
 /**
@@ -82,26 +83,38 @@ function readBytes(r: Reader, max: number): Uint8Array {
  * values. So it neither parses nor encodes them again, and all who keep such a value share one.
  */
 export function recurring<T>(item: Codec<T>, most: number): Codec<T> {
-  const recent: { readonly value: T; readonly bytes: Uint8Array }[] = [];
-  // apart, since a value that was written need not be one that a reader accepts
-  const written: typeof recent = [];
-  let count = 0;
-  let writes = 0;
+  // the latest first; apart, since a value that was written need not be one that a reader accepts
+  const read: Spelled<T>[] = [];
+  const written: Spelled<T>[] = [];
+  const remember = (among: Spelled<T>[], value: T, bytes: Uint8Array): void => {
+    if (among.unshift({ value, bytes: new Uint8Array(bytes) }) > most) among.pop();
+  };
   return {
     write: (w, value) => {
-      for (const known of written) if (known.value === value) return w.raw(known.bytes);
+      for (let i = 0; i < written.length; i++) {
+        const known = written[i] as Spelled<T>;
+        if (known.value === value) return w.raw(known.bytes);
+      }
       const from = w.length;
       item.write(w, value);
-      written[writes++ % most] = { value, bytes: new Uint8Array(w.bytes.subarray(from, w.length)) };
+      remember(written, value, w.bytes.subarray(from, w.length));
     },
     read: (r) => {
-      for (const { value, bytes } of recent) if (passOver(r, bytes)) return value;
+      for (let i = 0; i < read.length; i++) {
+        const known = read[i] as Spelled<T>;
+        if (passOver(r, known.bytes)) return known.value;
+      }
       const from = r.at;
       const value = item.read(r);
-      recent[count++ % most] = { value, bytes: new Uint8Array(r.bytes.subarray(from, r.at)) };
+      remember(read, value, r.bytes.subarray(from, r.at));
       return value;
     },
   };
+}
+
+interface Spelled<T> {
+  readonly value: T;
+  readonly bytes: Uint8Array;
 }
 
 /** Skips a short ASCII text if it comes next. False if anything else comes. */
@@ -118,9 +131,11 @@ function passOverText(r: Reader, known: string): boolean {
 
 /** Skips these bytes if they come next. False if others come. */
 function passOver(r: Reader, bytes: Uint8Array): boolean {
-  if (bytes.length > r.left) return false;
-  for (let i = bytes.length - 1; i >= 0; i--) if (r.bytes[r.at + i] !== bytes[i]) return false;
-  r.skip(bytes.length);
+  const { bytes: all, at, end } = r;
+  const { length } = bytes;
+  if (length > end - at) return false;
+  for (let i = length - 1; i >= 0; i--) if (all[at + i] !== bytes[i]) return false;
+  r.at += length;
   return true;
 }
 
@@ -171,14 +186,16 @@ export type Struct<F> = { readonly [K in keyof F]: Of<F[K]> };
 
 /** An object with just these fields, in this order. */
 export function struct<const F extends CodecTable>(fields: F): Codec<Struct<F>> {
-  const entries = Object.entries<Codec<unknown>>(fields).map(([name, codec]) => ({ name, codec }));
+  const names = Object.keys(fields);
+  const codecs = Object.values<Codec<unknown>>(fields);
   return {
     write: (w, value) => {
-      for (const { name, codec } of entries) codec.write(w, (value as Record<string, unknown>)[name]);
+      for (let i = 0; i < names.length; i++)
+        (codecs[i] as Codec<unknown>).write(w, (value as Record<string, unknown>)[names[i] as string]);
     },
     read: (r) => {
       const value: Record<string, unknown> = {};
-      for (const { name, codec } of entries) value[name] = codec.read(r);
+      for (let i = 0; i < names.length; i++) value[names[i] as string] = (codecs[i] as Codec<unknown>).read(r);
       return value as Struct<F>;
     },
   };

@@ -19,15 +19,33 @@ export function encodeUtf8(text: string): Uint8Array {
   return Uint8Array.from(out);
 }
 
+const notAscii = /[^\0-\x7f]/;
+
+/** True if each letter of a text is one byte. */
+export function isAscii(text: string): boolean {
+  return !notAscii.test(text);
+}
+
+/** The number of bytes that {@link encodeUtf8} gives. */
+export function utf8Length(text: string): number {
+  return isAscii(text) ? text.length : encodeUtf8(text).length;
+}
+
 /** A call may have this many arguments in any engine. */
 const shortMax = 1024;
-const isAscii = (byte: number): boolean => byte < 0x80;
+
+/** The text from `start` to `end`, if it is short and ASCII. It is made in one piece, and so keeps no parts in memory. */
+export function shortAscii(bytes: Uint8Array, start: number, end: number): string | undefined {
+  if (end - start > shortMax) return undefined;
+  const codes = new Array<number>(end - start);
+  for (let i = start; i < end; i++) if ((codes[i - start] = bytes[i] as number) >= 0x80) return undefined;
+  return String.fromCharCode.apply(null, codes);
+}
 
 /** Decodes bytes that must be UTF-8 in its shortest form. */
 export function decodeUtf8(bytes: Uint8Array): string {
-  // in one piece: a text that is put together letter by letter keeps all its pieces
-  if (bytes.length <= shortMax && bytes.every(isAscii))
-    return Reflect.apply(String.fromCharCode, null, bytes) as string;
+  const short = shortAscii(bytes, 0, bytes.length);
+  if (short !== undefined) return short;
   let text = '';
   for (let i = 0; i < bytes.length;) {
     const first = bytes[i++] as number;

@@ -3,7 +3,7 @@
  */
 import test from 'ava';
 import type { DomainId, NodeId } from '../../lib/ids.js';
-import { controlMessage } from '../../lib/membership/messages.js';
+import { changeBytes, controlMessage, isWelcome, messageBytes } from '../../lib/membership/messages.js';
 import type { ControlMessage } from '../../lib/membership/messages.js';
 import type { Change, Decree, DomainState } from '../../lib/membership/state.js';
 import { Malformed, Reader, Writer } from '../../lib/wire/bytes.js';
@@ -207,4 +207,23 @@ test('the reader refuses impossible states', (t) => {
   t.throws(() => read(write({ kind: 'welcome', state: twice, decrees: [] })), { instanceOf: Malformed });
   const nobody = { ...state, nodes: [], groups: new Map() };
   t.throws(() => read(write({ kind: 'welcome', state: nobody, decrees: [] })), { instanceOf: Malformed });
+});
+
+test('the size of a change is what it adds to a message', (t) => {
+  const sizeWith = (list: readonly Change[]) => messageBytes({ kind: 'request', domain, at: 1, changes: list });
+  const other = { ...settings, codec: 'a codec with a longer name' };
+  const joins = ['', 'g', 'grün', 'x'.repeat(127), 'x'.repeat(128), '€'.repeat(80)].flatMap((group) =>
+    [a, b].flatMap((node) =>
+      [settings, other].map((each): Change => ({ kind: 'group-join', group, node, settings: each })),
+    ),
+  );
+  for (const change of [...changes, ...joins]) t.is(changeBytes(change), sizeWith([change]) - sizeWith([]));
+});
+
+test('a welcome is known by its first byte', (t) => {
+  for (const message of samples) {
+    const w = new Writer();
+    controlMessage.write(w, message);
+    t.is(isWelcome(new Reader(w.take())), message.kind === 'welcome', message.kind);
+  }
 });
