@@ -192,7 +192,7 @@ export function takeReport(m: Membership, reporter: NodeInfo, suspected: readonl
   }
   m.reports.set(reporter.id, report);
   signalsOf(m, reporter).reportedAt = now;
-  for (const node of news) if (node.id !== m.id && !m.suspects.has(node.id)) lookAt(m, node, now);
+  for (const node of news) if (node.id !== m.id && !m.suspects.has(node.id)) lookAt(m, m.state, node, now);
   return news.length > 0;
 }
 
@@ -205,12 +205,12 @@ function isPremature(m: Membership, reporter: NodeInfo, suspected: NodeInfo, now
 /**
  * True if this node may propose: it suspects every older node, and so do most of the nodes that it hears. If they do
  * not, the fault may lie between this node and the older one alone. Then the older node gets the time to notice the
- * fault and to exclude this one.
+ * fault and to exclude this one. A death that the system has confirmed needs no other witness.
  */
 export function mayPropose(m: Membership, state: DomainState, now: Millis): boolean {
   if (state.nodes.find((node) => node.id === m.id || isFit(m, state, node))?.id !== m.id) return false;
   return state.nodes.slice(0, ageRank(state, m.id)).every((older) => {
-    if (isDeaf(m, state, older)) return true;
+    if (m.confirmed.has(older.id) || isDeaf(m, state, older)) return true;
     const heard = heardBy(m, state, older.id);
     if (2 * (reportersOf(m, heard, older.id) + 1) > heard.length) return true;
     return now - silentSince(signalsOf(m, older)) >= 6 * m.options.timeout;

@@ -98,13 +98,18 @@ export function noteStreaming(m: Membership, address: string, now: Millis): void
   if (m.detector.farthest > 0) for (const peer of peersAt(m, address)) peer.streamedAt = now;
 }
 
-/** Another node suspects the given one, so this node probes it once. */
-export function lookAt(m: Membership, node: NodeInfo, now: Millis): void {
+/**
+ * Another node suspects the given one, so this node probes it once. In a large domain it first waits for a heartbeat,
+ * unless its opinion is needed. Each node that finds the crash tells all others, which would hold up the exclusion.
+ */
+export function lookAt(m: Membership, state: DomainState, node: NodeInfo, now: Millis): void {
   const peer = peerOf(m, node, now);
   if (peer.probes > 0 || peer.goneAt !== null) return;
+  const isTakeover = ageRank(state, node.id) < heads && state.rules.quorum === 'majority';
+  const isNeeded = state.nodes.length <= meshMax || ageRank(state, m.id) < heads || isTakeover;
   peer.probes = 1;
-  peer.probeAt = now;
-  wake(m, now);
+  peer.probeAt = isNeeded ? now : now + m.options.heartbeat;
+  wake(m, peer.probeAt);
 }
 
 /** Makes the probes that are due. */

@@ -67,7 +67,7 @@ test('a domain excludes any crashed node within milliseconds', (t) => {
   }
 });
 
-test('neighbours notice a crash in a large domain, and their report makes all others probe', (t) => {
+test('neighbours notice a crash in a large domain, and their report leads to its exclusion at once', (t) => {
   for (const victim of ['a', 'i', 'r']) {
     const { w, tethers, breakTethers } = tethered(20);
     t.true([...tethers.values()].every((to) => to.length === 3));
@@ -75,6 +75,41 @@ test('neighbours notice a crash in a large domain, and their report makes all ot
     breakTethers(victim);
     t.true(w.until('nineteen', () => w.settled(), 3000) < 20, victim);
   }
+});
+
+/** Kills a node of twenty, whose system confirms the death or not. Returns the time until it is out, and who probed it. */
+function killedAmongMany(victim: string, quorum: 'majority' | 'verified-deaths', isConfirmed: boolean) {
+  const { w, probes, breakTethers } = tethered(20, whatIsThere, { quorum, process: 'p' });
+  w.run(25_000);
+  probes.length = 0;
+  const { watch } = w;
+  w.watch = (process, output) => {
+    watch(process, output);
+    if (output.kind === 'confirm' && isConfirmed && nameOf(output.who) === victim)
+      w.at(w.now + 0.1, () => w.step(process, (out) => noteDeath(process.membership, output.who, w.now, out)));
+  };
+  w.crash(victim);
+  breakTethers(victim);
+  const millis = w.until('nineteen', () => w.settled(), 3000);
+  return { millis, probers: new Set(probes.filter((probe) => probe.endsWith(`at-${victim}`))).size };
+}
+
+test('in a large domain only neighbours and the two oldest probe a crashed node', (t) => {
+  const { millis, probers } = killedAmongMany('k', 'majority', false);
+  t.true(millis < 20, `${millis}`);
+  t.is(probers, 6 + 2);
+});
+
+test('the confirmed death of the oldest node needs no reports of a majority', (t) => {
+  const { millis, probers } = killedAmongMany('a', 'verified-deaths', true);
+  t.true(millis < 20, `${millis}`);
+  t.is(probers, 6);
+});
+
+test('if the system does not confirm the death of the oldest, all others probe it after a heartbeat', (t) => {
+  const { millis, probers } = killedAmongMany('a', 'verified-deaths', false);
+  t.true(millis >= 100 && millis < 150, `${millis}`);
+  t.is(probers, 19);
 });
 
 test('a tether that breaks while both ends live changes nothing', (t) => {

@@ -1076,7 +1076,7 @@ const detection: readonly Mutant[] = [
     rule: 'E2',
     why: 'In a large domain most have no tether to the dead, and wait for the timeout.',
     file: 'membership/judging.js',
-    find: `            lookAt(m, node, now);`,
+    find: `            lookAt(m, m.state, node, now);`,
     replace: `            hit();`,
     foundBy: 'membership/tether',
   },
