@@ -23,6 +23,7 @@ import type { GroupRef } from './types/group-ref.js';
 import type { MulticastOptions, Receipt } from './types/multicasts.js';
 import type { ReadContext, ReadOptions } from './types/reading.js';
 import { coreOf } from '../lib/state/node.js';
+import { grown } from '../lib/lists.js';
 
 /**
  * Sends a message to the whole group, including the member on this node. If the ref comes from {@link groupRef}, the
@@ -130,7 +131,7 @@ export function read<State, Result>(
       run,
       reject,
     };
-    member.waiters.push(waiter);
+    member.waiters = grown(member.waiters, waiter);
     if (!member.draining) answerReads(member);
   });
 }
@@ -226,7 +227,7 @@ export function explain(ref: GroupRef<never>): Explanation {
     group: member.group,
     status: stream.status,
     why: stream.why,
-    since: stream.since,
+    since: new Date(stream.since),
     view: stream.view?.id ?? null,
     queued,
     unstable,

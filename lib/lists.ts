@@ -23,3 +23,29 @@ export const none: readonly never[] = Object.freeze([]);
 export function trimmed<T>(items: readonly T[]): readonly T[] {
   return items.length === 0 ? none : items.slice();
 }
+
+/** The list with one more item, for a list that is {@link none} nearly always. Any other list grows in place. */
+export function grown<T>(items: readonly T[], item: T): readonly T[] {
+  if (items.length === 0) return [item];
+  (items as T[]).push(item);
+  return items;
+}
+
+/** Longer lists are few, and are not shared. */
+const sharedLengthMax = 16;
+
+/**
+ * Makes a function that gives back a list to keep for long: the last one of that length, if that is equal. Thousands of
+ * groups that change together then share their lists. Nobody may change such a list.
+ */
+export function sharingLists<T>(isSame: (a: T, b: T) => boolean = Object.is): (items: readonly T[]) => readonly T[] {
+  const byLength = new Array<readonly T[] | undefined>(sharedLengthMax + 1).fill(undefined);
+  return (items) => {
+    const { length } = items;
+    if (length === 0 || length > sharedLengthMax) return trimmed(items);
+    const last = byLength[length];
+    let same = 0;
+    while (last && same < length && isSame(last[same] as T, items[same] as T)) same++;
+    return last && same === length ? last : (byLength[length] = items.slice());
+  };
+}

@@ -17,6 +17,7 @@ import { createReader, decode, type Reader } from './decoder.js';
 import { encode, type FindStructure } from './encoder.js';
 import { NotDecodable } from '../types/errors.js';
 import { isWellFormed, noRefs } from './wire-format.js';
+import { grown } from '../../lib/lists.js';
 
 /**
  * Number of times that keys are sent before they are proposed. Proposed again whenever the number has doubled, as a
@@ -50,8 +51,8 @@ export interface StructureTable {
   /** True if the table begins with the next view. */
   founding: boolean;
   reader: Reader;
-  /** Returns the number of the structure with these keys, or -1. Counts unknown keys. */
-  readonly find: FindStructure;
+  /** See {@link finderOf}. */
+  find: FindStructure | undefined;
   /** All known lists of keys, by their number of keys and by the last key; the first key is often `type`. */
   shapes: Map<string, Shape[]>[];
   /** The structures that were found last: {@link recentWays} for each number of keys. */
@@ -62,39 +63,44 @@ export interface StructureTable {
   rest: number;
   nextRest: number;
   /** Keys to propose. */
-  wanted: (readonly string[])[];
-}
-
-/** An empty table that is not in use. */
-export function createTable(): StructureTable {
-  const table: StructureTable = {
-    find: (keys) => structureOf(table, keys),
-    ...nothing(),
-  };
-  return table;
+  wanted: readonly (readonly string[])[];
 }
 
 /** The reader of all tables that have no structure yet. */
 const noStructures = createReader([]);
+/** All tables share this empty list until they have something to put into one. */
+const unused: never[] = [];
 
-function nothing(): Omit<StructureTable, 'find'> {
+/** An empty table that is not in use. */
+export function createTable(): StructureTable {
   return {
     epoch: 0,
     founding: false,
     reader: noStructures,
-    shapes: [],
-    recent: [],
+    find: undefined,
+    shapes: unused,
+    recent: unused,
     characters: 0,
     candidates: 0,
     rest: 0,
     nextRest: restMin,
-    wanted: [],
+    wanted: unused,
   };
 }
 
 /** Forgets everything. */
 export function clearTable(table: StructureTable): void {
-  Object.assign(table, nothing());
+  Object.assign(table, createTable());
+}
+
+/** The function that returns the number of the structure with some keys, or -1. It counts unknown keys. */
+export function finderOf(table: StructureTable): FindStructure {
+  return table.find ?? makeFinder(table);
+}
+
+/** A function of its own, because a closure in {@link finderOf} would take memory at each call. */
+function makeFinder(table: StructureTable): FindStructure {
+  return (table.find = (keys) => structureOf(table, keys));
 }
 
 function structureOf(table: StructureTable, keys: readonly string[]): number {
@@ -129,7 +135,7 @@ function count(table: StructureTable, shape: Shape): void {
   shape.count += 1;
   const { count, keys } = shape;
   if (count < countMin || (count & (count - 1)) !== 0) return;
-  if (hasRoom(table, keys) && isStructure(keys)) table.wanted.push(keys);
+  if (hasRoom(table, keys) && isStructure(keys)) table.wanted = grown(table.wanted, keys);
 }
 
 function note(table: StructureTable, keys: readonly string[]): void {
@@ -150,6 +156,7 @@ function note(table: StructureTable, keys: readonly string[]): void {
 
 function add(table: StructureTable, shape: Shape): void {
   const { keys } = shape;
+  if (table.shapes === unused) [table.shapes, table.recent] = [[], []];
   const alike = (table.shapes[keys.length] ??= new Map<string, Shape[]>());
   const last = keys[keys.length - 1] as string;
   const others = alike.get(last);
@@ -158,8 +165,7 @@ function add(table: StructureTable, shape: Shape): void {
 }
 
 function forgetCandidates(table: StructureTable): void {
-  table.shapes = [];
-  table.recent.fill(undefined);
+  table.shapes = table.recent = unused;
   table.candidates = 0;
   table.reader.structures.forEach((keys, id) => add(table, { keys, id, count: 0 }));
 }
@@ -180,7 +186,7 @@ function hasRoom(table: StructureTable, keys: readonly string[]): boolean {
 /** Returns the keys to propose since the last call. */
 export function takeWanted(table: StructureTable): readonly (readonly string[])[] {
   const { wanted } = table;
-  if (wanted.length > 0) table.wanted = [];
+  if (wanted.length > 0) table.wanted = unused;
   return wanted;
 }
 

@@ -16,7 +16,7 @@ import { decode, decodeRecord } from './decoder.js';
 import { encode, encodeWith as encodeRecords } from './encoder.js';
 import { NotDecodable } from '../types/errors.js';
 import { withFirst, withoutFirst } from './pool.js';
-import type { StructureTable } from './structures.js';
+import { finderOf, type StructureTable } from './structures.js';
 import { Marker, noRefs, type RefCodec } from './wire-format.js';
 
 /** The codec's name in the group's settings, on which members must agree. */
@@ -51,7 +51,7 @@ export function decodeValue(bytes: Uint8Array, refs: RefCodec = noRefs): unknown
  */
 export function encodeWith(table: StructureTable, value: unknown, refs: RefCodec): Uint8Array {
   if (isBytes(value)) return withFirst(Marker.raw, value);
-  return encodeRecords(value, refs, table.find, table.epoch);
+  return encodeRecords(value, refs, finderOf(table), table.epoch);
 }
 
 /** Like {@link decodeValue}, also for the results of {@link encodeWith}. Throws {@link NotDecodable}. */

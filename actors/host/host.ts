@@ -230,7 +230,7 @@ export interface Custody {
 
 /** The settings for comparing digests of the replicas' states: see member/comparing/digests.ts. */
 export interface Digests {
-  /** The number of positions between two comparisons; 0 for no comparisons. */
+  /** The number of positions between two comparisons. */
   readonly every: number;
   readonly digest: ((state: unknown) => string) | undefined;
   /** True if the log already says that the state is too large. */
@@ -273,7 +273,8 @@ export interface Member {
   readonly settings: GroupSettings;
   readonly order: Order;
   readonly codec: Codec;
-  readonly digests: Digests;
+  /** Undefined if the replicas are not compared. */
+  readonly digests: Digests | undefined;
   /** True if the member keeps the state on disk: see member/durable/. */
   readonly isDurable: boolean;
   readonly snapshotEvery: number | undefined;
@@ -290,12 +291,12 @@ export interface Member {
   readonly whileWedged: 'refuse' | 'queue';
   readonly actor: NactActor;
   readonly ref: NactRef;
-  /** All parents of the actor in nact's tree when it was spawned. */
+  /** All actors above this one in nact's tree when it was spawned. */
   readonly ancestors: readonly NactParent[];
   readonly log: ActorLogger;
   readonly stream: GroupStream;
   /** Recent rejoins: their number, the time of the last one, and the timer for the next one. */
-  readonly rejoins: { count: number; last: number; timer: Timer | undefined };
+  rejoins: { count: number; last: number; timer: Timer | undefined } | undefined;
   /** The error of the member's function. Set while the parent of the actor decides what to do about it. */
   blame: string | undefined;
   /**
@@ -328,8 +329,9 @@ export interface Member {
   returnedNothing: number;
   /** The number of dropped messages: those that the full queue refused, and those that could not be decoded. */
   dropped: number;
-  waiters: Waiter[];
-  readonly admission: Admission;
+  waiters: readonly Waiter[];
+  /** Set with the first request from outside the group. */
+  admission: Admission | undefined;
   /** Flushes that have not ended, by token. */
   readonly flushes: LazyMap<number, Deferred>;
   /** Transfers of the state to new members, by `view/joiner`; undefined for one that ended before it began. */

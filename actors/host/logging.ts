@@ -4,6 +4,7 @@
 import { inspect } from 'node:util';
 import type { Logger as ActorLogger } from 'nact';
 import winston, { type Logger } from 'winston';
+import type { NactRef } from './nact-internals.js';
 
 /** Creates a logger that writes warnings and errors to standard error, one line each. */
 export function consoleLogger(): Logger {
@@ -78,9 +79,9 @@ function line(info: winston.Logform.TransformableInfo): string {
   return `${String(timestamp)} ${level} ${String(message)}${rest}`;
 }
 
-/** Creates a nact logger that writes to a winston logger. `fields` returns the fields of each line. */
-export function actorLogger(logger: Logger, fields: () => object): ActorLogger {
-  const lazy: object = { [source]: { logger, fields, made: undefined } } satisfies LazyLogger;
+/** Creates a nact logger that writes to a winston logger. `fieldsOf` returns the fields of each line. */
+export function actorLogger(logger: Logger, fieldsOf: (ref: NactRef) => object, ref: NactRef): ActorLogger {
+  const lazy: object = { [source]: { logger, fieldsOf, ref, made: undefined } } satisfies LazyLogger;
   return Object.defineProperties(lazy, lazyFunctions) as ActorLogger;
 }
 
@@ -88,7 +89,12 @@ const source = Symbol('source');
 
 /** A logger that makes its functions when one is first used. They take a kilobyte, and most actors never log. */
 interface LazyLogger {
-  readonly [source]: { readonly logger: Logger; readonly fields: () => object; made: ActorLogger | undefined };
+  readonly [source]: {
+    readonly logger: Logger;
+    readonly fieldsOf: (ref: NactRef) => object;
+    readonly ref: NactRef;
+    made: ActorLogger | undefined;
+  };
 }
 
 /** Own properties of each logger, so that users may copy or replace them. */
@@ -96,7 +102,7 @@ const lazyFunctions: PropertyDescriptorMap = Object.fromEntries(
   ['trace', 'debug', 'info', 'warn', 'error', 'critical', 'event', 'exception', 'metric'].map((name) => {
     function get(this: LazyLogger): unknown {
       const own = this[source];
-      return Reflect.get((own.made ??= functionsOf(own.logger, own.fields)), name);
+      return Reflect.get((own.made ??= functionsOf(own.logger, () => own.fieldsOf(own.ref))), name);
     }
     function set(this: LazyLogger, value: unknown): void {
       Object.defineProperty(this, name, { value, writable: true, enumerable: true, configurable: true });

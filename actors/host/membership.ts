@@ -65,7 +65,10 @@ export interface Comparing {
   readonly digests: LazyMap<number, Poll<string>>;
   /** True if the log already says that a member does not send its digests. */
   isBehind: boolean;
-  omissions: Omissions;
+  /** This member has seen the multicasts of this view and of later ones. */
+  since: number;
+  /** Undefined until there is something to note: see {@link omissionsOf}. */
+  omissions: Omissions | undefined;
 }
 
 /** What each member has said about one thing, oldest member first; undefined for members that have said nothing yet. */
@@ -85,8 +88,6 @@ export interface SaidVerdict {
 
 /** Multicasts that some member left out, by id. */
 export interface Omissions {
-  /** This member has seen the multicasts of this view and of later ones. */
-  readonly since: number;
   /** The multicasts that this member left out, and why. */
   readonly leftOut: LazyMap<string, 'unreadable' | 'thrown'>;
   /** The verdicts that this member still has to send. */
@@ -103,10 +104,10 @@ export interface Omissions {
 }
 
 /** Creates a membership in which nothing has happened. Set `hasCodec` if the user gave the group a codec. */
-export function firstMembership(hasCodec: boolean): Membership {
+export function firstMembership(hasCodec: boolean, state?: unknown, hasState = false): Membership {
   return {
-    state: undefined,
-    hasState: false,
+    state,
+    hasState,
     founder: false,
     discarding: false,
     isRecovering: false,
@@ -120,14 +121,23 @@ export function firstMembership(hasCodec: boolean): Membership {
     incoming: undefined,
     ancestry: undefined,
     structures: hasCodec ? undefined : createTable(),
-    comparing: { digests: new LazyMap(), isBehind: false, omissions: noOmissions(0) },
+    comparing: { digests: new LazyMap(), isBehind: false, since: 0, omissions: undefined },
   };
 }
 
 /** The start of a stay, when no multicast has been left out. The member sees all multicasts from the view `since` on. */
-export function noOmissions(since: number): Omissions {
+export function clearOmissions(comparing: Comparing, since: number): void {
+  comparing.since = since;
+  comparing.omissions = undefined;
+}
+
+/** The omissions of a stay. Most groups never have any, so they are made on first use. */
+export function omissionsOf({ comparing }: Membership): Omissions {
+  return (comparing.omissions ??= noOmissions());
+}
+
+function noOmissions(): Omissions {
   return {
-    since,
     leftOut: new LazyMap(),
     toTell: new LazyMap(),
     isTelling: false,

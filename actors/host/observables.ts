@@ -14,30 +14,41 @@ import type { Member, View } from '../types/views.js';
 
 /** The events of a group. The other fields hold what a new subscriber gets first. */
 export interface GroupStream {
-  readonly subject: Subject<GroupEvent>;
+  /** Made for the first subscriber, or at the member's end. */
+  subject: Subject<GroupEvent> | undefined;
   view: View | undefined;
   status: GroupStatus;
   why: string;
-  since: Date;
+  /** When the status began, in milliseconds since 1970. */
+  since: number;
 }
 
 /** A stream at the start of a membership. */
 export function groupStream(): GroupStream {
-  return { subject: new Subject(), view: undefined, status: 'joining', why: 'spawned', since: new Date() };
+  return { subject: undefined, view: undefined, status: 'joining', why: 'spawned', since: Date.now() };
+}
+
+function subjectOf(stream: GroupStream): Subject<GroupEvent> {
+  return (stream.subject ??= new Subject());
+}
+
+/** Completes the stream, also for those who subscribe later. */
+export function endStream(stream: GroupStream): void {
+  subjectOf(stream).complete();
 }
 
 /** Sets the status and tells subscribers. */
 export function emitStatus(stream: GroupStream, status: GroupStatus, why: string): void {
-  if (status !== stream.status) stream.since = new Date();
+  if (status !== stream.status) stream.since = Date.now();
   stream.status = status;
   stream.why = why;
-  if (stream.subject.observed) stream.subject.next({ kind: 'status', status, why });
+  if (stream.subject?.observed) stream.subject.next({ kind: 'status', status, why });
 }
 
 /** Sets the view and tells subscribers. */
 export function emitView(stream: GroupStream, view: View): void {
   stream.view = view;
-  if (stream.subject.observed) stream.subject.next({ kind: 'view', view });
+  if (stream.subject?.observed) stream.subject.next({ kind: 'view', view });
 }
 
 /**
@@ -67,14 +78,14 @@ export function deliveryEvent(
 
 /** All events from now on. Completes when the member has left. */
 export function eventsOf<Msg>(stream: GroupStream): Observable<GroupEvent<Msg>> {
-  return stream.subject.asObservable() as Observable<GroupEvent<Msg>>;
+  return subjectOf(stream).asObservable() as Observable<GroupEvent<Msg>>;
 }
 
 /** The current view, if there is one, and every later one. */
 export function viewsOf(stream: GroupStream): Observable<View> {
   return new Observable((subscriber) => {
     if (stream.view) subscriber.next(stream.view);
-    return stream.subject
+    return subjectOf(stream)
       .pipe(
         filter((event) => event.kind === 'view'),
         map((event) => event.view),
@@ -87,7 +98,7 @@ export function viewsOf(stream: GroupStream): Observable<View> {
 export function statusOf(stream: GroupStream): Observable<GroupStatus> {
   return new Observable<GroupStatus>((subscriber) => {
     subscriber.next(stream.status);
-    return stream.subject
+    return subjectOf(stream)
       .pipe(
         filter((event) => event.kind === 'status'),
         map((event) => event.status),
@@ -98,5 +109,5 @@ export function statusOf(stream: GroupStream): Observable<GroupStatus> {
 
 /** Every delivery, after the actor's function has run. */
 export function deliveriesOf<Msg>(stream: GroupStream): Observable<DeliveryEvent<Msg>> {
-  return stream.subject.pipe(filter((event) => event.kind === 'delivery')) as Observable<DeliveryEvent<Msg>>;
+  return subjectOf(stream).pipe(filter((event) => event.kind === 'delivery')) as Observable<DeliveryEvent<Msg>>;
 }

@@ -126,7 +126,7 @@ function ownMember({ members }: Host, group: string): OwnMember | null {
   return {
     status: stream.status satisfies GroupStatus,
     why: stream.why,
-    since: stream.since.getTime(),
+    since: stream.since,
     queued: outbox.last - outbox.accepted,
     unstable: outbox.accepted - outbox.stable,
     mailbox: mailbox.length,

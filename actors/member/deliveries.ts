@@ -28,7 +28,7 @@ export function account(member: Member, item: Delivery): void {
   if (item.position > 0) {
     member.membership.position = item.position;
     if (member.merging && !isInternal(item)) noteMulticast(member, item);
-    if (member.digests.every > 0 && !isInternal(item)) noteApplied(member, item);
+    if (member.digests && !isInternal(item)) noteApplied(member, member.digests, item);
   }
   if (member.merging && isInternal(item))
     member.host.life.trace?.record({ e: 'internal', g: member.group, id: `${item.from.id}:${item.message}` });
@@ -86,7 +86,7 @@ function delivered(member: Member, item: Delivery, message: unknown, from: ViewM
   if (item.request !== null && !member.behavior.mayReply) noteUnreplied(member, item);
   if (item.order === 'fifo') noteFifoApplied(member, item);
   const { subject, view } = member.stream;
-  if (!subject.observed || !view) return;
+  if (!subject?.observed || !view) return;
   subject.next(deliveryEvent(message, from, item, view));
 }
 

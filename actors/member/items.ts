@@ -8,7 +8,7 @@ import { kindDigest, kindOf, kindVerdict, kindCarried } from '../codec/internal.
 import { foundTable, openTable } from '../codec/structures.js';
 import { isPromise } from '../host/calls.js';
 import type { Member } from '../host/host.js';
-import { noOmissions } from '../host/membership.js';
+import { clearOmissions } from '../host/membership.js';
 import { emitStatus } from '../host/observables.js';
 import { noteOf } from '../host/registry.js';
 import { decodePayload, isInternal, takeInternal, waitingMessages } from '../messages/payload.js';
@@ -158,8 +158,7 @@ export function apply(
       if (member.merging) noteView(member, item.view);
       endDigestsOf(member, item.view);
       // a plain member gets all messages from its first view on
-      if (member.settings.kind === 'plain' && !member.membership.viewInfo)
-        comparing.omissions = noOmissions(item.view.id);
+      if (member.settings.kind === 'plain' && !member.membership.viewInfo) clearOmissions(comparing, item.view.id);
       if (!member.membership.discarding) endVerdictsOf(member, item.view);
       if (member.membership.discarding) return undefined;
       // nobody waits for a state from a life that is over
@@ -169,7 +168,7 @@ export function apply(
       }
       return takeView(member, item.view);
     case 'found':
-      comparing.omissions = noOmissions(0);
+      clearOmissions(comparing, 0);
       if (structures) foundTable(structures);
       if (member.settings.kind === 'plain') return undefined;
       member.membership.founder = true;
@@ -186,7 +185,7 @@ export function apply(
     case 'state':
       if (member.membership.discarding) return undefined;
       // the state includes everything that was delivered before this view
-      if (item.first) comparing.omissions = noOmissions(item.token.view);
+      if (item.first) clearOmissions(comparing, item.token.view);
       return takeState(member, item);
     case 'status':
       takeStatus(member, item.status, item.why);
@@ -195,7 +194,7 @@ export function apply(
       tellVerdicts(member);
       if (item.stable <= member.outbox.stable) return undefined;
       noteStable(member.outbox, item.stable);
-      if (member.stream.subject.observed) {
+      if (member.stream.subject?.observed) {
         member.stream.subject.next({ kind: 'stable', id: `${member.outbox.node}:${item.stable}` });
       }
       return undefined;

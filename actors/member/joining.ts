@@ -46,7 +46,8 @@ const pauseMillisMax = 15_000;
  * give the others two views for each attempt, many times a second.
  */
 export function joinAgain(member: Member): void {
-  const { rejoins, stream, host } = member;
+  const { stream, host } = member;
+  const rejoins = (member.rejoins ??= { count: 0, last: 0, timer: undefined });
   const { runtime } = host;
   if (runtime.now() - rejoins.last > calmMillis) rejoins.count = 0;
   const pause = rejoins.count === 0 ? 0 : Math.min(pauseMillisMax, pauseMillisMin * 2 ** (rejoins.count - 1));
@@ -89,10 +90,7 @@ export function endMembership(member: Member, why: string): void {
  */
 export function renewMembership(member: Member): void {
   const { settings, phase, membership } = member;
-  member.membership = {
-    ...firstMembership(membership.structures === undefined),
-    state: membership.state,
-    hasState: membership.hasState && settings.kind === 'plain',
-    discarding: membership.discarding && phase === 'leaving',
-  };
+  const { structures, state, hasState, discarding } = membership;
+  member.membership = firstMembership(structures === undefined, state, hasState && settings.kind === 'plain');
+  member.membership.discarding = discarding && phase === 'leaving';
 }

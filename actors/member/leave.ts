@@ -11,7 +11,7 @@
  */
 import { type Member, tell } from '../host/host.js';
 import type { NactParent } from '../host/nact-internals.js';
-import { emitStatus } from '../host/observables.js';
+import { emitStatus, endStream } from '../host/observables.js';
 import { NotAMember } from '../types/errors.js';
 import { giveUp } from './carrying.js';
 import { endFlushes } from './flushes.js';
@@ -19,6 +19,7 @@ import { join } from './joining.js';
 import { endTransfers, forgoState } from './restore.js';
 import { failUnconfirmed } from '../queues/receipts.js';
 import { abandonSide, release } from './merging/offering.js';
+import { none } from '../../lib/lists.js';
 
 /**
  * Begins to leave. `fault` says why the member cannot go on with its state. If it is given, the member throws away what
@@ -72,17 +73,17 @@ export function finish(member: Member, cause: Error, status: 'left' | 'excluded'
   const { actor, host, stream, group } = member;
   if (stream.status !== status) emitStatus(stream, status, why.message);
   for (const waiter of member.waiters) waiter.reject(why);
-  member.waiters = [];
+  member.waiters = none;
   endFlushes(member, why);
   giveUp(member, why instanceof NotAMember ? why.why : why.message);
-  host.runtime.cancel(member.rejoins.timer);
+  host.runtime.cancel(member.rejoins?.timer);
   member.mailbox.clear();
   endTransfers(member, why.message);
   // nact assigns the result of the last call to `state` even after the stop, so that assignment is made to do nothing
   const { state } = member.membership;
   Object.defineProperty(actor, 'state', { get: () => state, set: () => undefined });
   (Object.getPrototypeOf(actor) as NactParent).stop.call(actor);
-  stream.subject.complete();
+  endStream(stream);
   member.left.resolve();
   if (host.members.get(group) !== member) {
     if (host.successors.get(group) === member) host.successors.delete(group);
@@ -103,7 +104,7 @@ const wrapped = new WeakSet<NactParent>();
 /** Makes the member leave its group when an actor above it stops. */
 export function wrapAncestors(member: Member): void {
   for (const ancestor of member.ancestors) {
-    if (wrapped.has(ancestor) || ancestor === member.host.system) continue;
+    if (wrapped.has(ancestor)) continue;
     wrapped.add(ancestor);
     const stop = ancestor.stop.bind(ancestor);
     ancestor.stop = () => {

@@ -4,6 +4,7 @@
 import { wedgedFor } from '../../lib/looking/inspect.js';
 import type { Member } from '../host/host.js';
 import { sentBefore } from '../queues/receipts.js';
+import { grown, none } from '../../lib/lists.js';
 
 /** Runs the reads that need not wait any more. */
 export function answerReads(member: Member): void {
@@ -11,11 +12,11 @@ export function answerReads(member: Member): void {
   // until the merge, the state lacks what this member has seen at its side
   if (member.merging && member.merging.carried.length > 0) return;
   const waiters = member.waiters;
-  member.waiters = [];
+  member.waiters = none;
   for (const waiter of waiters) {
     const isThere = sentBefore(waiter.outbox, waiter.mark) || (waiter.isLocal && isWedged(member));
     if (member.mailbox.applied >= waiter.enqueued && isThere) waiter.run();
-    else member.waiters.push(waiter);
+    else member.waiters = grown(member.waiters, waiter);
   }
 }
 

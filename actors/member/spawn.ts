@@ -1,10 +1,10 @@
 /** Spawns a member of a group: an ordinary nact actor, but `dispatch`, `stop` and `reset` act on the group. */
 import { inspect } from 'node:util';
-import { Nobody, type Ref, spawn } from 'nact';
+import { type Ref, spawn } from 'nact';
 import { type GroupOrder, type GroupSettings, sameSettings } from '../../lib/membership/state.js';
 import { defaultCodec } from '../codec/codec.js';
 import type { Behavior } from '../host/behavior.js';
-import { isPromise, isRepeating } from '../host/calls.js';
+import { isPromise } from '../host/calls.js';
 import type { Host, Member } from '../host/host.js';
 import { actorLogger } from '../host/logging.js';
 import { firstMembership } from '../host/membership.js';
@@ -12,21 +12,20 @@ import { inside, type NactActor, type NactParent, type NactRef, outside } from '
 import { groupStream } from '../host/observables.js';
 import { checkKeys } from '../host/options.js';
 import { hostOf, logFieldsOf, registerMember } from '../host/registry.js';
-import { createAdmission } from '../messages/admission.js';
-import { outboxOf, send } from '../messages/sending.js';
+import { outboxOf } from '../messages/sending.js';
 import { mayReply } from '../messages/unanswered.js';
 import { LateDeferred } from '../queues/deferred.js';
 import { Mailbox } from '../queues/mailbox.js';
-import { DuplicateMember, GroupFull, GroupWedged, InvalidOption, NotAMember } from '../types/errors.js';
+import { DuplicateMember, InvalidOption, NotAMember } from '../types/errors.js';
 import type { GroupRef } from '../types/group-ref.js';
 import type { CommonProps, Earlier, GroupFunc, MemberProps, ReplicatedProps } from '../types/props.js';
-import { drain } from './group-actor.js';
 import { initialState } from './initial-state.js';
 import { join } from './joining.js';
-import { beginLeave, wrapAncestors } from './leave.js';
+import { wrapAncestors } from './leave.js';
+import { patchActor, takeToken } from './nact-actor.js';
 import { watchPace } from './pace.js';
 import { beginsUndefined } from './returned.js';
-import { keepingState, resetMember } from './supervision.js';
+import { keepState } from './supervision.js';
 import { durableMark } from '../../lib/membership/restart/marks.js';
 import { mergingFor } from './merging/settings.js';
 import { divisibleMark } from '../../lib/membership/side-marks.js';
@@ -170,22 +169,20 @@ function spawnGroup(
   const living = host.successors.get(group) ?? (earlier?.phase === 'leaving' ? undefined : earlier);
   if (living) throw new DuplicateMember(group, String(living.ref.path));
 
-  const cell: { member?: Member } = {};
-  const onCrash = props.onCrash ?? (kind === 'replicated' ? keepingState(cell) : undefined);
+  const onCrash = props.onCrash ?? (kind === 'replicated' ? keepState : undefined);
   const ref = inside(
-    spawn(parent, () => drain(cell.member as Member), group, {
+    spawn(parent, takeToken, group, {
       ...(onCrash ? { onCrash: onCrash as never } : {}),
-      ...(props.afterStop ? { afterStop: props.afterStop as never } : {}),
+      afterStop: (props.afterStop || doNothing) as never,
       ...(props.shutdownAfter === undefined ? {} : { shutdownAfter: props.shutdownAfter }),
     }),
   );
   const actor = host.system.find(ref) as NactActor;
   const member = createMember(host, kind, order, f, group, props, { queueLengthMax, merging }, actor, ref);
-  cell.member = member;
-  patchActor(member);
+  registerMember(member);
+  patchActor(actor);
   wrapAncestors(member);
   watchPace(member);
-  registerMember(member);
   host.skipped.delete(group);
   if (earlier) host.successors.set(group, member);
   else join(member);
@@ -228,7 +225,7 @@ function createMember(
   ref: NactRef,
 ): Member {
   const codec = props.codec ?? defaultCodec(host.refs);
-  const behavior: Behavior = {
+  const behavior = sharedBehavior({
     f,
     onView: props.onView as Behavior['onView'],
     onDirect: props.onDirect,
@@ -243,7 +240,7 @@ function createMember(
     mayBeUndefined: kind === 'plain' || beginsUndefined(f, props),
     initialState: props.initialState,
     initialStateFunc: props.initialStateFunc as Behavior['initialStateFunc'],
-  };
+  });
   const isDurable = props.durable === true;
   const settings = shared({
     kind,
@@ -259,12 +256,8 @@ function createMember(
     settings,
     order,
     codec,
-    digests: { every: props.digests ?? 0, digest: props.digest, warned: false },
-    membership: {
-      ...firstMembership(props.codec !== undefined),
-      state,
-      hasState: kind === 'plain' && !isPromise(state),
-    },
+    digests: props.digests ? { every: props.digests, digest: props.digest, warned: false } : undefined,
+    membership: firstMembership(props.codec !== undefined, state, kind === 'plain' && !isPromise(state)),
     isDurable,
     snapshotEvery: props.snapshotEvery,
     merging,
@@ -276,9 +269,9 @@ function createMember(
     actor,
     ref,
     ancestors: ancestorsOf(actor),
-    log: actor.log ?? actorLogger(host.log, () => logFieldsOf(ref)),
+    log: actor.log ?? actorLogger(host.log, logFieldsOf, ref),
     stream: groupStream(),
-    rejoins: { count: 0, last: 0, timer: undefined },
+    rejoins: undefined,
     blame: undefined,
     phase: 'waiting',
     gone: undefined,
@@ -295,8 +288,8 @@ function createMember(
     returned: 0,
     returnedNothing: 0,
     dropped: 0,
-    waiters: [],
-    admission: createAdmission(),
+    waiters: none,
+    admission: undefined,
     flushes: new LazyMap(),
     outgoing: new LazyMap(),
     restoring: undefined,
@@ -311,39 +304,26 @@ function shared(settings: GroupSettings): GroupSettings {
   return lastSettings;
 }
 
+/** Weak, since it may hold a large initial state. */
+let lastBehavior: WeakRef<Behavior> | undefined;
+
+/** Groups that are spawned in a row with the same functions and props share one object. */
+function sharedBehavior(behavior: Behavior): Behavior {
+  const last = lastBehavior?.deref();
+  const names = Object.keys(behavior) as (keyof Behavior)[];
+  if (last && names.every((name) => Object.is(last[name], behavior[name]))) return last;
+  lastBehavior = new WeakRef(behavior);
+  return behavior;
+}
+
+/** nact would make such a function for each actor. */
+function doNothing(): void {}
+
 function isAsync(f: unknown): boolean {
   return Object.prototype.toString.call(f) === '[object AsyncFunction]';
 }
 
+/** The actors above this one, without the system. */
 function ancestorsOf({ parent }: NactParent): readonly NactParent[] {
-  return parent ? [parent].concat(ancestorsOf(parent)) : none;
-}
-
-/** Makes nact's functions on this actor act on the group. */
-function patchActor(member: Member): void {
-  const { actor } = member;
-  actor.dispatch = (message, sender) => dispatchTo(member, message, sender);
-  actor.stop = () => beginLeave(member, member.blame);
-  actor.reset = () => void resetMember(member);
-}
-
-/**
- * nact's `dispatch`. It returns nothing, so the caller cannot learn that a message was dropped because the queue is
- * full or the member is wedged. The log reports it instead.
- */
-function dispatchTo(member: Member, message: unknown, sender: unknown): void {
-  if (isRepeating(member)) return;
-  try {
-    const number = send(member, message, member.order, false);
-    if (sender !== undefined && !(sender instanceof Nobody)) member.outbox.senders.set(number, sender);
-  } catch (error) {
-    if (!(error instanceof GroupFull) && !(error instanceof GroupWedged)) throw error;
-    member.dropped += 1;
-    // logs only when the count has doubled, so that a program that sends too much does not fill its log
-    if ((member.dropped & (member.dropped - 1)) !== 0) return;
-    const why = `${member.dropped} dispatched so far dropped: ${error.message}`;
-    member.log.error(why);
-    const { subject, status } = member.stream;
-    if (subject.observed) subject.next({ kind: 'status', status, why });
-  }
+  return parent?.parent ? [parent].concat(ancestorsOf(parent)) : none;
 }

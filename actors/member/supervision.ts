@@ -17,6 +17,7 @@
 import { isPromise } from '../host/calls.js';
 import type { Member } from '../host/host.js';
 import type { NactActor, NactRef } from '../host/nact-internals.js';
+import { memberOf } from '../host/registry.js';
 import type { Taken } from '../queues/mailbox.js';
 import { faultLine, items, kindLettersMax, textOf } from './fault-log.js';
 import { initialState } from './initial-state.js';
@@ -81,34 +82,29 @@ export async function faulted(
   }
 }
 
-/**
- * The `onCrash` of a replicated actor that has none of its own: the actor keeps its state and goes on. `cell` holds the
- * member as soon as anything can throw.
- */
-export function keepingState(cell: { readonly member?: Member }): NactActor['onCrash'] {
-  return (message, error, ctx, child) => {
-    const member = cell.member as Member;
-    const { stop, stopChild, resume } = ctx as Readonly<Record<string, symbol>>;
-    const item = items.get(ctx as object);
-    const say = (outcome: string) => {
-      const { line, fields } = faultLine(outcome, member.ref, message, error, item);
-      // limited, because somebody may send thousands of such messages
-      member.host.notes.note('error', `fault ${member.group} ${textOf(error).slice(0, kindLettersMax)}`, line, fields);
-    };
-    if (child) {
-      say(`a child stops, as what it threw was escalated: '${(child as NactRef).name}'`);
-      return stopChild;
-    }
-    if (!member.membership.hasState) {
-      say('an actor without an onCrash stops, as it threw and has no state');
-      return stop;
-    }
-    const isView = item?.kind === 'view';
-    if (isView) say(`'${member.group}' goes on with the state that it has, as its onView threw`);
-    else say(`a message to '${member.group}' is left out, and its state kept, as its function threw`);
-    member.host.skipped.set(member.group, `its ${isView ? 'onView' : 'function'} threw: ${textOf(error)}`);
-    return resume;
+/** The `onCrash` of a replicated actor that has none of its own: the actor keeps its state and goes on. */
+export function keepState(message: unknown, error: unknown, ctx: unknown, child?: unknown): unknown {
+  const member = memberOf((ctx as { readonly self: object }).self);
+  const { stop, stopChild, resume } = ctx as Readonly<Record<string, symbol>>;
+  const item = items.get(ctx as object);
+  const say = (outcome: string) => {
+    const { line, fields } = faultLine(outcome, member.ref, message, error, item);
+    // limited, because somebody may send thousands of such messages
+    member.host.notes.note('error', `fault ${member.group} ${textOf(error).slice(0, kindLettersMax)}`, line, fields);
   };
+  if (child) {
+    say(`a child stops, as what it threw was escalated: '${(child as NactRef).name}'`);
+    return stopChild;
+  }
+  if (!member.membership.hasState) {
+    say('an actor without an onCrash stops, as it threw and has no state');
+    return stop;
+  }
+  const isView = item?.kind === 'view';
+  if (isView) say(`'${member.group}' goes on with the state that it has, as its onView threw`);
+  else say(`a message to '${member.group}' is left out, and its state kept, as its function threw`);
+  member.host.skipped.set(member.group, `its ${isView ? 'onView' : 'function'} threw: ${textOf(error)}`);
+  return resume;
 }
 
 function children(actor: NactActor): NactActor[] {

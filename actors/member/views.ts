@@ -2,6 +2,7 @@
 import type { MemberInfo, ViewInfo } from '../../lib/events.js';
 import { spellCause } from '../../lib/looking/causes.js';
 import type { Departure, Member, View } from '../types/views.js';
+import { none } from '../../lib/lists.js';
 
 /** Returns the view for users. `memberOf` makes a member with its ref. */
 export function viewOf(info: ViewInfo, memberOf: (info: MemberInfo) => Member, missing?: readonly string[]): View {
@@ -14,13 +15,27 @@ export function viewOf(info: ViewInfo, memberOf: (info: MemberInfo) => Member, m
     members: Object.freeze(members),
     rank: info.rank,
     coordinator: members[0] as Member,
-    joined: Object.freeze(joined),
-    left: Object.freeze(left),
-    cause: causeOf(info),
+    joined: joined.length === members.length ? members : frozen(joined),
+    left: frozen(left),
+    cause: sharedCauseOf(info),
     primary: info.primary,
     ...(missing && { missing }),
     previous: info.previous === null ? null : String(info.previous),
   });
+}
+
+function frozen<T>(items: T[]): readonly T[] {
+  return items.length === 0 ? none : Object.freeze(items);
+}
+
+let last: { readonly info: ViewInfo; readonly cause: string } | undefined;
+
+/** Groups that change together share their lists, and so the words for the change. */
+function sharedCauseOf(info: ViewInfo): string {
+  const { members, joined, left, previous } = last?.info ?? info;
+  const isAlike = members === info.members && joined === info.joined && left === info.left;
+  if (!last || !isAlike || (previous === null) !== (info.previous === null)) last = { info, cause: causeOf(info) };
+  return last.cause;
 }
 
 /** Why there is a new view, in words. */

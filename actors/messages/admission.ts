@@ -21,14 +21,14 @@ import { decodeRequest } from './payload.js';
 import { passOn } from './sending.js';
 import { LazyMap } from '../../lib/lazy-map.js';
 
-/** The state of a member that has had no requests. */
-export function createAdmission(): Admission {
-  return { waiting: new Queue(), waitingBytes: 0, busy: false, handled: new LazyMap() };
+function admissionOf(member: Member): Admission {
+  return (member.admission ??= { waiting: new Queue(), waitingBytes: 0, busy: false, handled: new LazyMap() });
 }
 
 /** Queues a request that has arrived, or refuses it for now if too many wait. */
 export function takeRequest(member: Member, item: Extract<GroupItem, { kind: 'request' }>): void {
-  const { admission, host, queueLengthMax } = member;
+  const { host, queueLengthMax } = member;
+  const admission = admissionOf(member);
   const request: RequestItem = { ...item, life: host.life };
   // the client has just chosen this member: the numbers of its earlier requests here no longer matter
   if (item.previous === 0) admission.handled.delete(item.request.client);
@@ -45,7 +45,7 @@ export function takeRequest(member: Member, item: Extract<GroupItem, { kind: 're
 
 /** Handles the waiting requests. Stops when `accept` returns a promise; {@link conclude} goes on when that promise settles. */
 function proceed(member: Member): void {
-  const { admission } = member;
+  const admission = admissionOf(member);
   admission.busy = false;
   for (let request = admission.waiting.shift(); request; request = admission.waiting.shift()) {
     admission.waitingBytes -= request.payload.length;
@@ -77,10 +77,11 @@ class Later {
  * now. Also returns whatever the user's `accept` returns, such as a promise.
  */
 function judge(member: Member, { previous, request, payload, life }: RequestItem): unknown {
-  const { admission, behavior, host } = member;
+  const { behavior, host } = member;
   if (life !== host.life || member.phase !== 'member') return new Later(contactLeft);
   const { client } = request;
-  if (previous > (admission.handled.get(client) ?? 0)) return new Later('an earlier request has to be let in first');
+  if (previous > (admissionOf(member).handled.get(client) ?? 0))
+    return new Later('an earlier request has to be let in first');
   // clients must not send internal messages
   if (payload.length === 0 || kindOf(payload) !== 0) return 'it is not a message';
   const objection = objectionTo(host, member.group, client);
@@ -137,7 +138,7 @@ function settle(member: Member, item: RequestItem, verdict: unknown): void {
 
 /** Remembers that a request was let in or refused for good. Forgets the least recent client if there are too many. */
 function noteHandled(member: Member, { request: { client, number } }: RequestItem): void {
-  const { handled } = member.admission;
+  const { handled } = admissionOf(member);
   const last = Math.max(number, handled.get(client) ?? 0);
   // a Map keeps its order of insertion, so this moves the client to the end
   handled.delete(client);

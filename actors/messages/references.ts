@@ -15,7 +15,7 @@ import { defaultCodec } from '../codec/codec.js';
 import { NotAMember, NotDecodable, NotInDomain } from '../types/errors.js';
 import { hosts, memberBehind, remoteType } from '../host/registry.js';
 import { tell, type Host } from '../host/host.js';
-import { outside, pathOf, refWith, type NactActor, type NactRef } from '../host/nact-internals.js';
+import { outside, pathOf, refWith, type NactActor, type NactRef, type NactSystem } from '../host/nact-internals.js';
 import { reach, RemoteRef, temporaryRef, type Place } from './remote.js';
 import { dispatchFromOutside, type Outside } from './requesting.js';
 import type { Codec } from '../types/props.js';
@@ -27,8 +27,10 @@ const timeoutDefault = 30_000;
 
 /** A ref to a group, or to one member of it. Its fields are those that nact expects of a ref. */
 class GroupsRef {
-  readonly path: ActorPath;
+  declare readonly path: ActorPath;
   readonly system: { readonly name: string };
+  /** Its host's system, until somebody asks for the path. Each view of each group has a ref for each member. */
+  #path: ActorPath | NactSystem;
 
   constructor(
     readonly type: 'groups-member' | 'groups-group',
@@ -41,8 +43,19 @@ class GroupsRef {
     readonly timeout = timeoutDefault,
   ) {
     this.system = host.system.reference.system;
-    this.path = pathOf(host.system, host.system.name, type === 'groups-member' ? [group, name] : [group]);
+    this.#path = host.system;
+    Object.defineProperty(this, 'path', GroupsRef.#lazyPath);
   }
+
+  /** An own property, as in nact's refs. */
+  static readonly #lazyPath: PropertyDescriptor = {
+    enumerable: true,
+    get(this: GroupsRef): ActorPath {
+      if (!('reference' in this.#path)) return this.#path;
+      const parts = this.type === 'groups-member' ? [this.group, this.name] : [this.group];
+      return (this.#path = pathOf(this.#path, this.system.name, parts));
+    },
+  };
 }
 
 /** Returns a function that makes the members of a view as users see them. Each has a ref that reaches it. */

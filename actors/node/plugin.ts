@@ -138,7 +138,7 @@ function spawnTransportActor(host: Host): void {
 /** Gives the actors' `ctx.log` the library's logger, unless the system has a logger of its own. */
 function logActors({ system, log }: Host): void {
   if (system.createLogger(system.reference) !== undefined) return;
-  system.createLogger = (ref) => actorLogger(log, () => logFieldsOf(ref));
+  system.createLogger = (ref) => actorLogger(log, logFieldsOf, ref);
 }
 
 /**

@@ -3,9 +3,12 @@
  * reused holds them at a fraction of the cost of a Map.
  */
 
+/** The places of all rings that have had no item yet. */
+const unused: never[] = [];
+
 /** Items by number, such as the receipts of an outbox that are still in use. */
 export class NumberRing<Item> {
-  #places: (Item | undefined)[] = [];
+  #places: (Item | undefined)[] = unused;
   /** All items have numbers from `#first` to `#last`. */
   #first = 1;
   #last = 0;

@@ -14,6 +14,7 @@ import { NumberRing } from './number-ring.js';
 import type { Receipt } from '../types/multicasts.js';
 import { WaitingRoom } from './waiting.js';
 import { LazyMap } from '../../lib/lazy-map.js';
+import { zeros } from '../../lib/lists.js';
 
 /**
  * Number of classes. Multicasts with the same order and uniformity are delivered first in, first out; those of
@@ -57,8 +58,8 @@ export interface Outbox {
   /** The last multicast that was never sent because its member had ended. */
   unsent: number;
   /** By class: the last number in use, and the last that was delivered here. */
-  readonly sentByClass: number[];
-  readonly deliveredByClass: number[];
+  sentByClass: number[];
+  deliveredByClass: number[];
   /** Total bytes up to and including a number, at `number % sizes.length`. It grows with the queue. */
   sizes: number[];
   /** Receipts that are still in use, oldest first. */
@@ -75,6 +76,9 @@ export interface Outbox {
   readonly guard: Guard;
 }
 
+/** All outboxes share these zeros until their first multicast. */
+const unused = zeros(classes);
+
 /** An outbox at the start of a life. */
 export function createOutbox(node: string, group: string, guard: Guard): Outbox {
   return {
@@ -85,9 +89,9 @@ export function createOutbox(node: string, group: string, guard: Guard): Outbox 
     stable: 0,
     failed: 0,
     unsent: 0,
-    sentByClass: new Array<number>(classes).fill(0),
-    deliveredByClass: new Array<number>(classes).fill(0),
-    sizes: [0],
+    sentByClass: unused,
+    deliveredByClass: unused,
+    sizes: unused,
     receipts: new NumberRing(),
     unconfirmed: undefined,
     senders: new LazyMap(),
@@ -110,6 +114,8 @@ function growSizes(outbox: Outbox): void {
 
 /** Assigns the next number. */
 export function nextNumber(outbox: Outbox, bytes: number, kind: number): number {
+  if (outbox.sizes === unused)
+    [outbox.sizes, outbox.sentByClass, outbox.deliveredByClass] = [zeros(2), zeros(classes), zeros(classes)];
   if (outbox.last + 1 - outbox.accepted >= outbox.sizes.length) growSizes(outbox);
   const { sizes } = outbox;
   const before = sizes[outbox.last % sizes.length] as number;

@@ -23,10 +23,13 @@ export interface Waiting {
   readonly kind: number;
 }
 
+/** The places of all rooms that have had no multicast yet. */
+const unused: never[] = [];
+
 /** The waiting multicasts. The library's own messages have numbers too, but no place here. */
 export class WaitingRoom {
-  #payloads: Place[] = [];
-  #kinds: number[] = [];
+  #payloads: Place[] = unused;
+  #kinds: number[] = unused;
   /** All entries have numbers from `#first` to `#last`. */
   #first = 1;
   #last = 0;

@@ -11,6 +11,7 @@ import type { Group, ViewState } from '../state/group.js';
 import type { Keeping } from '../state/keeping.js';
 import { trace, type Node } from '../state/node.js';
 import type { View } from '../state/view.js';
+import { grown } from '../lists.js';
 
 /** Notes multicasts that the runner is about to write. */
 export function noteUnsynced(
@@ -85,7 +86,7 @@ export function confirm(node: Node, group: Group, keeping: Keeping, state: ViewS
     state.repeatDelay = repeatDelay;
     state.repeatAt = Infinity;
     trace(node, { e: 'durable', g: group.name, v: String(id), pos: position });
-    group.items.push({ kind: 'durable', position });
+    group.items = grown(group.items, { kind: 'durable', position });
   }
   for (let held = keeping.answers.first; held && held.position <= position; held = keeping.answers.first) {
     keeping.answers.shift();

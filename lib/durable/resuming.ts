@@ -19,6 +19,7 @@ import type { View } from '../state/view.js';
 import type { Copy, DurableInstall, Holdings, Obstacle } from '../wire/durable-messages.js';
 import type { InstallRecord, Report } from '../wire/flush-messages.js';
 import { bestOf, choose, type Choice } from './choosing.js';
+import { grown } from '../lists.js';
 
 function rollOf(node: Node, group: Group): Roll {
   return node.membership.ledger.rolls.get(group.name) ?? emptyRoll;
@@ -37,7 +38,7 @@ export function askForLogs(node: Node, group: Group, keeping: Keeping): void {
   const { estate, ledger } = node.membership;
   // the damaged votes may have known this group, so it must not begin from nothing
   if (estate?.hasLostVotes) ledger.rolls.set(group.name, { ...rollOf(node, group), isWhole: false });
-  group.items.push({ kind: 'survey', domain: node.domain.id, isFirst: askedAt === null });
+  group.items = grown(group.items, { kind: 'survey', domain: node.domain.id, isFirst: askedAt === null });
 }
 
 /** What this member has on disk, for its report. Null once it has the state. */
@@ -131,7 +132,7 @@ export function noteObstacle(node: Node, group: Group, obstacle: Obstacle | null
   keeping.obstacle = obstacle;
   keeping.readySince = obstacle === null ? (keeping.readySince ?? node.now) : null;
   if (obstacle === null) return;
-  if (obstacle.lost.length > 0) group.items.push({ kind: 'irreplaceable', lives: obstacle.lost });
+  if (obstacle.lost.length > 0) group.items = grown(group.items, { kind: 'irreplaceable', lives: obstacle.lost });
   if (node.now < keeping.warnAt) return;
   keeping.warnAt = node.now + restartToldEvery;
   const remedy =

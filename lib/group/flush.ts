@@ -36,10 +36,11 @@ import { type View, rankIn } from '../state/view.js';
 import { durableInstall, holdingsOf, noteObstacle } from '../durable/resuming.js';
 import { crowdDelay, firstReportAt } from './crowding.js';
 import { createViewState } from './view-state.js';
+import { grown } from '../lists.js';
 
 /** A decree has made a new view of the group: it is the target from now on. */
 export function addTarget(node: Node, group: Group, view: View): void {
-  group.targets.push(view);
+  group.targets = grown(group.targets, view);
   startFlush(node, group);
 }
 
@@ -82,11 +83,11 @@ function freezeDeparted(group: Group, target: View): void {
   });
 }
 
-/** Gives a quiet view its own data plane. Must come before anything is sent or received in the view. */
+/** Replaces a quiet view by one with its own data plane. Must come before anything is sent or received in the view. */
 export function stir(node: Node, group: Group): void {
   const { current, flush } = group;
   if (!current?.isQuiet) return;
-  Object.assign(current, createViewState(current.view, current.info, current.rank, node.arena));
+  group.current = createViewState(current.view, current.info, current.rank, node.arena);
   if (flush) freezeDeparted(group, flush.target);
 }
 
@@ -265,7 +266,7 @@ function onCut(node: Node, group: Group, source: NodeId, message: FlushMessage &
   flush.cut = message;
   flush.repeatDelay = flushRepeat;
   flush.repeatAt = node.now + flushRepeat + crowdDelay(node, flush.target);
-  current.streams.forEach((stream, rank) => {
+  must(group.current, 'current').streams.forEach((stream, rank) => {
     stream.known = Math.max(stream.known, must(message.cut[rank], 'cut'));
   });
   if (!holdsCut(group)) fetch(node, group);

@@ -33,6 +33,7 @@ import { askForLogs } from '../durable/resuming.js';
 import { isDivisible } from '../membership/side-marks.js';
 import { LazyMap } from '../lazy-map.js';
 import { isPaused } from './rows.js';
+import { none } from '../lists.js';
 
 /** A group that this node wants to be in; `lastMessage` continues the numbers of an earlier membership. */
 export function createGroup(name: string, settings: GroupSettings, lastMessage: number): Group {
@@ -41,7 +42,7 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     settings,
     id: 0,
     joined: 0,
-    targets: [],
+    targets: none,
     current: null,
     lastInstall: null,
     flush: null,
@@ -55,7 +56,7 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     served: new LazyMap(),
     repliesBytes: 0,
     contacts: new LazyMap(),
-    settling: [],
+    settling: none,
     queue: new Queue(),
     lastMessage,
     acceptedMessage: lastMessage,
@@ -68,12 +69,12 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     leaving: 'no',
     ended: false,
     wedged: true,
-    future: [],
+    future: none,
     futureBytes: 0,
-    early: [],
+    early: none,
     earlyBytes: 0,
     partedAt: 0,
-    items: [],
+    items: none,
     status: null,
     why: '',
   };
@@ -110,9 +111,9 @@ export function serveGroup(node: Node, group: Group): void {
   if (group.ended) return;
   checkCut(node, group);
   continueFlush(node, group);
-  const state = group.current;
   if (group.keeping) serveKeeping(node, group, group.keeping);
-  if (state?.isQuiet && (group.queue.length > 0 || isPaused(node, group))) stir(node, group);
+  if (group.current?.isQuiet && (group.queue.length > 0 || isPaused(node, group))) stir(node, group);
+  const state = group.current;
   if (state?.isQuiet === false) serveView(node, group, state);
   if (node.options.trace) traceQueued(node, group);
   if (group.giving.size > 0) continueGiving(node, group);

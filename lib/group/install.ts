@@ -7,7 +7,7 @@
  */
 import { type Node, log, trace } from '../state/node.js';
 import type { MemberInfo, ViewInfo } from '../events.js';
-import type { Position } from '../ids.js';
+import type { Position, Seqno } from '../ids.js';
 import { assert, must } from '../assert.js';
 import type { GroupMember, LeaveCause } from '../membership/state.js';
 import { deliverRest } from './delivery.js';
@@ -23,7 +23,7 @@ import { type View, rankIn } from '../state/view.js';
 import { openKeeping } from '../durable/confirming.js';
 import { infoOf } from '../durable/records.js';
 import { isSide } from '../membership/side-marks.js';
-import { trimmed } from '../lists.js';
+import { sharingLists, trimmed } from '../lists.js';
 
 /**
  * Installs a target as its install record says. `position` is the position at which the cut must end; null where nobody
@@ -61,10 +61,10 @@ export function install(
   const snapshots = beginTransfers(node, group, target, record, rank);
   const isSequel = waited.kind === 'present' || waited === group.replica;
   const view = describe(group, target, record, rank, isSequel ? before : null);
-  group.lastInstall = { ...record, position: group.position, time: group.time };
+  group.lastInstall = toKeep(record, group);
   const isQuiet = group.future.length === 0 && group.keeping === null;
   group.current = isQuiet ? quietViewState(target, view, rank) : createViewState(target, view, rank, node.arena);
-  group.targets = group.targets.filter(({ id }) => id > target.id);
+  group.targets = trimmed(group.targets.filter(({ id }) => id > target.id));
   forgetDepartures(group, target);
   group.flush = null;
   group.wedged = false;
@@ -105,6 +105,18 @@ export function noteStable(node: Node, group: Group, message: number): void {
   group.stableMessage = Math.max(group.stableMessage, message);
 }
 
+const sharedCuts = sharingLists<Seqno>();
+const sharedTransfers = sharingLists<InstallRecord['transfers'][number]>(
+  (a, b) => a.joiner === b.joiner && a.donor === b.donor && a.view === b.view,
+);
+
+/** An install's record as the member keeps it (F10), with the position and the time at which the cut has ended. */
+function toKeep(record: InstallRecord, { position, time }: Group): InstallRecord {
+  return { ...record, cut: sharedCuts(record.cut), transfers: sharedTransfers(record.transfers), position, time };
+}
+
+const sharedInfos = sharingLists<MemberInfo>();
+const sharedDepartures = sharingLists<ViewInfo['left'][number]>((a, b) => a.member === b.member && a.cause === b.cause);
 const infos = new WeakMap<GroupMember, MemberInfo>();
 
 /** One description of a member serves all its views, and all groups that it joined by the same decree. */
@@ -117,7 +129,7 @@ function sharedInfoOf(member: GroupMember): MemberInfo {
 }
 
 function describe(group: Group, target: View, record: InstallRecord, rank: number, before: ViewState | null): ViewInfo {
-  const members = target.members.map(sharedInfoOf);
+  const members = sharedInfos(target.members.map(sharedInfoOf));
   // when a group resumes, all members of the log's last view have failed, and all members of this view are new
   const causes = record.durable?.resumed ? null : group.departed;
   return {
@@ -127,11 +139,11 @@ function describe(group: Group, target: View, record: InstallRecord, rank: numbe
     domain: target.domain,
     members,
     rank,
-    joined: trimmed(members.filter(({ joined }) => joined > record.base || causes === null)),
-    left: trimmed(
+    joined: sharedInfos(members.filter(({ joined }) => joined > record.base || causes === null)),
+    left: sharedDepartures(
       (record.durable?.resumed?.members ?? before?.view.members ?? [])
         .filter((member) => rankIn(target, member) === undefined)
-        .map((member) => ({ member: infoOf(member), cause: causes?.get(memberKey(member)) ?? 'failed' })),
+        .map((member) => ({ member: sharedInfoOf(member), cause: causes?.get(memberKey(member)) ?? 'failed' })),
     ),
     primary: !isSide(target.domain),
     previous: before ? before.view.id : null,

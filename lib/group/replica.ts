@@ -15,6 +15,7 @@ import type { Group } from '../state/group.js';
 import { noteUnsynced } from '../durable/confirming.js';
 import { diskWait, spellWait } from '../durable/resuming.js';
 import { isDivisible } from '../membership/side-marks.js';
+import { grown } from '../lists.js';
 
 /** Hands an item to the actor, after everything before it. */
 export function emit(node: Node, group: Group, item: GroupItem): void {
@@ -38,7 +39,7 @@ export function pass(node: Node, group: Group, item: GroupItem): void {
     if (item.request) serve(node, group, item);
     if (node.options.trace) traceDeliveries(node, group, item);
   } else if (item.kind === 'view' && node.options.trace) traceView(node, group, item.view);
-  group.items.push(item);
+  group.items = grown(group.items, item);
   node.dirty.add(group);
 }
 

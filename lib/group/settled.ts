@@ -6,12 +6,13 @@ import type { Node } from '../state/node.js';
 import { pass } from './replica.js';
 import type { Group, Settling } from '../state/group.js';
 import { onAllDisks } from '../durable/confirming.js';
+import { grown } from '../lists.js';
 
 /** The user calls `flush`. */
 export function beginSettling(node: Node, group: Group, token: number): void {
   const { current, lastMessage } = group;
   const row = current ? current.streams.map((stream) => stream.received) : [];
-  group.settling.push({ token, message: lastMessage, view: current?.view.id ?? 0, row });
+  group.settling = grown(group.settling, { token, message: lastMessage, view: current?.view.id ?? 0, row });
   node.dirty.add(group);
 }
 

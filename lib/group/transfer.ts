@@ -26,6 +26,9 @@ import type { Giving, Group, Held } from '../state/group.js';
 import type { View } from '../state/view.js';
 import { founding } from '../durable/founding.js';
 import { isDivisible } from '../membership/side-marks.js';
+import { grown, none } from '../lists.js';
+
+const present = { kind: 'present' } as const;
 
 /**
  * At the coordinator: decides who gives the state to whom. A transfer goes on if its donor does. New donors are spread
@@ -77,7 +80,7 @@ export function beginTransfers(
   const isComplete = group.replica.kind === 'present' && record.founder === null;
   if (mine && !isComplete) awaitState(group, mine);
   else if (group.replica.kind !== 'present') {
-    group.replica = { kind: 'present' };
+    group.replica = present;
     forgetServed(group);
     if (record.founder === rank) pass(node, group, founding(node, group, target, record));
   }
@@ -206,7 +209,7 @@ export function receiveState(
   if (message.view <= group.partedAt) return true;
   if (message.view > (group.current?.view.id ?? 0)) {
     if (group.earlyBytes >= earlyBytesMax) return false;
-    group.early.push({ from, message, payload });
+    group.early = grown(group.early, { from, message, payload });
     group.earlyBytes += payload.length + earlyOverheadBytes;
     return true;
   }
@@ -238,13 +241,13 @@ export function receiveState(
 /** After an install: takes in again what came early, since its view may be installed by now. */
 export function replayEarly(node: Node, group: Group): void {
   const { early } = group;
-  group.early = [];
+  group.early = none;
   group.earlyBytes = 0;
   for (const { from, message, payload } of early) receiveState(node, group, from, message, payload);
 }
 
 function completeTransfer(node: Node, group: Group, held: readonly Held[]): void {
-  group.replica = { kind: 'present' };
+  group.replica = present;
   for (const item of held) {
     if (item.kind === 'nodes') forgetGone(group, item.nodes);
     else pass(node, group, item);

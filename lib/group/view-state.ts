@@ -63,7 +63,7 @@ const modelsMax = 16;
 
 /**
  * A view that has no data plane of its own until `stir` gives it one. Of thousands of groups, most see no multicast in
- * most views. The shared parts are frozen, so a write before `stir` throws.
+ * most views. It inherits the rest from a model, whose parts are frozen, so a write to them before `stir` throws.
  */
 export function quietViewState(view: View, info: ViewInfo, rank: Rank): ViewState {
   let model = models.get(view.members.length);
@@ -73,5 +73,5 @@ export function quietViewState(view: View, info: ViewInfo, rank: Rank): ViewStat
     if (models.size === modelsMax) models.clear();
     models.set(model.size, model);
   }
-  return { ...model, view, info, rank, isQuiet: true };
+  return Object.assign(Object.create(model) as ViewState, { view, info, rank, isQuiet: true });
 }

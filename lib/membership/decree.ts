@@ -21,7 +21,9 @@ import type {
   LeaveCause,
   NodeInfo,
 } from './state.js';
-import { trimmed } from '../lists.js';
+import { sharingLists } from '../lists.js';
+
+const shared = sharingLists<GroupMember>((a, b) => a.node === b.node && a.joined === b.joined);
 
 /** A state on its way to the next. The functions here apply changes to it one by one. */
 export interface Draft {
@@ -129,11 +131,11 @@ function enter(draft: Draft, name: string, id: NodeId, settings: GroupSettings):
     if (draft.creations >= creationsPerDecreeMax || draft.groups.size >= groupsMax) return false;
     const groupId = draft.number * groupIdsPerDecree + draft.creations;
     draft.creations += 1;
-    draft.groups.set(name, { id: groupId, name, settings, view: viewOf(draft), members: [member] });
+    draft.groups.set(name, { id: groupId, name, settings, view: viewOf(draft), members: shared([member]) });
     return true;
   }
   if (!sameSettings(group.settings, settings) || group.members.some(({ node }) => node === id)) return false;
-  draft.groups.set(name, { ...group, view: viewOf(draft), members: group.members.concat(member) });
+  draft.groups.set(name, { ...group, view: viewOf(draft), members: shared(group.members.concat(member)) });
   return true;
 }
 
@@ -144,7 +146,7 @@ function enter(draft: Draft, name: string, id: NodeId, settings: GroupSettings):
 function withdraw(draft: Draft, name: string, id: NodeId): boolean {
   const group = draft.groups.get(name);
   if (group === undefined || !group.members.some(({ node }) => node === id)) return false;
-  const members = trimmed(group.members.filter(({ node }) => node !== id));
+  const members = shared(group.members.filter(({ node }) => node !== id));
   if (members.length === 0) draft.groups.delete(name);
   else draft.groups.set(name, { ...group, view: viewOf(draft), members });
   return true;

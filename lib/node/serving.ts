@@ -8,6 +8,7 @@ import { moveLetters, noteLostState } from './letters.js';
 import { carryOut } from './outputs.js';
 import type { Node } from '../state/node.js';
 import { wakeNext } from '../group/window.js';
+import { none } from '../lists.js';
 
 /** Has the groups do what the steps allow. Returns the items for the members' actors. */
 export function serveGroups(node: Node): Effect[] {
@@ -50,9 +51,9 @@ function serveAll(node: Node): ReadonlySet<Group> {
   return served;
 }
 
-function takeItems(group: Group): GroupItem[] {
+function takeItems(group: Group): readonly GroupItem[] {
   const { items } = group;
-  group.items = [];
+  group.items = none;
   return items;
 }
 

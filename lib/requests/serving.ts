@@ -26,6 +26,7 @@ import type { Letter, ServedPiece } from '../links/messages.js';
 import { type Node, trace } from '../state/node.js';
 import { type Answer, membersOf, receiveAnswer } from './answers.js';
 import { type RequestHead, withHead } from '../multicasts/request-head.js';
+import { grown } from '../lists.js';
 
 type RequestLetter = Letter & { kind: 'request' };
 
@@ -44,7 +45,7 @@ export function letIn(
     return;
   }
   group.contacts.set(`${from}:${number}`, { lowest, wantsReply });
-  group.items.push({ kind: 'request', request: { client: from, number }, previous, payload });
+  group.items = grown(group.items, { kind: 'request', request: { client: from, number }, previous, payload });
   node.dirty.add(group);
 }
 

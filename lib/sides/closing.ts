@@ -18,6 +18,7 @@ import type { Node } from '../state/node.js';
 import { Stage } from '../wire/side-messages.js';
 import { divisibleGroups, moveAsks, noteParted } from './moving.js';
 import { tellSide } from './telling.js';
+import { grown } from '../lists.js';
 
 /** A node waits so many timeouts for the others to end the side with it. */
 const timeoutsToClose = 3;
@@ -87,7 +88,7 @@ export function sendHome({ cut, now, options }: Node, core: Node, groups: readon
     deliverAlone(core, group);
     endGroup(core, group, 'excluded', why);
     // in place of the status that ends other members
-    group.items.splice(-1, 1, { kind: 'homecoming', why });
+    group.items = group.items.toSpliced(-1, 1, { kind: 'homecoming', why });
     leaveGroup(core.membership, group.name, now, core.outputs);
   }
   cut.lackingSince = null;
@@ -103,7 +104,7 @@ function deliverAlone(core: Node, group: Group): void {
   deliverRest(core, group, current, current.view);
   for (const effect of core.effects.splice(from)) core.effects.push(asTransitional(effect));
   group.stableMessage = acceptedMessage;
-  group.items.push({ kind: 'progress', accepted: acceptedMessage, stable: acceptedMessage });
+  group.items = grown(group.items, { kind: 'progress', accepted: acceptedMessage, stable: acceptedMessage });
 }
 
 /** No other member has agreed to such a delivery, so the trace tells it from the others. */

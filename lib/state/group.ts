@@ -244,7 +244,7 @@ export interface Group {
   /** The decree that let this node in. Node and decree together identify the member. */
   joined: DecreeNumber;
   /** Views that decrees have made and that this member has not installed, oldest first. */
-  targets: View[];
+  targets: readonly View[];
   current: ViewState | null;
   /** The install record of the current view. This member keeps it until the next install, in case no other member has it. */
   lastInstall: InstallRecord | null;
@@ -273,7 +273,7 @@ export interface Group {
    */
   readonly contacts: LazyMap<string, { readonly lowest: number; readonly wantsReply: boolean }>;
   /** Flushes of the user that have not ended. */
-  settling: Settling[];
+  settling: readonly Settling[];
   readonly queue: Queue<QueuedMulticast>;
   /**
    * This member's last multicast that the user has handed over, that was sent (`acceptedMessage`), and that is stable
@@ -299,10 +299,10 @@ export interface Group {
   ended: boolean;
   /** True during a view change: the member sends nothing new. */
   wedged: boolean;
-  future: FutureFrame[];
+  future: readonly FutureFrame[];
   futureBytes: number;
   /** Pieces of state that came before this member has installed the view that explains them. */
-  early: {
+  early: readonly {
     readonly from: NodeId;
     readonly message: LinkMessage & { kind: 'state' | 'served' };
     readonly payload: Uint8Array;
@@ -311,7 +311,7 @@ export interface Group {
   /** The state from which this member has last parted, or 0. Transfers up to that view have lost their links (X3). */
   partedAt: number;
   /** Items that the actor gets at the end of the batch. */
-  items: GroupItem[];
+  items: readonly GroupItem[];
   status: (GroupItem & { kind: 'status' })['status'] | null;
   why: string;
 }

@@ -21,9 +21,14 @@ export interface View {
 
 /** The view that a group's state describes, in a domain of these nodes. */
 export function viewOf(group: GroupState, nodes: ReadonlySet<NodeId>, domain: DomainId): View {
-  return { id: group.view, domain, members: group.members, ranks: ranksOf(group.members), nodes };
+  const { view: id, members } = group;
+  if (last?.id !== id || last.members !== members || last.nodes !== nodes || last.domain !== domain)
+    last = { id, domain, members, ranks: ranksOf(members), nodes };
+  return last;
 }
 
+/** Groups that change together often have the same view, and then share it. */
+let last: View | undefined;
 let lastRanks: View['ranks'] = new Map();
 
 /** The members' ranks. Groups that change together often have the same nodes, and then share one map. */

@@ -323,8 +323,9 @@ test.serial('the bytes of requests that wait for accept are limited, and the res
   const client = groupRef<Uint8Array>(system(t, hub, 'x'), 'g');
   const sizes = numbers(12).map((i) => 3000 + i);
   const all = sizes.map((size) => multicast(client, new Uint8Array(size)).stable);
-  const { admission } = memberOf(a);
-  await eventually(() => admission.busy && admission.waiting.length === 3, 'three wait');
+  const member = memberOf(a);
+  await eventually(() => member.admission?.busy === true && member.admission.waiting.length === 3, 'three wait');
+  const admission = member.admission ?? t.fail('no request has come');
   await new Promise((resolve) => setTimeout(resolve, 200));
   t.true(admission.waitingBytes <= queueBytesMax, `${admission.waitingBytes} bytes`);
   t.is(admission.waiting.length, 3);

@@ -21,7 +21,7 @@ import { encode } from '../../actors/codec/encoder.js';
 import { memberOf } from '../../actors/host/registry.js';
 import type { Member } from '../../actors/host/host.js';
 import { internal, kindVerdict } from '../../actors/codec/internal.js';
-import { firstMembership, noOmissions } from '../../actors/host/membership.js';
+import { clearOmissions, firstMembership, omissionsOf } from '../../actors/host/membership.js';
 import { takeVerdicts } from '../../actors/member/comparing/omissions.js';
 import { noRefs } from '../../actors/codec/wire-format.js';
 import type { Delivery } from '../../lib/events.js';
@@ -120,7 +120,7 @@ function upTo(count: number, without: readonly number[] = []): number[] {
 
 /** Whether nothing waits to be told or compared. */
 function isSettled({ ref }: Replica): boolean {
-  const { polls, toTell, awaited, isTelling } = memberOf(ref).membership.comparing.omissions;
+  const { polls, toTell, awaited, isTelling } = omissionsOf(memberOf(ref).membership);
   return polls.size + toTell.size + awaited.size === 0 && !isTelling;
 }
 
@@ -196,7 +196,7 @@ for (const name of ['b', 'everybody'] as const) {
       isSlow = true;
       dispatch(c.ref, 7);
       // a is told before it has it; it asks another for it soon
-      while (memberOf(a.ref).membership.comparing.omissions.awaited.size === 0) await new Promise(setImmediate);
+      while (omissionsOf(memberOf(a.ref).membership).awaited.size === 0) await new Promise(setImmediate);
       isSlow = false;
       if (name === 'b') {
         await eventually(() => b.statuses.at(-1) === 'left', 'b stops');
@@ -292,8 +292,8 @@ test.serial('thousands of messages that all replicas refuse cause little traffic
 
 test('a joiner says that it never had the messages from before its time, and waits for no reports on them', (t) => {
   const membership = firstMembership(false);
-  const omissions = noOmissions(5);
-  membership.comparing.omissions = omissions;
+  clearOmissions(membership.comparing, 5);
+  const omissions = omissionsOf(membership);
   const view = { members: ['a#1', 'b#2', 'c#3'].map((id) => ({ id, joined: 1 })) };
   const member = { membership, outbox: { node: 'c#3' }, phase: 'joining' } as unknown as Member;
   const say = (said: unknown): void => {

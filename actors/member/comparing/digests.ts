@@ -19,7 +19,7 @@ import { encode } from '../../codec/encoder.js';
 import { bodyOf, kindDigest } from '../../codec/internal.js';
 import { sizeOf } from '../../codec/snapshot.js';
 import { noRefs } from '../../codec/wire-format.js';
-import type { Member } from '../../host/host.js';
+import type { Digests, Member } from '../../host/host.js';
 import { sendInternal } from '../../messages/sending.js';
 import { GroupFull, NotDecodable } from '../../types/errors.js';
 import { diverged } from './diverged.js';
@@ -32,12 +32,12 @@ import { dropGone, missingFrom, openPoll, resultOf, say } from './polls.js';
 const stateBytesMax = 1024 * 1024;
 
 /** Computes and sends a digest if it is time for one. Called when the actor has applied a user's message. */
-export function noteApplied(member: Member, { position, view }: Delivery): void {
+export function noteApplied(member: Member, digests: Digests, { position, view }: Delivery): void {
   const { discarding, hasState, viewInfo, comparing } = member.membership;
-  if (position % member.digests.every !== 0 || discarding || !hasState) return;
+  if (position % digests.every !== 0 || discarding || !hasState) return;
   // the message may belong to an earlier life of the node
   if (member.phase !== 'member' || member.rebirths > 0 || viewInfo?.id !== view.id) return;
-  const digest = digestOfState(member);
+  const digest = digestOfState(member, digests);
   traceDigest(member, view, position, digest);
   if (view.members.length === 1) return;
   comparing.digests.set(position, openPoll(view));
@@ -50,8 +50,8 @@ export function noteApplied(member: Member, { position, view }: Delivery): void 
   }
 }
 
-function digestOfState(member: Member): string {
-  const { membership, host, group, digests } = member;
+function digestOfState(member: Member, digests: Digests): string {
+  const { membership, host, group } = member;
   const { state } = membership;
   if (digests.digest) {
     try {

@@ -23,7 +23,7 @@ import { encode } from '../../codec/encoder.js';
 import { bodyOf, kindVerdict } from '../../codec/internal.js';
 import { noRefs } from '../../codec/wire-format.js';
 import type { Member } from '../../host/host.js';
-import type { Poll, SaidVerdict, Verdict } from '../../host/membership.js';
+import { omissionsOf, type Poll, type SaidVerdict, type Verdict } from '../../host/membership.js';
 import { noteOf } from '../../host/registry.js';
 import { sendInternal } from '../../messages/sending.js';
 import { GroupFull, NotDecodable } from '../../types/errors.js';
@@ -44,7 +44,7 @@ function idOf({ from, message }: Delivery): string {
 
 /** Called when this member has left out a multicast and goes on. */
 export function noteLeftOut(member: Member, item: Delivery, why: 'unreadable' | 'thrown'): void {
-  const { omissions } = member.membership.comparing;
+  const omissions = omissionsOf(member.membership);
   const isFifo = item.order === 'fifo';
   if (why === 'thrown' && member.settings.kind === 'plain') {
     // plain members need not agree on messages that they can read
@@ -63,7 +63,7 @@ export function noteLeftOut(member: Member, item: Delivery, why: 'unreadable' | 
 
 /** Called when this member has applied a FIFO multicast. Answers a poll that has been waiting for it. */
 export function noteFifoApplied(member: Member, item: Delivery): void {
-  const { fifoDone, awaited, toTell } = member.membership.comparing.omissions;
+  const { fifoDone, awaited, toTell } = omissionsOf(member.membership);
   fifoDone[item.fromRank] = item.message;
   if (awaited.size === 0) return;
   const id = idOf(item);
@@ -80,7 +80,7 @@ function idOfView(view: number): string {
 /** Called when `onView` threw and the member goes on with the state that it had. */
 export function noteViewThrown(member: Member, view: ViewInfo): void {
   const { settings, behavior, membership } = member;
-  const { omissions } = membership.comparing;
+  const omissions = omissionsOf(membership);
   // an `onCrash` of the user may decide differently at each member
   if (settings.kind === 'plain' || behavior.isSupervised || !isHere(member) || view.members.length === 1) return;
   const id = idOfView(view.id);
@@ -95,7 +95,7 @@ export function noteViewThrown(member: Member, view: ViewInfo): void {
  * it threw.
  */
 export function noteViewApplied({ membership }: Member, view: ViewInfo): void {
-  const { viewsApplied } = membership.comparing.omissions;
+  const { viewsApplied } = omissionsOf(membership);
   viewsApplied.push(idOfView(view.id));
   if (viewsApplied.length > viewsRememberedMax) viewsApplied.shift();
 }
@@ -116,7 +116,7 @@ function forgetOldest(member: Member, map: LazyMap<string, unknown>): void {
 export function tellVerdicts(member: Member): void {
   const { group, membership } = member;
   const { omissions } = membership.comparing;
-  if (omissions.isTelling || omissions.toTell.size === 0 || member.phase !== 'member') return;
+  if (!omissions || omissions.isTelling || omissions.toTell.size === 0 || member.phase !== 'member') return;
   const told = [...omissions.toTell].slice(0, verdictsPerMessageMax);
   const body = told.map(([id, { view, verdict, isFifo }]) => [id, view, verdict, isFifo]);
   try {
@@ -140,7 +140,7 @@ export function tellVerdicts(member: Member): void {
  * Takes the verdicts of a member: what it did with multicasts that some member left out. Throws {@link NotDecodable}.
  */
 export function takeVerdicts(member: Member, item: Delivery): void {
-  const { omissions } = member.membership.comparing;
+  const omissions = omissionsOf(member.membership);
   const said = decode(bodyOf(item.payload), noRefs);
   if (!Array.isArray(said)) throw new NotDecodable('malformed verdicts');
   for (const each of said as unknown[]) {
@@ -158,12 +158,12 @@ function isVerdict(said: unknown): said is Verdict {
 }
 
 function takeVerdict(member: Member, { from, view: now }: Delivery, id: string, said: SaidVerdict): void {
-  const { omissions } = member.membership.comparing;
+  const omissions = omissionsOf(member.membership);
   const { view, verdict, isFifo } = said;
   let poll = omissions.polls.get(id);
   if (!poll) {
     if (verdict !== 'left out') return;
-    if (view < omissions.since) {
+    if (view < member.membership.comparing.since) {
       // the others may have begun this poll before this member joined, so it takes no part
       omissions.toTell.set(id, { ...said, verdict: 'not there' });
       return;
@@ -186,12 +186,12 @@ function takeVerdict(member: Member, { from, view: now }: Delivery, id: string, 
 
 /** True if this member has not received this FIFO multicast of this view yet. */
 function isYetToCome({ membership }: Member, id: string, view: number): boolean {
-  const { viewInfo, comparing } = membership;
+  const { viewInfo } = membership;
   // all multicasts of earlier views have arrived
   if (viewInfo === undefined || view < viewInfo.id) return false;
   const at = id.lastIndexOf(':');
   const rank = viewInfo.members.findIndex((one) => one.id === id.slice(0, at));
-  return Number(id.slice(at + 1)) > (comparing.omissions.fifoDone[rank] ?? 0);
+  return Number(id.slice(at + 1)) > (omissionsOf(membership).fifoDone[rank] ?? 0);
 }
 
 /**
@@ -200,6 +200,7 @@ function isYetToCome({ membership }: Member, id: string, view: number): boolean 
  */
 export function endVerdictsOf(member: Member, view: ViewInfo): void {
   const { omissions } = member.membership.comparing;
+  if (!omissions) return;
   const { polls, awaited, toTell } = omissions;
   omissions.fifoDone = [];
   // a multicast that has not arrived by now does not exist
@@ -216,7 +217,7 @@ function conclude(member: Member, id: string, poll: Poll<Verdict>): void {
   const { group, membership } = member;
   const result = resultOf(poll, membership.viewInfo, 'not there');
   if (!result) return;
-  const { omissions } = membership.comparing;
+  const omissions = omissionsOf(membership);
   const why = omissions.leftOut.get(id);
   omissions.polls.delete(id);
   omissions.leftOut.delete(id);

@@ -9,7 +9,7 @@ import type { Copy } from '../../../lib/wire/durable-messages.js';
 import { sizeOf, snapshotDecoder, stateEncoder } from '../../codec/snapshot.js';
 import { tell, type Member } from '../../host/host.js';
 import { append, type Journal } from '../../host/journal.js';
-import { noOmissions } from '../../host/membership.js';
+import { clearOmissions } from '../../host/membership.js';
 import { reportProgress } from '../restore.js';
 import { withHead } from '../state-head.js';
 import { startInstead, startSnapshots } from '../transfer.js';
@@ -101,7 +101,7 @@ export function takeMissed(member: Member, journal: Journal, { token, chunk, fir
   const log = journal.begin(oldLogOf(journal, older));
   for (const bytes of records) append(log, readRecord(bytes));
   journal.atFirstView = 'publish';
-  const run = () => void (member.membership.comparing.omissions = noOmissions(token.view));
+  const run = () => void clearOmissions(member.membership.comparing, token.view);
   member.mailbox.put({ kind: 'task', run });
   recoverFrom(member, journal, log, checksum);
   return true;

@@ -1,0 +1,62 @@
+/**
+ * Makes nact's functions on a member's actor act on the group. All members share these functions, since a node may have
+ * thousands.
+ */
+import { Nobody } from 'nact';
+import { isRepeating } from '../host/calls.js';
+import type { Member } from '../host/host.js';
+import { type NactActor, slim } from '../host/nact-internals.js';
+import { memberOf } from '../host/registry.js';
+import { send } from '../messages/sending.js';
+import { GroupFull, GroupWedged } from '../types/errors.js';
+import { drain } from './group-actor.js';
+import { beginLeave } from './leave.js';
+import { resetMember } from './supervision.js';
+
+/** The function that nact calls for each message. The only messages are the tokens of group-actor.ts. */
+export function takeToken(_state: unknown, _token: unknown, { self }: { readonly self: object }): unknown {
+  return drain(memberOf(self));
+}
+
+/** Replaces the functions of a member's actor. The member must be registered. */
+export function patchActor(actor: NactActor): void {
+  actor.dispatch = dispatch;
+  actor.stop = stop;
+  actor.reset = reset;
+  slim(actor);
+}
+
+function stop(this: NactActor): void {
+  const member = memberOf(this.reference);
+  beginLeave(member, member.blame);
+}
+
+function reset(this: NactActor): void {
+  void resetMember(memberOf(this.reference));
+}
+
+/**
+ * nact's `dispatch`. It returns nothing, so the caller cannot learn that a message was dropped because the queue is
+ * full or the member is wedged. The log reports it instead.
+ */
+function dispatch(this: NactActor, message: unknown, sender: unknown): void {
+  const member = memberOf(this.reference);
+  if (isRepeating(member)) return;
+  try {
+    const number = send(member, message, member.order, false);
+    if (sender !== undefined && !(sender instanceof Nobody)) member.outbox.senders.set(number, sender);
+  } catch (error) {
+    if (!(error instanceof GroupFull) && !(error instanceof GroupWedged)) throw error;
+    noteDropped(member, error);
+  }
+}
+
+function noteDropped(member: Member, { message }: Error): void {
+  member.dropped += 1;
+  // logs only when the count has doubled, so that a program that sends too much does not fill its log
+  if ((member.dropped & (member.dropped - 1)) !== 0) return;
+  const why = `${member.dropped} dispatched so far dropped: ${message}`;
+  member.log.error(why);
+  const { subject, status } = member.stream;
+  if (subject?.observed) subject.next({ kind: 'status', status, why });
+}
