@@ -15,6 +15,8 @@ import type { RefCodec } from './wire-format.js';
 
 /** An open container. Values are added to it until it is closed. */
 interface Open {
+  /** True if `put` copies the bytes that it gets. */
+  readonly copies?: boolean;
   put(value: unknown): void;
   close(): unknown;
 }
@@ -82,6 +84,11 @@ export class SnapshotReader {
         this.#open.push(this.#opened(tag));
         continue;
       }
+      const inner = this.#open.at(-1);
+      if (tag === Tag.bytes && inner?.copies) {
+        inner.put(this.#bytes.subarray(...this.#range()));
+        continue;
+      }
       const value = tag === Tag.close ? this.#closed() : this.#value(tag, this.#open.length);
       const into = this.#open[this.#open.length - 1];
       if (into === undefined) take(value);
@@ -116,13 +123,11 @@ export class SnapshotReader {
       }
       case Tag.openBytes: {
         const whole = pieces(this.#varint());
-        return this.#isPadded
-          ? { put: (value) => whole.put(value), close: () => bufferOf(whole.close() as Uint8Array) }
-          : whole;
+        return this.#isPadded ? { ...whole, close: () => bufferOf(whole.close() as Uint8Array) } : whole;
       }
       case Tag.openOther: {
         const whole = pieces(this.#varint());
-        return { put: (value) => whole.put(value), close: () => decodeValue(whole.close() as Uint8Array, this.#refs) };
+        return { ...whole, close: () => decodeValue(whole.close() as Uint8Array, this.#refs) };
       }
       default:
         return text();
@@ -345,6 +350,7 @@ function pieces(length: number): Open {
   let whole = new Uint8Array(Math.min(length, announcedBytesMax));
   let filled = 0;
   return {
+    copies: true,
     put(value) {
       if (!(value instanceof Uint8Array) || value.length > length - filled) throw new NotDecodable('too many bytes');
       if (filled + value.length > whole.length) {

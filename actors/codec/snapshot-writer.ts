@@ -19,6 +19,7 @@ import {
 } from './snapshot-format.js';
 import { encodeValue } from './values.js';
 import { extraKeys, type RefCodec } from './wire-format.js';
+import { noteAllocated } from './scavenging.js';
 
 /** The keys of objects, in order. The next object with these keys is recognised by them. */
 interface Shape {
@@ -94,7 +95,8 @@ export class SnapshotWriter {
     const { narrow, wide } = notLatin1.test(all) ? this.#sorted(all) : { narrow: all, wide: '' };
     const wideAt = headBytes + narrow.length;
     const valuesAt = wideAt + 2 * wide.length;
-    const chunk = Buffer.from(new ArrayBuffer(valuesAt + this.#at));
+    noteAllocated(valuesAt + this.#at);
+    const chunk = Buffer.allocUnsafeSlow(valuesAt + this.#at);
     chunk.writeUInt32LE(narrow.length, 0);
     chunk.writeUInt32LE(2 * wide.length, 4);
     chunk.write(narrow, headBytes, 'latin1');
