@@ -98,6 +98,8 @@ export function passOn(member: Member, request: RequestId, payload: Uint8Array):
 
 /** Multicasts an internal message, which the members' functions do not see. Throws {@link GroupFull}. */
 export function sendInternal(member: Member, kind: number, body: Uint8Array, order: Order, uniform: boolean): void {
+  const { outbox, host } = member;
+  if (outbox.last - outbox.accepted >= host.options.queueLengthMax) throw full(member);
   hand(member, internal(kind, body), order, uniform);
 }
 

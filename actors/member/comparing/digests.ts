@@ -20,6 +20,7 @@ import { bodyOf, kindDigest } from '../../codec/internal.js';
 import { sizeOf } from '../../codec/snapshot.js';
 import { noRefs } from '../../codec/wire-format.js';
 import type { Digests, Member } from '../../host/host.js';
+import { noteOf } from '../../host/registry.js';
 import { sendInternal } from '../../messages/sending.js';
 import { GroupFull, NotDecodable } from '../../types/errors.js';
 import { diverged } from './diverged.js';
@@ -46,7 +47,12 @@ export function noteApplied(member: Member, digests: Digests, { position, view }
     sendInternal(member, kindDigest, encode([position, digest], noRefs), 'total', false);
   } catch (error) {
     if (!(error instanceof GroupFull)) throw error;
-    member.log.warn(`the digest of '${member.group}' at position ${position} is not sent: ${error.message}`);
+    noteOf(
+      member,
+      'warn',
+      'digests',
+      `the digest of '${member.group}' at position ${position} is not sent: ${error.message}`,
+    );
   }
 }
 
