@@ -46,11 +46,13 @@ function reserveMessage(length: number): number {
 
 /**
  * Makes a record of the message that was encoded last, where it lies. So messages that are encoded in a row become
- * adjacent records. Undefined for any other bytes. The result is valid until the next message is encoded.
+ * adjacent records. Undefined for any other bytes, and the second time. The result is valid until the next message is encoded.
  */
 export function asRecord(first: number, message: Uint8Array): Readonly<typeof lastRecord> | undefined {
   const { length } = message;
   if (message !== lastMessage || length >= pieceBytesMax) return undefined;
+  // a user's codec may return the same bytes for a multicast of another order
+  lastMessage = undefined;
   const { bytes, start } = lastRecord;
   bytes[start] = first;
   if (length < 0x80) bytes[start + 1] = length;

@@ -40,6 +40,13 @@ test('no multicast follows after a gap in the numbers, or from other memory, or 
   t.is(couple(leader, 3, encodeValue('third')), undefined);
 });
 
+test('the same bytes join a train only once, since their record has room for one order', (t) => {
+  const [total, fifo] = [leading(), new Leader('g', 3, encodeValue('first'), 'fifo', false)];
+  const bytes = encodeValue('twice');
+  t.truthy(couple(total, 2, bytes));
+  t.is(couple(fifo, 4, bytes), undefined);
+});
+
 test('only the last event of the inbox leads, and only multicasts of its own kind', (t) => {
   const leader = leading();
   t.is(leaderIn([leader], 'g', 'total', false), leader);
