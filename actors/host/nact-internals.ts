@@ -60,9 +60,14 @@ export interface NactSystem extends NactParent {
   removeTempReference(ref: { readonly id: number }): void;
 }
 
-/** Creates a path in the system `name`. nact does not export its class for paths, so this takes it from an existing path. */
+/** Creates a path in the system `name`. */
 export function pathOf(system: NactSystem, name: string, parts: readonly string[]): ActorPath {
-  const Path = system.reference.path.constructor as new (parts: string[], system: string) => ActorPath;
+  return pathLike(system.reference.path, name, parts);
+}
+
+/** As {@link pathOf}. nact does not export its class for paths, so this takes it from an existing path. */
+export function pathLike(model: ActorPath, name: string, parts: readonly string[]): ActorPath {
+  const Path = model.constructor as new (parts: string[], system: string) => ActorPath;
   return new Path(parts.slice(), name);
 }
 

@@ -15,7 +15,7 @@ import { defaultCodec } from '../codec/codec.js';
 import { NotAMember, NotDecodable, NotInDomain } from '../types/errors.js';
 import { hosts, memberBehind, remoteType } from '../host/registry.js';
 import { tell, type Host } from '../host/host.js';
-import { outside, pathOf, refWith, type NactActor, type NactRef, type NactSystem } from '../host/nact-internals.js';
+import { outside, pathLike, pathOf, refWith, type NactActor, type NactRef } from '../host/nact-internals.js';
 import { reach, RemoteRef, temporaryRef, type Place } from './remote.js';
 import { dispatchFromOutside, type Outside } from './requesting.js';
 import type { Codec } from '../types/props.js';
@@ -29,8 +29,6 @@ const timeoutDefault = 30_000;
 class GroupsRef {
   declare readonly path: ActorPath;
   readonly system: { readonly name: string };
-  /** Its host's system, until somebody asks for the path. Each view of each group has a ref for each member. */
-  #path: ActorPath | NactSystem;
 
   constructor(
     readonly type: 'groups-member' | 'groups-group',
@@ -43,20 +41,29 @@ class GroupsRef {
     readonly timeout = timeoutDefault,
   ) {
     this.system = host.system.reference.system;
-    this.#path = host.system;
-    Object.defineProperty(this, 'path', GroupsRef.#lazyPath);
+    pathModel = host.system.reference.path;
+    Object.defineProperty(this, 'path', lazyPath);
   }
-
-  /** An own property, as in nact's refs. */
-  static readonly #lazyPath: PropertyDescriptor = {
-    enumerable: true,
-    get(this: GroupsRef): ActorPath {
-      if (!('reference' in this.#path)) return this.#path;
-      const parts = this.type === 'groups-member' ? [this.group, this.name] : [this.group];
-      return (this.#path = pathOf(this.#path, this.system.name, parts));
-    },
-  };
 }
+
+/** The path of any system, for its class. */
+let pathModel: ActorPath;
+const paths = new WeakMap<object, ActorPath>();
+
+/**
+ * Each view of each group has a ref for each member, and hardly anybody asks for its path. It is an own property, as in
+ * nact's refs, and uses only public fields, so that it works through a proxy.
+ */
+const lazyPath: PropertyDescriptor = {
+  enumerable: true,
+  get(this: GroupsRef): ActorPath {
+    const { type, group, name, system } = this;
+    const path =
+      paths.get(this) ?? pathLike(pathModel, system.name, type === 'groups-member' ? [group, name] : [group]);
+    paths.set(this, path);
+    return path;
+  },
+};
 
 /** Returns a function that makes the members of a view as users see them. Each has a ref that reaches it. */
 export function memberMaker(host: Host, group: string): (info: MemberInfo) => ViewMember {
