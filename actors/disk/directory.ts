@@ -12,11 +12,19 @@ export interface Listing {
   readonly names: readonly string[];
 }
 
-/** The folders of nodes in the directory. Throws if a folder that could be one cannot be read: it may hold the state. */
-export function nodeFolders(files: FileSystem, directory: string): Listing[] {
+/**
+ * The folders of nodes in the directory, or only those that matter. Throws if a folder that could be one cannot be read: it
+ * may hold the state.
+ */
+export function nodeFolders(
+  files: FileSystem,
+  directory: string,
+  matters: (path: string) => boolean = () => true,
+): Listing[] {
   return guarded(directory, () => files.list(directory))
     .filter(isEscaped)
     .map((name) => join(directory, name))
+    .filter(matters)
     .map((path) => ({ path, names: unlessGone(path, () => files.list(path)) ?? [] }))
     .filter((folder) => isNodeFolder(files, folder));
 }

@@ -200,12 +200,20 @@ class OpenFolder implements Folder, Home {
     });
   }
 
-  inheritLogs(group: string): readonly LogFile[] {
+  inheritLogs(group: string, along: () => readonly string[] = () => []): readonly LogFile[] {
     const escaped = escapeName(group);
-    const isWanted = (name: string): boolean => parseLogName(name)?.escaped === escaped;
+    const isWanted = (name: string): boolean => name.startsWith(escaped) && parseLogName(name)?.escaped === escaped;
     const lifeOf = (name: string): number => parseLogName(name)?.life ?? 0;
     this.checkHeld();
-    this.#heir.take({ wants: (_, name) => isWanted(name), rename: (name, n) => logName(group, lifeOf(name), n) });
+    let groups: ReadonlyMap<string | undefined, string> | undefined;
+    const groupOf = (name: string): string | undefined =>
+      (groups ??= new Map([group, ...along()].map((each) => [escapeName(each), each]))).get(
+        parseLogName(name)?.escaped,
+      );
+    this.#heir.take({
+      wants: (_, name) => groupOf(name) !== undefined,
+      rename: (name, n) => logName(groupOf(name) ?? group, lifeOf(name), n),
+    });
     return guarded(this.path, () => this.files.list(this.path))
       .filter(isWanted)
       .map((name) => logFile(this, join(this.path, name), { domain: this.domain, group, life: lifeOf(name) }));

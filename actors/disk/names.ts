@@ -64,8 +64,12 @@ export function isDraft(name: string): boolean {
 
 /** The path of the first of the names 1, 2, ... that the folder does not have. The caller holds the folder's lock. */
 export function freePath(files: FileSystem, folder: string, nameOf: (n: number) => string): string {
-  const names = new Set(files.list(folder));
+  return join(folder, freeName(new Set(files.list(folder)), nameOf));
+}
+
+/** The first of the names 1, 2, ... that is not taken. */
+export function freeName(taken: ReadonlySet<string>, nameOf: (n: number) => string): string {
   let n = 1;
-  while (names.has(nameOf(n))) n += 1;
-  return join(folder, nameOf(n));
+  while (taken.has(nameOf(n))) n += 1;
+  return nameOf(n);
 }

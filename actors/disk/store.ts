@@ -15,8 +15,11 @@ export interface Folder {
    * call returns. A crash leaves the old votes or the new ones.
    */
   keepVotes(bytes: Uint8Array): void;
-  /** Moves the group's logs of all dead nodes into this folder, on disk. Returns all logs of the group that are here. */
-  inheritLogs(group: string): readonly LogFile[];
+  /**
+   * Moves the group's logs of all dead nodes into this folder, on disk. Returns all logs of the group that are here.
+   * `along` names other groups that are about to ask. Their logs move too, since each visit to a folder takes long.
+   */
+  inheritLogs(group: string, along?: () => readonly string[]): readonly LogFile[];
   /** Begins a log for one life of this node. It does not count before `publish`. */
   createLog(group: string, life: number): LogWriter;
   /** Waits for the writers that are closing, closes the others, and gives up the lock. Never rejects. */

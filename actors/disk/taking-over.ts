@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { nodeFolders, unlessGone } from './directory.js';
 import { guarded, ifPossible } from './failures.js';
 import type { FileSystem, Lock } from './file-system.js';
-import { directoryLock, folderLock, freePath, isData, isDraft } from './names.js';
+import { directoryLock, folderLock, freeName, isData, isDraft } from './names.js';
 
 const patienceMillis = 500;
 
@@ -29,9 +29,11 @@ export class Heir {
   /** Moves the wanted files of all dead nodes here, on disk, and removes the folders that hold nothing more. */
   take(wish: Wish): void {
     const { files, home } = this;
-    const candidates = nodeFolders(files, dirname(home))
-      .filter(({ path }) => path !== home && !files.seemsLocked(join(path, folderLock)))
-      .filter(({ path, names }) => !names.some(isData) || names.some((name) => wish.wants(path, name)));
+    const candidates = nodeFolders(
+      files,
+      dirname(home),
+      (path) => path !== home && !files.seemsLocked(join(path, folderLock)),
+    ).filter(({ path, names }) => !names.some(isData) || names.some((name) => wish.wants(path, name)));
     if (candidates.length === 0) return;
     const turn = ifPossible(() => files.lock(join(dirname(home), directoryLock), this.#patience));
     this.#patience = turn ? patienceMillis : 0;
@@ -48,9 +50,11 @@ export class Heir {
     if (!lock) return;
     try {
       removeDrafts(files, folder);
+      const taken = new Set(files.list(home));
       for (const name of files.list(folder).filter((each) => wish.wants(folder, each))) {
-        const to = freePath(files, home, (n) => wish.rename(name, n));
-        files.rename(join(folder, name), to);
+        const to = freeName(taken, (n) => wish.rename(name, n));
+        files.rename(join(folder, name), join(home, to));
+        taken.add(to);
       }
       files.syncDirectoryNow(home);
       files.syncDirectoryNow(folder);

@@ -142,6 +142,21 @@ test('logs with equal names are all kept, and one that is set aside stays where 
   t.true(disk.files().includes(aside));
 });
 
+test('the logs of groups that are about to ask move along, and those of other groups stay', async (t) => {
+  const disk = newDisk();
+  for (const name of 'ab') {
+    const folder = await open(processOn(disk), name);
+    for (const group of ['stock', 'stock.1', 'Carts', 'other']) await published(folder, [`${group} of ${name}`], group);
+  }
+  disk.losePower();
+  const heir = await open(processOn(disk), 'c');
+  const contents = async (logs: readonly LogFile[]) => (await Promise.all(logs.map(recordsOf))).flat().sort();
+  t.deepEqual(await contents(heir.inheritLogs('stock', () => ['Carts', 'stock.1'])), ['stock of a', 'stock of b']);
+  const left = disk.files().filter((file) => file.endsWith('.log') && !file.startsWith('data/c/'));
+  t.deepEqual(left.sort(), ['data/a/other.1.log', 'data/b/other.1.log']);
+  t.deepEqual(await contents(heir.inheritLogs('Carts')), ['Carts of a', 'Carts of b']);
+});
+
 test('a reading goes on when its log is replaced and closed', async (t) => {
   const folder = await open(processOn(newDisk()), 'a');
   const writer = await published(

@@ -24,7 +24,7 @@ export function survey(member: Member, journal: Journal, domain: DomainId): void
     await takeTurn(member);
     journal.isSurveying = !journal.isOver && !journal.draft && !journal.current;
     if (!journal.isSurveying) return;
-    let files = folder.inheritLogs(group);
+    let files = folder.inheritLogs(group, () => surveying(member));
     if (!files.some((file) => file.life === life.incarnation)) {
       await writeBlank(journal, domain);
       await takeTurn(member);
@@ -35,6 +35,12 @@ export function survey(member: Member, journal: Journal, domain: DomainId): void
     if (journal.isOver || member.host.life !== life || refuseOtherCodec(member, journal)) return;
     tell(member.host, { kind: 'logs', group, logs: [...old.values()].map(({ found }) => found) });
   });
+}
+
+/** The groups of this node that wait for their turn to look at the directory. */
+function surveying({ host }: Member): string[] {
+  const journals = [...(host.disk?.journals.values() ?? [])];
+  return journals.filter(({ isSurveying, isOver }) => isSurveying && !isOver).map(({ group }) => group);
 }
 
 function takeTurn({ host }: Member): Promise<unknown> {
