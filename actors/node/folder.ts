@@ -6,6 +6,9 @@ import { openFolder } from '../disk/folder.js';
 import { wake, type Host } from '../host/host.js';
 import type { Disk } from '../host/journal.js';
 
+const votesRemedy =
+  'If the restart waits for the node that wrote them, call forceOn. Once all durable groups run again, delete the file';
+
 /** Opens the node's folder in the directory. Throws {@link DiskFailed}. */
 export async function openDisk(host: Host, directory: string): Promise<void> {
   const { domain, name } = host.options;
@@ -26,7 +29,7 @@ export function inheritVotes(host: Host, disk: Disk, core: Node, fail: (error: E
     try {
       const { taken, others, damaged } = disk.folder.inheritVotes();
       for (const { message } of damaged) {
-        if (!told.has(message)) log.error(`the node goes on without some votes: ${message}`);
+        if (!told.has(message)) log.error(`the node goes on without some votes: ${message}. ${votesRemedy}`);
         told.add(message);
       }
       // at once, because the next votes that the core writes replace these

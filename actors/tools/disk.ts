@@ -5,6 +5,7 @@ import { loadFunctions } from './disk-functions.js';
 import { printState } from './disk-state.js';
 import { lastVotes, newestLog, survey, type Survey, type WholeLog } from './disk-survey.js';
 import { columns, paintFor, printable } from './terminal.js';
+import { hasFolder } from '../../lib/membership/restart/marks.js';
 
 /** The command's options. */
 export interface DiskOptions {
@@ -40,10 +41,14 @@ function logOf(found: Survey, group: string): WholeLog {
 
 function reportOf(found: Survey) {
   const state = lastVotes(found)?.state;
+  const lives = new Set(found.votes.flatMap((votes) => votes.lives));
   return {
     ok: found.faults.length === 0,
     domain: found.domain ?? null,
     lastView: state ? { number: state.number, nodes: state.nodes.map(({ name }) => name) } : null,
+    absent: (state?.nodes ?? [])
+      .filter((node) => hasFolder(node) && !lives.has(node.incarnation))
+      .map(({ name }) => name),
     votes: found.votes.map(({ path }) => path),
     logs: found.logs.map((log) => ({
       group: log.group,
@@ -67,7 +72,7 @@ function reportOf(found: Survey) {
 
 function linesOf(
   path: string,
-  { ok, domain, lastView, logs, setAside, faults }: ReturnType<typeof reportOf>,
+  { ok, domain, lastView, absent, logs, setAside, faults }: ReturnType<typeof reportOf>,
 ): string[] {
   const rows = logs
     .toSorted((a, b) => a.group.localeCompare(b.group) || Number(b.newest) - Number(a.newest))
@@ -91,6 +96,9 @@ function linesOf(
   const verdict = ok ? 'All records are whole.' : `Files that are damaged, missing or unusable: ${faults.length}.`;
   return [
     printable(`domain ${domain ?? '(unknown)'}: ${view}`),
+    ...(absent.length > 0
+      ? [printable(`The votes of ${absent.join(', ')} are not here. A restart may wait for them.`)]
+      : []),
     '',
     ...(rows.length > 0 ? columns([head, ...rows], { right: new Set([1, 2, 4, 5, 6]) }) : [noLogs]),
     ...setAside.map((file) => printable(`${relative(path, file)} was set aside; no node uses it.`)),

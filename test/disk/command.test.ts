@@ -98,6 +98,16 @@ test('damaged and missing files are named, and the status is 1', async (t) => {
   t.regex((await survey(join(folder, 'b'))).faults.join(), /logs, but no votes/);
 });
 
+test('a copy without the folder of a node says so', async (t) => {
+  const { folder } = stageOf(t);
+  cpSync(directory, folder, { recursive: true });
+  t.like(JSON.parse((await runCli('disk', folder, '--json')).stdout), { ok: true, absent: [] });
+  rmSync(join(folder, 'b'), { recursive: true });
+  const { code, stdout } = await runCli('disk', folder);
+  t.is(code, 0, 'with a directory for each node, that is how it has to be');
+  t.regex(stdout, /The votes of b are not here/);
+});
+
 test('a second copy within the first is a fault', async (t) => {
   const { folder } = stageOf(t);
   for (const to of [folder, join(folder, 'My data')]) cpSync(directory, to, { recursive: true });
