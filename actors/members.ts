@@ -202,7 +202,7 @@ export function leave(ref: GroupRef<never>): Promise<void> {
 export function explain(ref: GroupRef<never>): Explanation {
   const member = memberOf(ref);
   const { outbox, stream, host } = member;
-  const core = host.life.core && coreOf(host.life.core, member.group);
+  const core = member.phase === 'gone' ? undefined : host.life.core && coreOf(host.life.core, member.group);
   const queued = outbox.last - outbox.accepted;
   const unstable = outbox.accepted - outbox.stable;
   // the core already counts these as stable; the member's actor has not been told yet

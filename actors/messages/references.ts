@@ -16,7 +16,7 @@ import { NotAMember, NotDecodable, NotInDomain } from '../types/errors.js';
 import { hosts, memberBehind, remoteType } from '../host/registry.js';
 import { tell, type Host } from '../host/host.js';
 import { outside, pathLike, pathOf, refWith, type NactActor, type NactRef } from '../host/nact-internals.js';
-import { reach, RemoteRef, temporaryRef, type Place } from './remote.js';
+import { deadLetter, reach, RemoteRef, temporaryRef, type Place } from './remote.js';
 import { dispatchFromOutside, type Outside } from './requesting.js';
 import type { Codec } from '../types/props.js';
 import type { Member as ViewMember } from '../types/views.js';
@@ -113,7 +113,12 @@ function target(ref: GroupsRef): object | undefined {
       const payload = member.codec.encode(message);
       tell(host, { kind: 'direct', group: ref.group, to: ref.name as NodeId, payload });
     } else {
-      host.log.warn(`dispatch to ${ref.name} dropped: no member of '${ref.group}' on this node`, { group: ref.group });
+      deadLetter(
+        host,
+        'a message',
+        ref.name,
+        `only members of '${ref.group}' reach each other, and this node has none`,
+      );
     }
   };
   return { dispatch, query: reject, stop };

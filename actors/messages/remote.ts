@@ -328,7 +328,13 @@ function stopHere(host: Host, ref: NactRef): string | undefined {
  * Counts a dead letter. Logs only the first, second, fourth, eighth and so on to each target, so that a program that keeps sending to a
  * dead actor does not flood the log.
  */
-function deadLetter(host: Host, what: string, target: string, why: string, level: 'warn' | 'debug' = 'warn'): void {
+export function deadLetter(
+  host: Host,
+  what: string,
+  target: string,
+  why: string,
+  level: 'warn' | 'debug' = 'warn',
+): void {
   const { deadLettersTo } = host;
   host.deadLetters += 1;
   const count = (deadLettersTo.get(target) ?? 0) + 1;
