@@ -17,6 +17,7 @@ import { depthMax, itemsMax } from '../../lib/limits.js';
 import { NotDecodable } from '../types/errors.js';
 import { Tag, arrayTagsKnown, longBytes, recordTag, type RefCodec } from './wire-format.js';
 import { noteAllocated } from './scavenging.js';
+import { copyWords, isShort } from './words.js';
 
 const cbor = ownInstance();
 
@@ -56,42 +57,77 @@ let refs: RefCodec;
 const scratch = new Uint8Array(4096);
 /** The same memory. What cbor-x copies out of a Buffer is a Buffer. */
 const scratchBuffer = Buffer.from(scratch.buffer);
-/** The number of byte strings in the value that was scanned last. */
+const scratchWords = new DataView(scratch.buffer);
+/** Of the value that was scanned last: the number of its byte strings, and where those begin that are Buffers. */
 let byteStrings = 0;
+let bufferCount = 0;
+const bufferPlaces: number[] = [];
+/** After a value with more Buffers than this, their places are released. */
+const bufferPlacesMax = 1024;
 
-/** Decodes a value that begins at `bytes[from]`. Copies everything that it keeps. Throws {@link NotDecodable}. */
-export function decode(bytes: Uint8Array, refCodec: RefCodec, reader: Reader = inline, from = 0): unknown {
-  const length = bytes.length - from;
+/** Bytes of at least this length may be a frame with many values. The last of them, with a view. */
+const frameBytesMin = 1024;
+let frame = { bytes: scratch as Uint8Array, words: scratchWords as DataView };
+
+/** Copies the bytes from `start` to `end` into the scratch array. */
+function putInScratch(bytes: Uint8Array, start: number, end: number, at: number): void {
+  if (bytes.length < frameBytesMin || !isShort(end - start))
+    return scratch.set(end - start === bytes.length ? bytes : bytes.subarray(start, end), at);
+  if (frame.bytes !== bytes) frame = { bytes, words: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
+  copyWords(frame.words, start, scratchWords, at, end - start);
+}
+
+/** Decodes the value from `start` to `end`. Copies everything that it keeps. Throws {@link NotDecodable}. */
+export function decode(
+  bytes: Uint8Array,
+  refCodec: RefCodec,
+  reader: Reader = inline,
+  start = 0,
+  end = bytes.length,
+): unknown {
+  const length = end - start;
   if (length <= scratch.length) {
-    scratch.set(from === 0 ? bytes : bytes.subarray(from));
+    putInScratch(bytes, start, end, 0);
     return read(scratch, length, refCodec, reader);
   }
   // a plain Uint8Array: cbor-x would return parts of a Buffer as Buffers
-  return read(new Uint8Array(bytes.buffer, bytes.byteOffset + from, length), length, refCodec, reader);
+  return read(new Uint8Array(bytes.buffer, bytes.byteOffset + start, length), length, refCodec, reader);
 }
 
-/** Decodes an object of structure `id` whose values begin at `bytes[from]`. Throws {@link NotDecodable}. */
-export function decodeRecord(bytes: Uint8Array, refCodec: RefCodec, reader: Reader, from: number, id: number): unknown {
+/** Decodes an object of structure `id` whose values lie from `start` to `end`. Throws {@link NotDecodable}. */
+export function decodeRecord(
+  bytes: Uint8Array,
+  refCodec: RefCodec,
+  reader: Reader,
+  start: number,
+  end: number,
+  id: number,
+): unknown {
   const count = reader.structures[id]?.length;
   if (count === undefined) throw new NotDecodable(`unknown structure ${id}`);
-  const tag = recordTag + id;
-  const head = count < 24 ? [0xd9, tag >> 8, tag & 0xff, 0x80 | count] : [0xd9, tag >> 8, tag & 0xff, 0x98, count];
-  const length = head.length + bytes.length - from;
+  const headBytes = count < 24 ? 4 : 5;
+  const length = headBytes + end - start;
   const whole = length <= scratch.length ? scratch : new Uint8Array(length);
-  for (let i = 0; i < head.length; i++) whole[i] = head[i] as number;
-  whole.set(bytes.subarray(from), head.length);
+  whole[0] = 0xd9;
+  whole[1] = (recordTag + id) >> 8;
+  whole[2] = (recordTag + id) & 0xff;
+  whole[3] = count < 24 ? 0x80 | count : 0x98;
+  if (count >= 24) whole[4] = count;
+  if (whole === scratch) putInScratch(bytes, start, end, headBytes);
+  else whole.set(bytes.subarray(start, end), headBytes);
   return read(whole, length, refCodec, reader);
 }
 
 function read(bytes: Uint8Array, length: number, refCodec: RefCodec, reader: Reader): unknown {
-  const buffers = scan(bytes, length, reader.structures);
+  scan(bytes, length, reader.structures);
   const refsBefore = refs;
   refs = refCodec;
   try {
     // the type declarations lack the parameter `end`
     const { decoder } = reader as { decoder: { decode(bytes: Uint8Array, end: number): unknown } };
-    if (buffers === undefined || refCodec.bytesOnly) return decoder.decode(bytes, length);
-    if (bytes === scratch && buffers.length === byteStrings) return decoder.decode(scratchBuffer, length);
+    if (bufferCount === 0 || refCodec.bytesOnly) return decoder.decode(bytes, length);
+    if (bytes === scratch && bufferCount === byteStrings) return decoder.decode(scratchBuffer, length);
+    const buffers = bufferPlaces.slice(0, bufferCount);
     return decoder.decode(withTags(bytes, length, buffers), length + tagBytes * buffers.length);
   } catch (error) {
     throw error instanceof NotDecodable
@@ -176,27 +212,23 @@ const Kind = {
 const ownTags: ReadonlySet<number> = new Set(Object.values(Tag));
 
 /**
- * Checks `length` bytes without building anything. Throws unless they are a single value within the limits. Returns the
- * place where Buffers begin, if there are any.
+ * Checks `length` bytes without building anything. Throws unless they are a single value within the limits. Notes the
+ * places of its Buffers.
  */
-function scan(
-  bytes: Uint8Array,
-  length: number,
-  structures: readonly (readonly string[])[],
-): readonly number[] | undefined {
-  let buffers: number[] | undefined;
+function scan(bytes: Uint8Array, length: number, structures: readonly (readonly string[])[]): void {
   let isKeyTelling = false;
   let at = 0;
   let depth = 0;
   let items = 0;
-  byteStrings = 0;
+  byteStrings = bufferCount = 0;
+  if (bufferPlaces.length > bufferPlacesMax) bufferPlaces.length = 0;
   pending[0] = 1;
   kinds[0] = Kind.telling;
   for (;;) {
     while (pending[depth] === 0) {
       if (depth-- > 0) continue;
       if (at !== length) throw new NotDecodable('bytes after the value');
-      return buffers;
+      return;
     }
     const left = pending[depth] as number;
     pending[depth] = left - 1;
@@ -223,10 +255,8 @@ function scan(
       }
       if (major === 2) {
         byteStrings += 1;
-        if (info === 26 && isBuffer(argument, kinds[depth] as number, isKeyTelling)) {
-          if (buffers) buffers.push(at - 5);
-          else buffers = [at - 5];
-        }
+        if (info === 26 && isBuffer(argument, kinds[depth] as number, isKeyTelling))
+          bufferPlaces[bufferCount++] = at - 5;
         // cbor-x will copy these bytes
         if (argument <= length) noteAllocated(argument);
         at += argument;

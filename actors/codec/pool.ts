@@ -8,6 +8,7 @@ import { markAsUntransferable } from 'node:worker_threads';
 import type { Deliveries } from '../../lib/events.js';
 import { recordHeaderBytesMax } from '../../lib/multicasts/record.js';
 import { noteAllocated } from './scavenging.js';
+import { copyWords, isShort } from './words.js';
 
 const slabBytes = 64 * 1024;
 /** Larger pieces are separate arrays: pooling would save little and waste most of a slab. */
@@ -140,13 +141,9 @@ export function copyMessage(bytes: Uint8Array, words: DataView, start: number, e
   const length = end - start;
   if (length > pieceBytesMax) return copyOf(bytes, start, end);
   const at = reserveMessage(length);
-  const into = slabWords;
-  if (length < 4) for (let i = 0; i < length; i++) slab[at + i] = bytes[start + i] as number;
-  else if (length > 4 * shortBytes) slab.set(bytes.subarray(start, end), at);
-  else {
-    for (let i = 0; i < length - 4; i += 4) into.setInt32(at + i, words.getInt32(start + i, true), true);
-    into.setInt32(at + length - 4, words.getInt32(end - 4, true), true);
-  }
+  if (isShort(length)) copyWords(words, start, slabWords, at, length);
+  else if (length > shortBytes) slab.set(bytes.subarray(start, end), at);
+  else for (let i = 0; i < length; i++) slab[at + i] = bytes[start + i] as number;
   return (lastMessage = new Uint8Array(slabBuffer, at, length));
 }
 

@@ -15,7 +15,7 @@
 import { decode, decodeRecord } from './decoder.js';
 import { encode, encodeWith as encodeRecords } from './encoder.js';
 import { NotDecodable } from '../types/errors.js';
-import { withFirst, withoutFirst } from './pool.js';
+import { copyOf, withFirst, withoutFirst } from './pool.js';
 import { finderOf, type StructureTable } from './structures.js';
 import { Marker, noRefs, type RefCodec } from './wire-format.js';
 
@@ -54,23 +54,32 @@ export function encodeWith(table: StructureTable, value: unknown, refs: RefCodec
   return encodeRecords(value, refs, finderOf(table), table.epoch);
 }
 
-/** Like {@link decodeValue}, also for the results of {@link encodeWith}. Throws {@link NotDecodable}. */
-export function decodeWith(table: StructureTable, bytes: Uint8Array, refs: RefCodec): unknown {
-  const first = bytes[0];
-  if (first !== Marker.record && first !== Marker.records) return decodeValue(bytes, refs);
-  const cursor = { bytes, at: 1 };
+/**
+ * Like {@link decodeValue}, also for the results of {@link encodeWith}, and for a part of the bytes. Throws
+ * {@link NotDecodable}.
+ */
+export function decodeWith(
+  table: StructureTable,
+  bytes: Uint8Array,
+  refs: RefCodec,
+  start = 0,
+  end = bytes.length,
+): unknown {
+  const first = start < end ? bytes[start] : undefined;
+  if (first === Marker.raw) return copyOf(bytes, start + 1, end);
+  if (first !== Marker.record && first !== Marker.records) return decode(bytes, refs, undefined, start, end);
+  const cursor = { bytes, at: start + 1, end };
   const epoch = readVarint(cursor);
   if (epoch !== table.epoch) throw new NotDecodable(`structures of view ${epoch}, not of ${table.epoch}`);
-  if (first === Marker.records) return decode(bytes, refs, table.reader, cursor.at);
+  if (first === Marker.records) return decode(bytes, refs, table.reader, cursor.at, end);
   const id = readVarint(cursor);
-  return decodeRecord(bytes, refs, table.reader, cursor.at, id);
+  return decodeRecord(bytes, refs, table.reader, cursor.at, end, id);
 }
 
-function readVarint(cursor: { readonly bytes: Uint8Array; at: number }): number {
+function readVarint(cursor: { readonly bytes: Uint8Array; at: number; readonly end: number }): number {
   let value = 0;
-  for (let scale = 1; scale < 2 ** 49; scale *= 0x80) {
-    const byte = cursor.bytes[cursor.at++];
-    if (byte === undefined) break;
+  for (let scale = 1; scale < 2 ** 49 && cursor.at < cursor.end; scale *= 0x80) {
+    const byte = cursor.bytes[cursor.at++] as number;
     value += (byte & 0x7f) * scale;
     if (byte < 0x80) return value;
   }

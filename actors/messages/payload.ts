@@ -50,10 +50,9 @@ export function decodePayload(member: Member, item: Delivery, isShown = false): 
   const start = bytes[item.start] === Marker.internal ? messageAt(bytes, item.start, item.end) : item.start;
   if (structures && bytes[start] === Marker.raw)
     return isShown ? copyOf(bytes, start + 1, item.end) : bytesOf(member, item, start + 1);
-  const payload = start === item.start ? item.payload : bytes.subarray(start, item.end);
-  if (!structures) return codec.decode(unguarded(payload));
+  if (!structures) return codec.decode(unguarded(bytes.subarray(start, item.end)));
   // members of release 0.1.0 decode a Buffer as a Uint8Array; if the view has such a member, all others must do the same
-  return decodeWith(structures, payload, isLater ? host.refs : host.olderRefs);
+  return decodeWith(structures, bytes, isLater ? host.refs : host.olderRefs, start, item.end);
 }
 
 /**

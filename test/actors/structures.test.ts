@@ -88,6 +88,22 @@ test('messages arrive unchanged while the table grows', (t) => {
   t.true(table.reader.structures.length > 3);
 });
 
+test('a message is read in its place in a frame, and never beyond its end', (t) => {
+  const table = opened(300);
+  teach(table, put);
+  const long = { ...put, sku: 'x'.repeat(5000) };
+  for (const sent of [1, 'tea', put, [put], long, ['k', Buffer.alloc(100, 7)], ['k', Buffer.alloc(300, 7)]]) {
+    const bytes = encodeWith(table, sent, noRefs);
+    for (const before of [3, 2001]) {
+      const frame = new Uint8Array(1 + before + bytes.length + 9).fill(1).subarray(1);
+      frame.set(bytes, before);
+      t.deepEqual(decodeWith(table, frame, noRefs, before, before + bytes.length), sent);
+      for (let length = 0; length < Math.min(bytes.length, 120); length++)
+        t.throws(() => decodeWith(table, frame, noRefs, before, before + length), { instanceOf: NotDecodable });
+    }
+  }
+});
+
 test('the reader reads or refuses arbitrary bytes, with a table too', (t) => {
   const table = opened(1);
   teach(table, put);
