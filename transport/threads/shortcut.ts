@@ -21,6 +21,8 @@ import { Neighbours } from './neighbours.js';
 /** So many packets take the network as well: in the time of a heartbeat, and at once after a rest. */
 const samplesPerHeartbeat = 5;
 const samplesAtOnce = 64;
+/** Larger packets belong to a burst, of which onlookers get only samples anyway. So only one goes at once. */
+const smallBytesMax = 8 * 1024;
 
 const allowing = new WeakSet<TransportFactory>();
 
@@ -47,6 +49,7 @@ export class Shortcut {
   readonly neighbours: Neighbours;
   readonly counts = { packetsToThreads: 0, packetsOffNetwork: 0 };
   readonly #samples: TokenBucket;
+  readonly #largeSamples: TokenBucket;
   /** Groups of which the network has missed a packet. */
   readonly #untold = new Set<Group>();
   #timer: NodeJS.Timeout | undefined;
@@ -56,7 +59,9 @@ export class Shortcut {
     private readonly handlers: ShortcutHandlers,
   ) {
     this.neighbours = new Neighbours(core.options.domain, core.self, handlers.received);
-    this.#samples = new TokenBucket((samplesPerHeartbeat * 1000) / core.options.heartbeat, samplesAtOnce);
+    const perSecond = (samplesPerHeartbeat * 1000) / core.options.heartbeat;
+    this.#samples = new TokenBucket(perSecond, samplesAtOnce);
+    this.#largeSamples = new TokenBucket(perSecond, 1);
   }
 
   /** Gives a multicast packet of the core to the threads that need it. False if the network has to carry it too. */
@@ -82,7 +87,8 @@ export class Shortcut {
       this.neighbours.send(packet, mask);
       this.counts.packetsToThreads++;
     }
-    if (!isAll || this.#samples.take(now)) return false;
+    const maySample = packet.length <= smallBytesMax || this.#largeSamples.take(now);
+    if (!isAll || (maySample && this.#samples.take(now))) return false;
     this.#noteUntold(groups);
     return true;
   }
