@@ -50,7 +50,7 @@ test("a view member's ref has a path of its own, also in a copy of a proxy", asy
     });
   }
   t.is(paths.length, 4);
-  for (const [group, id, expected] of paths) t.is(`${group} ${id}`, expected ?? '');
+  for (const [group, id, expected] of paths) t.is([group, id].join(' '), expected ?? '');
 });
 
 test('the events of a member that has left complete, also for its first subscriber', async (t) => {

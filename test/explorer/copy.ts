@@ -82,11 +82,20 @@ function copyObject(value: object, seen: Seen): unknown {
     return copy;
   }
   if (value instanceof Stability) return keep(value, copyStability(value), seen);
-  if (Object.getPrototypeOf(value) !== Object.prototype && !(value instanceof QueuedMulticast))
-    throw new Error(`a ${value.constructor.name} in a node's state`);
+  if (!isData(value)) throw new Error(`a ${value.constructor.name} in a node's state`);
   const copy: Fields = keep(value, {}, seen);
-  for (const key of Object.keys(value)) copyField(copy, key, (value as Fields)[key], seen);
+  for (const key in value) copyField(copy, key, (value as Fields)[key], seen);
   return copy;
+}
+
+/** Whether an object is nothing but its fields. A quiet view inherits most of them from a plain model. */
+function isData(value: object): boolean {
+  const fields: unknown = 'isQuiet' in value && value.isQuiet === true ? Object.getPrototypeOf(value) : value;
+  return (
+    fields === Object.prototype ||
+    Object.getPrototypeOf(fields) === Object.prototype ||
+    value instanceof QueuedMulticast
+  );
 }
 
 function copyField(copy: Fields, key: string, value: unknown, seen: Seen): void {
