@@ -1,5 +1,6 @@
 /** A short form of `npm run sim -- --cuts`. */
 import test from 'ava';
+import { check } from '../../lib/trace/check.js';
 import { play, storyOf } from './run.js';
 
 for (const seed of [14, 6020]) {
@@ -12,4 +13,15 @@ for (const seed of [14, 6020]) {
 
 test.serial('a seed of cuts gives the same run again', async (t) => {
   t.deepEqual(storyOf((await play(22)).world), storyOf((await play(22)).world));
+});
+
+test.serial('a request that was repeated at one side may be answered at another, but at none twice', async (t) => {
+  const { world, violation } = await play(20161573);
+  t.is(violation, undefined);
+  const { trace } = world.domain;
+  t.true(trace.some((one) => one.e === 'deliver' && one.repeated === true && one.side !== undefined));
+  const answers = trace.filter((one) => one.e === 'answered' && one.p === 'f#6' && one.r === 'e#5:1');
+  t.is(new Set(answers.map(({ side }) => side)).size, 2);
+  const { violations } = check(trace.flatMap((one) => (answers.includes(one) ? [one, one] : one)));
+  t.true(violations.some(({ property }) => property === 'RPC'));
 });

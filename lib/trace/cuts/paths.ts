@@ -70,7 +70,8 @@ function along(path: Path, records: readonly Traced[]): Traced[] {
     if (record.e === 'answered')
       return unanswered.delete(`${record.p} ${record.r}`) || record.side === path.side ? record : [];
     const seen = closing.has(record) ? undefined : seenFrom(path, record);
-    if (seen?.e === 'deliver' && seen.r !== undefined) unanswered.add(`${seen.p} ${seen.r}`);
+    // the actor never gets a repetition, so no later answer belongs to it
+    if (seen?.e === 'deliver' && seen.r !== undefined && !seen.repeated) unanswered.add(`${seen.p} ${seen.r}`);
     return seen ?? [];
   });
 }
