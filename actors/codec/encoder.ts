@@ -26,6 +26,8 @@ const longString = 16 * 1024;
 /** Room for a head, a number, or a short string with its head. */
 const roomBytes = 16 + 3 * shortString;
 
+const bufferPrototype: unknown = Buffer.prototype;
+
 let scratch = Buffer.allocUnsafeSlow(scratchBytes);
 let view = new DataView(scratch.buffer);
 /** The same bytes: a part of a Buffer costs twice as much as a part of a plain array. */
@@ -354,6 +356,7 @@ function writeObject(value: object, depth: number, prototype: unknown = Object.g
   if (depth > depthMax) throw refused;
   if (prototype === Object.prototype || prototype === null) writePlain(value as Record<string, unknown>, depth);
   else if (prototype === Array.prototype && Array.isArray(value)) writeArray(value, depth);
+  else if (prototype === bufferPrototype) writeBuffer(value as Buffer, depth);
   else {
     const writer = writers.get(prototype);
     if (writer) writer(value as never, depth);
@@ -425,7 +428,6 @@ function hasSymbols(value: object): boolean {
 /** Functions that write instances of classes, by prototype. */
 const writers = new Map<unknown, (value: never, depth: number) => void>([
   [Uint8Array.prototype, writeBytes],
-  [Buffer.prototype, writeBuffer],
   ...arrayTags.map(([{ prototype }, tag]) => [prototype, (value: ArrayBufferView) => writeView(value, tag)] as const),
   [DataView.prototype, bare((value: DataView) => writeView(value, Tag.dataView))],
   [

@@ -1,0 +1,141 @@
+/**
+ * Reads flat values where they lie: numbers, ASCII text, bytes and constants, alone or in one list or record.
+ *
+ * Most messages are short and flat. For them the copy and the scan that cbor-x needs cost more than the decoding.
+ *
+ * Invariant: a value from here equals that of decoder.ts. Whatever is not flat, and whatever is malformed, gives
+ * {@link notFlat}, and decoder.ts decides.
+ */
+import { noteAllocated } from './scavenging.js';
+import { compileMaker, type Maker } from './shape-code.js';
+import { shortText, shortTextMax } from './short-texts.js';
+
+/** The result for bytes that this file does not read. */
+export const notFlat = Symbol('not flat');
+
+/** Longer values are not tried. */
+const flatBytesMax = 4096;
+/** Longer texts are checked faster by a native call. */
+const textMax = 256;
+/** Code for a structure pays after this many records. */
+const compiledFrom = 16;
+/** After a record that is not flat, this many of its structure are not tried. */
+const restRecords = 4096;
+
+const double = new DataView(new ArrayBuffer(8));
+const constants = [false, true, null, undefined];
+
+let bytes: Uint8Array = new Uint8Array(0);
+/** Where {@link bytes} lie. Their getters are slow, so a frame's are asked once, and only if needed. */
+let memory: ArrayBufferLike | undefined;
+let offset = 0;
+let at = 0;
+let end = 0;
+let hasBuffers = true;
+let isFlat = true;
+
+/** The value from `start` to `stop`, or {@link notFlat}. With `bytesOnly`, a Buffer becomes a Uint8Array. */
+export function readFlat(source: Uint8Array, start: number, stop: number, bytesOnly: boolean): unknown {
+  if (!begin(source, start, stop, bytesOnly)) return notFlat;
+  const first = bytes[at] as number;
+  if (first < 0x80 || first > 0x98) return finish(item());
+  const length = argumentOf(bytes[at++] as number);
+  if (!isFlat || length > end - at) return notFlat;
+  const list = new Array<unknown>(length);
+  for (let i = 0; i < length; i++) list[i] = item();
+  return finish(list);
+}
+
+/** For each structure its code, null if it has none, or the number of records that come before the next attempt. */
+const makers = new WeakMap<readonly string[], Maker | number | null>();
+
+/** As {@link readFlat}, for the values of a record with these keys. */
+export function readFlatRecord(
+  source: Uint8Array,
+  start: number,
+  stop: number,
+  bytesOnly: boolean,
+  keys: readonly string[],
+): unknown {
+  const maker = makers.get(keys);
+  if (typeof maker !== 'function') {
+    if (maker !== null) makers.set(keys, maker === 0 ? (compileMaker(keys) ?? null) : (maker ?? compiledFrom) - 1);
+    return notFlat;
+  }
+  if (!begin(source, start, stop, bytesOnly)) return notFlat;
+  const record = finish(maker(item, 0));
+  // records of one structure are mostly alike, so the next attempts would be in vain too
+  if (record === notFlat) makers.set(keys, restRecords);
+  return record;
+}
+
+function begin(source: Uint8Array, start: number, stop: number, bytesOnly: boolean): boolean {
+  if (stop <= start || stop - start > flatBytesMax) return false;
+  if (source !== bytes) {
+    bytes = source;
+    memory = undefined;
+  }
+  at = start;
+  end = stop;
+  hasBuffers = !bytesOnly;
+  return (isFlat = true);
+}
+
+function finish(value: unknown): unknown {
+  return isFlat && at === end ? value : notFlat;
+}
+
+/** Ends the attempt. All further items are missing. */
+function giveUp(): 0 {
+  isFlat = false;
+  at = end;
+  return 0;
+}
+
+function item(): unknown {
+  if (at >= end) return giveUp();
+  const first = bytes[at++] as number;
+  if (first < 0x20) return argumentOf(first);
+  if (first < 0x40) return -1 - argumentOf(first);
+  if (first < 0x60) return byteString(argumentOf(first), first === 0x5a && hasBuffers);
+  if (first < 0x80) return text(argumentOf(first));
+  if (first >= 0xf4 && first <= 0xf7) return constants[first - 0xf4];
+  if (first !== 0xfb || end - at < 8) return giveUp();
+  for (let i = 0; i < 8; i++) double.setUint8(i, bytes[at++] as number);
+  return double.getFloat64(0);
+}
+
+/** The number or length in a head of up to five bytes. */
+function argumentOf(first: number): number {
+  const info = first & 31;
+  if (info < 24) return info;
+  const width = 1 << (info - 24);
+  if (info > 26 || width > end - at) return giveUp();
+  let argument = 0;
+  for (let i = 0; i < width; i++) argument = argument * 256 + (bytes[at++] as number);
+  return argument;
+}
+
+function byteString(length: number, isBuffer: boolean): unknown {
+  if (length > end - at) return giveUp();
+  noteAllocated(length);
+  const copy = isBuffer ? Buffer.allocUnsafeSlow(length) : new Uint8Array(length);
+  copy.set(new Uint8Array(memoryOfBytes(), offset + at, length));
+  at += length;
+  return copy;
+}
+
+function text(length: number): unknown {
+  if (length > textMax || length > end - at) return giveUp();
+  const from = at;
+  at += length;
+  if (length <= shortTextMax) return shortText(bytes, from, length) ?? giveUp();
+  for (let i = from; i < at; i++) if ((bytes[i] as number) >= 0x80) return giveUp();
+  return Buffer.from(memoryOfBytes(), offset + from, length).toString('latin1');
+}
+
+function memoryOfBytes(): ArrayBufferLike {
+  if (memory) return memory;
+  offset = bytes.byteOffset;
+  return (memory = bytes.buffer);
+}
