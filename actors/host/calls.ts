@@ -36,7 +36,12 @@ let suspects = noSuspects;
  * and runs without it. If such a function returns a promise after all, the promises that it had requested until then reject.
  */
 export function call<A, B, C>(member: Member, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
-  if (!member.asynchronous && member.returned >= trialCalls) return callTrusted(member, f, a, b, ctx);
+  const isTrusted = !member.asynchronous && member.returned >= trialCalls;
+  return isTrusted ? callTrusted(member, f, a, b, ctx) : callWatched(member, f, a, b, ctx);
+}
+
+/** A function of its own, because its closures would take memory at each trusted call. */
+function callWatched<A, B, C>(member: Member, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
   const open: Call = { host: member.host, group: member.group, open: true };
   callsOpen += 1;
   const close = () => {
