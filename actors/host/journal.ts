@@ -64,6 +64,8 @@ export class Journal {
   atFirstView: 'snapshot' | 'publish' | undefined;
   /** The log takes no snapshot before it has this many messages, because the last snapshot has failed. */
   snapshotFrom = 0;
+  /** By default the log takes no snapshot for the number of its messages before this time. */
+  snapshotAfter = 0;
   /** The last position that all members have on disk. */
   durable = 0;
   /** Positions at which the function threw, and which the log does not name yet. */

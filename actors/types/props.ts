@@ -263,8 +263,8 @@ export interface ReplicatedProps<State, Msg> extends CommonProps<State, Msg> {
   readonly durable?: boolean | undefined;
   /**
    * Messages between two snapshots of a durable actor. After a crash the actor applies the messages since its last
-   * snapshot again. Default 100,000, or more while these have fewer bytes than the state. A log that has outgrown both
-   * the state and 64 MiB gets a snapshot in any case.
+   * snapshot again. Default 100,000, or more while these have fewer bytes than the state or have come within two
+   * seconds. A log that has outgrown both the state and 64 MiB gets a snapshot in any case.
    */
   readonly snapshotEvery?: number | undefined;
   /**

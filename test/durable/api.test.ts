@@ -177,6 +177,39 @@ test('snapshot and restore with an iterable serve the disk too', async (t) => {
   t.deepEqual(await afterPowerCut(shop), ['TEA', 'RICE', 'salt']);
 });
 
+test('an actor goes on once its snapshot is encoded, and the old log counts until the disk has the new one', async (t) => {
+  const shop = await open(t, 1, append, { snapshotEvery: 2 });
+  await put(shop, 'tea');
+  const release = shop.disk('a').holdSyncs();
+  for (const line of ['rice', 'salt']) await shop.until(multicast(shop.node('a').actors, line).delivered);
+  t.deepEqual(await linesOf(shop), ['tea', 'rice', 'salt']);
+  shop.losePower();
+  release();
+  shop.start('a');
+  t.is((await linesOf(shop))[0], 'tea');
+});
+
+test('by default a log of 100,000 messages is replaced, but not in its first two seconds', async (t) => {
+  let snapshots = 0;
+  const snapshot = (lines: Lines): Lines => {
+    snapshots += 1;
+    return lines;
+  };
+  const shop = await open(t, 1, (lines) => lines, { snapshot, restore: (lines) => lines as Lines });
+  const burst = async (): Promise<number> => {
+    for (let round = 0; round < 25; round++) {
+      for (let i = 0; i < 4096; i++) dispatch(shop.node('a').actors, 'tea');
+      await put(shop, 'end');
+    }
+    return snapshots;
+  };
+  await shop.advance(2000);
+  t.deepEqual([snapshots, await burst(), await burst()], [1, 2, 2]);
+  await shop.advance(2000);
+  await put(shop, 'rice');
+  t.is(snapshots, 3);
+});
+
 test('a restart says for whom it waits and what an operator would give up', async (t) => {
   const shop = await open(t, 3);
   await put(shop, 'tea');

@@ -12,6 +12,8 @@ import { headOf, withHead } from '../state-head.js';
 
 /** Messages between two snapshots by default. */
 const snapshotEveryDefault = 100_000;
+/** By default a log is at least so old when it is replaced. A restart applies its messages in no more time than they took. */
+const logMillisMin = 2000;
 /** A log is replaced when its messages have this many bytes, and more than its snapshot. */
 const messageBytesMax = 64 * 1024 * 1024;
 /** Encoding waits for the disk after this many bytes, which also gives the event loop a turn. */
@@ -27,7 +29,7 @@ export function snapshotIfDue(member: Member, journal: Journal): void {
   const isWorthIt = cursor.messageBytes >= cursor.snapshotBytes;
   const isLong =
     snapshotEvery === undefined
-      ? isWorthIt && cursor.messages >= snapshotEveryDefault
+      ? isWorthIt && cursor.messages >= snapshotEveryDefault && member.host.runtime.now() >= journal.snapshotAfter
       : cursor.messages >= snapshotEvery;
   if (isLong || (isWorthIt && cursor.messageBytes >= messageBytesMax)) snapshotAt(member, journal, cursor);
 }
@@ -58,14 +60,27 @@ export function beginSnapshot(
   at: Pick<LogRecordOf<'start'>, 'served' | 'within'>,
 ): void {
   const draft = journal.begin();
+  journal.snapshotAfter = member.host.runtime.now() + logMillisMin;
   append(draft, { kind: 'start', codec: member.codec.name, ...at });
   const run = () => {
     const { membership, phase } = member;
     if (journal.isOver || membership.discarding || !membership.hasState) return undefined;
-    const written = encode(member, journal, draft)
-      .then((isWhole) => void (isWhole && journal.publish(draft)))
+    const encoded = encode(member, journal, draft);
+    const written = encoded
+      .then(async (isWhole) => {
+        if (!isWhole) return;
+        await draft.writer.sync();
+        journal.publish(draft);
+      })
       .catch((error: unknown) => drop(member, journal, error));
-    return encodesBeside(member) && phase !== 'leaving' ? undefined : written;
+    if (phase === 'leaving') return written;
+    // once the state is encoded, the actor need not wait for the disk
+    return encodesBeside(member)
+      ? undefined
+      : encoded.then(
+          () => undefined,
+          () => written,
+        );
   };
   member.mailbox.put({ kind: 'task', run });
 }
@@ -101,8 +116,8 @@ async function encode(member: Member, journal: Journal, draft: OpenLog): Promise
       if (journal.isOver) return false;
       append(draft, { kind: 'chunk', last, body: head ? withHead(head, chunk) : chunk });
       head = undefined;
-      if (last || draft.writer.pendingBytes >= sliceBytes) await draft.writer.sync();
       if (last) return true;
+      if (draft.writer.pendingBytes >= sliceBytes) await draft.writer.sync();
     }
   } finally {
     encoder.cancel();
