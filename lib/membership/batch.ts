@@ -49,7 +49,8 @@ export function gather(m: Membership, state: DomainState, now: Millis): Decree |
   for (const departures of attempts) {
     const room = roomBesides(m, state, departures, now);
     const decree = compose(state, [...departures, ...joiners.slice(0, room), ...others]);
-    if (keepsQuorum(state, decree) && keepsWeight(state, decree) && leavesTheLiving(m, state, decree, now)) {
+    const isAllowed = keepsQuorum(state, decree) && keepsWeight(state, decree);
+    if (isAllowed && leavesVoters(m, state, decree) && leavesTheLiving(m, state, decree, now)) {
       return decree.changes.length > 0 ? decree : null;
     }
   }
@@ -70,10 +71,34 @@ function roomBesides(m: Membership, state: DomainState, departures: readonly Cha
 }
 
 /** True if this node has just heard the given one, and that one has shown that it knows that it is in the domain. */
-function isHeardInside(m: Membership, state: DomainState, { id, incarnation }: NodeInfo, now: Millis): boolean {
-  if (id === m.id) return true;
-  const peer = m.peers.get(incarnation);
-  return peer?.tag === domainTag(state.id) && now - peer.heardAt <= heartbeatsHeardFor * m.options.heartbeat;
+function isHeardInside(m: Membership, state: DomainState, node: NodeInfo, now: Millis): boolean {
+  if (node.id === m.id) return true;
+  const heardAt = m.peers.get(node.incarnation)?.heardAt ?? -Infinity;
+  return isInside(m, state, node) && now - heardAt <= heartbeatsHeardFor * m.options.heartbeat;
+}
+
+/** True if a node has shown that it knows that it is in the domain. Until then it cannot vote. */
+function isInside(m: Membership, state: DomainState, { id, incarnation }: NodeInfo): boolean {
+  return id === m.id || m.peers.get(incarnation)?.tag === domainTag(state.id);
+}
+
+/** The nodes of a state that a decree does not take away. */
+function stayersOf(state: DomainState, { changes }: Decree): readonly NodeInfo[] {
+  const gone = new Set(changes.map((change) => (change.kind === 'leave' || change.kind === 'exclude') && change.node));
+  return state.nodes.filter(({ id }) => !gone.has(id));
+}
+
+/**
+ * True if a decree takes nobody away, or if a quorum of the nodes that stay know that they are in the domain (J10).
+ *
+ * A newcomer that has missed its welcome goes on offering itself, so nobody suspects it. But it cannot vote, and may
+ * never learn that it is in. To wait for it costs nothing: the next state could decide nothing without it either.
+ */
+function leavesVoters(m: Membership, state: DomainState, decree: Decree): boolean {
+  const stay = stayersOf(state, decree);
+  if (stay.length === state.nodes.length) return true;
+  const voters = new Set(stay.filter((node) => isInside(m, state, node)).map(({ id }) => id));
+  return isQuorum(stay, (id) => voters.has(id));
 }
 
 /**
@@ -134,12 +159,11 @@ function bearable(
  * some of those nodes may be dead without being suspected yet. Without the leavers, too few nodes would be left to
  * exclude them.
  */
-function leavesTheLiving(m: Membership, state: DomainState, { changes }: Decree, now: Millis): boolean {
-  const leavers = changes.flatMap((change) => (change.kind === 'leave' ? [change.node] : []));
+function leavesTheLiving(m: Membership, state: DomainState, decree: Decree, now: Millis): boolean {
+  const leavers = decree.changes.flatMap((change) => (change.kind === 'leave' ? [change.node] : []));
   if (leavers.length === 0) return true;
   const askedAt = leavers.map((id) => (id === m.id ? m.leavingSince : m.requests.get(id)?.leavingSince) ?? -Infinity);
-  const gone = new Set(changes.map((change) => (change.kind === 'leave' || change.kind === 'exclude') && change.node));
-  const stay = state.nodes.filter((node) => !gone.has(node.id));
+  const stay = stayersOf(state, decree);
   const recently = Math.max(now - heartbeatsHeardFor * m.options.heartbeat, ...askedAt);
   const heard = new Set(
     stay.filter((node) => (m.peers.get(node.incarnation)?.heardAt ?? now) >= recently).map(({ id }) => id),

@@ -65,6 +65,57 @@ test('members keep their quorum when newcomers die at any step of their join', (
   t.pass();
 });
 
+/** a and b have let in c and d. These hear nothing from then on, so they go on offering themselves. */
+function withUnawareNewcomers(seed: number, isLost: (packet: Packet, to: Process) => boolean): World {
+  const w = new World(seed);
+  w.startAll(['a', 'b']);
+  w.until('two', () => w.settled(), 2000);
+  w.run(1000);
+  w.rule = (packet, to) => (to.membership.phase.kind === 'joining' || isLost(packet, to) ? 'drop' : 'pass');
+  w.startAll(['c', 'd']);
+  w.until('four', () => ['a', 'b'].every((name) => w.get(name).membership.state?.nodes.length === 4), 1000);
+  return w;
+}
+
+test('an exclusion does not leave the quorum to newcomers that do not know that they are in', (t) => {
+  for (let seed = 0; seed < 20; seed++) {
+    let isCut = false;
+    const w = withUnawareNewcomers(seed, ({ from }) => isCut && from.name === 'b');
+    const [a, b] = [w.get('a'), w.get('b')];
+    isCut = true;
+    w.until('a suspects b', () => a.membership.suspects.has(b.membership.id), 2000);
+    w.run(200);
+    t.deepEqual([...a.membership.suspects], [b.membership.id], `seed ${seed}`);
+    for (const name of ['c', 'd']) w.crash(name);
+    // b would now vote for its own exclusion
+    isCut = false;
+    w.run(3000);
+    t.true(w.settled(['a', 'b']) && b.alive, `seed ${seed}\n${w.describe()}`);
+  }
+});
+
+test('a leaver does not leave the quorum to newcomers that do not know that they are in', (t) => {
+  for (let seed = 0; seed < 20; seed++) {
+    const w = withUnawareNewcomers(seed, () => false);
+    const [leaver, other] = seed % 2 === 0 ? (['a', 'b'] as const) : (['b', 'a'] as const);
+    w.leave(leaver);
+    w.run(800);
+    for (const name of ['c', 'd']) w.crash(name);
+    w.run(3000);
+    t.true(w.settled([other]) && !w.processes.has(leaver), `seed ${seed}\n${w.describe()}`);
+  }
+});
+
+test('newcomers help to exclude a dead node as soon as they know that they are in', (t) => {
+  for (let seed = 0; seed < 20; seed++) {
+    const w = withUnawareNewcomers(seed, () => false);
+    w.crash('b');
+    w.run(1500);
+    w.rule = () => 'pass';
+    t.true(w.until('the three', () => w.settled(['a', 'c', 'd']), 5000) < 1000, `seed ${seed}`);
+  }
+});
+
 test('members suspect nobody when newcomers leave at any step of their join', (t) => {
   for (let seed = 0; seed < 200; seed++) {
     const suspected: MembershipOutput[] = [];

@@ -251,6 +251,15 @@ const comings: readonly Mutant[] = [
     foundBy: 'membership/arrivals',
   },
   {
+    name: 'newcomers that have missed their welcome count for the quorum that stays',
+    rule: 'J10',
+    why: 'They cannot vote. If they die, the others are too few to exclude them.',
+    file: 'membership/batch.js',
+    find: `stay.filter((node) => isInside(m, state, node))`,
+    replace: `stay.filter((node) => isInside(m, state, node) || hit())`,
+    foundBy: 'membership/arrivals',
+  },
+  {
     name: 'who leaves while it joins goes without a word',
     rule: 'J2',
     why: 'It is let in after it has gone, and missed until it is excluded.',
