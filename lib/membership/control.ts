@@ -199,8 +199,10 @@ export interface Sighting {
   isSeasoned: boolean | null;
   /** True if the domain has durable groups. */
   isKeeping: boolean;
-  /** Since when that domain is stronger than this node's own; null if it is not. */
+  /** Since when that domain is stronger than this node's own, moved on by long silences; null if it is not. */
   strongerSince: Millis | null;
+  /** When that domain last showed that it is stronger; -Infinity if it never has. */
+  strongerAt: Millis;
 }
 
 /** A node that wants to join. */

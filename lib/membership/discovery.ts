@@ -21,6 +21,9 @@ import { draw } from './random.js';
 import { holdsOut, voidVotes } from './restart/giving-up.js';
 import { isDivisible } from './side-marks.js';
 
+/** A silence between two heartbeats of a stronger domain counts as this share of a timeout at most (J11). */
+const silenceShareMax = 2 / 3;
+
 const nothing = new Uint8Array(0);
 const padding = new Uint8Array(helloPaddingBytes);
 
@@ -119,6 +122,7 @@ export function sight(
       contact: null,
       heardAt: now,
       strongerSince: null,
+      strongerAt: -Infinity,
       isSeasoned: null,
       isKeeping: false,
     };
@@ -135,22 +139,38 @@ export function sight(
   if (m.state === null) return sighting;
   const stronger = size > 0 && winsOver(m, m.state.id, domain, sighting, now);
   if (!stronger && size > 0) sighting.strongerSince = null;
-  else if (stronger) sighting.strongerSince ??= now;
+  else if (stronger) noteStronger(m, sighting, now);
   return sighting;
 }
 
-/** Gives way to a domain of the same name that has been stronger for a while, so that the two never both go on. */
+/** A heartbeat shows that another domain has a quorum, and is stronger than this node's own. */
+function noteStronger(m: Membership, sighting: Sighting, now: Millis): void {
+  const { timeout } = m.options;
+  const uncounted = Math.max(0, now - sighting.strongerAt - silenceShareMax * timeout);
+  sighting.strongerSince = sighting.strongerSince === null ? now : sighting.strongerSince + uncounted;
+  sighting.strongerAt = now;
+  if (isLastinglyStronger(sighting, timeout)) wake(m, now);
+}
+
+/**
+ * True if a domain's heartbeats have shown for a timeout that it is stronger (J11). Time that has passed since the last
+ * of them proves nothing: they may be late packets of a domain that has ended.
+ */
+function isLastinglyStronger({ strongerSince, strongerAt }: Sighting, timeout: Millis): boolean {
+  return strongerSince !== null && strongerAt >= strongerSince + timeout;
+}
+
+/**
+ * Gives way to a domain of the same name that has been stronger for a while, so that the two never both go on. This
+ * node asks that domain for no answer: it has to give way even if that domain cannot hear it.
+ */
 export function yieldToStronger(m: Membership, now: Millis, out: Outputs): void {
   if (m.state === null || m.phase.kind !== 'member') return;
   const { timeout } = m.options;
   for (const [id, sighting] of m.sightings) {
-    const { strongerSince, heardAt, size } = sighting;
-    if (strongerSince === null || heardAt <= strongerSince || heardAt < now - timeout) continue;
+    const { strongerAt, size } = sighting;
+    if (!isLastinglyStronger(sighting, timeout) || strongerAt < now - timeout) continue;
     if (!winsOver(m, m.state.id, id, sighting, now) || holdsOut(m, m.state.id, id, now)) continue;
-    if (now < strongerSince + timeout) {
-      wake(m, strongerSince + timeout);
-      continue;
-    }
     const why = `the domain ${id} of the same name, with ${size} nodes, goes on instead of ${m.state.id}`;
     const loses =
       m.state.groups.size === 0 || [...m.state.groups.values()].some(({ settings }) => !isDivisible(settings));

@@ -1,5 +1,6 @@
 /** Nodes find each other. They found one domain, join it and come back to it. Two domains that meet become one. */
 import test from 'ava';
+import type { DomainId } from '../../lib/ids.js';
 import { gather } from '../../lib/membership/batch.js';
 import { multicastSent, receive } from '../../lib/membership/membership.js';
 import type { DomainState } from '../../lib/membership/state.js';
@@ -249,6 +250,66 @@ test('the younger of two equally large domains dissolves', (t) => {
   w.heal();
   w.until('one domain of all', () => w.settled(letters(4)), 8000);
   t.is(w.get('d').membership.state?.id, older);
+});
+
+/**
+ * a and b have a domain. The function hands a, the older, one heartbeat of another domain, which claims the given size.
+ * No node of that domain runs.
+ */
+function besideAnotherDomain(): { w: World; a: Process; hearOfIt: (size: number) => void } {
+  const w = new World(15);
+  const a = w.start('a');
+  w.start('b');
+  w.until('two', () => w.settled(), 2000);
+  const from = { incarnation: 7, address: 'at-x' };
+  const domain = 'x#7' as DomainId;
+  const hearOfIt = (size: number): void => {
+    const heartbeat = { kind: 'heartbeat', domain, number: 9, size, suspected: [], lag: 0, strangers: [] } as const;
+    w.step(a, (out) => receive(a.membership, from, heartbeat, w.now, out));
+  };
+  return { w, a, hearOfIt };
+}
+
+/** Does something after each of these pauses. */
+function afterEach(w: World, pauses: readonly number[], act: () => void): void {
+  for (const pause of pauses) {
+    w.run(pause);
+    act();
+  }
+}
+
+test('a burst of late heartbeats of a dead domain dissolves no living one', (t) => {
+  for (const count of [2, 5, 10]) {
+    const { w, a, hearOfIt } = besideAnotherDomain();
+    afterEach(w, Array<number>(count).fill(100), () => hearOfIt(4));
+    w.run(10_000);
+    t.true(a.alive && w.settled(), `${count} heartbeats`);
+  }
+});
+
+test('two stray heartbeats of a dead domain dissolve no living one, however far apart', (t) => {
+  for (const pause of [900, 1100, 2500]) {
+    const { w, a, hearOfIt } = besideAnotherDomain();
+    afterEach(w, [0, pause], () => hearOfIt(4));
+    w.run(10_000);
+    t.true(a.alive && w.settled(), `${pause} ms apart`);
+  }
+});
+
+test('a domain does not give way to one that has lost its quorum since they met', (t) => {
+  const { w, a, hearOfIt } = besideAnotherDomain();
+  hearOfIt(4);
+  afterEach(w, Array<number>(50).fill(100), () => hearOfIt(0));
+  t.true(a.alive && w.settled());
+});
+
+test('a node gives way to a stronger domain that does not hear it, even if few heartbeats come', (t) => {
+  for (const pauses of [Array<number>(11).fill(101), [0, 501, 501], [0, 2500, 2500]]) {
+    const { w, a, hearOfIt } = besideAnotherDomain();
+    afterEach(w, pauses, () => hearOfIt(4));
+    w.run(1);
+    t.deepEqual(kinds(a).slice(-2), ['excluded', 'restart'], `after ${pauses.join(', ')} ms`);
+  }
 });
 
 test('a joiner does not take an older state for its exclusion', (t) => {
