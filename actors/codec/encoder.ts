@@ -168,30 +168,15 @@ function reserve(bytes: number): void {
 function write(value: unknown, depth: number): void {
   if (++items > itemsMax) throw refused;
   if (at > limit) reserve(0);
-  switch (typeof value) {
-    case 'string':
-      writeString(value);
-      return;
-    case 'number':
-      writeNumber(value);
-      return;
-    case 'boolean':
-      scratch[at++] = value ? 0xf5 : 0xf4;
-      return;
-    case 'undefined':
-      scratch[at++] = 0xf7;
-      return;
-    case 'bigint':
-      writeBigInt(value);
-      return;
-    case 'object':
-      if (value === null) scratch[at++] = 0xf6;
-      else writeObject(value, depth + 1);
-      return;
-    case 'function':
-    case 'symbol':
-      throw refused;
-  }
+  // a `switch` would make V8 look up the name of the type
+  if (typeof value === 'string') writeString(value);
+  else if (typeof value === 'number') writeNumber(value);
+  else if (value === null) scratch[at++] = 0xf6;
+  else if (typeof value === 'object') writeObject(value, depth + 1);
+  else if (typeof value === 'boolean') scratch[at++] = value ? 0xf5 : 0xf4;
+  else if (value === undefined) scratch[at++] = 0xf7;
+  else if (typeof value === 'bigint') writeBigInt(value);
+  else throw refused;
 }
 
 /** The first byte of an item with its argument, in the shortest form. */

@@ -6,15 +6,17 @@
  * Invariant: a value from here equals that of decoder.ts. Whatever is not flat, and whatever is malformed, gives
  * {@link notFlat}, and decoder.ts decides.
  */
+import { Buffer } from 'node:buffer';
 import { noteAllocated } from './scavenging.js';
 import { compileMaker, type Maker } from './shape-code.js';
-import { shortText, shortTextMax } from './short-texts.js';
 
 /** The result for bytes that this file does not read. */
 export const notFlat = Symbol('not flat');
 
 /** Longer values are not tried. */
 const flatBytesMax = 4096;
+/** Up to this length a text is made of its codes, which costs less than a native call. */
+const shortText = 24;
 /** Longer texts are checked faster by a native call. */
 const textMax = 256;
 /** Code for a structure pays after this many records. */
@@ -22,6 +24,7 @@ const compiledFrom = 16;
 /** After a record that is not flat, this many of its structure are not tried. */
 const restRecords = 4096;
 
+const codesByLength = Array.from({ length: shortText + 1 }, (_, length) => Array.from({ length }, () => 0));
 const double = new DataView(new ArrayBuffer(8));
 const constants = [false, true, null, undefined];
 
@@ -129,9 +132,12 @@ function text(length: number): unknown {
   if (length > textMax || length > end - at) return giveUp();
   const from = at;
   at += length;
-  if (length <= shortTextMax) return shortText(bytes, from, length) ?? giveUp();
-  for (let i = from; i < at; i++) if ((bytes[i] as number) >= 0x80) return giveUp();
-  return Buffer.from(memoryOfBytes(), offset + from, length).toString('latin1');
+  let all = 0;
+  const codes = length <= shortText ? codesByLength[length] : undefined;
+  if (codes) for (let i = 0; i < length; i++) all |= codes[i] = bytes[from + i] as number;
+  else for (let i = 0; i < length; i++) all |= bytes[from + i] as number;
+  if (all >= 0x80) return giveUp();
+  return codes ? String.fromCharCode(...codes) : Buffer.from(memoryOfBytes(), offset + from, length).toString('latin1');
 }
 
 function memoryOfBytes(): ArrayBufferLike {

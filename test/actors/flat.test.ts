@@ -66,9 +66,3 @@ test('records of a frequent structure give the value of the general decoder', (t
   t.notThrows(() => fc.assert(agrees, { numRuns: 500 }));
   t.true(reads > 20);
 });
-
-test('remembered texts are never taken for one another', (t) => {
-  const texts = Array.from({ length: 20_000 }, (_, i) => `key${i}`);
-  const wrong = [...texts, ...texts].filter((text) => readFlat(...framed(encode(text, noRefs)), false) !== text);
-  t.deepEqual(wrong, []);
-});
