@@ -200,23 +200,26 @@ class OpenFolder implements Folder, Home {
     });
   }
 
-  inheritLogs(group: string, along: () => readonly string[] = () => []): readonly LogFile[] {
-    const escaped = escapeName(group);
-    const isWanted = (name: string): boolean => name.startsWith(escaped) && parseLogName(name)?.escaped === escaped;
+  inheritLogs(groups: readonly string[], along: () => readonly string[] = () => []): (readonly LogFile[])[] {
     const lifeOf = (name: string): number => parseLogName(name)?.life ?? 0;
     this.checkHeld();
-    let groups: ReadonlyMap<string | undefined, string> | undefined;
+    let wanted: ReadonlyMap<string | undefined, string> | undefined;
     const groupOf = (name: string): string | undefined =>
-      (groups ??= new Map([group, ...along()].map((each) => [escapeName(each), each]))).get(
+      (wanted ??= new Map([...groups, ...along()].map((each) => [escapeName(each), each]))).get(
         parseLogName(name)?.escaped,
       );
     this.#heir.take({
       wants: (_, name) => groupOf(name) !== undefined,
-      rename: (name, n) => logName(groupOf(name) ?? group, lifeOf(name), n),
+      rename: (name, n) => logName(groupOf(name) as string, lifeOf(name), n),
     });
-    return guarded(this.path, () => this.files.list(this.path))
-      .filter(isWanted)
-      .map((name) => logFile(this, join(this.path, name), { domain: this.domain, group, life: lifeOf(name) }));
+    const names = new Map<string | undefined, string[]>(groups.map((group) => [escapeName(group), []]));
+    for (const name of guarded(this.path, () => this.files.list(this.path)))
+      names.get(parseLogName(name)?.escaped)?.push(name);
+    return groups.map((group) =>
+      (names.get(escapeName(group)) ?? []).map((name) =>
+        logFile(this, join(this.path, name), { domain: this.domain, group, life: lifeOf(name) }),
+      ),
+    );
   }
 
   createLog(group: string, life: number): LogWriter {

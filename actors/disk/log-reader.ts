@@ -16,6 +16,8 @@ import {
 } from './format.js';
 
 const batchBytes = 1024 * 1024;
+/** Behind its mark a log has few records, and much empty room. So reads there begin with this length, and double. */
+const tailBytes = 8 * 1024;
 
 /** Whose log a file is. */
 export interface LogIdentity {
@@ -73,7 +75,8 @@ export async function* readBatches(
   let needed = frameBytes;
   while (offset + needed <= (offset < synced ? Math.min(synced, to) : to)) {
     // records that are large get a read each, with the frame of the next, so that little is read twice
-    const wanted = needed > batchBytes / 4 ? needed + frameBytes : batchBytes;
+    const usual = needed > batchBytes / 4 ? 0 : Math.min(batchBytes, Math.abs(synced - offset) + tailBytes);
+    const wanted = Math.max(usual, needed + frameBytes);
     const bytes = await readAt(file, path, offset, Math.min(wanted, to - offset));
     const batch = wholeRecords(bytes, salt, offset);
     const next = lengthAt(bytes, batch.bytes.length);

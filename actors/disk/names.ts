@@ -64,11 +64,11 @@ export function isDraft(name: string): boolean {
 
 /** The path of the first of the names 1, 2, ... that the folder does not have. The caller holds the folder's lock. */
 export function freePath(files: FileSystem, folder: string, nameOf: (n: number) => string): string {
-  return join(folder, freeName(new Set(files.list(folder)), nameOf));
+  return join(folder, freeName({ has: (name) => files.exists(join(folder, name)) }, nameOf));
 }
 
 /** The first of the names 1, 2, ... that is not taken. */
-export function freeName(taken: ReadonlySet<string>, nameOf: (n: number) => string): string {
+export function freeName(taken: Pick<ReadonlySet<string>, 'has'>, nameOf: (n: number) => string): string {
   let n = 1;
   while (taken.has(nameOf(n))) n += 1;
   return nameOf(n);

@@ -16,10 +16,10 @@ export interface Folder {
    */
   keepVotes(bytes: Uint8Array): void;
   /**
-   * Moves the group's logs of all dead nodes into this folder, on disk. Returns all logs of the group that are here.
+   * Moves the groups' logs of all dead nodes into this folder, on disk. Returns for each group all its logs that are here.
    * `along` names other groups that are about to ask. Their logs move too, since each visit to a folder takes long.
    */
-  inheritLogs(group: string, along?: () => readonly string[]): readonly LogFile[];
+  inheritLogs(groups: readonly string[], along?: () => readonly string[]): (readonly LogFile[])[];
   /** Begins a log for one life of this node. It does not count before `publish`. */
   createLog(group: string, life: number): LogWriter;
   /** Waits for the writers that are closing, closes the others, and gives up the lock. Never rejects. */

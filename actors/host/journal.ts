@@ -7,6 +7,7 @@
 import { advance, createCursor, type Cursor } from '../../lib/durable/cursor.js';
 import { fieldsOf, type LogRecord } from '../../lib/durable/records.js';
 import type { FoundLog, NodeEvent } from '../../lib/events.js';
+import type { DomainId } from '../../lib/ids.js';
 import type { SnapshotDecoder } from '../codec/snapshot.js';
 import type { Folder, LogFile, LogWriter } from '../disk/store.js';
 import type { Life } from './life.js';
@@ -18,8 +19,16 @@ export interface Disk {
   votes: Uint8Array | undefined;
   /** The latest journal of each group. The next one waits until it is closed. */
   readonly journals: Map<string, Journal>;
-  /** Groups take turns to look at the directory, since each look blocks the event loop. */
-  lastTurn: Promise<unknown>;
+  /** The groups that look at the directory, or wait for their turn. */
+  readonly looks: Look[];
+}
+
+/** A group's wish to look at the directory. */
+export interface Look {
+  readonly journal: Journal;
+  readonly domain: DomainId;
+  readonly resolve: (files: readonly LogFile[] | undefined) => void;
+  readonly reject: (error: unknown) => void;
 }
 
 /** A log that a member has found in its folder, and has read to its end or to the damage. */

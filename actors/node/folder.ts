@@ -13,7 +13,7 @@ const votesRemedy =
 export async function openDisk(host: Host, directory: string): Promise<void> {
   const { domain, name } = host.options;
   const folder = await openFolder(host.runtime.files, { directory, domain, name });
-  host.disk = { folder, votes: undefined, journals: new Map(), lastTurn: Promise.resolve() };
+  host.disk = { folder, votes: undefined, journals: new Map(), looks: [] };
   if (host.phase !== 'opening') await folder.close();
 }
 

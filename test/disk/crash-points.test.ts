@@ -32,7 +32,7 @@ class Witness {
     // the second life outgrows the file of votes
     this.#vote(folder, life === 2 ? 63_000 : 700);
     await (await published(folder, ['other'], 'other', life)).close();
-    for (const log of folder.inheritLogs('other')) await (life === 2 ? log.setAside() : log.remove());
+    for (const log of folder.inheritLogs(['other']).flat()) await (life === 2 ? log.setAside() : log.remove());
     await folder.close();
   }
 
@@ -50,7 +50,7 @@ class Witness {
   }
 
   async #resume(folder: Folder, life: number): Promise<LogWriter> {
-    const [log, ...more] = folder.inheritLogs('stock');
+    const [log, ...more] = folder.inheritLogs(['stock']).flat();
     const found = await recordsOf(log);
     assert.equal(more.length, 0);
     assert.deepEqual(found, this.#records.slice(0, Math.max(found.length, this.#confirmed)));

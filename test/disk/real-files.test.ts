@@ -39,7 +39,7 @@ async function killedLog(t: ExecutionContext) {
     await writer.sync();
   }
   const good = readFileSync(writer.path).subarray(0, end + 100);
-  const [log] = folder.inheritLogs('stock');
+  const [log] = folder.inheritLogs(['stock']).flat();
   async function outcome(bytes: Uint8Array): Promise<unknown> {
     replace(writer.path, bytes);
     const result = await recordsOf(log).catch((error: DiskFailed) => {
@@ -119,7 +119,7 @@ test('records from 0 bytes to more than 64 MiB, and megabytes of votes, come bac
   await folder.close();
   const next = await open(systemFiles, 'b', dirname(folder.path));
   t.true(votes.equals(Buffer.concat(next.inheritVotes().taken)));
-  for await (const batch of next.inheritLogs('stock')[0]?.read() ?? []) {
+  for await (const batch of next.inheritLogs(['stock']).flat()[0]?.read() ?? []) {
     for (const record of batch) t.true(written.shift()?.equals(record));
   }
   t.is(written.length, 0);
@@ -152,7 +152,7 @@ test('any text names a node or a group, also where case is ignored', async (t) =
   t.is(new Set(readdirSync(directory).map((name) => name.toLowerCase())).size, names.length);
   const heir = await open(systemFiles, 'heir', directory);
   for (const name of names)
-    t.deepEqual(await Promise.all(heir.inheritLogs(name).map(recordsOf)), [[JSON.stringify(name)]]);
+    t.deepEqual(await Promise.all(heir.inheritLogs([name]).flat().map(recordsOf)), [[JSON.stringify(name)]]);
   await heir.close();
 });
 
@@ -164,7 +164,7 @@ test('foreign files and folders stay as they are', async (t) => {
   const before = hashesIn(directory);
   for (const name of ['a', 'b']) {
     const folder = await open(systemFiles, name, directory);
-    t.deepEqual([folder.inheritVotes().damaged, folder.inheritLogs('stock')], [[], []]);
+    t.deepEqual([folder.inheritVotes().damaged, folder.inheritLogs(['stock']).flat()], [[], []]);
     folder.keepVotes(Buffer.from(name));
     await folder.close();
   }

@@ -52,7 +52,7 @@ test('what a failed sync left in the cache is written again, and a torn tail nev
     if (seed % 2 === 0) files.kill();
     else disk.losePower();
     const next = processOn(disk);
-    const log = (await open(next, 'a')).inheritLogs('stock')[0] as LogFile;
+    const log = (await open(next, 'a')).inheritLogs(['stock']).flat()[0] as LogFile;
     const found = await recordsOf(log);
     const writer = log.continueAs(2);
     await writer.publish();
@@ -62,7 +62,7 @@ test('what a failed sync left in the cache is written again, and a torn tail nev
     void writer.sync();
     await turn();
     disk.losePower();
-    const after = await recordsOf((await open(processOn(disk), 'a')).inheritLogs('stock')[0]);
+    const after = await recordsOf((await open(processOn(disk), 'a')).inheritLogs(['stock']).flat()[0]);
     t.deepEqual(
       after.filter((record) => record.startsWith('o')),
       found,
@@ -98,7 +98,7 @@ test('the votes of the living are shown, and those of the dead are taken once', 
   await published(a, ['x']);
   const look = (): unknown => {
     const { taken, others } = b.inheritVotes();
-    return [texts(taken), texts(others), b.inheritLogs('stock').length];
+    return [texts(taken), texts(others), b.inheritLogs(['stock']).flat().length];
   };
   t.deepEqual(look(), [[], ['of a'], 0]);
   files.kill();
@@ -134,11 +134,11 @@ test('logs with equal names are all kept, and one that is set aside stays where 
   const disk = newDisk();
   for (const name of 'abc') await published(await open(processOn(disk), name), [name]);
   disk.losePower();
-  const logs = (await open(processOn(disk), 'a')).inheritLogs('stock');
+  const logs = (await open(processOn(disk), 'a')).inheritLogs(['stock']).flat();
   t.deepEqual((await Promise.all(logs.map(recordsOf))).flat().sort(), ['a', 'b', 'c']);
   const aside = await (logs[0] as LogFile).setAside();
   disk.losePower();
-  t.is((await open(processOn(disk), 'd')).inheritLogs('stock').length, 2);
+  t.is((await open(processOn(disk), 'd')).inheritLogs(['stock']).flat().length, 2);
   t.true(disk.files().includes(aside));
 });
 
@@ -151,10 +151,13 @@ test('the logs of groups that are about to ask move along, and those of other gr
   disk.losePower();
   const heir = await open(processOn(disk), 'c');
   const contents = async (logs: readonly LogFile[]) => (await Promise.all(logs.map(recordsOf))).flat().sort();
-  t.deepEqual(await contents(heir.inheritLogs('stock', () => ['Carts', 'stock.1'])), ['stock of a', 'stock of b']);
+  t.deepEqual(await contents(heir.inheritLogs(['stock'], () => ['Carts', 'stock.1']).flat()), [
+    'stock of a',
+    'stock of b',
+  ]);
   const left = disk.files().filter((file) => file.endsWith('.log') && !file.startsWith('data/c/'));
   t.deepEqual(left.sort(), ['data/a/other.1.log', 'data/b/other.1.log']);
-  t.deepEqual(await contents(heir.inheritLogs('Carts')), ['Carts of a', 'Carts of b']);
+  t.deepEqual(await contents(heir.inheritLogs(['Carts']).flat()), ['Carts of a', 'Carts of b']);
 });
 
 test('a reading goes on when its log is replaced and closed', async (t) => {

@@ -77,3 +77,25 @@ for (const [disk, millis, syncs] of [
     },
   );
 }
+
+const many = Array.from({ length: 300 }, (_, i) => `g${i}`);
+
+scenario(
+  'groups that start together share their looks at the directory',
+  { nodes: 'a', groups: many },
+  async (t, cluster) => {
+    cluster.domain.losePower();
+    cluster.start('a2');
+    const { files } = cluster.host('a2').runtime;
+    const list = files.list.bind(files);
+    let listings = 0;
+    files.list = (path) => {
+      const names = list(path);
+      listings += 1;
+      return names;
+    };
+    await cluster.bringUp();
+    t.true(listings > 0 && listings < many.length / 4, `${listings} listings`);
+    t.is(cluster.logs('a2').length, many.length);
+  },
+);

@@ -2,7 +2,7 @@
 import { compareOrigins } from '../../../lib/durable/choosing.js';
 import { advance, createCursor, foundAt } from '../../../lib/durable/cursor.js';
 import { isSameLog } from '../../../lib/durable/founding.js';
-import { fieldsOf, readRecord } from '../../../lib/durable/records.js';
+import { readRecord } from '../../../lib/durable/records.js';
 import type { DomainId } from '../../../lib/ids.js';
 import { must } from '../../../lib/assert.js';
 import { Malformed } from '../../../lib/wire/bytes.js';
@@ -12,6 +12,7 @@ import { tell, type Member } from '../../host/host.js';
 import type { Journal, OldLog } from '../../host/journal.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { stopNode } from './failing.js';
+import { lookForLogs } from './looks.js';
 
 /** Takes over the logs of dead nodes, reads those that are new, and tells the core what the folder holds. */
 export function survey(member: Member, journal: Journal, domain: DomainId): void {
@@ -20,43 +21,15 @@ export function survey(member: Member, journal: Journal, domain: DomainId): void
   if (journal.isSurveying) return;
   journal.isSurveying = true;
   journal.later(async () => {
-    const { folder, group, life, old } = journal;
-    await takeTurn(member);
-    journal.isSurveying = !journal.isOver && !journal.draft && !journal.current;
-    if (!journal.isSurveying) return;
-    let files = folder.inheritLogs(group, () => surveying(member));
-    if (!files.some((file) => file.life === life.incarnation)) {
-      await writeBlank(journal, domain);
-      await takeTurn(member);
-      files = folder.inheritLogs(group);
-    }
+    const { group, life, old } = journal;
+    const files = await lookForLogs(must(member.host.disk, 'the disk of a durable member'), journal, domain);
+    journal.isSurveying = files !== undefined;
+    if (!files) return;
     for (const file of files.filter(({ path }) => !old.has(path))) old.set(file.path, await readOld(member, file));
     journal.isSurveying = false;
     if (journal.isOver || member.host.life !== life || refuseOtherCodec(member, journal)) return;
     tell(member.host, { kind: 'logs', group, logs: [...old.values()].map(({ found }) => found) });
   });
-}
-
-/** The groups of this node that wait for their turn to look at the directory. */
-function surveying({ host }: Member): string[] {
-  const journals = [...(host.disk?.journals.values() ?? [])];
-  return journals.filter(({ isSurveying, isOver }) => isSurveying && !isOver).map(({ group }) => group);
-}
-
-function takeTurn({ host }: Member): Promise<unknown> {
-  const disk = must(host.disk, 'the disk of a durable member');
-  return (disk.lastTurn = disk.lastTurn.then(() => new Promise(setImmediate)));
-}
-
-/** Writes down that this life has no state yet. Without that, nobody could tell it from a life whose log is lost. */
-async function writeBlank({ folder, group, life }: Journal, domain: DomainId): Promise<void> {
-  const writer = folder.createLog(group, life.incarnation);
-  writer.append(fieldsOf({ kind: 'blank', domain }));
-  try {
-    await writer.publish();
-  } finally {
-    await writer.close();
-  }
 }
 
 async function readOld({ log, group }: Member, file: LogFile): Promise<OldLog> {

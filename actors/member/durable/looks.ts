@@ -1,0 +1,68 @@
+/**
+ * Looks at the directory. A look lists whole folders and blocks the event loop, and each group that is ready asks for a
+ * decree. So the groups that start together look together, a batch at a time.
+ *
+ * Invariant: a group gets only what a look has found that began after the group had asked, and had written its blank log.
+ */
+import { fieldsOf } from '../../../lib/durable/records.js';
+import type { DomainId } from '../../../lib/ids.js';
+import type { LogFile } from '../../disk/store.js';
+import type { Disk, Journal, Look } from '../../host/journal.js';
+
+/** More groups would hold up the event loop while they create their files. */
+const batchMax = 128;
+
+/**
+ * Takes over the group's logs of dead nodes, and resolves with all its logs in the folder. One of them is of this life.
+ * Resolves with undefined if the journal has no use for them any more.
+ */
+export function lookForLogs(disk: Disk, journal: Journal, domain: DomainId): Promise<readonly LogFile[] | undefined> {
+  return new Promise((resolve, reject) => {
+    if (disk.looks.push({ journal, domain, resolve, reject }) === 1) void serve(disk);
+  });
+}
+
+/** A batch stays in the list until it is done, so that only one call of this runs at a time. */
+async function serve(disk: Disk): Promise<void> {
+  while (disk.looks.length > 0) {
+    await new Promise(setImmediate);
+    const batch = disk.looks.slice(0, batchMax);
+    try {
+      await lookTogether(disk, batch.filter(isStillWanted));
+    } catch (error) {
+      for (const { reject } of batch) reject(error);
+    }
+    disk.looks.splice(0, batch.length);
+  }
+}
+
+function isStillWanted({ journal, resolve }: Look): boolean {
+  const isWanted = !journal.isOver && !journal.draft && !journal.current;
+  if (!isWanted) resolve(undefined);
+  return isWanted;
+}
+
+async function lookTogether({ folder, journals }: Disk, batch: readonly Look[]): Promise<void> {
+  if (batch.length === 0) return;
+  const groups = batch.map(({ journal }) => journal.group);
+  const along = (): string[] =>
+    [...journals.values()].filter(({ isSurveying, isOver }) => isSurveying && !isOver).map(({ group }) => group);
+  let found = folder.inheritLogs(groups, along);
+  const blank = batch.filter(({ journal: { life } }, at) => !found[at]?.some((file) => file.life === life.incarnation));
+  if (blank.length > 0) {
+    await Promise.all(blank.map((look) => writeBlank(look).catch(look.reject)));
+    found = folder.inheritLogs(groups);
+  }
+  for (const [at, { resolve }] of batch.entries()) resolve(found[at]);
+}
+
+/** Writes down that this life has no state yet. Without that, nobody could tell it from a life whose log is lost. */
+async function writeBlank({ journal: { folder, group, life }, domain }: Look): Promise<void> {
+  const writer = folder.createLog(group, life.incarnation);
+  writer.append(fieldsOf({ kind: 'blank', domain }));
+  try {
+    await writer.publish();
+  } finally {
+    await writer.close();
+  }
+}
