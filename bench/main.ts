@@ -70,6 +70,11 @@ async function main(args: readonly string[]): Promise<number> {
 // end with the parent process, if there is one
 process.once('disconnect', () => process.exit(1));
 process.channel?.unref();
+// and in silence once the reader of the output has gone, as `head` does
+process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+  if (error.code !== 'EPIPE') throw error;
+  process.exit(1);
+});
 try {
   process.exitCode = await main(process.argv.slice(2));
 } catch (error) {
