@@ -3,7 +3,8 @@
  */
 import type { Millis, NodeId } from '../ids.js';
 import { domainTag, wake } from './control.js';
-import type { Membership, Offer } from './control.js';
+import type { Membership } from './control.js';
+import type { Offer } from './others.js';
 import { changedSince, covers } from './decree-log.js';
 import { applyChange, draftOf } from './decree.js';
 import { sparingHeirs } from './heirs.js';

@@ -9,7 +9,8 @@
  */
 import type { DecreeNumber, Millis } from '../ids.js';
 import { end, jittered, lastResort, log, peerOf, replyTo, unicast, wake, domainTag } from './control.js';
-import type { Membership, Outputs, Peer, Sender } from './control.js';
+import type { Membership, Outputs, Sender } from './control.js';
+import type { Peer } from './others.js';
 import { decreesAfter, tail } from './decree-log.js';
 import { believedProposer } from './judging.js';
 import { learn } from './learning.js';

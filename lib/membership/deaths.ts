@@ -31,7 +31,8 @@
  */
 import type { Millis, NodeId } from '../ids.js';
 import { domainTag, log, wake } from './control.js';
-import type { Membership, Outputs, Peer } from './control.js';
+import type { Membership, Outputs } from './control.js';
+import type { Peer } from './others.js';
 import { isQuorum } from './quorum.js';
 import { nodeOf } from './state.js';
 import type { DomainState, NodeInfo } from './state.js';

@@ -10,7 +10,8 @@
  * member, for as long as a node waits for another.
  */
 import type { Millis, NodeId } from '../ids.js';
-import type { Membership, DecreeRequest } from './control.js';
+import type { Membership } from './control.js';
+import type { DecreeRequest } from './others.js';
 import { changedSince } from './decree-log.js';
 import { isSilentForGood, isSurelyGone } from './judging.js';
 import { membershipIn } from './state.js';

@@ -10,7 +10,8 @@
  */
 import type { DomainId, Incarnation, Millis } from '../ids.js';
 import { domainTag } from './control.js';
-import type { Membership, Offer } from './control.js';
+import type { Membership } from './control.js';
+import type { Offer } from './others.js';
 import { nodesMax } from '../limits.js';
 import { nodeByIncarnation, nodeOf } from './state.js';
 import type { Decree, DomainState } from './state.js';

@@ -1,6 +1,7 @@
 /** At the proposer: which requested changes still count, and which go first if one decree cannot take them all. */
 import type { DecreeNumber, NodeId } from '../ids.js';
-import type { DecreeRequest, Membership } from './control.js';
+import type { Membership } from './control.js';
+import type { DecreeRequest } from './others.js';
 import { covers } from './decree-log.js';
 import { isOutdated } from './heirs.js';
 import type { Change, DomainState } from './state.js';

@@ -20,7 +20,8 @@
 import type { Found } from './found.js';
 import type { Millis } from '../ids.js';
 import { peerOf, wake } from './control.js';
-import type { Membership, Outputs, Peer } from './control.js';
+import type { Membership, Outputs } from './control.js';
+import type { Peer } from './others.js';
 import { hear, roundTripOf } from './detector.js';
 import { ageRank } from './state.js';
 import type { DomainState, NodeInfo } from './state.js';

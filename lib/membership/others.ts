@@ -1,0 +1,67 @@
+/** What the control plane of a node knows of other nodes, and of their wishes, as plain data. */
+import type { DecreeNumber, Incarnation, Millis } from '../ids.js';
+import type { Signals } from './detector.js';
+import type { Change } from './state.js';
+
+/** What this node knows of another one, inside the domain or outside. */
+export interface Peer extends Signals {
+  address: string;
+  /** Set once the log says that the node's death does not count. */
+  isDeathLogged?: true;
+  /** The tag of the node's domain; 0 while no domain of it is known. An incarnation is never in two domains. */
+  tag: number;
+  /** The highest state number that the node has shown. */
+  number: DecreeNumber;
+  /** When this node last heard the other one in no later state than its own. */
+  sameAt: Millis;
+  /**
+   * When to send the node the decrees that it lacks. Null if it lacks none, or has not been heard since the last ones
+   * went out.
+   */
+  pushAt: Millis | null;
+  /** The earliest time to send the node decrees again: the last ones may still be on their way. */
+  pushFrom: Millis;
+  /** The earliest time to answer the node's next request for decrees: an answer is much larger than a request. */
+  answerFrom: Millis;
+  /** How often this node has sent it missing decrees since its state last advanced. */
+  pushes: number;
+  /** When the tether to the node last broke; null once this node has heard it a while after that. */
+  brokeAt: Millis | null;
+  /** When the node last reported its suspects. */
+  reportedAt: Millis;
+  /** How many probes of the node's address are still to be made, since its tether broke or another node reported it. */
+  probes: number;
+  /** When the next of these probes is due. */
+  probeAt: Millis;
+  /**
+   * True if a connection to the node's address has ever stood. Only then is a refused connection evidence of a crash.
+   */
+  reached: boolean;
+  /** When to probe next whether the node can be connected to at all. Infinite while such a probe has no answer. */
+  reachAt: Millis;
+}
+
+/** A node that wants to join. */
+export interface Offer {
+  readonly incarnation: Incarnation;
+  readonly name: string;
+  readonly address: string;
+  readonly weight: number;
+  readonly process: string;
+  readonly metadata: string;
+  readonly publicKey: string;
+  readonly version: number;
+  readonly seen: DecreeNumber;
+  /** The nodes of the domain that the joiner hears. */
+  hears: ReadonlySet<Incarnation>;
+  readonly firstAt: Millis;
+  lastAt: Millis;
+}
+
+/** The changes that a node has requested, and the state in which it did. */
+export interface DecreeRequest {
+  readonly at: DecreeNumber;
+  readonly changes: readonly Change[];
+  /** Since when the node has asked to leave the domain; null if it has not. */
+  readonly leavingSince: Millis | null;
+}
