@@ -25,7 +25,7 @@ import type { ControlMessage } from './messages.js';
 import { createRandom, draw } from './random.js';
 import type { Random } from './random.js';
 import { nodeByIncarnation, isLarge } from './state.js';
-import type { Change, Decree, DomainState, GroupSettings, NodeInfo } from './state.js';
+import type { Decree, DomainState, GroupSettings, NodeInfo } from './state.js';
 import { createLedger, type Ledger } from './restart/ledger.js';
 import type { Estate } from './restart/estate.js';
 import type { MembershipOptions } from './options.js';

@@ -1,7 +1,7 @@
 /** What the control plane of a node knows of other nodes, and of their wishes, as plain data. */
 import type { DecreeNumber, Incarnation, Millis } from '../ids.js';
 import type { Signals } from './detector.js';
-import type { Change } from './state.js';
+import type { Change, NodeInfo } from './state.js';
 
 /** What this node knows of another one, inside the domain or outside. */
 export interface Peer extends Signals {
@@ -42,15 +42,7 @@ export interface Peer extends Signals {
 }
 
 /** A node that wants to join. */
-export interface Offer {
-  readonly incarnation: Incarnation;
-  readonly name: string;
-  readonly address: string;
-  readonly weight: number;
-  readonly process: string;
-  readonly metadata: string;
-  readonly publicKey: string;
-  readonly version: number;
+export interface Offer extends Omit<NodeInfo, 'id' | 'joined'> {
   readonly seen: DecreeNumber;
   /** The nodes of the domain that the joiner hears. */
   hears: ReadonlySet<Incarnation>;

@@ -195,7 +195,7 @@ test('by default a log of 100,000 messages is replaced, but not in its first two
     snapshots += 1;
     return lines;
   };
-  const shop = await open(t, 1, (lines) => lines, { snapshot, restore: (lines) => lines as Lines });
+  const shop = await open(t, 1, (lines) => lines, { snapshot, restore: (lines) => lines });
   const burst = async (): Promise<number> => {
     for (let round = 0; round < 25; round++) {
       for (let i = 0; i < 4096; i++) dispatch(shop.node('a').actors, 'tea');

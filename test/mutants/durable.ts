@@ -323,4 +323,14 @@ export const durableMutants: readonly Mutant[] = [
     foundBy: 'durable/corners',
     title: 'P10: a restart',
   },
+  {
+    name: 'groups that look together all get the logs of the first',
+    rule: 'P6',
+    why: "A group would resume from another group's log.",
+    file: '../actors/member/durable/looks.js',
+    find: 'resolve(found[at]);',
+    replace: 'resolve(found[hit() && 0]);',
+    foundBy: 'durable/pace',
+    title: 'groups that start together',
+  },
 ];
