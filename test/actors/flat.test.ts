@@ -66,3 +66,15 @@ test('records of a frequent structure give the value of the general decoder', (t
   t.notThrows(() => fc.assert(agrees, { numRuns: 500 }));
   t.true(reads > 20);
 });
+
+test('each first byte, alone or in a list, gives the value of the general decoder or is left to it', (t) => {
+  const items = Array.from({ length: 256 }, (_, first) =>
+    [0, 1, 2, 4, 8].flatMap((length) => [0, 1, 0xff].map((fill) => [first, ...Buffer.alloc(length, fill)])),
+  ).flat();
+  const wrong = [...items, ...items.map((item) => [0x81, ...item])].filter((codes) => {
+    const bytes = Uint8Array.from(codes);
+    const read = readFlat(...framed(bytes), false);
+    return read !== notFlat && !isDeepStrictEqual(read, decode(bytes, noRefs));
+  });
+  t.deepEqual(wrong, []);
+});
