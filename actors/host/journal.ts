@@ -75,6 +75,8 @@ export class Journal {
   snapshotFrom = 0;
   /** By default the log takes no snapshot for the number of its messages before this time. */
   snapshotAfter = 0;
+  /** Ends when the last snapshot that was begun is published or has failed. Never rejects. */
+  snapshotting: Promise<void> | undefined;
   /** The last position that all members have on disk. */
   durable = 0;
   /** Positions at which the function threw, and which the log does not name yet. */
@@ -104,6 +106,11 @@ export class Journal {
   /** True while the files are about to change without another record. */
   get isBusy(): boolean {
     return this.#isSyncing || this.#jobs > 0 || this.draft !== undefined;
+  }
+
+  /** Ends when all that was written or published so far is on disk, or has failed. Never rejects. */
+  get syncing(): Promise<void> {
+    return this.#syncing;
   }
 
   /** Runs work on the files after all earlier work. The journal fails if the work does. */

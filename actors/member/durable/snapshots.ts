@@ -31,7 +31,8 @@ export function snapshotIfDue(member: Member, journal: Journal): void {
     snapshotEvery === undefined
       ? isWorthIt && cursor.messages >= snapshotEveryDefault && member.host.runtime.now() >= journal.snapshotAfter
       : cursor.messages >= snapshotEvery;
-  if (isLong || (isWorthIt && cursor.messageBytes >= messageBytesMax)) snapshotAt(member, journal, cursor);
+  if (isLong || (isWorthIt && cursor.messageBytes >= messageBytesMax))
+    beginSnapshot(member, journal, startAt(journal, cursor));
 }
 
 /**
@@ -39,50 +40,68 @@ export function snapshotIfDue(member: Member, journal: Journal): void {
  * no message again, and so may bring another version of the function.
  */
 export function snapshotAtEnd(member: Member, journal: Journal): boolean {
-  const cursor = journal.current?.cursor;
-  if (!cursor || journal.draft || member.phase !== 'leaving' || cursor.messages === 0) return false;
-  if (cursor.snapshotBytes + cursor.messageBytes > lastSnapshotBytesMax) return false;
-  snapshotAt(member, journal, cursor);
+  if (!wantsLastSnapshot(member, journal)) return false;
+  const run = async (): Promise<void> => {
+    if (journal.draft && wantsLastSnapshot(member, journal)) {
+      // no message comes any more, so an earlier snapshot can end first
+      await journal.snapshotting;
+      await journal.syncing;
+    }
+    if (!journal.current || journal.draft || !wantsLastSnapshot(member, journal)) return;
+    await addState(member, journal, beginDraft(member, journal, startAt(journal, journal.current.cursor)));
+  };
+  member.mailbox.put({ kind: 'task', run });
   return true;
 }
 
-function snapshotAt(member: Member, journal: Journal, cursor: Cursor): void {
+function wantsLastSnapshot({ phase, membership }: Member, { current, isOver }: Journal): boolean {
+  if (!current || isOver || phase !== 'leaving' || membership.discarding) return false;
+  const { messages, messageBytes, snapshotBytes } = current.cursor;
+  return messages > 0 && snapshotBytes + messageBytes <= lastSnapshotBytesMax;
+}
+
+/** What a new log takes over from the point of the order at which it begins. */
+type Start = Pick<LogRecordOf<'start'>, 'served' | 'within'>;
+
+function startAt(journal: Journal, cursor: Cursor): Start {
   const { view, position, time, order } = cursor;
   // a client that is out of the domain never asks again
   const served = servedAt(cursor).filter(({ client }) => journal.life.core?.addresses.has(client) ?? true);
-  beginSnapshot(member, journal, { served, within: view && { view, position, time, order } });
+  return { served, within: view && { view, position, time, order } };
 }
 
 /** Begins a new log here, and has the actor add its state once it has applied all that is in its mailbox now. */
-export function beginSnapshot(
-  member: Member,
-  journal: Journal,
-  at: Pick<LogRecordOf<'start'>, 'served' | 'within'>,
-): void {
+export function beginSnapshot(member: Member, journal: Journal, at: Start): void {
+  const draft = beginDraft(member, journal, at);
+  member.mailbox.put({ kind: 'task', run: () => addState(member, journal, draft) });
+}
+
+function beginDraft({ host, codec }: Member, journal: Journal, at: Start): OpenLog {
   const draft = journal.begin();
-  journal.snapshotAfter = member.host.runtime.now() + logMillisMin;
-  append(draft, { kind: 'start', codec: member.codec.name, ...at });
-  const run = () => {
-    const { membership, phase } = member;
-    if (journal.isOver || membership.discarding || !membership.hasState) return undefined;
-    const encoded = encode(member, journal, draft);
-    const written = encoded
-      .then(async (isWhole) => {
-        if (!isWhole) return;
-        await draft.writer.sync();
-        journal.publish(draft);
-      })
-      .catch((error: unknown) => drop(member, journal, error));
-    if (phase === 'leaving') return written;
-    // once the state is encoded, the actor need not wait for the disk
-    return encodesBeside(member)
-      ? undefined
-      : encoded.then(
-          () => undefined,
-          () => written,
-        );
-  };
-  member.mailbox.put({ kind: 'task', run });
+  journal.snapshotAfter = host.runtime.now() + logMillisMin;
+  append(draft, { kind: 'start', codec: codec.name, ...at });
+  return draft;
+}
+
+/** Writes the actor's state into the draft, and publishes that. Returns what the actor has to wait for. */
+function addState(member: Member, journal: Journal, draft: OpenLog): Promise<void> | undefined {
+  const { membership, phase } = member;
+  if (journal.isOver || membership.discarding || !membership.hasState) return undefined;
+  const encoded = encode(member, journal, draft);
+  const written = (journal.snapshotting = encoded
+    .then(async (isWhole) => {
+      if (!isWhole) return;
+      await draft.writer.sync();
+      journal.publish(draft);
+    })
+    .catch((error: unknown) => drop(member, journal, error)));
+  if (phase === 'leaving') return written;
+  if (encodesBeside(member)) return undefined;
+  // once the state is encoded, the actor need not wait for the disk
+  return encoded.then(
+    () => undefined,
+    () => written,
+  );
 }
 
 /** True if the actor may go on while its state is encoded, because what is encoded cannot change. */
