@@ -1,5 +1,6 @@
 /** Restarts in which several rare things come together. */
 import test from 'ava';
+import { spawnReplicated } from '../../actors/index.js';
 import { nodeId } from '../../lib/ids.js';
 import { addUnknown, createLedger } from '../../lib/membership/restart/ledger.js';
 import type { Cluster } from './cluster.js';
@@ -163,3 +164,44 @@ test('P4: a force does not cover members that went after it, in whichever ledger
   };
   t.deepEqual([4, 5].map(forcedAtAfter), [1, 0]);
 });
+
+for (const [seed, millis] of [
+  [1, 300],
+  [2, 300],
+  [3, 400],
+  [4, 400],
+] as const) {
+  scenario(
+    `P6: a late look does not disturb a group that has resumed, seed ${seed}`,
+    { nodes: 'b x a c', seed },
+    async (t, cluster) => {
+      const { domain } = cluster;
+      for (const name of ['b', 'c']) await domain.leave(name);
+      await cluster.put('a');
+      const release = domain.disk('a').holdSyncs();
+      cluster.start('b', 'c');
+      await reach(cluster, 'a state is awaited', 'b', 'c');
+      cluster.crash('a');
+      release();
+      await reach(cluster, 'a group waits for logs', 'b', 'c');
+      let groups = 0;
+      // their blank logs hold up each look
+      const spawnOthers = async (rounds: number): Promise<void> => {
+        for (let round = 0; round < rounds; round++) {
+          for (const name of ['b', 'c'])
+            spawnReplicated(domain.node(name).system, (n: number) => n, `h${name}${groups++}`, {
+              initialState: 0,
+              durable: true,
+            });
+          await domain.advance(100);
+        }
+      };
+      for (const name of ['b', 'c']) domain.disk(name).syncDelay = [millis, millis];
+      await spawnOthers(5 + 3 * seed);
+      await cluster.force('b');
+      await spawnOthers(40);
+      await domain.advance(30_000);
+      t.notRegex(domain.log.join('\n'), /gives up its log|stops, because/);
+    },
+  );
+}

@@ -53,7 +53,8 @@ async function lookTogether({ folder, journals }: Disk, batch: readonly Look[]):
     await Promise.all(blank.map((look) => writeBlank(look).catch(look.reject)));
     found = folder.inheritLogs(groups);
   }
-  for (const [at, { resolve }] of batch.entries()) resolve(found[at]);
+  // a group may have resumed meanwhile, from a log that is about to get another name
+  for (const [at, look] of batch.entries()) if (isStillWanted(look)) look.resolve(found[at]);
 }
 
 /** Writes down that this life has no state yet. Without that, nobody could tell it from a life whose log is lost. */
