@@ -17,7 +17,7 @@ export function addDisk(cli: Command, done: (code: number) => void): void {
   cli
     .command('disk')
     .description("show and check what nodes keep on disk, or print a group's state")
-    .argument('<directory>', "the directory of the nodes, or one node's folder in it")
+    .argument('<directory>', "the directory of the nodes, one node's folder in it, or one log")
     .option('--group <NAME>', "print this group's state, one JSON object a line")
     .option('--module <FILE>', "with --group: the module that exports the actor's function")
     .option('--export <NAME>', "with --module: the function's name (default: default, apply, or the group's name)")

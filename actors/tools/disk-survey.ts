@@ -1,5 +1,5 @@
-/** Reads and checks all files of a directory, or of one node's folder. Takes no lock and changes nothing. */
-import { basename, join, resolve } from 'node:path';
+/** Reads and checks all files of a directory or of one node's folder, or a single log. Takes no lock and changes nothing. */
+import { basename, dirname, join, resolve } from 'node:path';
 import { bestOf } from '../../lib/durable/choosing.js';
 import { advance, createCursor, foundAt, type Cursor } from '../../lib/durable/cursor.js';
 import { readRecord } from '../../lib/durable/records.js';
@@ -8,11 +8,11 @@ import { founderOf } from '../../lib/membership/control.js';
 import { emptyRoll, type Ledger } from '../../lib/membership/restart/ledger.js';
 import { isDurable } from '../../lib/membership/restart/marks.js';
 import { readVotes as decodeVotes, type Votes } from '../../lib/membership/restart/votes.js';
-import type { DomainState } from '../../lib/membership/state.js';
+import type { DomainState, GroupMember } from '../../lib/membership/state.js';
 import { Malformed } from '../../lib/wire/bytes.js';
 import type { Copy } from '../../lib/wire/durable-messages.js';
 import { dataIn, headOf, isNodeFolder, nestedCopies, nodeFolders, votesIn, type Listing } from '../disk/directory.js';
-import { damage, failure, guarded } from '../disk/failures.js';
+import { damage, failure, guarded, ifPossible } from '../disk/failures.js';
 import { checkDomain, frameBytes, recordsOffset } from '../disk/format.js';
 import { readLog, type LogIdentity } from '../disk/log-reader.js';
 import { escapeName, logName, parseLogName } from '../disk/names.js';
@@ -23,6 +23,7 @@ import { openProgress } from './progress.js';
 
 /** How often the survey begins because running nodes moved files meanwhile. */
 const triesMax = 3;
+const asideEnd = /\.\d+\.aside$/;
 
 /** A log whose records are all whole. */
 export interface WholeLog extends LogIdentity {
@@ -46,6 +47,7 @@ export interface Survey {
 /** Checks every record below the path. Throws if no node has written there. */
 export async function survey(directory: string): Promise<Survey> {
   const path = resolve(directory);
+  if (logNameOf(path) && !ifPossible(() => files.list(path))) return surveyLog(path);
   for (let tries = 1; ; tries += 1) {
     const found: Survey = { path, folders: foldersAt(path), domain: undefined, votes: [], logs: [], faults: [] };
     const paths = dataIn(found.folders);
@@ -61,6 +63,29 @@ export async function survey(directory: string): Promise<Survey> {
   }
 }
 
+/** The group and the life in the name of a log, also if it was set aside. */
+function logNameOf(path: string): ReturnType<typeof parseLogName> {
+  return parseLogName(basename(path).replace(asideEnd, ''));
+}
+
+async function surveyLog(file: string): Promise<Survey> {
+  guarded(file, () => files.checkRights(file));
+  const found: Survey = { path: dirname(file), folders: [], domain: undefined, votes: [], logs: [], faults: [] };
+  await checkFiles(found, [file]);
+  return found;
+}
+
+/** The logs that were set aside. A folder that holds nothing else is no node's any more, but counts here. */
+export function setAsideIn({ path, folders }: Survey): string[] {
+  if (folders.length === 0) return [];
+  const within = (folder: string): string[] =>
+    (ifPossible(() => files.list(folder)) ?? []).map((name) => join(folder, name));
+  const entries = within(path);
+  return [...entries, ...entries.filter((entry) => !logNameOf(entry)).flatMap(within)].filter((file) =>
+    asideEnd.test(file),
+  );
+}
+
 function foldersAt(path: string): Listing[] {
   const listing = { path, names: guarded(path, () => files.list(path)) };
   return isNodeFolder(files, listing) ? [listing] : nodeFolders(files, path);
@@ -69,7 +94,7 @@ function foldersAt(path: string): Listing[] {
 async function checkFiles(found: Survey, paths: readonly string[]): Promise<void> {
   const progress = openProgress(paths.length, process.stderr, '{bar} {value}/{total} files {note}');
   for (const [done, path] of paths.entries()) {
-    const name = parseLogName(basename(path));
+    const name = logNameOf(path);
     try {
       if (name) await checkLog(found, path, name, (bytes) => progress.to(done, `${Math.round(bytes / 1e6)} MB`));
       else checkVotes(found, path);
@@ -122,13 +147,23 @@ function checkComplete({ path, folders, votes, faults }: Survey, paths: readonly
   const remedy = 'if this is a copy, copy the whole directory again; otherwise restore it from a backup';
   if (votesIn(folders).length === 0) faults.push(new DiskFailed(path, `it has logs, but no votes; ${remedy}`));
   const logged = new Set(paths.map((file) => parseLogName(basename(file))?.escaped));
-  for (const { path: file, state, lives } of votes) {
-    for (const { name, settings, members } of state?.groups.values() ?? []) {
-      const life = members.map(({ node }) => incarnationOf(node)).find((one) => lives.includes(one));
-      if (life === undefined || !isDurable(settings) || logged.has(escapeName(name))) continue;
+  for (const { path: file, ...own } of votes) {
+    for (const [name, members] of keepersOf(own)) {
+      const life = members.map(({ node }) => incarnationOf(node)).findLast((one) => own.lives.includes(one));
+      if (life === undefined || logged.has(escapeName(name))) continue;
       faults.push(new DiskFailed(join(file, '..', logName(name, life)), `the log is missing; ${remedy}`));
     }
   }
+}
+
+/** The members of each durable group. For a group that all have left, its former ones. */
+function keepersOf({ state, ledger }: Votes): Map<string, readonly GroupMember[]> {
+  const keepers = new Map<string, readonly GroupMember[]>(
+    [...ledger.rolls].map(([name, { former }]) => [name, former]),
+  );
+  for (const { name, settings, members } of state?.groups.values() ?? [])
+    if (isDurable(settings) && members.length > 0) keepers.set(name, members);
+  return keepers;
 }
 
 /** The last state of the domain in the votes, with its ledger. */

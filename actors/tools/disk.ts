@@ -1,9 +1,9 @@
 /** `nact-groups disk`: shows and checks what nodes keep on disk, and prints a group's state. It changes nothing. */
-import { join, relative } from 'node:path';
+import { relative } from 'node:path';
 import { nameOf } from '../../lib/ids.js';
 import { loadFunctions } from './disk-functions.js';
 import { printState } from './disk-state.js';
-import { lastVotes, newestLog, survey, type Survey, type WholeLog } from './disk-survey.js';
+import { lastVotes, newestLog, setAsideIn, survey, type Survey, type WholeLog } from './disk-survey.js';
 import { columns, paintFor, printable } from './terminal.js';
 import { hasFolder } from '../../lib/membership/restart/marks.js';
 
@@ -63,9 +63,7 @@ function reportOf(found: Survey) {
       records: log.cursor.records,
       bytes: log.bytes,
     })),
-    setAside: found.folders.flatMap(({ path, names }) =>
-      names.filter((name) => name.endsWith('.aside')).map((name) => join(path, name)),
-    ),
+    setAside: setAsideIn(found),
     faults: found.faults.map(({ file, offset, why }) => ({ file, offset: offset ?? null, why })),
   };
 }
@@ -101,7 +99,9 @@ function linesOf(
       : []),
     '',
     ...(rows.length > 0 ? columns([head, ...rows], { right: new Set([1, 2, 4, 5, 6]) }) : [noLogs]),
-    ...setAside.map((file) => printable(`${relative(path, file)} was set aside; no node uses it.`)),
+    ...setAside.map((file) =>
+      printable(`${relative(path, file)} was set aside; no node uses it. Give this command the file to read it.`),
+    ),
     '',
     paintFor(process.stdout)(ok ? 'good' : 'bad', verdict),
   ];

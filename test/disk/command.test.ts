@@ -1,9 +1,9 @@
 /** `nact-groups disk` shows what nodes have written, finds what is wrong with it, and changes nothing. */
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { memoryHub, multicast, spawnReplicated } from '../../actors/index.js';
+import { leaveDomain, memoryHub, multicast, spawnReplicated } from '../../actors/index.js';
 import { apply, copy, emptyBoard } from '../../actors/tools/demo-board.js';
 import { builtInFunction, loadFunctions } from '../../actors/tools/disk-functions.js';
 import { jsonPieces } from '../../actors/tools/disk-json.js';
@@ -96,6 +96,29 @@ test('damaged and missing files are named, and the status is 1', async (t) => {
   for (const file of [logIn(folder), join(folder, 'b', '1.votes')]) rmSync(file);
   t.regex((await survey(join(folder, 'a'))).faults.join(), /the log is missing/);
   t.regex((await survey(join(folder, 'b'))).faults.join(), /logs, but no votes/);
+});
+
+test('a lost log is named after a graceful stop too', async (t) => {
+  const { folder } = stageOf(t);
+  const node = system(t, memoryHub(), 'a', { directory: folder });
+  await multicast(spawnReplicated(node, words, 'words', { initialState: [], durable: true }), 'abc').durable;
+  await leaveDomain(node);
+  const { logs, faults } = await survey(folder);
+  t.deepEqual(faults, []);
+  for (const { path } of logs) rmSync(path);
+  t.regex((await survey(folder)).faults.join(), /words\.\d+\.log': the log is missing/);
+});
+
+test('a log that was set aside is listed in a folder of its own, and can be read', async (t) => {
+  const { folder } = stageOf(t);
+  cpSync(directory, folder, { recursive: true });
+  const aside = join(folder, 'gone', `${basename(logIn(folder))}.1.aside`);
+  cpSync(logIn(folder), aside);
+  t.like(JSON.parse((await runCli('disk', folder, '--json')).stdout), { ok: true, setAside: [aside] });
+  t.like(JSON.parse((await runCli('disk', aside, '--json')).stdout), { ok: true, logs: [{ file: aside }] });
+  const [last] = await linesOf(aside, '--group', 'stock', '--module', moduleOf('shop'));
+  t.like(last?.value, { sales: state.sales });
+  await t.throwsAsync(survey(join(folder, 'stock.1.log')), { message: /does not exist/ });
 });
 
 test('a copy without the folder of a node says so', async (t) => {
