@@ -199,7 +199,7 @@ function loggerOption(value: GroupsOptions['logger']): Logger {
 function directoryOption(value: unknown): string | undefined {
   if (value === undefined || (typeof value === 'string' && value.trim() !== '' && !value.includes('\0'))) return value;
   throw new InvalidOption(
-    `directory must be the path of a folder, such as './data', not ${inspect(value, { depth: 0 })}`,
+    `directory must be the path of a folder, such as '/srv/shop/data', not ${inspect(value, { depth: 0 })}`,
   );
 }
 

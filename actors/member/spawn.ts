@@ -103,6 +103,9 @@ interface Loose {
   readonly restore?: (snapshot: unknown, earlier: Earlier<unknown, unknown>) => unknown;
 }
 
+/** A group's name is also that of its actor, so these are the names that nact allows. */
+const groupName = /^[\w$.+!*'(),-]+$/;
+
 /** The props of both kinds of members. The type checker refuses a prop of the other kind. */
 const propNames = Object.keys({
   initialState: 1,
@@ -154,6 +157,8 @@ function spawnGroup(
   }
   if (typeof group !== 'string' || group === '')
     throw new InvalidOption("a member of a group needs a name: the group's");
+  if (!groupName.test(group))
+    throw new InvalidOption(`${inspect(group)} cannot name a group: use only a-z, A-Z, 0-9 and $-_.+!*'(),`);
   if (props.summary !== undefined && typeof props.summary !== 'function')
     throw new InvalidOption(`summary must be a function that returns tables, not ${inspect(props.summary)}`);
   const claimed = host.options.groups;
@@ -202,7 +207,7 @@ function checkDurable({ options }: Host, kind: GroupSettings['kind'], group: str
   if (order !== 'total') throw new InvalidOption(`a durable group needs the order 'total', not '${order}'`);
   if (options.directory === undefined)
     throw new InvalidOption(
-      `'${group}' is durable, so its node needs a directory: groups({ domain, directory: './data' })`,
+      `'${group}' is durable, so its node needs a directory: groups({ domain, directory: '/srv/shop/data' })`,
     );
 }
 

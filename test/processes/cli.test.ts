@@ -72,6 +72,7 @@ test.serial('a command ends with status 1 and names a value that the node refuse
   const member = ['member', '--domain', 'd', '--group'];
   const cases: [string[], RegExp][] = [
     [[...member, ''], /needs a name/],
+    [[...member, 'Liste/日本語'], /Liste\/日本語/],
     [[...member, 'g', '--minimum-weight', 'heavy'], /'heavy' is not a weight/],
     [
       [...member, 'g', '--trace', '/nowhere/a.jsonl'],

@@ -169,6 +169,7 @@ function skippingFaults<Item extends { readonly position: number }>(
     // a view comes after its position
     const wasTaken = 'members' in item ? position < log.cursor.applied : position <= log.cursor.applied;
     if (wasTaken && !log.cursor.thrown.has(position)) {
+      if (recovery.fault === undefined && error instanceof Error) member.log.error(error.stack ?? error.message);
       recovery.fault ??= `the function throws at position ${position}, which it has taken before: ${String(error)}`;
       return;
     }
