@@ -138,8 +138,13 @@ export type DurableItem =
   | { readonly kind: 'irreplaceable'; readonly lives: readonly Incarnation[] }
   /** In place of `found`: the group goes on from the end of this log of the member. */
   | { readonly kind: 'resume'; readonly copy: Copy }
-  /** Comes before the first chunk of a state: the group's history, and the requests that the state contains. */
-  | { readonly kind: 'incoming'; readonly history: History; readonly served: readonly ServedRequests[] }
+  /** Comes before the first chunk of a state: the group's history and position, and the requests that the state contains. */
+  | {
+      readonly kind: 'incoming';
+      readonly history: History;
+      readonly position: Position;
+      readonly served: readonly ServedRequests[];
+    }
   /** All members have everything up to this position on disk. */
   | { readonly kind: 'durable'; readonly position: Position };
 

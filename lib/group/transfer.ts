@@ -228,7 +228,8 @@ export function receiveState(
   }
   const { first, last } = message;
   const history = group.lastInstall?.durable?.history;
-  if (first && history) pass(node, group, { kind: 'incoming', history, served: servedNumbers(group) });
+  if (first && history)
+    pass(node, group, { kind: 'incoming', history, position: group.position, served: servedNumbers(group) });
   pass(node, group, { kind: 'state', token: replica.token, chunk: payload, first, last });
   if (node.options.trace) {
     update(replica.digest, payload);

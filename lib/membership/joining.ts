@@ -53,13 +53,20 @@ export function join(m: Membership, phase: Joining, now: Millis, out: Outputs): 
     const pause = m.options.heartbeat / 2;
     phase.offerAt = now + jittered(m, pause);
     if (phase.offers === Math.ceil(joiningToldAfter / pause)) {
-      log(out, 'warn', 'not let in yet: the domain may have no quorum', {
+      log(out, 'warn', whyNotIn(m, phase), {
         founding: phase.domain,
         peer: sighting.contact?.id ?? '',
       });
     }
   }
   wake(m, Math.min(phase.offerAt, deadline));
+}
+
+/** A node never enters an earlier state than its folder has voted in. */
+function whyNotIn({ estate }: Membership, { domain, seen }: Joining): string {
+  return estate?.state?.id === domain && estate.state.number > seen
+    ? 'not let in yet: the running nodes are behind this directory. If they run on a copy of it, such as a backup, stop them'
+    : 'not let in yet: the domain may have no quorum';
 }
 
 function offerOf(m: Membership, { domain, seen, proof }: Joining, now: Millis): ControlMessageOf<'offer'> {

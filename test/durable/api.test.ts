@@ -63,6 +63,10 @@ test('options about the disk that cannot be followed are refused with a remedy',
   refuses({ durable: true, order: 'fifo' }, /'total', not 'fifo'/);
   refuses({ durable: true, snapshotEvery: 0 }, /from 1, not 0/);
   refuses({ snapshotEvery: 10 }, /needs durable: true/);
+  t.throws(() => spawnReplicated(shop.node('a').system, append, 'a/b'), {
+    instanceOf: InvalidOption,
+    message: /'a\/b' cannot name a group: use only/,
+  });
   t.throws(() => groups({ domain: 'shop', directory: '' }), { instanceOf: InvalidOption, message: /path of a folder/ });
 });
 
@@ -139,6 +143,18 @@ test('after a graceful stop the state is whole, and no message runs again', asyn
   await shop.leave('a');
   t.deepEqual(await afterPowerCut(shop), ['tea 1']);
 });
+
+for (const millis of [200, 500]) {
+  test(`no message runs again after a graceful stop during a snapshot, with syncs of ${millis} ms`, async (t) => {
+    const f = (lines: Lines, line: string, ctx: Context): Lines => append(lines, ctx.recovering ? 'again' : line);
+    const shop = await open(t, 1, f, { snapshotEvery: 2 });
+    await shop.advance(1000);
+    shop.disk('a').syncDelay = [millis, millis];
+    for (const line of ['tea', 'rice', 'salt']) await put(shop, line);
+    await shop.leave('a');
+    t.deepEqual(await afterPowerCut(shop), ['tea', 'rice', 'salt']);
+  });
+}
 
 test('all replicas of a group that resumes see its former members fail', async (t) => {
   const shop = await open(t, 2, append, {
@@ -262,22 +278,4 @@ test('a joiner whose log leads to another state than the others have fetches the
   t.deepEqual((await linesOf(shop, 'c')).slice(1), ['tea', 'rice']);
   t.regex(shop.log.join('\n'), /fetches the whole state/);
   await shop.expectConverged();
-});
-
-test('a log with durable messages that a restored folder lacks is set aside, with an error', async (t) => {
-  const shop = await testDomain({
-    groups: { directory: 'data' },
-    spawn: (system) => spawnReplicated(system, append, 'lines', { initialState: [], durable: true }),
-  });
-  await shop.until(leave(shop.node('c').actors));
-  await put(shop, 'tea');
-  const rollBack = shop.disk('a').backUp();
-  for (const line of ['rice', 'salt']) await put(shop, line);
-  shop.losePower();
-  rollBack();
-  for (const name of ['a', 'c']) shop.start(name);
-  t.deepEqual(await linesOf(shop), ['tea']);
-  shop.start('b');
-  await shop.until(() => shop.log.some((line) => /b error .* were durable, and are only in .*aside/.test(line)));
-  t.throws(() => shop.stop(), { message: /DURABLE/ });
 });

@@ -9,7 +9,7 @@ import type { Member } from '../../host/host.js';
 import { append, Journal, type Disk } from '../../host/journal.js';
 import { takeMissed } from './catching-up.js';
 import { giveUpLog, stopNode } from './failing.js';
-import { oldLogOf, refuseOtherHistory, removeOldLogs, survey } from './old-logs.js';
+import { oldLogOf, refuseOlderCopy, refuseOtherHistory, removeOldLogs, survey } from './old-logs.js';
 import { recoverFrom } from './recovering.js';
 import { beginSnapshot, snapshotAtEnd, snapshotIfDue } from './snapshots.js';
 import { hurry } from '../../host/waking.js';
@@ -85,7 +85,8 @@ function takeBeginning(member: Member, journal: Journal, item: GroupItem): void 
   else if (item.kind === 'resume') {
     journal.atFirstView = 'publish';
     recoverFrom(member, journal, journal.begin(oldLogOf(journal, item.copy)));
-  } else if (item.kind === 'incoming' && !refuseOtherHistory(member, journal, item.history)) {
+  } else if (item.kind === 'incoming') {
+    if (refuseOtherHistory(member, journal, item.history) || refuseOlderCopy(member, journal, item)) return;
     append(journal.begin(), { kind: 'start', codec: member.codec.name, served: item.served, within: null });
   } else if (item.kind === 'irreplaceable') {
     const lost = [...journal.old.values()].find(({ file, damage }) => damage && item.lives.includes(file.life));

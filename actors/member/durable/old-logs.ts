@@ -3,6 +3,7 @@ import { compareOrigins } from '../../../lib/durable/choosing.js';
 import { advance, createCursor, foundAt } from '../../../lib/durable/cursor.js';
 import { isSameLog } from '../../../lib/durable/founding.js';
 import { readRecord } from '../../../lib/durable/records.js';
+import type { GroupItem } from '../../../lib/events.js';
 import type { DomainId } from '../../../lib/ids.js';
 import { must } from '../../../lib/assert.js';
 import { Malformed } from '../../../lib/wire/bytes.js';
@@ -74,6 +75,31 @@ export function refuseOtherHistory(member: Member, { old }: Journal, history: Hi
     'them, empty their directories, start this node and call forceOn. To keep theirs, move this file away';
   stopNode(member, new DiskFailed(older.file.path, why));
   return true;
+}
+
+/**
+ * Stops the node if its group lacks positions that a log here knows to be durable, and no operator has given them up.
+ * Only a copy of the disks can cause that. True if it has stopped.
+ */
+export function refuseOlderCopy(
+  member: Member,
+  { old }: Journal,
+  { history, position }: GroupItem & { kind: 'incoming' },
+): boolean {
+  for (const { file, found, cursor } of old.values()) {
+    const own = found.copy?.history;
+    if (!own || compareOrigins(own, history) !== 0 || own.forced !== history.forced) continue;
+    const isSameRun = own.generation === history.generation && own.resumedAt === history.resumedAt;
+    const shared = isSameRun ? position : history.resumedAt;
+    if (cursor.durable <= shared) continue;
+    const why =
+      `the running members went on with '${member.group}' from an older copy of the disks, such as a backup. They lack ` +
+      `positions ${shared + 1} to ${cursor.durable}, which were durable. To keep these, stop the running members, start ` +
+      "this node and call forceOn. To keep the running state, move this node's directory away";
+    stopNode(member, new DiskFailed(file.path, why));
+    return true;
+  }
+  return false;
 }
 
 /** The old log that the group or a donor has chosen. */
