@@ -1,6 +1,10 @@
 /** A transport's handlers that remember what they were told, and let a test wait for it. */
 import type { Transport, TransportFactory, TransportHandlers } from '../../transport/transport.js';
 import { createRandom, draw } from '../../transport/simulation/random.js';
+import { patience } from '../harness/waiting.js';
+
+/** Tests that share a process may wait long for their turn. */
+const millisMax = 2 * patience;
 
 /** Bytes and where they came from. */
 export interface Heard {
@@ -18,7 +22,7 @@ export interface Listener {
   readonly errors: Error[];
   /** Whether it was told that datagrams are too large, each time. */
   readonly refusals: true[];
-  /** Resolves as soon as the condition holds; it is looked at after each thing that is told. */
+  /** Resolves as soon as the condition holds; it is looked at after each thing that is told. Rejects if it never does. */
   until(condition: () => boolean): Promise<void>;
 }
 
@@ -67,15 +71,20 @@ export async function listen(
     },
     moved: () => {},
   };
+  const summary = (): string =>
+    `${heard.datagrams.length} datagrams and ${heard.messages.length} messages came; ` +
+    `downs: ${JSON.stringify(heard.downs)}; errors: ${heard.errors.join()}`;
   const transport = await open(domain, handlers, undefined, true);
   return {
     transport,
     address: transport.address,
     ...heard,
     until: (condition) =>
-      new Promise((resolve) => {
-        if (condition()) resolve();
-        else waiting.push({ condition, resolve });
+      new Promise((resolve, reject) => {
+        if (condition()) return resolve();
+        const giveUp = () => reject(new Error(`not within ${millisMax} ms: ${String(condition)}; ${summary()}`));
+        const timer = setTimeout(giveUp, millisMax).unref();
+        waiting.push({ condition, resolve: () => resolve(clearTimeout(timer)) });
       }),
   };
 }
