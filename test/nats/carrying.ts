@@ -79,8 +79,9 @@ test('nodes reach each other through gateways', async (t) => {
 test('through a leaf node that loses its hub, a stream breaks without a gap, and nobody is called dead', async (t) => {
   const stage = stageOf(t);
   const port = await freeAddress();
-  const hub = await startNats(stage, `max_payload: 2000\nleafnodes { listen: "${port}", no_advertise: true }`);
   const way = await openProxy(t, port);
+  // a leaf also dials the address that its hub names, even with no_advertise
+  const hub = await startNats(stage, `max_payload: 2000\nleafnodes { listen: "${port}", advertise: "${way.address}" }`);
   const leaf = await startNats(stage, `leafnodes { remotes: [{ url: "nats://${way.address}" }] }`);
   const [a, b] = await openPair(t, { servers: leaf.address, payloadBytesMax: 2000 }, { servers: hub.address });
   await exchange(t, [a, b]);
@@ -93,6 +94,7 @@ test('through a leaf node that loses its hub, a stream breaks without a gap, and
   a.transport.stream(b.address, bytesOf('anew'));
   await b.until(() => b.messages.length === 2);
   t.is(textOf(b.messages[1]), 'anew');
+  t.true(way.live > 0, 'the leaf has come back through the proxy');
   t.is(a.transport.statistics()['serversLost'], 0);
 });
 
