@@ -41,12 +41,13 @@ export class NatsStreams {
   readonly #writers = new Map<string, StreamWriter>();
   readonly #readers = new Map<string, Reader>();
   readonly #tethers = new Map<string, Tether>();
-  readonly #timer = startTicks((weight) => this.#tick(weight));
+  readonly #timer: NodeJS.Timeout;
   /** Undefined from the call of `close` on. */
   #handlers: Pick<TransportHandlers, 'stream' | 'streamDown'> | undefined;
   #drained: (() => void) | undefined;
 
-  constructor(signalling: Signalling, handlers: Pick<TransportHandlers, 'stream' | 'streamDown'>) {
+  constructor(signalling: Signalling, handlers: Pick<TransportHandlers, 'stream' | 'streamDown'>, ticks = startTicks) {
+    this.#timer = ticks((weight) => this.#tick(weight));
     this.#signalling = signalling;
     this.#handlers = handlers;
   }
@@ -170,7 +171,7 @@ export class NatsStreams {
       reader.silentTicks += weight;
       if (reader.silentTicks <= silentTicksMax) continue;
       // a stream in the other direction finds out by itself whether the peer is there
-      if (this.#writers.get(from)?.isUp === true) this.#readers.delete(from);
+      if (reader.isTold || this.#writers.get(from)?.isUp === true) this.#readers.delete(from);
       else this.gone(from, silent);
     }
     for (const [to, tether] of this.#tethers) {
