@@ -53,7 +53,7 @@ export const flushRepeatEveryWay = 8 * flushRepeat;
 export const crowdGroups = 32;
 /** The time that busy nodes need to answer for {@link crowdGroups} groups. */
 export const crowdMillis = 16;
-/** Rows that the members of a large view send together in a heartbeat, or one each if they are more. */
+/** Rows that the members of a large view send together in a heartbeat. */
 export const rowsPerHeartbeat = 64;
 /** The longest time between two repetitions of a flush message. */
 export const flushRepeatMax = 400;
@@ -201,10 +201,14 @@ export const queueRoundTrips = 50;
 // Control plane
 // ------------------------------------------------------------------------------------------------------------------
 
-/** Nodes of a domain. Every node hears the heartbeats of every other, so more nodes would spend their time on that. */
+/** Nodes of a domain. Between machines every node hears the heartbeats of every other, so more nodes would spend their time on that. */
 export const nodesMax = 1024;
 /** Above this many nodes a domain is large. Its nodes then put off what each would otherwise do at once for all others. */
 export const smallDomainMax = 16;
+/** The oldest of many nodes on one machine polls the others this often in a heartbeat. */
+export const pollsPerHeartbeat = 2;
+/** A node remembers so many polls. An answer to an earlier one is no sign of life. */
+export const pollsKept = 8;
 /** Groups of a domain. */
 export const groupsMax = 65_536;
 /** Bytes of a state that a joiner can get: one message of a stream, less room for the decrees that come with it. */

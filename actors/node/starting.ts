@@ -81,6 +81,7 @@ export function startCore(host: Host): void {
       heartbeat: options.heartbeat,
       timeout: options.timeout,
       timeoutMax: options.timeoutMax,
+      relayAbove: defaults.relayAbove,
       discovery: options.discovery,
       discoveryMax: options.discoveryMax,
       datagramBytesMax: transport.datagramBytesMax - (rekeying ? rekeyingBytes : 0),

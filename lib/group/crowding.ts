@@ -19,7 +19,7 @@ export function crowdDelay(node: Node, view: View): Millis {
  * reminder would make all members answer to all. The heartbeat says how often the nodes can bear to hear each other.
  */
 export function rowPause({ options }: Node, { members: { length } }: View): Millis {
-  return length > smallDomainMax ? options.heartbeat * Math.min(1, length / rowsPerHeartbeat) : 0;
+  return length > smallDomainMax ? (options.heartbeat * length) / rowsPerHeartbeat : 0;
 }
 
 /**

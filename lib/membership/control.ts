@@ -20,7 +20,7 @@ import type { Instance } from './consensus.js';
 import type { DecreeLog } from './decree-log.js';
 import { createDetector, never } from './detector.js';
 import type { Detector } from './detector.js';
-import { peersMax } from '../limits.js';
+import { peersMax, smallDomainMax } from '../limits.js';
 import type { ControlMessage } from './messages.js';
 import { createRandom, draw } from './random.js';
 import type { Random } from './random.js';
@@ -29,7 +29,7 @@ import type { Decree, DomainState, GroupSettings, NodeInfo } from './state.js';
 import { createLedger, type Ledger } from './restart/ledger.js';
 import type { Estate } from './restart/estate.js';
 import type { MembershipOptions } from './options.js';
-import type { DecreeRequest, Offer, Peer } from './others.js';
+import type { DecreeRequest, Offer, Peer, Relay } from './others.js';
 
 /**
  * What the next life of a node does after an operator has ended this one: `found` founds the domain anew, `join` joins
@@ -280,6 +280,9 @@ export interface Membership {
 
   lastMulticast: Millis;
   lastHeartbeat: Millis;
+  /** The delay of this process that its last heartbeat has named. */
+  toldLag: Millis;
+  readonly relay: Relay;
   /** True if this node has news for the others, so that a heartbeat is due at once. */
   news: boolean;
   readonly random: Random;
@@ -347,6 +350,8 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
     behindSince: null,
     lastMulticast: now,
     lastHeartbeat: now,
+    toldLag: 0,
+    relay: { heardFrom: -Infinity, round: 0, pollAt: now, answers: new Map() },
     news: false,
     random: createRandom(options.seed),
     wakeAt: now,
@@ -373,9 +378,10 @@ export function jittered(m: Membership, span: Millis): Millis {
 
 /**
  * True if a message that was in vain may go by every way now. One of the ways reaches all nodes, so in a large domain a
- * few nodes at a time take it, by lot.
+ * few nodes at a time take it, by lot. Among many processes of one machine none does: there an answer is only late.
  */
-export function mayTryEveryWay({ random }: Membership, state: DomainState): boolean {
+export function mayTryEveryWay({ random, peers }: Membership, state: DomainState): boolean {
+  if (state.rules.quorum === 'verified-deaths') return peers.size < smallDomainMax;
   return !isLarge(state) || draw(random) < 1 / 8;
 }
 
@@ -429,6 +435,7 @@ export function peerOf(m: Membership, from: Sender, now: Millis): Peer {
       probeAt: Infinity,
       reached: false,
       reachAt: -Infinity,
+      polls: undefined,
     };
     m.peers.set(from.incarnation, peer);
   }

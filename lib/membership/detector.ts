@@ -59,6 +59,8 @@ export interface Detector {
    * packets. Otherwise null.
    */
   resumedAt: Millis | null;
+  /** When the oldest node last polled this one (`relaying.ts`); -Infinity: never. */
+  polledAt: Millis;
 }
 
 /** What the detector knows of one node. */
@@ -93,23 +95,35 @@ export const never: Worst = { millis: 0, at: 0 };
 
 /** A detector of a process that is awake. */
 export function createDetector(patience: Patience, now: Millis): Detector {
-  return { patience, awakeAt: now, judgeFrom: now, lag: never, farthest: 0, awakeSince: -Infinity, resumedAt: null };
+  return {
+    patience,
+    awakeAt: now,
+    judgeFrom: now,
+    lag: never,
+    farthest: 0,
+    awakeSince: -Infinity,
+    resumedAt: null,
+    polledAt: -Infinity,
+  };
 }
 
-/** Notes that this process runs. True if it had stood still for so long that silence until now proves nothing. */
-export function awake(detector: Detector, now: Millis): boolean {
+/**
+ * Notes that this process runs. True if it had stood still for so long that silence until now proves nothing. `silent`:
+ * for how much longer than a heartbeat the others may not have heard this node when it last ran.
+ */
+export function awake(detector: Detector, now: Millis, silent: Millis = 0): boolean {
   const { patience } = detector;
   const late = now - detector.awakeAt - patience.heartbeat;
   detector.awakeAt = Math.max(detector.awakeAt, now);
   // a timer wakes the process once a heartbeat at least
   if (late <= patience.heartbeat / 2) return false;
   detector.lag = worse(patience, detector.lag, late, now);
-  const stalled = late + patience.heartbeat > stallOf(patience);
+  const stalled = silent + late + patience.heartbeat > stallOf(patience);
   if (stalled) {
     detector.judgeFrom = now + stallOf(patience);
     detector.awakeSince = now;
     // the last packet of this process may have been a heartbeat old when it fell asleep
-    if (late + 2 * patience.heartbeat > patience.timeout) detector.resumedAt = now;
+    if (silent + late + 2 * patience.heartbeat > patience.timeout) detector.resumedAt = now;
   }
   return stalled;
 }
@@ -193,6 +207,19 @@ function worse(patience: Patience, before: Worst, millis: Millis, at: Millis): W
 
 function faded({ timeout }: Patience, { millis, at }: Worst, now: Millis): Millis {
   return millis === 0 ? 0 : millis * 2 ** (-(now - at) / (20 * timeout));
+}
+
+/** True if the oldest node has polled this one lately, so that nodes expect few heartbeats of each other. */
+export function isPolled({ polledAt, patience }: Detector, now: Millis): boolean {
+  return now < polledAt + relayedFor(patience);
+}
+
+/**
+ * For how long a node that is polled may go unheard before it sends a heartbeat. Even with a late timer, that is no longer
+ * than a heartbeat and a pause that is no stall.
+ */
+export function relayedFor(patience: Patience): Millis {
+  return stallOf(patience) - patience.heartbeat / 2;
 }
 
 /**

@@ -3,13 +3,14 @@
  * suspects.
  *
  * Even a node that multicasts all the time sends a heartbeat now and then, for nodes that look for a domain and for
- * other domains of the same name. A node that has news sends a heartbeat at once.
+ * other domains of the same name. A node that has news sends a heartbeat at once. Among many nodes of one machine,
+ * polls take the place of most heartbeats (`relaying.ts`).
  */
 import type { Millis } from '../ids.js';
 import { must } from '../assert.js';
 import { multicast, wake } from './control.js';
 import type { Membership, Outputs } from './control.js';
-import { lagOf } from './detector.js';
+import { isPolled, lagOf, relayedFor } from './detector.js';
 import { isNeeded } from './holders.js';
 import { lagMax, nodesMax } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
@@ -30,12 +31,14 @@ export function heartbeatOf(m: Membership, now: Millis): ControlMessageOf<'heart
 /** Sends a heartbeat if one is due. */
 export function beat(m: Membership, now: Millis, out: Outputs): void {
   if (m.phase.kind !== 'member' && m.phase.kind !== 'departing') return;
-  if (now >= dueAt(m)) {
+  if (now >= dueAt(m, now)) {
+    const heartbeat = heartbeatOf(m, now);
     m.news = false;
     m.lastHeartbeat = now;
-    multicast(m, heartbeatOf(m, now), now, out);
+    m.toldLag = heartbeat.lag;
+    multicast(m, heartbeat, now, out);
   }
-  wake(m, dueAt(m));
+  wake(m, dueAt(m, now));
 }
 
 /**
@@ -43,14 +46,30 @@ export function beat(m: Membership, now: Millis, out: Outputs): void {
  * then wakes once for many heartbeats, which costs far less than waking for each.
  */
 export function beatAlong(m: Membership, now: Millis): void {
-  if (now - m.lastMulticast < m.options.heartbeat / 2) return;
+  if (now - m.lastMulticast < m.options.heartbeat / 2 || now < relayedUntil(m, now)) return;
   m.news = true;
   wake(m, now);
 }
 
-function dueAt(m: Membership): Millis {
+/** For how much longer than a heartbeat the others may not have heard this node when it last ran. */
+export function silentBeyondHeartbeat(m: Membership): Millis {
+  const { awakeAt } = m.detector;
+  if (!isPolled(m.detector, awakeAt)) return 0;
+  return Math.max(0, awakeAt - Math.max(m.relay.heardFrom, m.lastMulticast) - m.options.heartbeat);
+}
+
+/** Until when polls say all that a heartbeat would. They name no suspects, and no delay that has grown or ended. */
+function relayedUntil(m: Membership, now: Millis): Millis {
+  if (!isPolled(m.detector, now) || m.phase.kind !== 'member' || m.suspects.size > 0) return -Infinity;
+  const lag = Math.min(lagMax, lagOf(m.detector, now));
+  if (lag === 0 ? m.toldLag > 0 : lag >= m.toldLag + m.options.heartbeat) return -Infinity;
+  const heardAt = Math.max(m.relay.heardFrom, m.lastMulticast);
+  return Math.min(heardAt, m.detector.polledAt) + relayedFor(m.detector.patience);
+}
+
+function dueAt(m: Membership, now: Millis): Millis {
   if (m.news) return -Infinity;
   const { heartbeat, timeout } = m.options;
   const repeat = m.lastHeartbeat + (m.suspects.size > 0 ? heartbeat : timeout / 2);
-  return Math.min(m.lastMulticast + heartbeat, repeat);
+  return Math.max(Math.min(m.lastMulticast + heartbeat, repeat), relayedUntil(m, now));
 }

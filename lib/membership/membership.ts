@@ -21,13 +21,14 @@ import { departWhenKnown } from './departing.js';
 import { awake, hear, muteFrom, silentSince } from './detector.js';
 import { forgetSightings, onHello, onInvitation, sight, yieldToStronger } from './discovery.js';
 import { keepForcing, onForce } from './forcing.js';
-import { beat, beatAlong } from './heartbeat.js';
+import { beat, beatAlong, silentBeyondHeartbeat } from './heartbeat.js';
 import { join, noteContact, onChallenge, onExpired, onRefusal, onWelcome } from './joining.js';
 import { doubtOneself, judge, takeReport, unsuspect } from './judging.js';
 import { addressBytesMax, nameBytesMax } from '../limits.js';
 import { isInward, isRestart } from './messages.js';
 import type { ControlMessage, ControlMessageOf, InwardMessage, OutwardMessage } from './messages.js';
 import { onAccept, onAccepted, onPrepare, onPromise, onRejected, propose } from './proposing.js';
+import { onAnswer, onPoll, poll } from './relaying.js';
 import { request, onGroupRefusal, takeRequest } from './requesting.js';
 import { seek } from './seeking.js';
 import { nodeByIncarnation, isLarge } from './state.js';
@@ -93,8 +94,22 @@ export function receive(m: Membership, from: Sender, message: ControlMessage, no
   if (m.phase.kind === 'over' || from.incarnation === m.options.incarnation) return;
   awaken(m, now, out);
   if (isRestart(message)) receiveRestart(m, from, message, now, out);
+  else if (message.kind === 'poll' || message.kind === 'answer') receiveRelayed(m, from, message, now, out);
   else if (!isInward(message)) receiveOutward(m, from, message, now, out);
   else if (message.domain === m.state?.id) receiveInward(m, from, message, now, out);
+}
+
+function receiveRelayed(
+  m: Membership,
+  from: Sender,
+  message: ControlMessageOf<'poll' | 'answer'>,
+  now: Millis,
+  out: Outputs,
+): void {
+  if (message.domain !== m.state?.id) return;
+  if (message.kind === 'poll') onPoll(m, from, message, now, out);
+  else onAnswer(m, from, message, now);
+  if (m.news) wake(m, now);
 }
 
 function receiveOutward(m: Membership, from: Sender, message: OutwardMessage, now: Millis, out: Outputs): void {
@@ -199,6 +214,7 @@ export function tick(m: Membership, now: Millis, out: Outputs, behind = false): 
   propose(m, now, out);
   catchUp(m, now, out);
   departWhenKnown(m, now, out);
+  poll(m, now, out);
   beat(m, now, out);
   prune(m, now);
 }
@@ -220,7 +236,7 @@ export function multicastSent(m: Membership, now: Millis): void {
 }
 
 function awaken(m: Membership, now: Millis, out: Outputs): void {
-  if (!awake(m.detector, now)) return;
+  if (!awake(m.detector, now, silentBeyondHeartbeat(m))) return;
   doubtOneself(m, now, out);
   // this node tells the others at once how late it runs
   m.news = true;

@@ -311,6 +311,18 @@ const restart = {
   ended: struct({ domain }),
 } as const;
 
+/** Signs of life that the oldest node relays: see `relaying.ts`. Nobody sends them beside a node of release 0.1.0. */
+const relayed = {
+  /** To all: who is there? These nodes have answered these polls, in these states. */
+  poll: struct({
+    domain,
+    round: uint(),
+    answers: list(struct({ round: uint(), number, nodes: list(incarnation, nodesMax) }), nodesMax),
+  }),
+  /** To the node that polls: I run, and suspect nobody. */
+  answer: struct({ domain, round: uint() }),
+} as const;
+
 type Spoken<T extends Readonly<Record<string, Codec<unknown>>>> = {
   [K in keyof T]: { readonly kind: K } & Of<T[K]>;
 }[keyof T];
@@ -320,7 +332,8 @@ export type OutwardMessage = Exclude<Spoken<typeof lasting> | Spoken<typeof entr
 /** A message to the nodes of one domain. */
 export type InwardMessage = Spoken<typeof inward> | ControlMessageOf<'offer'>;
 /** A message from one control plane to another, or to all. */
-export type ControlMessage = Spoken<typeof lasting> | Spoken<typeof entry> | Spoken<typeof inward> | RestartMessage;
+export type ControlMessage =
+  Spoken<typeof lasting> | Spoken<typeof entry> | Spoken<typeof inward> | RestartMessage | Spoken<typeof relayed>;
 
 /** A message of a roll call. */
 export type RestartMessage = Spoken<typeof restart>;
@@ -338,7 +351,7 @@ export function isRestart(message: ControlMessage): message is RestartMessage {
 }
 
 /** How a control message is written, read and bounded. */
-export const controlMessage: Codec<ControlMessage> = union({ ...lasting, ...entry, ...inward, ...restart });
+export const controlMessage: Codec<ControlMessage> = union({ ...lasting, ...entry, ...inward, ...restart, ...relayed });
 
 /** True if a node can read the next message whatever the version of its packet. */
 export function isLasting(r: Reader): boolean {

@@ -20,6 +20,8 @@ export interface MembershipOptions {
    * or if that node or this one says that its event loop comes late.
    */
   readonly timeoutMax: Millis;
+  /** In a domain of more nodes than this, with confirmed deaths, the oldest relays the others' signs of life. */
+  readonly relayAbove: number;
   /** How long a node looks for a domain before it founds one. */
   readonly discovery: Millis;
   /** How long it looks where the system cannot tell whether there is a process that merely stands still. */

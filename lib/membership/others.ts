@@ -39,6 +39,26 @@ export interface Peer extends Signals {
   reached: boolean;
   /** When to probe next whether the node can be connected to at all. Infinite while such a probe has no answer. */
   reachAt: Millis;
+  /** The last polls of the node, oldest first; undefined if it has sent none. See `relaying.ts`. */
+  polls: Poll[] | undefined;
+}
+
+/** A poll that this node has received. */
+export interface Poll {
+  readonly round: number;
+  readonly at: Millis;
+  /** The poll was sent after this time; -Infinity if nothing shows when. */
+  readonly sentAfter: Millis;
+}
+
+/** This node's part in relaying signs of life. */
+export interface Relay {
+  /** Polls have shown to all that this node ran at this time or later; -Infinity if none has. */
+  heardFrom: Millis;
+  /** At the oldest node: its last poll, when the next is due, and the last poll that each node has answered since. */
+  round: number;
+  pollAt: Millis;
+  readonly answers: Map<Incarnation, number>;
 }
 
 /** A node that wants to join. */

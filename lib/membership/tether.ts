@@ -76,9 +76,20 @@ export function tetherBroke(m: Membership, address: string, now: Millis): void {
     if (peer.claimedAt !== null) peer.goneAt ??= now;
     if (peer.goneAt !== null) continue;
     peer.probes = probesMax;
-    peer.probeAt = now;
+    peer.probeAt = isLeftToOthers(m, address) ? now + m.options.heartbeat : now;
   }
   wake(m, now);
+}
+
+/**
+ * True if others notice a crash at this address, and need no witness. Many nodes may have a stream to the oldest, and each
+ * that finds its crash tells all others.
+ */
+function isLeftToOthers({ id, state }: Membership, address: string): boolean {
+  if (state === null || state.nodes.length <= meshMax || state.rules.quorum === 'majority') return false;
+  const own = ageRank(state, id);
+  const distance = Math.abs(own - state.nodes.findIndex((node) => node.address === address));
+  return own >= heads && Math.min(distance, state.nodes.length - distance) > neighbours;
 }
 
 /**

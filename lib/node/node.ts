@@ -201,9 +201,15 @@ function tick(node: Node, behind: boolean, now: Millis): void {
   for (const group of node.timed) if (groupDue(group) <= now) node.dirty.add(group);
   // the status says for whom a restart waits
   if (node.membership.estate && !node.domain) for (const group of node.groups.values()) updateStatus(node, group);
-  askForEchoes(node.out, node.distances, node.membership.peers.size < smallDomainMax ? 0 : node.options.heartbeat, now);
+  measureDistances(node, now);
   tickAsks(node);
   noteWaits(node, now);
+}
+
+/** Among many nodes of one machine, a late echo would only show that the machine is busy. */
+function measureDistances({ out, distances, membership, options }: Node, now: Millis): void {
+  const isSmall = membership.peers.size < smallDomainMax;
+  if (isSmall || options.quorum === 'majority') askForEchoes(out, distances, isSmall ? 0 : options.heartbeat, now);
 }
 
 /** Ends a batch of steps. Returns what the runner has to do, in order. */

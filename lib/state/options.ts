@@ -4,6 +4,7 @@
  */
 import { type Allocate, cleared } from '../wire/bytes.js';
 import type { WallTime } from '../ids.js';
+import { smallDomainMax } from '../limits.js';
 import { letIn } from '../membership/authorizing.js';
 import { versions } from '../membership/protocol.js';
 import type { MembershipOptions } from '../membership/options.js';
@@ -61,6 +62,7 @@ export const defaults = {
   heartbeat: 100,
   timeout: 1000,
   timeoutMax: 3000,
+  relayAbove: smallDomainMax,
   discovery: 400,
   discoveryMax: 1500,
   datagramBytesMax: 60_000,

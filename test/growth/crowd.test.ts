@@ -22,6 +22,21 @@ test('twenty nodes that start at once agree through loss, the crash of the oldes
   t.is(await domain.until(read(domain.node('n19').actors, (sum) => sum)), 14);
 });
 
+test('of twenty nodes on one machine, one goes on alone when all others die at once', async (t) => {
+  const domain = await testDomain({
+    nodes: 20,
+    groups: { quorum: 'verified-deaths' },
+    spawn: (system) => spawnReplicated(system, (sum: number, n: number) => sum + n, 'sum', { initialState: 0 }),
+  });
+  for (const { actors } of domain.nodes) dispatch(actors, 1);
+  await domain.advance(2000);
+  const [survivor] = domain.nodes.slice(10);
+  t.true(hostOf(survivor!.system).life.core!.membership.relay.heardFrom > 0, 'the oldest relays');
+  for (const node of domain.nodes) if (node !== survivor) domain.crash(node.name);
+  await domain.advance(1000);
+  t.is(await domain.until(read(survivor!.actors, (sum) => sum)), 20);
+});
+
 const counter = (system: Ref<unknown>, name: string) =>
   spawnReplicated(system, (sum: number, n: number) => sum + n, name, { initialState: 0 });
 

@@ -112,6 +112,23 @@ test('if the system does not confirm the death of the oldest, all others probe i
   t.is(probers, 19);
 });
 
+test('on one machine, a node that is no neighbour waits a heartbeat before it probes a broken stream', (t) => {
+  for (const [quorum, soon] of [
+    ['majority', 1],
+    ['verified-deaths', 0],
+  ] as const) {
+    const { w, probes } = tethered(20, whatIsThere, { quorum, process: 'p' });
+    w.run(25_000);
+    probes.length = 0;
+    const k = w.get('k');
+    w.step(k, () => tetherBroke(k.membership, 'at-a', w.now));
+    w.run(1);
+    t.is(probes.length, soon);
+    w.run(100);
+    t.true(probes.length > 0);
+  }
+});
+
 test('a tether that breaks while both ends live changes nothing', (t) => {
   const { w, names, probes, breakTethers } = tethered(5);
   const before = w.get('a').membership.state?.number;

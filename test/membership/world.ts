@@ -140,6 +140,7 @@ export class World {
       heartbeat: 100,
       timeout: 1000,
       timeoutMax: 3000,
+      relayAbove: 16,
       discovery: 400,
       discoveryMax: 1500,
       minimumNodes: 1,

@@ -1097,7 +1097,7 @@ const detection: readonly Mutant[] = [
     why: 'Networks reset connections of the living.',
     file: 'membership/tether.js',
     find: `        peer.probes = probesMax;
-        peer.probeAt = now;
+        peer.probeAt = isLeftToOthers(m, address) ? now + m.options.heartbeat : now;
     }
     wake(m, now);
 }`,

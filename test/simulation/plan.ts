@@ -3,6 +3,7 @@
  * drawn anew for each seed, so that no two seeds are the same mix.
  */
 import { type GroupSettings, type Order } from '../../lib/membership/state.js';
+import { laterMark } from '../../lib/membership/restart/marks.js';
 import { defaults } from '../../lib/state/options.js';
 import type { Habits } from './application.js';
 import type { Weighing } from './chains.js';
@@ -251,7 +252,15 @@ function drawKinds(random: Random): FaultKind[] {
 export function drawPlan(random: Random): Plan {
   const plan = drawAll(random);
   // last, so that all else stays as it is
-  return { ...plan, world: { ...plan.world, groupKeys: drawGroupKeys(random) } };
+  const groupKeys = drawGroupKeys(random);
+  return { ...plan, world: { ...plan.world, groupKeys, node: maybeRelayed(random, plan.world.node) } };
+}
+
+/** On one machine the oldest may relay signs of life, as it does in domains that are larger than those of a run. */
+function maybeRelayed(random: Random, node: WorldOptions['node']): WorldOptions['node'] {
+  return node.quorum === 'verified-deaths' && chance(random, 0.5)
+    ? { ...node, relayAbove: 1, metadata: laterMark }
+    : node;
 }
 
 /** Keys that wear out soon, and in some domains a process of the first release, which knows nothing of renewed keys. */

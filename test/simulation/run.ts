@@ -198,7 +198,7 @@ function traceGauges(world: World): void {
   }
 }
 
-/** QUIET: after a while of nothing to do there is nothing on the wire but heartbeats. */
+/** QUIET: after a while of nothing to do there is nothing on the wire but heartbeats, or the polls that replace them. */
 function listen(world: World): void {
   runUntil(world, world.now + calmBeforeSilence);
   const heard = new Map<string, number>();
@@ -208,7 +208,9 @@ function listen(world: World): void {
   world.onSend.add(listener);
   runUntil(world, world.now + silenceWindow);
   world.onSend.delete(listener);
-  const noise = [...heard].filter(([kind]) => kind !== 'heartbeat');
+  const isRelayed = world.processes.length > world.options.node.relayAbove;
+  const signs = isRelayed ? ['heartbeat', 'poll', 'answer'] : ['heartbeat'];
+  const noise = [...heard].filter(([kind]) => !signs.includes(kind));
   if (noise.length > 0) fail(world, 'QUIET', noise.map(([kind, count]) => `${count} ${kind}`).join(', '));
 }
 

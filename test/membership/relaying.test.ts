@@ -1,0 +1,145 @@
+/** Many nodes of one machine show through the oldest that they live (E13). */
+import test from 'ava';
+import { noteDeath } from '../../lib/membership/membership.js';
+import type { Peer } from '../../lib/membership/others.js';
+import { laterMark } from '../../lib/membership/restart/marks.js';
+import { calm, type Packet, type Settings, World } from './world.js';
+
+const names = [...'abcdefghijklmnopqrst'];
+const oneMachine: Settings = { quorum: 'verified-deaths', process: 'of this machine', metadata: laterMark };
+
+/** Twenty nodes at rest, of which a is the oldest. */
+function twenty(settings = oneMachine): World {
+  const w = new World(1, { ...settings });
+  w.startAll(names);
+  w.until('twenty', () => w.settled(), 10_000);
+  w.run(2000);
+  return w;
+}
+
+function peerAt(w: World, name: string, of: string): Peer {
+  return w.get(name).membership.peers.get(w.get(of).membership.options.incarnation)!;
+}
+
+/** The messages that a node reads in a heartbeat, on average. */
+function readInHeartbeat(w: World): number {
+  const before = w.packets;
+  w.run(1000);
+  return Math.round((w.packets - before) / 10 / w.processes.size);
+}
+
+function suspicions(w: World): number {
+  return [...w.processes.values()].flatMap(({ outputs }) => outputs.filter(({ kind }) => kind === 'suspect')).length;
+}
+
+const lose = (isLost: (packet: Packet, to: string) => boolean) => (packet: Packet, to: { name: string }) =>
+  isLost(packet, to.name) ? 'drop' : 'pass';
+
+test('twenty nodes at rest read a few messages each in a heartbeat, and suspect nobody', (t) => {
+  const w = twenty();
+  t.is(readInHeartbeat(w), 5);
+  w.run(10_000);
+  t.is(suspicions(w), 0);
+});
+
+test('between machines, and beside a node of release 0.1.0, each node hears each other', (t) => {
+  t.is(readInHeartbeat(twenty({ ...oneMachine, quorum: 'majority' })), 19);
+  const w = twenty();
+  Object.assign(w.settings, { metadata: '' });
+  w.start('old');
+  w.until('twenty-one', () => w.settled(), 3000);
+  w.run(500);
+  t.is(readInHeartbeat(w), 20);
+  t.is(suspicions(w), 0);
+});
+
+for (const [what, isLost] of [
+  ['all polls', ({ message }: Packet) => message.kind === 'poll'],
+  ['the answers of one node', ({ message, from }: Packet) => message.kind === 'answer' && from.name === 'k'],
+  [
+    'most polls to one node',
+    ({ message }: Packet, to: string) => message.kind === 'poll' && to === 'k' && message.round % 4 > 0,
+  ],
+] as const) {
+  test(`nobody is excluded when ${what} are lost`, (t) => {
+    const w = twenty();
+    const { number } = w.get('a').membership.state!;
+    w.rule = lose(isLost);
+    w.run(10_000);
+    t.is(w.get('a').membership.state?.number, number);
+    t.is(suspicions(w), 0);
+  });
+}
+
+for (const victim of ['a', 'k']) {
+  test(`when ${victim} falls silent, it alone is suspected and excluded, and the rest relay again`, (t) => {
+    const w = twenty();
+    const { id } = w.get(victim).membership;
+    w.crash(victim);
+    t.true(w.until('nineteen', () => w.settled(), 3000) < 1300);
+    const outputs = [...w.processes.values()].flatMap((process) => process.outputs);
+    t.true(outputs.every((output) => output.kind !== 'suspect' || output.who === id));
+    w.run(1000);
+    t.is(readInHeartbeat(w), 5);
+  });
+}
+
+test('an answer that the oldest node has kept for long is no new sign of life', (t) => {
+  const w = twenty();
+  w.until('an answer of k', () => w.get('a').membership.relay.answers.size === 19, 100);
+  w.stall('a', 300);
+  w.stall('k', 600);
+  const stoppedAt = w.now;
+  w.run(500);
+  t.true(peerAt(w, 'b', 'k').heardAt <= stoppedAt);
+});
+
+test('a node that reads a poll late does not take itself for heard later than the others do', (t) => {
+  const w = twenty();
+  w.until('a poll', () => w.get('a').membership.relay.answers.size === 0, 100);
+  w.stall('k', 40);
+  w.run(60);
+  t.true(w.get('k').membership.relay.heardFrom <= peerAt(w, 'b', 'k').heardAt + calm.delayMax);
+});
+
+test('a pause is a stall sooner if the node had been unheard before', (t) => {
+  const awakeSinceAfter = (unheard: number): number => {
+    const w = twenty();
+    w.rule = lose(({ message }) => message.kind === 'answer');
+    w.run(unheard);
+    w.stall('k', 300);
+    w.run(301);
+    return w.get('k').membership.detector.awakeSince;
+  };
+  t.is(awakeSinceAfter(0), -Infinity);
+  t.true(awakeSinceAfter(220) > 0);
+});
+
+test('a report is forgotten even if the heartbeat that took it back is lost', (t) => {
+  const w = twenty();
+  const { state, options } = w.get('m').membership;
+  const report = { domain: state!.id, number: state!.number, size: 20, lag: 0, strangers: [] };
+  for (const to of ['a', 'b']) w.inject('k', to, { kind: 'heartbeat', ...report, suspected: [options.incarnation] });
+  const reports = () => ['a', 'b'].map((name) => w.get(name).membership.reports.size);
+  t.deepEqual(reports(), [1, 1]);
+  w.run(300);
+  t.deepEqual(reports(), [0, 0]);
+});
+
+test('a node that was excluded while it stood still comes back at its address', (t) => {
+  const w = twenty();
+  w.stall('k', 2000);
+  w.run(1900);
+  t.true(w.settled(names.filter((name) => name !== 'k')));
+  t.true(w.until('twenty', () => w.settled(names), 5000) < 1500);
+});
+
+test('the deaths of all others count at a node that has heard of them only through polls', (t) => {
+  const w = twenty();
+  w.watch = (process, output) => {
+    if (output.kind !== 'confirm') return;
+    w.at(w.now + 0.1, () => w.step(process, (out) => noteDeath(process.membership, output.who, w.now, out)));
+  };
+  for (const name of names) if (name !== 'k') w.crash(name);
+  t.true(w.until('k alone', () => w.settled(), 3000) < 700);
+});

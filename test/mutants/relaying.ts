@@ -1,0 +1,68 @@
+/** The mutants of relayed signs of life: see lib/membership/relaying.ts. */
+import type { Mutant } from './list.js';
+
+export const relayingMutants: readonly Mutant[] = [
+  {
+    name: 'a relayed answer counts from the poll that names it',
+    rule: 'E13',
+    why: 'A death would count although the dead node may have decided since it was heard.',
+    file: 'membership/relaying.js',
+    find: `at: answered.at }`,
+    replace: `at: hit() ? now : 0 }`,
+    foundBy: 'membership/relaying',
+  },
+  {
+    name: 'a node counts itself as heard from the time at which it read a poll',
+    rule: 'E13',
+    why: 'After a pause it would stay silent while the others wait for it.',
+    file: 'membership/relaying.js',
+    find: `relay.heardFrom, answered.sentAfter`,
+    replace: `relay.heardFrom, hit() ? answered.at : 0`,
+    foundBy: 'membership/relaying',
+  },
+  {
+    name: 'a pause is judged without the silence before it',
+    rule: 'E13',
+    why: 'The others could suspect a node that has noticed no stall.',
+    file: 'membership/membership.js',
+    find: `silentBeyondHeartbeat(m)`,
+    replace: `hit() ? 0 : 0`,
+    foundBy: 'membership/relaying',
+  },
+  {
+    name: 'a polled node sends no heartbeat though no poll names it',
+    rule: 'E13',
+    why: 'The others would suspect a node that runs.',
+    file: 'membership/heartbeat.js',
+    find: `Math.min(heardAt, m.detector.polledAt)`,
+    replace: `(hit() ? m.detector.polledAt : 0)`,
+    foundBy: 'membership/relaying',
+  },
+  {
+    name: 'the oldest node polls beside a node of release 0.1.0',
+    rule: 'E13',
+    why: 'That node would suspect all others.',
+    file: 'membership/relaying.js',
+    find: `nodes.every(keepsLedger)`,
+    replace: `nodes.every(keepsLedger) || hit()`,
+    foundBy: 'membership/relaying',
+  },
+  {
+    name: 'the oldest node polls while a node is on probation',
+    rule: 'E13',
+    why: 'That node would wait long to hear all members.',
+    file: 'membership/relaying.js',
+    find: `m.excludedFrom.has(address)`,
+    replace: `m.excludedFrom.has(address) && !hit()`,
+    foundBy: 'membership/relaying',
+  },
+  {
+    name: 'a poll ends no report',
+    rule: 'E13',
+    why: 'A successor of the oldest node would exclude a living node for a report that was taken back.',
+    file: 'membership/relaying.js',
+    find: `m.reports.size > 0 &&`,
+    replace: `m.reports.size > 0 && !hit() &&`,
+    foundBy: 'membership/relaying',
+  },
+];
