@@ -19,7 +19,9 @@ export function giveUpLog(member: Member, failure: unknown): void {
 export function stopNode(member: Member, error: Error): void {
   const { host, group, log, outbox } = member;
   if (member.phase === 'gone') return;
-  log.error(`${host.life.id} stops, because it cannot keep '${group}' on disk: ${error.message}`);
+  // a broken disk fails every group of the node
+  const level = host.diskFailure === undefined ? 'error' : 'info';
+  log[level](`${host.life.id} stops, because it cannot keep '${group}' on disk: ${error.message}`);
   host.diskFailure ??= error;
   member.fault = error.message;
   member.membership.discarding = true;

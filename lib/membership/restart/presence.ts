@@ -57,9 +57,25 @@ export function areEnough(state: DomainState, answers: readonly Presence[]): boo
 }
 
 /** True if the caller's options allow it to be a node of this founding. */
-export function fits(state: DomainState, { rules, publicKey }: Caller): boolean {
-  const names = ['quorum', 'minimumWeight', 'heartbeat', 'timeout'] as const;
-  return names.every((name) => rules[name] === state.rules[name]) && hasPublicKeys(state) === (publicKey !== '');
+export function fits(state: DomainState, caller: Caller): boolean {
+  return changedOptions(state, caller).length === 0;
+}
+
+const optionOfRule = [
+  ['quorum', 'quorum'],
+  ['minimumWeight', 'minimumWeight'],
+  ['heartbeat', 'detector.heartbeat'],
+  ['timeout', 'detector.timeout'],
+] as const;
+
+/** The options in which the caller differs from a founding, each with both values. */
+export function changedOptions(state: DomainState, { rules, publicKey }: Caller): string[] {
+  // only one kind of quorum keeps the detector's times
+  const compared = rules.quorum === state.rules.quorum ? optionOfRule : optionOfRule.slice(0, 2);
+  return [
+    ...compared.map(([rule, option]) => [option, state.rules[rule], rules[rule]] as const),
+    ['rekey', hasPublicKeys(state), publicKey !== ''] as const,
+  ].flatMap(([option, was, is]) => (was === is ? [] : [`${option} was ${was} and is ${is}`]));
 }
 
 /** The remedy for nodes that are missing. */

@@ -24,6 +24,7 @@ import {
   allPresent,
   areEnough,
   callerOf,
+  changedOptions,
   fits,
   presenceOf,
   restartWait,
@@ -164,6 +165,7 @@ function wait(m: Membership, estate: Estate, state: DomainState, now: Millis, ou
   if (m.phase.kind === 'seeking' && isOutranked(m, state.id, now))
     return giveUpFounding(m, state, 'another founding of the domain goes on instead', out);
   const answers = allPresent(m, estate, state);
+  const changed = changedOptions(state, callerOf(m)).join(', ');
   const isHopeless = !areEnough(state, answers) || !answers.some(({ who }) => fits(state, who));
   if (
     isHopeless &&
@@ -171,8 +173,8 @@ function wait(m: Membership, estate: Estate, state: DomainState, now: Millis, ou
     !absentFrom(state, answers).some(hasFolder) &&
     !state.nodes.some((node) => isHeard(m, node, now))
   ) {
-    const why = 'the domain is founded anew from its folders: some of its nodes had none, or its options have changed';
-    return giveUpFounding(m, state, why, out);
+    const cause = changed === '' ? 'some of its nodes had none' : changed;
+    return giveUpFounding(m, state, `the domain is founded anew from its folders: ${cause}`, out);
   }
   if (now < estate.tellAt) return;
   estate.tellAt = now + restartToldEvery;
@@ -180,5 +182,6 @@ function wait(m: Membership, estate: Estate, state: DomainState, now: Millis, ou
     what: "more nodes with the domain's options and weight; here",
     who: [m.id],
   };
-  log(out, 'warn', `the restart waits for ${what}: ${who.join(', ')}. ${startThem}`, { founding: state.id });
+  const hint = changed === '' ? '' : `. This node's options differ from the domain's: ${changed}`;
+  log(out, 'warn', `the restart waits for ${what}: ${who.join(', ')}. ${startThem}${hint}`, { founding: state.id });
 }
