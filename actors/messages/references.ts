@@ -99,11 +99,18 @@ export function patchFind(host: Host): void {
   };
 }
 
+/** Callers catch a {@link NotAMember}. Its usual text would mislead, as this node may well be a member. */
+function cannotQuery({ group, name, type }: GroupsRef): NotAMember {
+  const why = `query cannot reach ${name}; use dispatch, or ask for replies`;
+  const kind = type === 'groups-member' ? `a member of '${group}' in a view` : 'a groupRef';
+  return Object.assign(new NotAMember(group, why), { message: `${why}: this ref is ${kind}, not an actor` });
+}
+
 /** Returns what `find` gives nact for a ref to a group or a member: an object with the functions that nact calls on an actor. */
 function target(ref: GroupsRef): object | undefined {
   const host = hosts.get(ref.system.name);
   if (!host) return undefined;
-  const reject = () => Promise.reject(new NotAMember(ref.group, `query cannot reach ${ref.name}; use dispatch`));
+  const reject = () => Promise.reject(cannotQuery(ref));
   const stop = () => host.log.warn(`stop: ${ref.name} is not an actor of this node`, { group: ref.group });
   const outside = outsideOf(ref);
   if (outside) return { dispatch: (message: unknown) => dispatchFromOutside(outside, message), query: reject, stop };

@@ -409,7 +409,10 @@ test.serial('a groupRef refuses calls that need a member, and misuse gives typed
   t.throws(() => views(client), { instanceOf: NotAMember });
   await t.throwsAsync(
     query(client as Ref<number>, () => 1, 100),
-    { instanceOf: NotAMember },
+    {
+      instanceOf: NotAMember,
+      message: /^query cannot reach g; use dispatch, or ask for replies: this ref is a groupRef/,
+    },
   );
   t.notThrows(() => stop(client));
   t.throws(() => groupRef(node, ''), { instanceOf: InvalidOption });
