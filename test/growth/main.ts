@@ -45,6 +45,7 @@ const titles: Readonly<Record<string, string>> = {
   crash: 'a node crashes',
   oldest: 'the oldest node crashes',
   idle: 'idle, per second',
+  polled: 'idle on one machine, per second',
 };
 
 /** One count at all sizes. */

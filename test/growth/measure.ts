@@ -17,13 +17,17 @@ import {
   multicast,
   start,
 } from '../simulation/world.js';
-import { defaults } from '../../lib/state/options.js';
+import { laterMark } from '../../lib/membership/restart/marks.js';
+import { type NodeOptions, defaults } from '../../lib/state/options.js';
 import { type Counts, calmWorld, counted, pass, settings } from './counting.js';
 import { smallDomainMax } from '../../lib/limits.js';
 
 /** What is counted. */
-export const situations = ['one', 'all', 'join', 'leave', 'crash', 'idle'] as const;
-/** `one`, `all`: per multicast under a steady load. `join`, `leave`, `crash`: per view change. `idle`: per second. */
+export const situations = ['one', 'all', 'join', 'leave', 'crash', 'idle', 'polled'] as const;
+/**
+ * `one`, `all`: per multicast under a steady load. `join`, `leave`, `crash`: per view change. `idle`: per second.
+ * `polled`: the same on one machine, where the oldest of many relays signs of life.
+ */
 export type Situation = (typeof situations)[number];
 
 /** The counts of one size of group. */
@@ -62,14 +66,15 @@ export function measure(members: number): Growth {
       join: count((world) => countChange(world, members + 1, () => begin(world, addProcess(world, 'newcomer')))),
       leave: count((world, processes) => countChange(world, members - 1, () => leaveDomain(world, last(processes)))),
       crash: count((world, processes) => countChange(world, members - 1, () => crash(world, last(processes)))),
-      idle: count((world) =>
-        perUnit(
-          counted(world, () => pass(world, idleMillis)),
-          idleMillis / 1000,
-        ),
-      ),
+      idle: count(perSecond),
+      polled: perSecond(atRest(members, { quorum: 'verified-deaths', metadata: laterMark }).world),
     },
   };
+}
+
+function perSecond(world: World): Counts {
+  const counts = counted(world, () => pass(world, idleMillis));
+  return perUnit(counts, idleMillis / 1000);
 }
 
 function last(processes: readonly Process[]): Process {
@@ -79,8 +84,8 @@ function last(processes: readonly Process[]): Process {
 }
 
 /** A group of so many members in which nothing is under way. */
-function atRest(members: number): { world: World; processes: readonly Process[] } {
-  const world = calmWorld();
+function atRest(members: number, options: Partial<NodeOptions> = {}): { world: World; processes: readonly Process[] } {
+  const world = calmWorld(undefined, options);
   const processes = Array.from({ length: members }, (_, i) => addProcess(world, `member-${i}`));
   const [first, ...others] = processes;
   if (first !== undefined) begin(world, first);
