@@ -11,6 +11,16 @@ export function listsBy<T, K>(items: readonly T[], keyOf: (item: T) => K): Map<K
   return lists;
 }
 
+/** Up to this length, a search costs less than an index. */
+const searchedLengthMax = 16;
+
+/** Makes a function that finds items by id, for a caller that looks for about all of them. */
+export function finderOf<T extends { readonly id: string }>(items: readonly T[]): (id: string) => T | undefined {
+  if (items.length <= searchedLengthMax) return (id) => items.find((item) => item.id === id);
+  const index = new Map(items.map((item) => [item.id, item]));
+  return (id) => index.get(id);
+}
+
 /** So many zeros. A short array takes a third of the memory of a typed one, and is made ten times as fast. */
 export function zeros(length: number): number[] {
   return new Array<number>(length).fill(0);

@@ -13,18 +13,14 @@ import { noteViewApplied } from './comparing/omissions.js';
 import { contextOf } from './context.js';
 import { viewOf } from './views.js';
 import { offerInTurn } from './merging/offering.js';
-import { none } from '../../lib/lists.js';
+import { finderOf, none } from '../../lib/lists.js';
 
 /** Makes the view the current one and calls `onView`. Returns a promise if `onView` does. */
 export function takeView(member: Member, info: ViewInfo): Promise<void> | undefined {
   const { host } = member;
-  const before = member.membership.view?.members ?? none;
+  const before = finderOf(member.membership.view?.members ?? none);
   const make = memberMaker(host, member.group);
-  const view = viewOf(
-    info,
-    (one) => before.find(({ id }) => id === one.id) ?? make(one),
-    member.membership.ancestry?.missing,
-  );
+  const view = viewOf(info, (one) => before(one.id) ?? make(one), member.membership.ancestry?.missing);
   member.membership.view = view;
   member.membership.viewInfo = info;
   member.membership.me = view.members[view.rank];

@@ -2,12 +2,13 @@
 import type { MemberInfo, ViewInfo } from '../../lib/events.js';
 import { spellCause } from '../../lib/looking/causes.js';
 import type { Departure, Member, View } from '../types/views.js';
-import { none } from '../../lib/lists.js';
+import { finderOf, none } from '../../lib/lists.js';
 
 /** Returns the view for users. `memberOf` makes a member with its ref. */
 export function viewOf(info: ViewInfo, memberOf: (info: MemberInfo) => Member, missing?: readonly string[]): View {
   const members = info.members.map(memberOf);
-  const joined = info.joined.map((joiner) => members.find((member) => member.id === joiner.id) ?? memberOf(joiner));
+  const find = finderOf(info.joined.length > 0 ? members : none);
+  const joined = info.joined.map((joiner) => find(joiner.id) ?? memberOf(joiner));
   const left = info.left.map(({ member, cause }): Departure => ({ ...memberOf(member), cause }));
   return Object.freeze({
     id: String(info.id),

@@ -8,7 +8,7 @@ import { addTarget } from './flush.js';
 import { noteDeparture } from './install.js';
 import { updateStatus } from './replica.js';
 import type { Group } from '../state/group.js';
-import { viewOf } from '../state/view.js';
+import { rankIn, type View, viewOf } from '../state/view.js';
 
 /**
  * Follows a decree that was installed; `decree` is null when this node learned the state of the domain as a whole.
@@ -33,12 +33,13 @@ export function followDecree(
   const isNew = group.id === 0;
   if (!state || !me || (isNew && me.joined <= after)) return;
   if (!isNew && state.view <= latestView(group)) return;
-  if (!isNew && decree) noteDepartures(group, state, decree);
+  const target = viewOf(state, nodes, must(node.domain, 'the state that is followed').id);
+  if (!isNew && decree) noteDepartures(group, target, decree);
   group.id = state.id;
   group.joined = me.joined;
   // others may need this member's state in the new view: it asks to leave again when they have the state
   if (group.leaving === 'asked' && group.settings.kind === 'replicated') group.leaving = 'draining';
-  addTarget(node, group, viewOf(state, nodes, must(node.domain, 'the state that is followed').id));
+  addTarget(node, group, target);
   updateStatus(node, group);
 }
 
@@ -46,11 +47,11 @@ function latestView(group: Group): number {
   return (group.targets.at(-1) ?? group.current?.view)?.id ?? 0;
 }
 
-function noteDepartures(group: Group, state: GroupState, decree: Decree): void {
+function noteDepartures(group: Group, target: View, decree: Decree): void {
   const before = must(group.targets.at(-1) ?? group.current?.view, 'view before the decree');
   for (const member of before.members) {
-    const stays = state.members.some(({ node, joined }) => node === member.node && joined === member.joined);
-    if (!stays) noteDeparture(group, member, causeOf(decree.changes, member.node, group.name));
+    if (rankIn(target, member) === undefined)
+      noteDeparture(group, member, causeOf(decree.changes, member.node, group.name));
   }
 }
 

@@ -1,7 +1,7 @@
 /** Lists that groups share stay equal to what each group put into them. */
 import test from 'ava';
 import fc from 'fast-check';
-import { grown, none, sharingLists } from '../../lib/lists.js';
+import { finderOf, grown, none, sharingLists } from '../../lib/lists.js';
 
 test('a shared list has the items that were given, whatever came before', (t) => {
   fc.assert(
@@ -30,4 +30,13 @@ test('an empty list never grows in place, since others may share it', (t) => {
   const empty: number[] = [];
   t.deepEqual(grown(grown(empty, 1), 2), [1, 2]);
   t.deepEqual(empty, []);
+});
+
+test('a finder finds what a search finds, in short and long lists', (t) => {
+  fc.assert(
+    fc.property(fc.uniqueArray(fc.nat(60), { maxLength: 40, size: 'max' }), fc.nat(60), (numbers, wanted) => {
+      const items = numbers.map((n) => ({ id: `${n}` }));
+      t.is(finderOf(items)(`${wanted}`), items[numbers.indexOf(wanted)]);
+    }),
+  );
 });
