@@ -129,6 +129,18 @@ test('on one machine, a node that is no neighbour waits a heartbeat before it pr
   }
 });
 
+test('on one machine, a node of a large domain never probes those that are far from it in age', (t) => {
+  const probesOf = (quorum: 'majority' | 'verified-deaths'): number => {
+    const { w, probes } = tethered(20, whatIsThere, { quorum, process: 'p' });
+    w.run(500);
+    probes.length = 0;
+    w.run(25_000);
+    return probes.length;
+  };
+  t.true(probesOf('majority') > 0);
+  t.is(probesOf('verified-deaths'), 0);
+});
+
 test('a tether that breaks while both ends live changes nothing', (t) => {
   const { w, names, probes, breakTethers } = tethered(5);
   const before = w.get('a').membership.state?.number;
