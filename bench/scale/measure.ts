@@ -97,7 +97,15 @@ async function crashOldest(nodes: Nodes): Promise<number> {
   const oldest = await nodes[0]?.call('oldest', null);
   const victims = nodes.filter(({ name }) => name === oldest);
   const rest = nodes.filter(({ name }) => name !== oldest);
-  return timed(rest, () => all(victims, (node) => node.kill()), 'sized', rest.length);
+  const views = all(rest, (node) => node.call('sized', rest.length));
+  // all have read that call before the clock starts, so that reading it does not count
+  const kill = cpuOf(rest).then(async () => {
+    const from = millis();
+    await all(victims, (node) => node.kill());
+    return from;
+  });
+  const [from, times] = await Promise.all([kill, views]);
+  return Math.max(...times) - from;
 }
 
 async function cpuOf(nodes: Nodes): Promise<number> {
