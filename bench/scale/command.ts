@@ -41,7 +41,7 @@ interface Plan {
   readonly heartbeat: number | null;
 }
 
-/** All processes share one machine, and each reads the heartbeats of all others. */
+/** All processes share a few cores, so each waits longer for its turn among many. */
 const heartbeatPerMember = 10;
 
 function readPlan(args: readonly string[]): { plan: Plan; json: string | undefined } | null {
