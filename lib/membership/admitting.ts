@@ -135,8 +135,8 @@ function whyNot(
   }
   if (rules.heartbeat !== state.rules.heartbeat || rules.timeout !== state.rules.timeout) {
     return (
-      `the domain's detector has a heartbeat of ${state.rules.heartbeat} ms and a timeout of ${state.rules.timeout} ms: ` +
-      `with the quorum 'verified-deaths' all nodes have to have the same`
+      `the domain's detector has a heartbeat of ${state.rules.heartbeat} ms and a timeout of ${state.rules.timeout} ms, ` +
+      `this node ${rules.heartbeat} ms and ${rules.timeout} ms: with the quorum 'verified-deaths' all nodes have to have the same`
     );
   }
   if (hasPublicKeys(state) !== (publicKey !== '')) {

@@ -6,11 +6,12 @@ import { testDomain } from '../../actors/testkit/index.js';
 const names = ['tea', 'rice', 'salt'];
 
 /** Nodes with three durable sums. */
-function shopOf(nodes: number, groups: Partial<GroupsOptions>) {
+function shopOf(nodes: number, groups: Partial<GroupsOptions>, machine = (name: string): string => name) {
   const add = (sum: number, n: number): number => sum + n;
   return testDomain({
     nodes,
     groups,
+    machine,
     spawn: (system) => names.map((name) => spawnReplicated(system, add, name, { initialState: 0, durable: true })),
   });
 }
@@ -28,6 +29,22 @@ test('a restart with other options names them, while it waits and when it goes o
   shop.start('b');
   t.is(await shop.until(read(shop.node('a').actors[0]!, (sum) => sum)), 1);
   t.regex(shop.log.join('\n'), /from its folders: detector.timeout was 1000 and is 2000/);
+});
+
+test('a node with the old options and no votes does not hold up a restart from a shared directory', async (t) => {
+  const options = { directory: 'data', quorum: 'verified-deaths', detector: { timeout: 1000 } } as const;
+  const shop = await shopOf(2, options, () => 'one');
+  t.teardown(() => shop.losePower());
+  await shop.until(multicast(shop.node('a').actors[0]!, 1).durable);
+  shop.losePower();
+  Object.assign(options.detector, { timeout: 3000 });
+  shop.start('a');
+  await shop.advance(500);
+  Object.assign(options.detector, { timeout: 1000 });
+  shop.start('b');
+  t.is(await shop.until(read(shop.node('a').actors[0]!, (sum) => sum)), 1);
+  await shop.advance(5000);
+  t.regex(shop.log.join('\n'), /b error .* not let into .* 3000 ms, this node 100 ms and 1000 ms/);
 });
 
 test('a broken disk stops a node with an error about one of its groups, not about each', async (t) => {

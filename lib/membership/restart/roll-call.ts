@@ -166,7 +166,9 @@ function wait(m: Membership, estate: Estate, state: DomainState, now: Millis, ou
     return giveUpFounding(m, state, 'another founding of the domain goes on instead', out);
   const answers = allPresent(m, estate, state);
   const changed = changedOptions(state, callerOf(m)).join(', ');
-  const isHopeless = !areEnough(state, answers) || !answers.some(({ who }) => fits(state, who));
+  // only a node that holds a life of the state can propose
+  const mayPropose = ({ who, lives }: Presence): boolean => lives.length > 0 && fits(state, who);
+  const isHopeless = !areEnough(state, answers) || !answers.some(mayPropose);
   if (
     isHopeless &&
     m.phase.kind === 'seeking' &&
