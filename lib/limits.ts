@@ -209,6 +209,8 @@ export const smallDomainMax = 16;
 export const pollsPerHeartbeat = 2;
 /** A node remembers so many polls. An answer to an earlier one is no sign of life. */
 export const pollsKept = 8;
+/** From a poll on, nodes excuse each other's silence for so many heartbeats. Later polls renew that after two. */
+export const heartbeatsExcusedFor = 4;
 /** Groups of a domain. */
 export const groupsMax = 65_536;
 /** Bytes of a state that a joiner can get: one message of a stream, less room for the decrees that come with it. */

@@ -20,7 +20,7 @@ import type { Instance } from './consensus.js';
 import type { DecreeLog } from './decree-log.js';
 import { createDetector, never } from './detector.js';
 import type { Detector } from './detector.js';
-import { peersMax, smallDomainMax } from '../limits.js';
+import { peersMax } from '../limits.js';
 import type { ControlMessage } from './messages.js';
 import { createRandom, draw } from './random.js';
 import type { Random } from './random.js';
@@ -351,7 +351,7 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
     lastMulticast: now,
     lastHeartbeat: now,
     toldLag: 0,
-    relay: { heardFrom: -Infinity, round: 0, pollAt: now, answers: new Map() },
+    relay: { silentUntil: -Infinity, polls: [], pollAt: now, answers: new Map() },
     news: false,
     random: createRandom(options.seed),
     wakeAt: now,
@@ -378,10 +378,9 @@ export function jittered(m: Membership, span: Millis): Millis {
 
 /**
  * True if a message that was in vain may go by every way now. One of the ways reaches all nodes, so in a large domain a
- * few nodes at a time take it, by lot. Among many processes of one machine none does: there an answer is only late.
+ * few nodes at a time take it, by lot.
  */
-export function mayTryEveryWay({ random, peers }: Membership, state: DomainState): boolean {
-  if (state.rules.quorum === 'verified-deaths') return peers.size < smallDomainMax;
+export function mayTryEveryWay({ random }: Membership, state: DomainState): boolean {
   return !isLarge(state) || draw(random) < 1 / 8;
 }
 
@@ -436,6 +435,7 @@ export function peerOf(m: Membership, from: Sender, now: Millis): Peer {
       reached: false,
       reachAt: -Infinity,
       polls: undefined,
+      excusing: 0,
     };
     m.peers.set(from.incarnation, peer);
   }

@@ -12,8 +12,8 @@
  *   against it is older than that, and it would have heard of anything that was decided without it.
  *
  * The rules rest on one assumption: of two running processes of the machine, each hears the other within the detector's
- * timeout. So a node that another one suspects stood still, or is dead. A node may also hear another through the oldest:
- * `relaying.ts` says why that is as good.
+ * timeout. So a node that another one suspects stood still, or is dead. Among many nodes, the timeout begins only
+ * when a node is no longer excused from heartbeats (`relaying.ts`).
  *
  * Then two proposers never decide differently about one decree. Say p decided in a lower ballot, with the answers of
  * the nodes A, and q in a higher one, with the answers of the nodes B. If A and B share a node, q learns the value of
@@ -33,7 +33,7 @@
 import type { Millis, NodeId } from '../ids.js';
 import { domainTag, log, wake } from './control.js';
 import type { Membership, Outputs } from './control.js';
-import { isPolled, relayedFor } from './detector.js';
+import { dueSince } from './detector.js';
 import type { Peer } from './others.js';
 import { isQuorum } from './quorum.js';
 import { nodeOf } from './state.js';
@@ -62,13 +62,13 @@ export function askForDeaths(m: Membership, now: Millis, out: Outputs): void {
     return;
   }
   const { heartbeat, timeout } = m.options;
-  // after one crash there may be more, of nodes to which this one has no tether
-  const usual = isPolled(m.detector, now) && m.suspects.size === 0 ? relayedFor(m.detector.patience) : heartbeat;
   for (const { id, incarnation, process } of m.state.nodes) {
     const peer = m.peers.get(incarnation);
     if (id === m.id || peer === undefined || process === '' || m.confirmed.has(id)) continue;
     const silence = now - Math.max(peer.heardAt, peer.watchedAt);
-    if (silence < usual + 1.5 * heartbeat && !m.suspects.has(id) && peer.goneAt === null) continue;
+    // after one crash there may be more, of nodes that are excused from heartbeats
+    const undue = m.suspects.size > 0 ? silence : now - dueSince(m.detector, peer);
+    if (undue < 2.5 * heartbeat && !m.suspects.has(id) && peer.goneAt === null) continue;
     // a death that the system confirms later would not count, and the detector needs no help
     if (silence > 2 * timeout && m.suspects.has(id)) continue;
     m.confirmAt = now + heartbeat / 4;

@@ -59,8 +59,8 @@ export interface Detector {
    * packets. Otherwise null.
    */
   resumedAt: Millis | null;
-  /** When the oldest node last polled this one (`relaying.ts`); -Infinity: never. */
-  polledAt: Millis;
+  /** This node has agreed that others need send no heartbeat until this time (`relaying.ts`). */
+  excusedUntil: Millis;
 }
 
 /** What the detector knows of one node. */
@@ -103,27 +103,24 @@ export function createDetector(patience: Patience, now: Millis): Detector {
     farthest: 0,
     awakeSince: -Infinity,
     resumedAt: null,
-    polledAt: -Infinity,
+    excusedUntil: -Infinity,
   };
 }
 
-/**
- * Notes that this process runs. True if it had stood still for so long that silence until now proves nothing. `silent`:
- * for how much longer than a heartbeat the others may not have heard this node when it last ran.
- */
-export function awake(detector: Detector, now: Millis, silent: Millis = 0): boolean {
+/** Notes that this process runs. True if it had stood still for so long that silence until now proves nothing. */
+export function awake(detector: Detector, now: Millis): boolean {
   const { patience } = detector;
   const late = now - detector.awakeAt - patience.heartbeat;
   detector.awakeAt = Math.max(detector.awakeAt, now);
   // a timer wakes the process once a heartbeat at least
   if (late <= patience.heartbeat / 2) return false;
   detector.lag = worse(patience, detector.lag, late, now);
-  const stalled = silent + late + patience.heartbeat > stallOf(patience);
+  const stalled = late + patience.heartbeat > stallOf(patience);
   if (stalled) {
     detector.judgeFrom = now + stallOf(patience);
     detector.awakeSince = now;
     // the last packet of this process may have been a heartbeat old when it fell asleep
-    if (silent + late + 2 * patience.heartbeat > patience.timeout) detector.resumedAt = now;
+    if (late + 2 * patience.heartbeat > patience.timeout) detector.resumedAt = now;
   }
   return stalled;
 }
@@ -164,6 +161,11 @@ export function silentSince({ heardAt, watchedAt }: Signals): Millis {
   return Math.max(heardAt, watchedAt);
 }
 
+/** Since when the silence of a node counts: from a heartbeat before it had to send the next one. */
+export function dueSince({ excusedUntil, patience }: Detector, signals: Signals): Millis {
+  return Math.max(silentSince(signals), excusedUntil - patience.heartbeat);
+}
+
 /** When a node becomes a suspect if it stays silent. */
 export function suspectAt(detector: Detector, signals: Signals): Millis {
   // a crash is evidence, not silence: it counts even if this process has just woken up
@@ -172,7 +174,11 @@ export function suspectAt(detector: Detector, signals: Signals): Millis {
   const { heartbeat, timeout } = patience;
   const span = signals.claimedAt !== null ? Math.min(timeout, 3 * heartbeat) : patienceWith(detector, signals);
   const expectedAt = signals.heardAt === -Infinity ? connectedBy(detector, signals) : -Infinity;
-  return Math.max(Math.min(silentSince(signals) + span, muteFrom(detector, signals)), detector.judgeFrom, expectedAt);
+  return Math.max(
+    Math.min(dueSince(detector, signals) + span, muteFrom(detector, signals)),
+    detector.judgeFrom,
+    expectedAt,
+  );
 }
 
 /** Since when no packet to all has arrived from a node. */
@@ -207,19 +213,6 @@ function worse(patience: Patience, before: Worst, millis: Millis, at: Millis): W
 
 function faded({ timeout }: Patience, { millis, at }: Worst, now: Millis): Millis {
   return millis === 0 ? 0 : millis * 2 ** (-(now - at) / (20 * timeout));
-}
-
-/** True if the oldest node has polled this one lately, so that nodes expect few heartbeats of each other. */
-export function isPolled({ polledAt, patience }: Detector, now: Millis): boolean {
-  return now < polledAt + relayedFor(patience);
-}
-
-/**
- * For how long a node that is polled may go unheard before it sends a heartbeat. Even with a late timer, that is no longer
- * than a heartbeat and a pause that is no stall.
- */
-export function relayedFor(patience: Patience): Millis {
-  return stallOf(patience) - patience.heartbeat / 2;
 }
 
 /**

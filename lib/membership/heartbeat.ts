@@ -6,11 +6,11 @@
  * other domains of the same name. A node that has news sends a heartbeat at once. Among many nodes of one machine,
  * polls take the place of most heartbeats (`relaying.ts`).
  */
-import type { Millis } from '../ids.js';
+import type { DecreeNumber, Millis } from '../ids.js';
 import { must } from '../assert.js';
-import { multicast, wake } from './control.js';
-import type { Membership, Outputs } from './control.js';
-import { isPolled, lagOf, relayedFor } from './detector.js';
+import { multicast, replyTo, unicast, wake } from './control.js';
+import type { Membership, Outputs, Sender } from './control.js';
+import { lagOf } from './detector.js';
 import { isNeeded } from './holders.js';
 import { lagMax, nodesMax } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
@@ -51,20 +51,21 @@ export function beatAlong(m: Membership, now: Millis): void {
   wake(m, now);
 }
 
-/** For how much longer than a heartbeat the others may not have heard this node when it last ran. */
-export function silentBeyondHeartbeat(m: Membership): Millis {
-  const { awakeAt } = m.detector;
-  if (!isPolled(m.detector, awakeAt)) return 0;
-  return Math.max(0, awakeAt - Math.max(m.relay.heardFrom, m.lastMulticast) - m.options.heartbeat);
+/**
+ * A node of this domain that is not in the state has sent its heartbeat. If it departs, it waits to see the state in the
+ * packets of the others, and release 0.1.0 reads no polls.
+ */
+export function beatBack(m: Membership, from: Sender, number: DecreeNumber, now: Millis, out: Outputs): void {
+  if (number <= (m.state?.number ?? 0) && now < relayedUntil(m, now))
+    unicast(replyTo(m, from), heartbeatOf(m, now), out);
 }
 
 /** Until when polls say all that a heartbeat would. They name no suspects, and no delay that has grown or ended. */
 function relayedUntil(m: Membership, now: Millis): Millis {
-  if (!isPolled(m.detector, now) || m.phase.kind !== 'member' || m.suspects.size > 0) return -Infinity;
+  if (now >= m.relay.silentUntil || m.phase.kind !== 'member' || m.suspects.size > 0) return -Infinity;
   const lag = Math.min(lagMax, lagOf(m.detector, now));
-  if (lag === 0 ? m.toldLag > 0 : lag >= m.toldLag + m.options.heartbeat) return -Infinity;
-  const heardAt = Math.max(m.relay.heardFrom, m.lastMulticast);
-  return Math.min(heardAt, m.detector.polledAt) + relayedFor(m.detector.patience);
+  const isLagKnown = lag === 0 ? m.toldLag === 0 : lag < m.toldLag + m.options.heartbeat;
+  return isLagKnown ? m.relay.silentUntil : -Infinity;
 }
 
 function dueAt(m: Membership, now: Millis): Millis {

@@ -21,7 +21,7 @@ import { departWhenKnown } from './departing.js';
 import { awake, hear, muteFrom, silentSince } from './detector.js';
 import { forgetSightings, onHello, onInvitation, sight, yieldToStronger } from './discovery.js';
 import { keepForcing, onForce } from './forcing.js';
-import { beat, beatAlong, silentBeyondHeartbeat } from './heartbeat.js';
+import { beat, beatAlong, beatBack } from './heartbeat.js';
 import { join, noteContact, onChallenge, onExpired, onRefusal, onWelcome } from './joining.js';
 import { doubtOneself, judge, takeReport, unsuspect } from './judging.js';
 import { addressBytesMax, nameBytesMax } from '../limits.js';
@@ -128,7 +128,7 @@ function receiveOutward(m: Membership, from: Sender, message: OutwardMessage, no
       return onWelcome(m, message, now, out);
     case 'heartbeat':
       tellSurvivor(m, from, message, out);
-      if (onHeartbeat(m, from, message, now)) propose(m, now, out);
+      if (onHeartbeat(m, from, message, now, out)) propose(m, now, out);
       return;
     default:
       assertNever(message);
@@ -175,7 +175,13 @@ function stepInward(m: Membership, from: Sender, message: InwardMessage, now: Mi
 }
 
 /** Takes in a heartbeat. True if it reports a new suspect, so that there may be something to propose. */
-function onHeartbeat(m: Membership, from: Sender, message: ControlMessageOf<'heartbeat'>, now: Millis): boolean {
+function onHeartbeat(
+  m: Membership,
+  from: Sender,
+  message: ControlMessageOf<'heartbeat'>,
+  now: Millis,
+  out: Outputs,
+): boolean {
   if (m.state === null || message.domain !== m.state.id) {
     sight(m, message, now, message.strangers);
     return false;
@@ -185,7 +191,7 @@ function onHeartbeat(m: Membership, from: Sender, message: ControlMessageOf<'hea
     peerOf(m, node, now).lag = message.lag;
     if (node === m.state.nodes[0] && isLarge(m.state) && message.suspected.length === 0) beatAlong(m, now);
     m.strangers.set(node.id, message.strangers);
-  }
+  } else beatBack(m, from, message.number, now, out);
   return node !== undefined && takeReport(m, node, message.suspected, now);
 }
 
@@ -236,7 +242,7 @@ export function multicastSent(m: Membership, now: Millis): void {
 }
 
 function awaken(m: Membership, now: Millis, out: Outputs): void {
-  if (!awake(m.detector, now, silentBeyondHeartbeat(m))) return;
+  if (!awake(m.detector, now)) return;
   doubtOneself(m, now, out);
   // this node tells the others at once how late it runs
   m.news = true;

@@ -313,14 +313,19 @@ const restart = {
 
 /** Signs of life that the oldest node relays: see `relaying.ts`. Nobody sends them beside a node of release 0.1.0. */
 const relayed = {
-  /** To all: who is there? These nodes have answered these polls, in these states. */
+  /**
+   * To all: who is there? These nodes have answered these polls, in these states. All nodes of the state `number` excuse
+   * silence from the poll `excused` on.
+   */
   poll: struct({
     domain,
+    number,
     round: uint(),
+    excused: uint(),
     answers: list(struct({ round: uint(), number, nodes: list(incarnation, nodesMax) }), nodesMax),
   }),
-  /** To the node that polls: I run, and suspect nobody. */
-  answer: struct({ domain, round: uint() }),
+  /** To the node that polls: I run, suspect nobody, and excuse the silence of all from the poll `excusing` on. */
+  answer: struct({ domain, round: uint(), excusing: uint() }),
 } as const;
 
 type Spoken<T extends Readonly<Record<string, Codec<unknown>>>> = {

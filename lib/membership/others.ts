@@ -41,9 +41,11 @@ export interface Peer extends Signals {
   reachAt: Millis;
   /** The last polls of the node, oldest first; undefined if it has sent none. See `relaying.ts`. */
   polls: Poll[] | undefined;
+  /** The last poll of this node from which the other one excuses the silence of all; 0 if there is none. */
+  excusing: number;
 }
 
-/** A poll that this node has received. */
+/** A poll that this node has received or sent. */
 export interface Poll {
   readonly round: number;
   readonly at: Millis;
@@ -53,10 +55,10 @@ export interface Poll {
 
 /** This node's part in relaying signs of life. */
 export interface Relay {
-  /** Polls have shown to all that this node ran at this time or later; -Infinity if none has. */
-  heardFrom: Millis;
-  /** At the oldest node: its last poll, when the next is due, and the last poll that each node has answered since. */
-  round: number;
+  /** All other nodes excuse this one from heartbeats until this time. */
+  silentUntil: Millis;
+  /** At the oldest node: its last polls, when the next is due, and the last poll that each node has answered since. */
+  readonly polls: Poll[];
   pollAt: Millis;
   readonly answers: Map<Incarnation, number>;
 }

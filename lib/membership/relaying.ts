@@ -2,30 +2,31 @@
  * Relaying (E13): many nodes of one machine show through the oldest that they live.
  *
  * If each of a hundred nodes sent heartbeats to all, reading them would take most of a machine. So the oldest node polls
- * all twice a heartbeat. Each answers to it alone, and the next poll names who has answered which poll. A node that finds
- * itself named sends no heartbeats. If that ends, for whatever reason, it sends them again well within the timeout.
+ * all twice a heartbeat. Each answers to it alone, and the next poll names who has answered which poll. A node that has
+ * heard of all others since a poll *excuses* their silence for a few heartbeats from then on, and says so in its answer.
+ * When all do, nobody sends heartbeats. If one node is slow or misses polls, all send them again.
  *
- * Confirmed deaths rest on who has heard whom, and when (`deaths.ts`). So nobody trusts the oldest node's clock, or its
- * speed. Two invariants make a name in a poll as good as a heartbeat:
+ * Confirmed deaths rest on who suspects whom, and on who was heard when (`deaths.ts`). Two invariants keep that proof as
+ * it is, whichever packets are lost, and however slow the oldest node is:
  *
- * - An answer counts from the time at which this node received the poll that was answered. The answer was sent after
- *   that poll, however long the oldest node has kept it.
- * - A node counts itself as heard only from a time before that poll was sent, however late it has read the poll.
+ * - A node omits heartbeats only while every other node excuses that. Their timeout begins afterwards. The node counts
+ *   from a time before the poll was sent, and the others from a time after.
+ * - An answer is a sign of life as of the poll that was answered, and not of the poll that names it.
  *
  * Between machines a link of two nodes may break, which only their own heartbeats show. So there nobody relays.
  */
 import type { DecreeNumber, Incarnation, Millis } from '../ids.js';
-import { pollsKept, pollsPerHeartbeat } from '../limits.js';
+import { heartbeatsExcusedFor, pollsKept, pollsPerHeartbeat } from '../limits.js';
 import { domainTag, multicast, replyTo, unicast, wake } from './control.js';
 import type { Membership, Outputs, Sender } from './control.js';
-import { hear, suspectAt } from './detector.js';
+import { hear, silentSince, suspectAt } from './detector.js';
 import { beat } from './heartbeat.js';
 import { unsuspect } from './judging.js';
 import type { ControlMessageOf } from './messages.js';
-import type { Peer } from './others.js';
+import type { Peer, Poll } from './others.js';
 import { keepsLedger } from './restart/marks.js';
 import { nodeByIncarnation } from './state.js';
-import type { DomainState } from './state.js';
+import type { DomainState, NodeInfo } from './state.js';
 import { isGone } from './tether.js';
 
 /** Polls all nodes, if that is this node's task and is due. */
@@ -34,22 +35,64 @@ export function poll(m: Membership, now: Millis, out: Outputs): void {
   if (m.phase.kind !== 'member' || state === null || !isRelay(m, state)) return relay.answers.clear();
   if (now >= relay.pollAt) {
     relay.pollAt = now + m.options.heartbeat / pollsPerHeartbeat;
-    relay.round += 1;
+    const round = (relay.polls.at(-1)?.round ?? 0) + 1;
+    const excused = state.nodes.reduce(
+      (least, node) => (node.id === m.id ? least : Math.min(least, m.peers.get(node.incarnation)?.excusing ?? 0)),
+      excuse(m, state, relay.polls),
+    );
+    remember(relay.polls, { round, at: now, sentAfter: now });
     // nodes outside the domain need heartbeats, and those of release 0.1.0 read no further than the poll
-    m.news ||= relay.round % pollsPerHeartbeat === 0;
+    m.news ||= round % pollsPerHeartbeat === 0;
     beat(m, now, out);
-    multicast(m, { kind: 'poll', domain: state.id, round: relay.round, answers: takeAnswers(m) }, now, out);
+    const { id: domain, number } = state;
+    multicast(m, { kind: 'poll', domain, number, round, excused, answers: takeAnswers(m) }, now, out);
   }
   wake(m, relay.pollAt);
 }
 
 /** True if this node is the oldest, and all may do without the heartbeats of the others. */
-function isRelay(m: Membership, { nodes, rules }: DomainState): boolean {
-  if (nodes.length <= m.options.relayAbove || nodes[0]?.id !== m.id || rules.quorum === 'majority') return false;
+function isRelay(m: Membership, state: DomainState): boolean {
+  if (state.nodes[0]?.id !== m.id || !isCrowded(m, state)) return false;
   // a node on probation must hear each member, and each must say that it hears the node (E8)
   for (const { address } of m.offers.values()) if (m.excludedFrom.has(address)) return false;
   // release 0.1.0 knows no polls
-  return nodes.every(keepsLedger);
+  return state.nodes.every(keepsLedger);
+}
+
+function isCrowded({ options }: Membership, { nodes, rules }: DomainState): boolean {
+  return nodes.length > options.relayAbove && rules.quorum === 'verified-deaths';
+}
+
+/** Newcomers were not asked to excuse anybody. One that knows polls does so at once. For one that does not, silence ends. */
+export function welcomeToRelay(m: Membership, state: DomainState, newcomers: readonly NodeInfo[], now: Millis): void {
+  if (!isCrowded(m, state)) return;
+  if (!newcomers.every(keepsLedger)) m.relay.silentUntil = -Infinity;
+  if (newcomers.some(({ id }) => id === m.id)) m.detector.excusedUntil = excusedUntil(m, now);
+}
+
+function excusedUntil({ options }: Membership, from: Millis): Millis {
+  return from + heartbeatsExcusedFor * options.heartbeat;
+}
+
+/** Excuses the silence of all from the last poll since which all were heard. Returns its round; 0 if there is none. */
+function excuse(m: Membership, { nodes }: DomainState, polls: readonly Poll[]): number {
+  let heardAt = Infinity;
+  for (const { incarnation } of nodes) {
+    const peer = incarnation === m.options.incarnation ? undefined : m.peers.get(incarnation);
+    if (peer !== undefined) heardAt = Math.min(heardAt, silentSince(peer));
+  }
+  const last = polls.findLast(({ at }) => at <= heardAt);
+  if (last !== undefined) m.detector.excusedUntil = Math.max(m.detector.excusedUntil, excusedUntil(m, last.at));
+  return last?.round ?? 0;
+}
+
+function remember(polls: Poll[], latest: Poll): void {
+  if (polls.push(latest) > pollsKept) polls.shift();
+}
+
+/** The poll of this round or, if that was lost, the one before it. */
+function upTo(polls: readonly Poll[], round: number): Poll | undefined {
+  return polls.findLast((each) => each.round <= round);
 }
 
 /** The answers since the last poll. Most often they are all alike, and make one entry. */
@@ -67,12 +110,15 @@ function takeAnswers({ relay, peers }: Membership): ControlMessageOf<'poll'>['an
 }
 
 /** A node answers a poll of this one. */
-export function onAnswer(m: Membership, from: Sender, { round }: ControlMessageOf<'answer'>, now: Millis): void {
+export function onAnswer(m: Membership, from: Sender, message: ControlMessageOf<'answer'>, now: Millis): void {
   const { state, relay } = m;
+  const { round, excusing } = message;
   const node = state && nodeByIncarnation(state, from.incarnation);
   const peer = m.peers.get(from.incarnation);
-  if (!node || peer === undefined || round > relay.round) return;
+  if (!node || peer === undefined || round > (relay.polls.at(-1)?.round ?? 0) || excusing > round) return;
   peer.heardToAllAt = now;
+  // a later state may have nodes that this one does not ask
+  if (peer.number <= state.number) peer.excusing = Math.max(peer.excusing, excusing);
   m.reports.delete(node.id);
   relay.answers.set(from.incarnation, Math.max(round, relay.answers.get(from.incarnation) ?? 0));
 }
@@ -91,22 +137,20 @@ export function onPoll(
   const polls = (poller.polls ??= []);
   const { round } = message;
   if (round <= (polls.at(-1)?.round ?? 0)) return;
-  m.detector.polledAt = now;
   let sentAfter = polls.at(-1)?.sentAfter ?? -Infinity;
-  for (const entry of message.answers) {
-    // a poll that was lost came after the one before it
-    const answered = polls.findLast((each) => each.round <= entry.round);
-    if (answered === undefined) continue;
-    for (const incarnation of entry.nodes) {
-      if (incarnation === m.options.incarnation) {
-        relay.heardFrom = Math.max(relay.heardFrom, answered.sentAfter);
-        sentAfter = Math.max(sentAfter, answered.at);
-      } else hearOf(m, state, { incarnation, number: entry.number, at: answered.at }, now, out);
+  for (const { round: answered, number, nodes } of message.answers) {
+    const at = upTo(polls, answered)?.at;
+    if (at === undefined) continue;
+    for (const incarnation of nodes) {
+      if (incarnation === m.options.incarnation) sentAfter = Math.max(sentAfter, at);
+      else hearOf(m, state, { incarnation, number, at }, now, out);
     }
   }
-  if (polls.push({ round, at: now, sentAfter }) > pollsKept) polls.shift();
-  if (m.phase.kind === 'member' && m.suspects.size === 0)
-    unicast(replyTo(m, from), { kind: 'answer', domain: state.id, round }, out);
+  const excused = message.number === state.number ? upTo(polls, message.excused) : undefined;
+  if (excused !== undefined) relay.silentUntil = Math.max(relay.silentUntil, excusedUntil(m, excused.sentAfter));
+  remember(polls, { round, at: now, sentAfter });
+  if (m.phase.kind !== 'member' || m.suspects.size > 0) return;
+  unicast(replyTo(m, from), { kind: 'answer', domain: state.id, round, excusing: excuse(m, state, polls) }, out);
 }
 
 /** A node ran at this time or later, in this state or an earlier one, and had no suspects. */

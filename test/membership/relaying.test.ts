@@ -3,7 +3,7 @@ import test from 'ava';
 import { noteDeath } from '../../lib/membership/membership.js';
 import type { Peer } from '../../lib/membership/others.js';
 import { laterMark } from '../../lib/membership/restart/marks.js';
-import { calm, type Packet, type Settings, World } from './world.js';
+import { type Packet, type Settings, World } from './world.js';
 
 const names = [...'abcdefghijklmnopqrst'];
 const oneMachine: Settings = { quorum: 'verified-deaths', process: 'of this machine', metadata: laterMark };
@@ -49,6 +49,7 @@ test('between machines, and beside a node of release 0.1.0, each node hears each
   w.start('old');
   w.until('twenty-one', () => w.settled(), 3000);
   w.run(500);
+  w.rule = ({ message }) => (message.kind === 'poll' ? t.fail('a poll') : 'pass');
   t.is(readInHeartbeat(w), 20);
   t.is(suspicions(w), 0);
 });
@@ -57,9 +58,10 @@ for (const [what, isLost] of [
   ['all polls', ({ message }: Packet) => message.kind === 'poll'],
   ['the answers of one node', ({ message, from }: Packet) => message.kind === 'answer' && from.name === 'k'],
   [
-    'most polls to one node',
-    ({ message }: Packet, to: string) => message.kind === 'poll' && to === 'k' && message.round % 4 > 0,
+    'six of seven polls to most nodes',
+    ({ message }: Packet, to: string) => message.kind === 'poll' && to > 'i' && message.round % 7 > 0,
   ],
+  ['the polls to one node', ({ message }: Packet, to: string) => message.kind === 'poll' && to === 'k'],
 ] as const) {
   test(`nobody is excluded when ${what} are lost`, (t) => {
     const w = twenty();
@@ -76,7 +78,7 @@ for (const victim of ['a', 'k']) {
     const w = twenty();
     const { id } = w.get(victim).membership;
     w.crash(victim);
-    t.true(w.until('nineteen', () => w.settled(), 3000) < 1300);
+    t.true(w.until('nineteen', () => w.settled(), 3000) < 1600);
     const outputs = [...w.processes.values()].flatMap((process) => process.outputs);
     t.true(outputs.every((output) => output.kind !== 'suspect' || output.who === id));
     w.run(1000);
@@ -94,25 +96,56 @@ test('an answer that the oldest node has kept for long is no new sign of life', 
   t.true(peerAt(w, 'b', 'k').heardAt <= stoppedAt);
 });
 
-test('a node that reads a poll late does not take itself for heard later than the others do', (t) => {
+test('a node that hears the oldest no more suspects nobody else', (t) => {
   const w = twenty();
-  w.until('a poll', () => w.get('a').membership.relay.answers.size === 0, 100);
-  w.stall('k', 40);
-  w.run(60);
-  t.true(w.get('k').membership.relay.heardFrom <= peerAt(w, 'b', 'k').heardAt + calm.delayMax);
+  const { id } = w.get('a').membership;
+  w.rule = lose(({ from }, to) => from.name === 'a' && to === 'k');
+  w.run(2500);
+  t.deepEqual([...w.get('k').membership.suspects], [id]);
 });
 
-test('a pause is a stall sooner if the node had been unheard before', (t) => {
-  const awakeSinceAfter = (unheard: number): number => {
-    const w = twenty();
-    w.rule = lose(({ message }) => message.kind === 'answer');
-    w.run(unheard);
-    w.stall('k', 300);
-    w.run(301);
-    return w.get('k').membership.detector.awakeSince;
-  };
-  t.is(awakeSinceAfter(0), -Infinity);
-  t.true(awakeSinceAfter(220) > 0);
+test('the timeout of a node begins only when it has to send heartbeats again', (t) => {
+  const w = twenty();
+  const { silentUntil } = w.get('k').membership.relay;
+  w.rule = lose(({ from, message }) => message.kind === 'poll' || (from.name === 'k' && w.now < silentUntil + 750));
+  w.run(3000);
+  t.is(suspicions(w), 0);
+});
+
+test('no node omits heartbeats for longer than another excuses it, whatever is lost or late', (t) => {
+  const w = new World(2, { ...oneMachine, relayAbove: 1 });
+  w.weather = { loss: 0.1, duplication: 0.1, delayMin: 0.1, delayMax: 20 };
+  const members = () => [...w.processes.values()].map(({ membership }) => membership).filter(({ state }) => state);
+  let silences = 0;
+  for (let step = 0; step < 6000; step++) {
+    if (step % 1000 === 0) w.start(names[step / 1000]!);
+    const paused = [...w.processes.values()][w.below(w.processes.size)]!;
+    if (w.random() < 0.02 && !paused.stalled) w.stall(paused.key, w.below(300));
+    w.run(10);
+    for (const { id, relay } of members().filter(({ relay }) => relay.silentUntil > w.now)) {
+      silences += 1;
+      const impatient = members().find((other) => other.id !== id && other.detector.excusedUntil < relay.silentUntil);
+      if (impatient) t.fail(`at ${w.now} ms ${impatient.id} does not excuse ${id}`);
+    }
+  }
+  t.true(silences > 1000, `${silences}`);
+});
+
+test('a node that departs and reads no polls still sees that the others know it', (t) => {
+  const w = twenty();
+  const old = w.get('k');
+  w.stall('k', 3000);
+  w.rule = lose(({ message }, to) => to === 'k' && (old.stalled || message.kind === 'poll'));
+  w.run(3000);
+  t.true(w.until('the end of its life', () => !old.alive, 15_000) < 1000);
+});
+
+test('nodes send heartbeats at once when one joins that knows no polls', (t) => {
+  const w = twenty();
+  Object.assign(w.settings, { metadata: '' });
+  w.start('old');
+  w.until('twenty-one', () => w.settled(), 3000);
+  t.true(w.get('k').membership.relay.silentUntil < w.now);
 });
 
 test('a report is forgotten even if the heartbeat that took it back is lost', (t) => {
@@ -141,5 +174,5 @@ test('the deaths of all others count at a node that has heard of them only throu
     w.at(w.now + 0.1, () => w.step(process, (out) => noteDeath(process.membership, output.who, w.now, out)));
   };
   for (const name of names) if (name !== 'k') w.crash(name);
-  t.true(w.until('k alone', () => w.settled(), 3000) < 700);
+  t.true(w.until('k alone', () => w.settled(), 3000) < 800);
 });
