@@ -192,6 +192,7 @@ export function losePastOfBarrier(faults: Faults, random: Random): boolean {
 export function holdInstall(faults: Faults, random: Random): boolean {
   const { world, plan } = faults;
   const { describePacket } = world.core;
+  if (living(world).length === 0) return false;
   const late = pick(random, living(world));
   const held: Packet[] = [];
   const stateOf = (process: Process): number => process.views.get('$domain')?.k ?? 0;
