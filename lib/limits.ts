@@ -205,7 +205,7 @@ export const queueRoundTrips = 50;
 export const nodesMax = 1024;
 /** Above this many nodes a domain is large. Its nodes then put off what each would otherwise do at once for all others. */
 export const smallDomainMax = 16;
-/** The oldest of many nodes on one machine polls the others this often in a heartbeat. */
+/** The oldest of many nodes on one machine polls the others this often in a heartbeat, if all answer. Otherwise once. */
 export const pollsPerHeartbeat = 2;
 /** A node remembers so many polls. An answer to an earlier one is no sign of life. */
 export const pollsKept = 8;

@@ -2,7 +2,7 @@
  * Relaying (E13): many nodes of one machine show through the oldest that they live.
  *
  * If each of a hundred nodes sent heartbeats to all, reading them would take most of a machine. So the oldest node polls
- * all twice a heartbeat. Each answers to it alone, and the next poll names who has answered which poll. A node that has
+ * all up to twice a heartbeat. Each answers to it alone, and the next poll names who has answered which poll. A node that has
  * heard of all others since a poll *excuses* their silence for a few heartbeats from then on, and says so in its answer.
  * When all do, nobody sends heartbeats. If one node is slow or misses polls, all send them again.
  *
@@ -34,7 +34,7 @@ export function poll(m: Membership, now: Millis, out: Outputs): void {
   const { state, relay } = m;
   if (m.phase.kind !== 'member' || state === null || !isRelay(m, state)) return relay.answers.clear();
   if (now >= relay.pollAt) {
-    relay.pollAt = now + m.options.heartbeat / pollsPerHeartbeat;
+    relay.pollAt = now + m.options.heartbeat;
     const round = (relay.polls.at(-1)?.round ?? 0) + 1;
     const excused = state.nodes.reduce(
       (least, node) => (node.id === m.id ? least : Math.min(least, m.peers.get(node.incarnation)?.excusing ?? 0)),
@@ -42,7 +42,7 @@ export function poll(m: Membership, now: Millis, out: Outputs): void {
     );
     remember(relay.polls, { round, at: now, sentAfter: now });
     // nodes outside the domain need heartbeats, and those of release 0.1.0 read no further than the poll
-    m.news ||= round % pollsPerHeartbeat === 0;
+    m.news ||= now >= m.lastHeartbeat + m.options.heartbeat * (1 - 1 / (2 * pollsPerHeartbeat));
     beat(m, now, out);
     const { id: domain, number } = state;
     multicast(m, { kind: 'poll', domain, number, round, excused, answers: takeAnswers(m) }, now, out);
@@ -53,8 +53,8 @@ export function poll(m: Membership, now: Millis, out: Outputs): void {
 /** True if this node is the oldest, and all may do without the heartbeats of the others. */
 function isRelay(m: Membership, state: DomainState): boolean {
   if (state.nodes[0]?.id !== m.id || !isCrowded(m, state)) return false;
-  // a node on probation must hear each member, and each must say that it hears the node (E8)
-  for (const { address } of m.offers.values()) if (m.excludedFrom.has(address)) return false;
+  // a node on probation must hear each member (E8), and while many join, polls would only add to the heartbeats
+  if (m.offers.size > 0) return false;
   // release 0.1.0 knows no polls
   return state.nodes.every(keepsLedger);
 }
@@ -115,12 +115,17 @@ export function onAnswer(m: Membership, from: Sender, message: ControlMessageOf<
   const { round, excusing } = message;
   const node = state && nodeByIncarnation(state, from.incarnation);
   const peer = m.peers.get(from.incarnation);
-  if (!node || peer === undefined || round > (relay.polls.at(-1)?.round ?? 0) || excusing > round) return;
+  const last = relay.polls.at(-1);
+  if (!node || peer === undefined || last === undefined || round > last.round || excusing > round) return;
   peer.heardToAllAt = now;
   // a later state may have nodes that this one does not ask
   if (peer.number <= state.number) peer.excusing = Math.max(peer.excusing, excusing);
   m.reports.delete(node.id);
   relay.answers.set(from.incarnation, Math.max(round, relay.answers.get(from.incarnation) ?? 0));
+  // on a machine that is too busy for all to answer, more polls would only add to the heartbeats
+  if (relay.answers.size < state.nodes.length - 1) return;
+  relay.pollAt = Math.min(relay.pollAt, last.at + m.options.heartbeat / pollsPerHeartbeat);
+  wake(m, relay.pollAt);
 }
 
 /** Takes in the signs of life that a poll names, and answers it. A node with suspects sends heartbeats instead. */

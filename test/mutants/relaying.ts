@@ -79,8 +79,8 @@ export const relayingMutants: readonly Mutant[] = [
     rule: 'E13',
     why: 'That node would wait long to hear all members.',
     file: 'membership/relaying.js',
-    find: `m.excludedFrom.has(address)`,
-    replace: `m.excludedFrom.has(address) && !hit()`,
+    find: `m.offers.size > 0`,
+    replace: `m.offers.size > 0 && !hit()`,
     foundBy: 'membership/relaying',
   },
   {
