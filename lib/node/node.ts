@@ -48,6 +48,7 @@ import { forceGroups } from '../durable/resuming.js';
 import { updateStatus } from '../group/replica.js';
 import { inherit, readVotes, votesToKeep } from '../membership/restart/votes.js';
 import { createCut } from '../state/cut.js';
+import { isLarge } from '../membership/state.js';
 import { smallDomainMax } from '../limits.js';
 
 export { turnAway } from './inbound.js';
@@ -207,9 +208,9 @@ function tick(node: Node, behind: boolean, now: Millis): void {
 }
 
 /** Among many nodes of one machine, a late echo would only show that the machine is busy. */
-function measureDistances({ out, distances, membership, options }: Node, now: Millis): void {
-  const isSmall = membership.peers.size < smallDomainMax;
-  if (isSmall || options.quorum === 'majority') askForEchoes(out, distances, isSmall ? 0 : options.heartbeat, now);
+function measureDistances({ out, distances, membership, options, domain }: Node, now: Millis): void {
+  if (domain?.rules.quorum === 'verified-deaths' && isLarge(domain)) return;
+  askForEchoes(out, distances, membership.peers.size < smallDomainMax ? 0 : options.heartbeat, now);
 }
 
 /** Ends a batch of steps. Returns what the runner has to do, in order. */
