@@ -8,7 +8,7 @@
  */
 import type { DecreeNumber, Millis } from '../ids.js';
 import { must } from '../assert.js';
-import { multicast, replyTo, unicast, wake } from './control.js';
+import { lastResort, multicast, replyTo, unicast, wake } from './control.js';
 import type { Membership, Outputs, Sender } from './control.js';
 import { lagOf } from './detector.js';
 import { isNeeded } from './holders.js';
@@ -60,12 +60,13 @@ export function beatBack(m: Membership, from: Sender, number: DecreeNumber, now:
     unicast(replyTo(m, from), heartbeatOf(m, now), out);
 }
 
-/** Until when polls say all that a heartbeat would. They name no suspects, and no delay that has grown or ended. */
+/** Until when polls say all that a heartbeat would. They name no suspects, and no delay that has changed. */
 function relayedUntil(m: Membership, now: Millis): Millis {
   if (now >= m.relay.silentUntil || m.phase.kind !== 'member' || m.suspects.size > 0) return -Infinity;
   const lag = Math.min(lagMax, lagOf(m.detector, now));
-  const isLagKnown = lag === 0 ? m.toldLag === 0 : lag < m.toldLag + m.options.heartbeat;
-  return isLagKnown ? m.relay.silentUntil : -Infinity;
+  // a process that was ever late repeats its delay now and then, as a heartbeat may be lost
+  const isTold = m.detector.lag.millis === 0 || now < m.lastHeartbeat + lastResort(m);
+  return isTold && Math.abs(lag - m.toldLag) < m.options.heartbeat ? m.relay.silentUntil : -Infinity;
 }
 
 function dueAt(m: Membership, now: Millis): Millis {

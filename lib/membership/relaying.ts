@@ -11,7 +11,8 @@
  *
  * - A node omits heartbeats only while every other node excuses that. Their timeout begins afterwards. The node counts
  *   from a time before the poll was sent, and the others from a time after.
- * - An answer is a sign of life as of the poll that was answered, and not of the poll that names it.
+ * - An answer is a sign of life as of the poll that was answered, and not of the poll that names it. Like a
+ *   heartbeat, it is older by the time that this poll was under way.
  *
  * Between machines a link of two nodes may break, which only their own heartbeats show. So there nobody relays.
  */
@@ -63,11 +64,11 @@ function isCrowded({ options }: Membership, { nodes, rules }: DomainState): bool
   return nodes.length > options.relayAbove && rules.quorum === 'verified-deaths';
 }
 
-/** Newcomers were not asked to excuse anybody. One that knows polls does so at once. For one that does not, silence ends. */
+/** Newcomers were not asked to excuse anybody. One that expects polls does so at once. For any other, silence ends. */
 export function welcomeToRelay(m: Membership, state: DomainState, newcomers: readonly NodeInfo[], now: Millis): void {
-  if (!isCrowded(m, state)) return;
-  if (!newcomers.every(keepsLedger)) m.relay.silentUntil = -Infinity;
-  if (newcomers.some(({ id }) => id === m.id)) m.detector.excusedUntil = excusedUntil(m, now);
+  const excuses = (node: NodeInfo): boolean => isCrowded(m, state) && keepsLedger(node);
+  if (!newcomers.every(excuses)) m.relay.silentUntil = -Infinity;
+  if (isCrowded(m, state) && newcomers.some(({ id }) => id === m.id)) m.detector.excusedUntil = excusedUntil(m, now);
 }
 
 function excusedUntil({ options }: Membership, from: Millis): Millis {
@@ -158,7 +159,7 @@ export function onPoll(
   unicast(replyTo(m, from), { kind: 'answer', domain: state.id, round, excusing: excuse(m, state, polls) }, out);
 }
 
-/** A node ran at this time or later, in this state or an earlier one, and had no suspects. */
+/** As good as a heartbeat without suspects that came at this time, from this state or an earlier one. */
 interface Word {
   readonly incarnation: Incarnation;
   readonly number: DecreeNumber;

@@ -148,6 +148,29 @@ test('nodes send heartbeats at once when one joins that knows no polls', (t) => 
   t.true(w.get('k').membership.relay.silentUntil < w.now);
 });
 
+test('nodes send heartbeats at once when one joins just after the domain has become small', (t) => {
+  const w = twenty({ ...oneMachine, relayAbove: 19 });
+  for (const name of ['s', 't']) w.leave(name);
+  w.run(40);
+  w.start('z');
+  w.until('nineteen', () => w.settled(), 3000);
+  t.true(w.get('k').membership.relay.silentUntil < w.now);
+});
+
+test('the delay of a node fades at the others too, even if heartbeats are lost', (t) => {
+  const w = new World(1, { ...oneMachine, relayAbove: 1 });
+  w.startAll(['a', 'b', 'k']);
+  w.run(3000);
+  w.stall('k', 900);
+  w.run(2000);
+  t.true(peerAt(w, 'b', 'k').lag > 500);
+  w.rule = lose(({ message, from }) => message.kind === 'heartbeat' && from.name === 'k');
+  w.run(100_000);
+  w.rule = () => 'pass';
+  w.run(11_000);
+  t.is(peerAt(w, 'b', 'k').lag, 0);
+});
+
 test('a report is forgotten even if the heartbeat that took it back is lost', (t) => {
   const w = twenty();
   const { state, options } = w.get('m').membership;

@@ -52,8 +52,8 @@ export const relayingMutants: readonly Mutant[] = [
     rule: 'E13',
     why: 'That node excuses nobody.',
     file: 'membership/relaying.js',
-    find: `!newcomers.every(keepsLedger)`,
-    replace: `!newcomers.every(keepsLedger) && !hit()`,
+    find: `!newcomers.every(excuses)`,
+    replace: `!newcomers.every(excuses) && !hit()`,
     foundBy: 'membership/relaying',
   },
   {
