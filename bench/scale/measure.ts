@@ -50,6 +50,8 @@ export const nodesOfGroups = 4;
 export const burstLength = 10_000;
 /** The nodes come to rest for this long between two parts. */
 const restMillis = 1000;
+/** After a burst, many nodes need so many heartbeats until they acknowledge nothing more and polls have taken over. */
+const restHeartbeats = 8;
 /** A hundred processes take long to load their code on few cores. */
 const loadMillisMax = 300_000;
 
@@ -148,7 +150,7 @@ export function measureMembers(members: number, heartbeat: number): Promise<Memb
     const burst = await sendAll(nodes, Math.ceil(burstLength / members), 1);
     const checksums = new Set(await all(nodes, (node) => node.call('checksum', null)));
     if (checksums.size > 1) throw new MeasurementFailed(`${members} members delivered in ${checksums.size} orders`);
-    await sleep(restMillis);
+    await sleep(Math.max(restMillis, restHeartbeats * heartbeat));
     const from = millis();
     const before = await cpuOf(nodes);
     await sleep(2 * restMillis);

@@ -73,6 +73,8 @@ export function measure(members: number): Growth {
 }
 
 function perSecond(world: World): Counts {
+  // polls need a few heartbeats to take over
+  pass(world, idleMillis);
   const counts = counted(world, () => pass(world, idleMillis));
   return perUnit(counts, idleMillis / 1000);
 }
