@@ -1,6 +1,6 @@
 /** P10: a group that runs on an older copy of the disks does not displace what the real disks have confirmed. */
 import test, { type ExecutionContext } from 'ava';
-import { domain, leave, multicast, read, spawnReplicated, type GroupRef } from '../../actors/index.js';
+import { domain, explain, leave, multicast, read, spawnReplicated, type GroupRef } from '../../actors/index.js';
 import type { SimulatedDisk } from '../../actors/testkit/disk.js';
 import { testDomain, type TestDomain } from '../../actors/testkit/index.js';
 
@@ -90,4 +90,33 @@ test('a member stops rather than follow others whose folder was rolled back', as
   await shop.until(() => !isRunning(shop, 'b'));
   t.regex(shop.log.join('\n'), /b error .* from an older copy of the disks/);
   t.throws(() => shop.stop(), { message: /DURABLE/ });
+});
+
+test('a node that was forced on stops rather than follow the log that was given up, and its remedy works', async (t) => {
+  const shop = await testDomain({
+    nodes: 2,
+    groups: { directory: 'data', quorum: 'verified-deaths' },
+    spawn: (system) => spawnReplicated(system, append, 'lines', { initialState: [], durable: true }),
+  });
+  t.teardown(() => shop.losePower());
+  const forceA = async (): Promise<void> => {
+    const { system } = shop.start('a');
+    await shop.advance(5000);
+    if (explain(shop.node('a').actors).status !== 'active') await shop.until(domain(system).forceOn(['a']));
+  };
+  await put(shop, 'a', 'tea');
+  shop.crash('a');
+  await put(shop, 'b', 'given up');
+  shop.crash('b');
+  await forceA();
+  await put(shop, 'a', 'rice');
+  shop.losePower();
+  shop.start('b');
+  t.deepEqual(await linesOf(shop, 'b'), ['tea', 'given up']);
+  shop.start('a');
+  await shop.until(() => !isRunning(shop, 'a'));
+  t.regex(shop.log.join('\n'), /a error .* from a log that forceOn has given up/);
+  shop.crash('b');
+  await forceA();
+  t.deepEqual(await linesOf(shop, 'a'), ['tea', 'rice']);
 });

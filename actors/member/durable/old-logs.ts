@@ -79,7 +79,7 @@ export function refuseOtherHistory(member: Member, { old }: Journal, history: Hi
 
 /**
  * Stops the node if its group lacks positions that a log here knows to be durable, and no operator has given them up.
- * Only a copy of the disks can cause that. True if it has stopped.
+ * A copy of the disks can cause that, or a log that was given up and has come back first. True if it has stopped.
  */
 export function refuseOlderCopy(
   member: Member,
@@ -88,7 +88,15 @@ export function refuseOlderCopy(
 ): boolean {
   for (const { file, found, cursor } of old.values()) {
     const own = found.copy?.history;
-    if (!own || compareOrigins(own, history) !== 0 || own.forced !== history.forced) continue;
+    if (!own || compareOrigins(own, history) !== 0 || own.forced < history.forced) continue;
+    if (own.forced > history.forced) {
+      const why =
+        `the running members went on with '${member.group}' from a log that forceOn has given up. They lack what was ` +
+        'confirmed since. To keep that, stop them, move their directories away, start this node and call forceOn. To keep ' +
+        "the running state, move this node's directory away";
+      stopNode(member, new DiskFailed(file.path, why));
+      return true;
+    }
     const isSameRun = own.generation === history.generation && own.resumedAt === history.resumedAt;
     const shared = isSameRun ? position : history.resumedAt;
     if (cursor.durable <= shared) continue;
