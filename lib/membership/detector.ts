@@ -4,6 +4,7 @@
  * Suspicion is a function of signals and time. Any packet is a sign of life, and silence counts from the last one. If a
  * newer incarnation claims a node's address, the node is most likely dead already, so three heartbeats of silence are
  * enough. The detector need not wait for a crash at all: a crash breaks the node's tethers (see `tether.ts`).
+ * While nodes are excused from heartbeats, their silence does not count (see `relaying.ts`).
  *
  * Patience adapts, between two bounds. A node that came back from a long silence may fall silent again, whatever held
  * up the node or its packets. So the detector grants it twice the longest silence from which it came back lately. If a

@@ -12,7 +12,8 @@
  *
  * A node may live although nobody can connect to it: behind address translation, all its connections are those that it
  * opened itself. So each node probes every newcomer of the domain until it has reached the newcomer once. A refusal
- * counts only after that, and only for the same life of the newcomer.
+ * counts only after that, and only for the same life of the newcomer. Among many nodes of one machine, a node probes only
+ * its neighbours and the two oldest in this way.
  *
  * This node may read the last packets of a dead one after the probe. So for a timeout no packet from the dead node
  * counts as a sign of life.
