@@ -60,6 +60,8 @@ const ignored: ReadonlySet<string> = new Set([
     'lag',
     'reportedAt',
   ],
+  // it only matters among more nodes than a world has (E13)
+  'toldLag',
   // they only say when to acknowledge
   ...['receivedAt', 'owesSince'],
   ...['domainHeardAt', 'since', 'firstAt', 'lastAt', 'resentAt'],
@@ -88,7 +90,7 @@ const times: ReadonlySet<string> = new Set([
     'resumedAt',
     'streamAt',
   ],
-  ...['helloAt', 'lookAt', 'offerAt', 'behindSince', 'leavingSince', 'deadline'],
+  ...['pollAt', 'helloAt', 'lookAt', 'offerAt', 'behindSince', 'leavingSince', 'deadline'],
 ]);
 
 type Fields = Readonly<Record<string, unknown>>;

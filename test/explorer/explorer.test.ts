@@ -35,6 +35,7 @@ for (const [words, states] of [
     t.is(found.counterexample, null);
     t.is(found.frontier, 0);
     t.true(found.states > states, `${found.states} states`);
+    t.true(found.states < 10 * states, `${found.states} states: does canonical.ts tell states apart by a new time?`);
     t.true(found.ends > 0);
   });
 }
