@@ -20,8 +20,11 @@ interface Window {
   timer: NodeJS.Timeout;
 }
 
-/** A reporter that hands what gets through to `error`, always from the event loop. */
-export function createReporter(error: (error: Error, fields?: object) => void): Reporter {
+/** A reporter that hands what gets through to `error`. `defer` says when the first failure of a kind gets there. */
+export function createReporter(
+  error: (error: Error, fields?: object) => void,
+  defer: (task: () => void) => unknown = setImmediate,
+): Reporter {
   const windows = new Map<string, Window>();
   let closed = false;
 
@@ -55,7 +58,7 @@ export function createReporter(error: (error: Error, fields?: object) => void): 
       }
       const timer = setTimeout(windowEnds, logWindowMillis, kind).unref();
       windows.set(kind, { held: 0, last: message, fields, timer });
-      setImmediate(tell, message, fields);
+      defer(() => tell(message, fields));
     },
     close() {
       closed = true;

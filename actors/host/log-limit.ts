@@ -18,10 +18,9 @@ export interface LimitedLog {
 
 /** Creates a limited log that writes to a logger. */
 export function limitedLog(log: Logger): LimitedLog {
+  // the line is in the log before the program sees what it explains, and perhaps stops the node for it
   const at = (level: 'error' | 'warn') =>
-    createReporter(({ message }, fields) => {
-      log.log(level, message, fields);
-    });
+    createReporter(({ message }, fields) => void log.log(level, message, fields), queueMicrotask);
   const reporters = { error: at('error'), warn: at('warn') };
   return {
     note: (level, kind, message, fields) => reporters[level].report(kind, message, fields),

@@ -1,4 +1,5 @@
 /** Others may go wrong however often: for each kind of mistake the log gets one line at once and one with the count. */
+import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
 import { limitedLog } from '../../actors/host/log-limit.js';
 import { rememberingLogger } from '../harness/systems.js';
@@ -17,6 +18,17 @@ test('a thousand lines of one kind become two, and the second has the count', as
     'warn dropped: 1',
     'warn dropped: 3 (2 times in the last second)',
   ]);
+});
+
+test('the first line of a kind is written before any other event, so a node that stops next does not lose it', async (t) => {
+  const { logger, lines } = rememberingLogger();
+  await setImmediate();
+  const log = limitedLog(logger);
+  log.note('error', 'fault g', 'the function threw');
+  t.deepEqual(lines, [], "the user's logger does not run inside the protocol");
+  await Promise.resolve();
+  log.close();
+  t.deepEqual(lines, ['error the function threw']);
 });
 
 test('the log tells only a limited number of kinds apart', async (t) => {

@@ -120,8 +120,9 @@ test.serial('a node admits as many peers as a domain may have nodes, and more wh
   await until(() => late.every(({ isOver }) => isOver), 'the others are hung up on');
   t.is(greeted.length, guestsMax);
   t.true(guests.every(isIn));
-  const told = lines.filter((line) => line.includes(`there are ${guestsMax} connections already`)).length;
-  t.true(told > 0 && told <= 2, lines.join('\n'));
+  const told = () => lines.filter((line) => line.includes(`there are ${guestsMax} connections already`)).length;
+  await until(() => told() > 0, 'the log says why');
+  t.true(told() <= 2, lines.join('\n'));
   const before = door.sockets.size;
   guests[0]?.socket.destroy();
   await until(() => door.sockets.size < before, 'one is gone');

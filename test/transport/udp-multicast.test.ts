@@ -199,7 +199,7 @@ test('udp: silent connections make room for peers that greet', async (t) => {
   const [oldest] = silent;
   if (oldest !== undefined) await once(oldest.resume(), 'close');
   a.transport.stream(b.address, bytesOf('hello'));
-  await b.until(() => b.messages.length === 1);
+  await b.until(() => b.messages.length === 1 && b.errors.length > 0);
   t.regex(b.errors[0]?.message ?? '', /others are waiting/);
   t.deepEqual(a.downs, []);
 });
