@@ -69,6 +69,14 @@ export function followNodes(distances: Distances, self: NodeId, addresses: Reado
   findLongest(distances);
 }
 
+/** Counts all nodes as near until they are measured again. Returns those that were far. */
+export function forgetDistances(distances: Distances): NodeId[] {
+  const far = [...distances.open].filter(({ roundTrip }) => roundTrip > 0);
+  for (const distance of far) distance.roundTrip = distance.samples.length = 0;
+  distances.longest = 0;
+  return far.map(({ peer }) => peer);
+}
+
 /** A node has not answered in time: measures whether its path has become longer. */
 export function measureAgain({ to, open }: Distances, peer: NodeId): void {
   const distance = to.get(peer);

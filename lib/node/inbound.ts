@@ -2,7 +2,7 @@
  * Packets come in: the header says who speaks, to whom and in which state, and each section goes to the part of the
  * node that it is for. The node counts and drops packets that are malformed, from a stranger or for another life.
  */
-import { type Millis, type NodeId, incarnationOf } from '../ids.js';
+import type { Millis, NodeId } from '../ids.js';
 import { carryOut } from './outputs.js';
 import { checkCut, receiveFlush, stir } from '../group/flush.js';
 import { flushFormOf } from '../wire/flush-messages.js';
@@ -10,8 +10,8 @@ import { receiveData, receiveRow } from '../group/receive.js';
 import { receiveNak } from '../group/repair.js';
 import { linkTo } from '../letters/sending.js';
 import { receiveLetter } from './letters.js';
-import { receiveEcho, roundTripTo } from '../links/distances.js';
-import { nextLinkMessage, setRoundTrip, takeLinkAck } from '../links/link.js';
+import { takeEcho } from './measuring.js';
+import { nextLinkMessage, takeLinkAck } from '../links/link.js';
 import { controlMessage, heard, isLasting, isWelcome, receive as receiveControl } from '../membership/membership.js';
 import { speaks } from '../membership/protocol.js';
 import type { Node } from '../state/node.js';
@@ -88,17 +88,6 @@ function receiveSection(node: Node, header: PacketHeader, from: string, kind: nu
   else if (kind === Section.link || kind === Section.linkAck) receiveOnLink(node, source, kind, r);
   else if (kind === Section.echo) takeEcho(node, source, r);
   else receiveForGroup(node, source, kind, r);
-}
-
-/** Takes in an echo, and tells the detector and the link how far away its sender is. */
-function takeEcho(node: Node, source: NodeId, r: Reader): void {
-  if (!receiveEcho(node.out, node.distances, source, r, node.now)) return;
-  node.membership.detector.farthest = node.distances.longest;
-  const roundTrip = roundTripTo(node.distances, source);
-  const peer = node.membership.peers.get(incarnationOf(source));
-  if (peer) peer.roundTrip = roundTrip;
-  const link = node.links.get(source);
-  if (link) setRoundTrip(link, roundTrip);
 }
 
 function receiveOnLink(node: Node, source: NodeId, kind: number, r: Reader): void {

@@ -14,7 +14,7 @@ import { leaveGroup } from '../group/leaving.js';
 import { createWindow } from '../group/window.js';
 import { type Millis, type NodeId, nodeId } from '../ids.js';
 import { postLetter } from '../letters/sending.js';
-import { askForEchoes, createDistances } from '../links/distances.js';
+import { createDistances } from '../links/distances.js';
 import { linkBroke, serveLink } from '../links/link.js';
 import { createPacketOutbox, finishAll, growDatagrams, shrinkDatagrams } from '../links/outbox.js';
 import { noteWaits } from '../looking/explain.js';
@@ -48,8 +48,7 @@ import { forceGroups } from '../durable/resuming.js';
 import { updateStatus } from '../group/replica.js';
 import { inherit, readVotes, votesToKeep } from '../membership/restart/votes.js';
 import { createCut } from '../state/cut.js';
-import { isLarge } from '../membership/state.js';
-import { smallDomainMax } from '../limits.js';
+import { measureDistances } from './measuring.js';
 
 export { turnAway } from './inbound.js';
 export type { Node } from '../state/node.js';
@@ -205,12 +204,6 @@ function tick(node: Node, behind: boolean, now: Millis): void {
   measureDistances(node, now);
   tickAsks(node);
   noteWaits(node, now);
-}
-
-/** Among many nodes of one machine, a late echo would only show that the machine is busy. */
-function measureDistances({ out, distances, membership, options, domain }: Node, now: Millis): void {
-  if (domain?.rules.quorum === 'verified-deaths' && isLarge(domain)) return;
-  askForEchoes(out, distances, membership.peers.size < smallDomainMax ? 0 : options.heartbeat, now);
 }
 
 /** Ends a batch of steps. Returns what the runner has to do, in order. */

@@ -96,3 +96,17 @@ test('in a view of twenty, a member reminds only one other at a time over a conn
   });
   t.true(reminded.size > 0 && reminded.size < 150, `${reminded.size} of 380 pairs`);
 });
+
+test('among twenty nodes of one machine, none counts as far because it was busy at the start', (t) => {
+  const world = calmWorld(undefined, { quorum: 'verified-deaths', farFrom: 0.01 });
+  const longest = () => world.processes.map(({ node }) => node?.distances.longest);
+  for (const size of [3, 20]) {
+    while (world.processes.length < size) start(world, addProcess(world, `n${world.processes.length}`));
+    passUntil(world, 'all are in', () => isSettled(world, size));
+    pass(world, 500);
+    t.is(
+      longest().some((millis) => millis !== 0),
+      size === 3,
+    );
+  }
+});
