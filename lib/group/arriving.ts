@@ -73,8 +73,8 @@ export function scan(node: Node, group: Group, state: ViewState, rank: Rank, chu
     }
     const payload = bytes.subarray(place.start, place.end);
     if (kind === RecordKind.assignment) {
-      if (rank === state.sequencer) assign(state, readPairs(payload, state.size), seqno);
-    } else if (kind === RecordKind.dependencies) state.dependenciesRead[rank] = readPairs(payload, state.size);
+      if (rank === state.sequencer) assign(state, readPairs(payload), seqno);
+    } else if (kind === RecordKind.dependencies) state.dependenciesRead[rank] = readPairs(payload);
     else if (kind === RecordKind.time) stream.time = readTime(payload);
     else if (rank !== state.rank) takeFragment(node, group, stream, payload);
   }

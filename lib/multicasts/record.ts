@@ -145,17 +145,19 @@ export function readTime(payload: Uint8Array): WallTime {
   return time;
 }
 
-/** Reads the payload of a record of pairs for a view of `size` members. */
-export function readPairs(payload: Uint8Array, size: number): RankCount[] {
+/** Reads the payload of a record of pairs, which {@link checkRecords} has accepted. */
+export function readPairs(payload: Uint8Array): RankCount[] {
   const r = new Reader(payload);
   const pairs: RankCount[] = [];
-  while (r.left > 0) {
-    const rank = r.varint();
-    const count = r.varint();
-    if (rank >= size) throw new Malformed(`rank ${rank} in a view of ${size}`);
-    pairs.push({ rank, count });
-  }
+  while (r.left > 0) pairs.push({ rank: r.varint(), count: r.varint() });
   return pairs;
+}
+
+function checkPairs(payload: Uint8Array, size: number): void {
+  for (const r = new Reader(payload); r.left > 0; r.varint()) {
+    const rank = r.varint();
+    if (rank >= size) throw new Malformed(`rank ${rank} in a view of ${size}`);
+  }
 }
 
 /** Checks that the bytes are `count` whole records for a view of `size` members; {@link Malformed} otherwise. */
@@ -166,7 +168,7 @@ export function checkRecords(bytes: Uint8Array, count: number, size: number): vo
     const kind = kindOf(first);
     if (kind > RecordKind.time || first > 0x3f) throw new Malformed(`record kind ${first}`);
     const length = r.varint();
-    if (kind === RecordKind.assignment || kind === RecordKind.dependencies) readPairs(r.raw(length), size);
+    if (kind === RecordKind.assignment || kind === RecordKind.dependencies) checkPairs(r.raw(length), size);
     else if (kind === RecordKind.time) readTime(r.raw(length));
     else if ((first & moreFlag) !== 0) readFragment(r.raw(length));
     else r.skip(length);

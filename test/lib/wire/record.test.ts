@@ -111,13 +111,15 @@ test('pairs are read back as they were written, and ranks outside the view are r
     fc.property(fc.array(pair, { maxLength: 10 }), (pairs) => {
       const w = new Writer();
       writePairs(w, RecordKind.assignment, pairs, new Writer(1));
-      const r = new Reader(w.take());
+      const record = w.take();
+      const r = new Reader(record);
       t.is(r.u8(), RecordKind.assignment);
       const payload = r.raw(r.varint());
       t.is(r.left, 0);
-      t.deepEqual(readPairs(payload, 1024), pairs);
+      t.deepEqual(readPairs(payload), pairs);
+      t.notThrows(() => checkRecords(record, 1, 1024));
       const size = Math.max(0, ...pairs.map(({ rank }) => rank));
-      if (pairs.length > 0) t.throws(() => readPairs(payload, size), { instanceOf: Malformed });
+      if (pairs.length > 0) t.throws(() => checkRecords(record, 1, size), { instanceOf: Malformed });
     }),
   );
 });
