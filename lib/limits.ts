@@ -55,6 +55,8 @@ export const crowdGroups = 32;
 export const crowdMillis = 16;
 /** Rows that the members of a large view send together in a heartbeat. */
 export const rowsPerHeartbeat = 64;
+/** Floors that a sequencer sends in the pause between two rows of a member, unless a sender needs one at once. */
+export const floorsPerRowPause = 4;
 /** The longest time between two repetitions of a flush message. */
 export const flushRepeatMax = 400;
 /** After this many unanswered requests for a gap, requests and answers go by other ways in turn. */

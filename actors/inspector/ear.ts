@@ -139,7 +139,7 @@ function hearSection(
   ear: Ear,
   group: HeardGroup,
   source: NodeId,
-  { records, received, paused }: Overheard,
+  { records, received, isFloor, paused }: Overheard,
   now: number,
   t: number,
   tell: (record: Seen) => void,
@@ -152,8 +152,9 @@ function hearSection(
     hearRecords(ear, group, records, now, t, tell);
     if (records.rank === observer) note(ear, group, observer, records.rank, records.first + records.count - 1, t, tell);
   }
-  for (const { rank, count } of received) {
-    if (rank < view.members.length) note(ear, group, observer, rank, count, t, tell);
+  for (const each of isFloor && view.received.length > 0 ? view.members.keys() : [observer]) {
+    for (const { rank, count } of received)
+      if (rank < view.members.length) note(ear, group, each, rank, count, t, tell);
   }
   settle(ear, now, t, tell);
 }

@@ -3,7 +3,7 @@
  *
  * A member that sends frames puts its row into them. Other members send their rows alone. While anything is unstable
  * and nothing moves, a member reminds all others. Once everything is stable and everybody knows it, nobody sends
- * anything.
+ * anything. In a large view most rows go to the sequencer alone (`gathering.ts`).
  */
 import type { Rank } from '../ids.js';
 import { must } from '../assert.js';
@@ -13,7 +13,8 @@ import { addBesides, addSection, toNode } from '../links/outbox.js';
 import { incarnationOf } from '../ids.js';
 import type { Node } from '../state/node.js';
 import { Section } from '../wire/packet.js';
-import { inVainFlag, isPaused, noteRowSent, writeFlags } from './rows.js';
+import { isGathered } from './gathering.js';
+import { gatheredFlag, inVainFlag, isPaused, noteRowSent, urgentFlag, writeFlags } from './rows.js';
 import type { Group, ViewState } from '../state/group.js';
 import { acknowledgeWithData } from './transmit.js';
 import { acknowledgedAfter } from './window.js';
@@ -31,8 +32,30 @@ const scratch = new Writer();
 function sendRow(node: Node, group: Group, state: ViewState, lagging: readonly Rank[]): void {
   state.pausedSent = isPaused(node, group);
   addSection(node.out, node.out.all, Section.row, rowOf(node, group, state, lagging, 0));
-  for (let rank = 0; rank < state.size; rank++) state.rowSent[rank] = state.stability.received(state.rank, rank);
   state.rowAsked = false;
+  noteWholeRow(node, state);
+}
+
+/** Sends this member's whole row to those who need it. All need it if one has asked, or if this member's actor is behind. */
+function sendAcknowledgement(node: Node, group: Group, state: ViewState, isUrgent: boolean): void {
+  if (state.rowAsked || state.pausedSent || !isGathered(node, group, state) || isPaused(node, group))
+    sendRow(node, group, state, []);
+  else sendToSequencer(node, group, state, [], isUrgent ? urgentFlag : 0);
+}
+
+function sendToSequencer(node: Node, group: Group, state: ViewState, asked: readonly Rank[], flags: number): void {
+  const { node: peer } = must(state.view.members[state.sequencer], 'sequencer');
+  const address = node.addresses.get(peer);
+  if (address !== undefined) {
+    const row = rowOf(node, group, state, asked, gatheredFlag | flags);
+    addSection(node.out, toNode(node.out, incarnationOf(peer), address), Section.row, row);
+  }
+  noteWholeRow(node, state);
+}
+
+function noteWholeRow(node: Node, state: ViewState): void {
+  for (let rank = 0; rank < state.size; rank++) state.rowSent[rank] = state.stability.received(state.rank, rank);
+  state.sequencerAsked = false;
   const pause = rowPause(node, state.view);
   if (pause > 0) state.nextRowAt = node.now + pause;
   noteRowSent(state);
@@ -93,17 +116,17 @@ export function acknowledge(node: Node, group: Group, state: ViewState): void {
     const bytes = state.bytesSinceRow[rank] as number;
     isMuch ||= bytes > 0 && bytes >= acknowledgedAfter(node, state.windows[rank] as number);
   }
-  if (!owed && !state.ackNow && !state.rowAsked) {
+  const isAsked = state.rowAsked || state.sequencerAsked;
+  if (!owed && !state.ackNow && !isAsked) {
     // a pause may end before the others were told of it
     state.ackAt = Infinity;
     return;
   }
-  const due = state.ackNow || (state.rowAsked && node.now >= state.nextRowAt) || isMuch || node.now >= state.ackAt;
-  if (due) {
-    const { rowAsked } = state;
-    if (rowAsked) sendRow(node, group, state, []);
+  const isUrgent = state.ackNow || isMuch;
+  if (isUrgent || (isAsked && node.now >= state.nextRowAt) || node.now >= state.ackAt) {
+    if (isAsked) sendAcknowledgement(node, group, state, isUrgent);
     // small multicasts that wait go out with the whole row as well
-    if (!acknowledgeWithData(node, group, state) && !rowAsked) sendRow(node, group, state, []);
+    if (!acknowledgeWithData(node, group, state) && !isAsked) sendAcknowledgement(node, group, state, isUrgent);
     for (const rank of state.askedInVain) sendRowTo(node, group, state, rank, 0);
     state.askedInVain.clear();
   } else {
@@ -157,13 +180,18 @@ export function remind(node: Node, group: Group, state: ViewState): void {
     state.repeatAt =
       node.now + state.repeatDelay + crowdDelay(node, state.view) + (isSender ? 0 : node.distances.longest);
   } else if (node.now >= state.repeatAt) {
-    for (const rank of behind) measureAgain(node.distances, must(state.view.members[rank], 'member').node);
-    sendRow(node, group, state, behind);
-    acknowledgeWithData(node, group, state);
-    if (state.repeatDelay >= repeatEveryWay) {
-      for (const rank of fewOf(node, state.view, behind)) sendRowTo(node, group, state, rank, inVainFlag);
-    }
+    const isEarly = state.repeatDelay < repeatEveryWay && !state.paused.includes(1);
+    if (isEarly && isGathered(node, group, state)) sendToSequencer(node, group, state, [state.sequencer], 0);
+    else remindAll(node, group, state, behind);
     state.repeatDelay = Math.min(state.repeatDelay * 2, repeatDelayMax);
     state.repeatAt = node.now + state.repeatDelay + crowdDelay(node, state.view) + node.distances.longest / 2;
   }
+}
+
+function remindAll(node: Node, group: Group, state: ViewState, behind: readonly Rank[]): void {
+  for (const rank of behind) measureAgain(node.distances, must(state.view.members[rank], 'member').node);
+  sendRow(node, group, state, behind);
+  acknowledgeWithData(node, group, state);
+  if (state.repeatDelay < repeatEveryWay) return;
+  for (const rank of fewOf(node, state.view, behind)) sendRowTo(node, group, state, rank, inVainFlag);
 }

@@ -13,6 +13,7 @@ import { Queue } from '../queue.js';
 import { createBacklog } from '../multicasts/backlog.js';
 import { deliverReady } from './delivery.js';
 import { checkCut, continueFlush, stir } from './flush.js';
+import { tellFloor } from './gathering.js';
 import { noteStable } from './install.js';
 import { askForGaps, repairDue } from './repair.js';
 import { pass, updateStatus } from './replica.js';
@@ -151,6 +152,7 @@ function serveView(node: Node, group: Group, state: ViewState): void {
   advanceStable(node, group, state);
   if (group.keeping) askForSyncs(node, group, group.keeping, state);
   acknowledge(node, group, state);
+  tellFloor(node, group, state);
   if (group.keeping) tellWaiter(node, group, group.keeping, state);
   askForGaps(node, group, state);
   remind(node, group, state);

@@ -12,7 +12,8 @@ import { Malformed, Reader, countMalformed, owned } from '../wire/bytes.js';
 import { type Chunk, checkRecords, slice } from '../multicasts/record.js';
 import { scan } from './arriving.js';
 import { deliverReady } from './delivery.js';
-import { inVainFlag, mustBeSent, notePaused, noteWindow, raise, readSynced } from './rows.js';
+import { isGathered, noteGathered, receiveFloor } from './gathering.js';
+import { floorFlag, gatheredFlag, inVainFlag, mustBeSent, notePaused, noteWindow, raise, readSynced } from './rows.js';
 import type { Group, ViewState } from '../state/group.js';
 import { takeIn } from '../multicasts/stream.js';
 import { noteSender } from './window.js';
@@ -128,6 +129,10 @@ export function receiveRow(node: Node, group: Group, source: NodeId, view: ViewI
   if (observer === undefined || observer === state.rank) return;
   const flags = r.u8();
   const synced = readSynced(r, flags);
+  if ((flags & floorFlag) !== 0) {
+    if (observer === state.sequencer) receiveFloor(node, group, state, r);
+    return;
+  }
   const rowAt = r.at;
   for (let rank = 0; rank < state.size; rank++) mustBeSent(state, rank, r.varint());
   const lagging = r.varint();
@@ -143,7 +148,10 @@ export function receiveRow(node: Node, group: Group, source: NodeId, view: ViewI
     const seqno = r.varint();
     if (seqno > state.stability.received(observer, rank)) raise(node, group, state, observer, rank, seqno);
   }
-  state.rowAsked ||= isAsked;
+  if ((flags & gatheredFlag) !== 0 && state.rank === state.sequencer) noteGathered(state, flags, isAsked);
+  else if (observer === state.sequencer && (flags & inVainFlag) === 0 && isGathered(node, group, state))
+    state.sequencerAsked ||= isAsked;
+  else state.rowAsked ||= isAsked;
   if (lagging > 0 && group.keeping) group.keeping.rowsAskedAt = node.now;
   if (isAsked && (flags & inVainFlag) !== 0) state.askedInVain.add(observer);
   node.dirty.add(group);

@@ -234,9 +234,9 @@ function answer(
   return budget;
 }
 
-/** The earliest time at which an acknowledgement, a reminder or a request for a gap is due. */
+/** The earliest time at which an acknowledgement, a floor, a reminder or a request for a gap is due. */
 export function repairDue(state: ViewState): number {
-  let due = Math.min(state.ackAt, state.repeatAt);
+  let due = Math.min(state.ackAt, state.repeatAt, state.floor?.dueAt ?? Infinity);
   for (const stream of state.streams) due = Math.min(due, stream.nakAt);
   return due;
 }

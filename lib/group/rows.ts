@@ -22,6 +22,12 @@ const windowUnit = 4096;
  * lacking something answers by the same ways.
  */
 export const inVainFlag = 2;
+/** Set in the flags of a row that goes to the sequencer alone: see `gathering.ts`. */
+export const gatheredFlag = 8;
+/** Set in the flags of such a row if a sender's window or a uniform multicast waits for it. */
+export const urgentFlag = 16;
+/** Set in the flags of a row that holds what all members have received. */
+export const floorFlag = 32;
 
 /**
  * True if this member's actor is so far behind that senders must wait. While its state comes, a joiner has another
@@ -76,7 +82,16 @@ export function mustBeSent(state: ViewState, sender: Rank, seqno: Seqno): void {
 export function raise(node: Node, group: Group, state: ViewState, observer: Rank, sender: Rank, seqno: Seqno): void {
   const stream = must(state.streams[sender], 'stream');
   if (seqno > stream.known && !stream.frozen) stream.known = seqno;
-  if (!state.stability.raise(observer, sender, seqno)) return;
+  if (state.stability.raise(observer, sender, seqno)) releaseStable(node, group, state, sender);
+}
+
+/** Notes that all members, this one too, have received `sender`'s stream up to `seqno`. */
+export function raiseFloor(node: Node, group: Group, state: ViewState, sender: Rank, seqno: Seqno): void {
+  if (state.stability.raiseAll(sender, seqno)) releaseStable(node, group, state, sender);
+}
+
+function releaseStable(node: Node, group: Group, state: ViewState, sender: Rank): void {
+  const stream = must(state.streams[sender], 'stream');
   state.repeatDelay = repeatDelay;
   state.repeatAt = Infinity;
   const before = stream.unstableBytes;

@@ -7,7 +7,7 @@
 import type { GroupId, Incarnation, MessageNumber, Rank, Seqno, ViewId } from '../ids.js';
 import { speaks, versions } from '../membership/protocol.js';
 import type { Order } from '../membership/state.js';
-import { pausedFlag, readSynced } from '../group/rows.js';
+import { floorFlag, pausedFlag, readSynced } from '../group/rows.js';
 import { Malformed, Reader } from '../wire/bytes.js';
 import { Section, readHeader, readSection } from '../wire/packet.js';
 import { type RankCount, endsMulticast, kindOf, orderOfKind, uniformFlag } from '../multicasts/record.js';
@@ -20,6 +20,8 @@ export interface Overheard {
   readonly view: ViewId;
   /** What the packet's sender has received of these streams. */
   readonly received: readonly RankCount[];
+  /** True if all members have received that much. */
+  readonly isFloor: boolean;
   /** True if the actor of the packet's sender is behind, so that nobody sends. */
   readonly paused: boolean;
   /** Records of a stream, if there are any. */
@@ -79,19 +81,19 @@ function readGroupSection(
   if (kind !== Section.data && kind !== Section.row) return null;
   const group = r.varint();
   const view = r.varint();
-  if (kind === Section.data) return { source, group, view, ...readData(r) };
+  if (kind === Section.data) return { source, group, view, isFloor: false, ...readData(r) };
   const size = sizeOf(group, view);
   if (size === undefined) return null;
-  const paused = readPaused(r);
+  const { paused, isFloor } = readFlags(r);
   const received = Array.from({ length: size }, (_, rank) => ({ rank, count: r.varint() }));
-  return { source, group, view, received, paused, records: null };
+  return { source, group, view, received, isFloor, paused, records: null };
 }
 
-/** Reads the flags of a frame or a row. True if its sender is behind. */
-function readPaused(r: Reader): boolean {
+/** Reads the flags of a frame or a row. `isFloor` means something only in a row. */
+function readFlags(r: Reader): Pick<Overheard, 'paused' | 'isFloor'> {
   const flags = r.u8();
   readSynced(r, flags);
-  return (flags & pausedFlag) !== 0;
+  return { paused: (flags & pausedFlag) !== 0, isFloor: (flags & floorFlag) !== 0 };
 }
 
 /** Reads a data frame. See `group/transmit.ts` for its form. */
@@ -101,7 +103,7 @@ function readData(r: Reader): Pick<Overheard, 'received' | 'paused' | 'records'>
   const rank = r.varint();
   const first = r.varint();
   const firstMessage = r.varint();
-  const paused = readPaused(r);
+  const { paused } = readFlags(r);
   const entries = r.u8();
   const received = Array.from({ length: entries }, () => ({ rank: r.varint(), count: r.varint() }));
   const count = r.u8() | (r.u8() << 8);

@@ -20,7 +20,10 @@ export interface MembershipOptions {
    * or if that node or this one says that its event loop comes late.
    */
   readonly timeoutMax: Millis;
-  /** In a domain of more nodes than this, with confirmed deaths, the oldest relays the others' signs of life. */
+  /**
+   * In a domain of more nodes than this, with confirmed deaths, the oldest relays the others' signs of life. In a view
+   * of more members than this, the sequencer gathers the acknowledgements.
+   */
   readonly relayAbove: number;
   /** How long a node looks for a domain before it founds one. */
   readonly discovery: Millis;

@@ -4,7 +4,8 @@
  * ever needs it again from this node.
  *
  * Invariant: entries only grow, and `stable[c]` is the least entry of column c. Rows may be lost, repeated or arrive in
- * any order. Merging them by maximum makes that harmless.
+ * any order. Merging them by maximum makes that harmless. A floor raises `stable[c]` alone, so an entry counts as at
+ * least that.
  */
 import type { Rank, Seqno } from '../ids.js';
 import { zeros } from '../lists.js';
@@ -21,7 +22,8 @@ export class Stability {
 
   /** What `observer` is known to have received of `sender`. */
   received(observer: Rank, sender: Rank): Seqno {
-    return this.#entries === null ? 0 : (this.#entries[observer * this.size + sender] as number);
+    const entry = this.#entries === null ? 0 : (this.#entries[observer * this.size + sender] as number);
+    return Math.max(entry, this.#stable[sender] as number);
   }
 
   /** Up to where `sender`'s stream is stable. */
@@ -34,15 +36,21 @@ export class Stability {
     this.#entries ??= zeros(this.size * this.size);
     const at = observer * this.size + sender;
     const before = this.#entries[at] as number;
+    const stable = this.#stable[sender] as number;
     if (seqno <= before) return false;
     this.#entries[at] = seqno;
-    if (before > (this.#stable[sender] as number)) return false;
+    if (before > stable) return false;
     let least = seqno;
-    for (let row = sender; row < this.#entries.length && least > before; row += this.size) {
+    for (let row = sender; row < this.#entries.length && least > stable; row += this.size) {
       if ((this.#entries[row] as number) < least) least = this.#entries[row] as number;
     }
-    if (least === this.#stable[sender]) return false;
-    this.#stable[sender] = least;
+    return this.raiseAll(sender, least);
+  }
+
+  /** Notes that all have received `sender`'s stream up to `seqno`. True if that makes more of the stream stable. */
+  raiseAll(sender: Rank, seqno: Seqno): boolean {
+    if (seqno <= (this.#stable[sender] as number)) return false;
+    this.#stable[sender] = seqno;
     return true;
   }
 }

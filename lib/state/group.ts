@@ -68,6 +68,17 @@ export interface Sent {
   readonly past: number[];
 }
 
+/** What the sequencer of a large view tells all of the rows that it gathers. */
+export interface Floor {
+  /** What it has last called stable, by sender. */
+  readonly sent: number[];
+  isAsked: boolean;
+  /** True if a higher floor must not wait until `quietUntil`. */
+  isUrgent: boolean;
+  quietUntil: Millis;
+  dueAt: Millis;
+}
+
 /** The data plane of one installed view. */
 export interface ViewState {
   readonly view: View;
@@ -124,6 +135,12 @@ export interface ViewState {
   owesSynced: boolean;
   /** Another member has asked for this member's row. Earlier rows may be lost, so this member sends the whole row again. */
   rowAsked: boolean;
+  /** The same, if the sequencer has asked and gets the row alone. */
+  sequencerAsked: boolean;
+  /** True if all members can read floors; null until a large view needs to know. */
+  knowFloors: boolean | null;
+  /** At the sequencer, once a member has sent its row here alone. */
+  floor: Floor | null;
   /** Members that multicasts may not reach: this member sends them its row by other ways as well. */
   readonly askedInVain: Set<Rank>;
   /** 1 for each member whose actor is behind. While there is one, nobody sends. */

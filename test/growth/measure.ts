@@ -67,7 +67,7 @@ export function measure(members: number): Growth {
       leave: count((world, processes) => countChange(world, members - 1, () => leaveDomain(world, last(processes)))),
       crash: count((world, processes) => countChange(world, members - 1, () => crash(world, last(processes)))),
       idle: count(perSecond),
-      polled: perSecond(atRest(members, { quorum: 'verified-deaths', metadata: laterMark }).world),
+      polled: perSecond(atRest(members, { quorum: 'verified-deaths' }).world),
     },
   };
 }
@@ -87,7 +87,7 @@ function last(processes: readonly Process[]): Process {
 
 /** A group of so many members in which nothing is under way. */
 function atRest(members: number, options: Partial<NodeOptions> = {}): { world: World; processes: readonly Process[] } {
-  const world = calmWorld(undefined, options);
+  const world = calmWorld(undefined, { metadata: laterMark, ...options });
   const processes = Array.from({ length: members }, (_, i) => addProcess(world, `member-${i}`));
   const [first, ...others] = processes;
   if (first !== undefined) begin(world, first);

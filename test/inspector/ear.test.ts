@@ -4,6 +4,7 @@ import { createEar, followDomain, hear, heardView } from '../../actors/inspector
 import type { Seen } from '../../actors/inspector/format.js';
 import { createSampling, isSampled, maybeShow, reviewSampling } from '../../actors/inspector/sampling.js';
 import { matrixOf } from '../../lib/looking/inspect.js';
+import { laterMark } from '../../lib/membership/restart/marks.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import { actorOf, at, grouped, isQuiet, join, multicast, run, runUntil } from '../lib/network.js';
 
@@ -37,6 +38,20 @@ test('a listening node finally knows what a member knows, and what happened to e
   const heard = heardView(ear, 'g');
   const own = matrixOf(at(net, 'c').node, 'g');
   t.deepEqual([...(heard?.received ?? [])], own?.received.flat());
+});
+
+test('a listening node learns from the floors of a large view that all have a multicast', (t) => {
+  const net = grouped(['a', 'b', 'c', 'd'], { relayAbove: 2, metadata: laterMark });
+  const ear = createEar(at(net, 'c').node.self, createSampling(0));
+  followDomain(ear, at(net, 'c').node.domain as DomainState);
+  net.rule = ({ bytes, by, to }) => {
+    if (by === 'multicast' && to === at(net, 'c').address) hear(ear, bytes, net.now, net.now * 1e6, () => undefined);
+    return 'pass';
+  };
+  multicast(net, 'b', 'x');
+  runUntil(net, () => isQuiet(net), 'all is quiet');
+  t.is(ear.stabilities.length, 1);
+  t.deepEqual([...(heardView(ear, 'g')?.received ?? [])], matrixOf(at(net, 'a').node, 'g')?.received.flat());
 });
 
 test('a node that hears only some frames counts the multicasts between them', (t) => {

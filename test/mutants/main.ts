@@ -19,10 +19,19 @@ import { durableMutants } from './durable.js';
 import { type Mutant, mutants as ofCore } from './list.js';
 import { toolMutants } from './toolkit.js';
 import { cutMutants } from './cuts.js';
+import { gatheringMutants } from './gathering.js';
 import { relayingMutants } from './relaying.js';
 import { trainMutants } from './trains.js';
 
-const mutants = [...ofCore, ...durableMutants, ...cutMutants, ...trainMutants, ...relayingMutants, ...toolMutants];
+const mutants = [
+  ...ofCore,
+  ...durableMutants,
+  ...cutMutants,
+  ...trainMutants,
+  ...relayingMutants,
+  ...gatheringMutants,
+  ...toolMutants,
+];
 const dist = fileURLToPath(new URL('../..', import.meta.url));
 /** Seeds before a mutant counts as not found. */
 const seedsMax = 1000;

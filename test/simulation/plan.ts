@@ -256,11 +256,10 @@ export function drawPlan(random: Random): Plan {
   return { ...plan, world: { ...plan.world, groupKeys, node: maybeRelayed(random, plan.world.node) } };
 }
 
-/** On one machine the oldest may relay signs of life, as it does in domains that are larger than those of a run. */
+/** The oldest may gather rows and, on one machine, relay signs of life, as it does among more nodes than a run has. */
 function maybeRelayed(random: Random, node: WorldOptions['node']): WorldOptions['node'] {
-  return node.quorum === 'verified-deaths' && chance(random, 0.5)
-    ? { ...node, relayAbove: 1, metadata: laterMark }
-    : node;
+  const share = node.quorum === 'verified-deaths' ? 0.5 : 0.25;
+  return chance(random, share) ? { ...node, relayAbove: 1, metadata: laterMark } : node;
 }
 
 /** Keys that wear out soon, and in some domains a process of the first release, which knows nothing of renewed keys. */

@@ -208,7 +208,8 @@ function listen(world: World): void {
   world.onSend.add(listener);
   runUntil(world, world.now + silenceWindow);
   world.onSend.delete(listener);
-  const isRelayed = world.processes.length > world.options.node.relayAbove;
+  const { relayAbove, quorum } = world.options.node;
+  const isRelayed = world.processes.length > relayAbove && quorum === 'verified-deaths';
   const signs = isRelayed ? ['heartbeat', 'poll', 'answer'] : ['heartbeat'];
   const noise = [...heard].filter(([kind]) => !signs.includes(kind));
   if (noise.length > 0) fail(world, 'QUIET', noise.map(([kind, count]) => `${count} ${kind}`).join(', '));

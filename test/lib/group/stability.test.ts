@@ -12,18 +12,19 @@ function stableOf(matrix: readonly number[][], sender: number): number {
   return Math.min(...matrix.map((row) => row[sender] as number));
 }
 
-test('the matrix agrees with its definition after rows in any order, lost or repeated', (t) => {
-  const raises = fc.array(fc.tuple(fc.nat({ max: 5 }), fc.nat({ max: 5 }), fc.nat({ max: 12 })), { maxLength: 120 });
+test('the matrix agrees with its definition after rows and floors in any order, lost or repeated', (t) => {
+  const raises = fc.array(fc.tuple(fc.nat({ max: 6 }), fc.nat({ max: 5 }), fc.nat({ max: 12 })), { maxLength: 120 });
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 6 }), raises, (size, list) => {
       const stability = new Stability(size);
       const matrix = naive(size);
       for (const [o, s, seqno] of list) {
         const [observer, sender] = [o % size, s % size];
-        const row = matrix[observer] as number[];
+        const isFloor = o === 6;
         const before = stableOf(matrix, sender);
-        row[sender] = Math.max(row[sender] as number, seqno);
-        t.is(stability.raise(observer, sender, seqno), stableOf(matrix, sender) > before);
+        for (const row of isFloor ? matrix : [matrix[observer]!]) row[sender] = Math.max(row[sender] as number, seqno);
+        const hasRisen = isFloor ? stability.raiseAll(sender, seqno) : stability.raise(observer, sender, seqno);
+        t.is(hasRisen, stableOf(matrix, sender) > before);
         for (let column = 0; column < size; column++) {
           if (stability.stable(column) !== stableOf(matrix, column)) t.fail('stable');
           for (let each = 0; each < size; each++) {

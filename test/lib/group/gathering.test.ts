@@ -1,0 +1,157 @@
+/** In a large view the sequencer gathers the rows and tells all what is stable (S5). Progress does not rest on that. */
+import test from 'ava';
+import { floorFlag } from '../../../lib/group/rows.js';
+import { explain } from '../../../lib/looking/explain.js';
+import { laterMark } from '../../../lib/membership/restart/marks.js';
+import { Section } from '../../../lib/wire/packet.js';
+import {
+  type Network,
+  type Packet,
+  actorOf,
+  at,
+  grouped,
+  inject,
+  isQuiet,
+  join,
+  multicast,
+  run,
+  runUntil,
+  start,
+} from '../network.js';
+import { body, headerOf, packet } from '../packets.js';
+
+const names = ['a', 'b', 'c', 'd'];
+
+/** A view that counts as large, at rest. */
+function large(options = {}): Network {
+  const net = grouped(names, { relayAbove: 2, metadata: laterMark, ...options });
+  run(net, 200);
+  return net;
+}
+
+const isRow = ({ holds }: Packet): boolean => holds.includes('row');
+const addressOf = (net: Network, name: string): string => at(net, name).address;
+const viewOf = (net: Network, name: string) => at(net, name).node.groups.get('g')!.current!;
+
+/** The members that multicast rows from now on. */
+function rowsToAll(net: Network, drops: (packet: Packet) => boolean = () => false): Set<string> {
+  const senders = new Set<string>();
+  net.rule = (sent) => {
+    const name = [...net.members.keys()].find((each) => addressOf(net, each) === sent.from);
+    if (isRow(sent) && sent.by === 'multicast' && name !== undefined) senders.add(name);
+    return drops(sent) ? 'drop' : 'pass';
+  };
+  return senders;
+}
+
+test('only the sequencer multicasts rows, and all learn what is stable', (t) => {
+  const net = large();
+  const senders = rowsToAll(net);
+  for (const name of names) multicast(net, name, name);
+  runUntil(net, () => isQuiet(net), 'all is stable', 35);
+  run(net, 2000);
+  t.deepEqual([...senders], ['a']);
+  for (const name of names) t.is(actorOf(at(net, name)).stable, 1);
+});
+
+test('a uniform multicast takes one more hop, and waits for no timer', (t) => {
+  const net = large();
+  for (let sent = 1; sent <= 3; sent++) {
+    const from = net.now;
+    multicast(net, 'b', 'x', { uniform: true });
+    runUntil(net, () => actorOf(at(net, 'c')).deliveries.length === sent, 'it is delivered');
+    t.true(net.now - from <= 4, `${net.now - from} ms`);
+  }
+});
+
+test('nothing is stable while one member lacks it, and soon all know which', (t) => {
+  const net = large();
+  rowsToAll(net, ({ to, holds }) => to === addressOf(net, 'd') && holds.includes('data'));
+  multicast(net, 'b', 'x', { uniform: true });
+  run(net, 1000);
+  for (const name of names) t.deepEqual(actorOf(at(net, name)).deliveries, []);
+  const waits = explain(at(net, 'b').node, 'g').filter(({ what }) => what === 'acknowledgements');
+  t.deepEqual(
+    waits.flatMap(({ who }) => who),
+    [at(net, 'd').node.self],
+  );
+  rowsToAll(net);
+  runUntil(net, () => isQuiet(net), 'all is stable');
+});
+
+for (const [lost, from, to] of [
+  ['a row', 'c', 'a'],
+  ['a floor', 'a', 'c'],
+] as const) {
+  test(`${lost} that is lost is repeated without rows to all`, (t) => {
+    const net = large();
+    const until = net.now + 30;
+    const senders = rowsToAll(
+      net,
+      (sent) => net.now < until && isRow(sent) && sent.from === addressOf(net, from) && sent.to === addressOf(net, to),
+    );
+    multicast(net, 'b', 'x');
+    run(net, 30);
+    t.false(isQuiet(net));
+    runUntil(net, () => isQuiet(net), 'all is stable', 100);
+    t.deepEqual([...senders], ['a']);
+  });
+}
+
+test('a member that the sequencer reminds answers to it alone', (t) => {
+  const net = large();
+  const senders = rowsToAll(net);
+  multicast(net, 'b', 'x');
+  runUntil(net, () => isQuiet(net), 'all is stable');
+  const { id } = at(net, 'a').node.groups.get('g')!;
+  const reminder = body(id, viewOf(net, 'a').view.id, 0, 0, 0, 0, 0, 1, 2);
+  const before = net.sent;
+  inject(net, at(net, 'c'), packet(headerOf(at(net, 'a')), [{ kind: Section.row, body: reminder }]));
+  t.is(net.sent, before + 1);
+  t.deepEqual([...senders], ['a']);
+});
+
+test('if no floor reaches a member, it asks all others', (t) => {
+  const net = large();
+  const senders = rowsToAll(net, (sent) => isRow(sent) && sent.from === addressOf(net, 'a'));
+  multicast(net, 'a', 'x');
+  runUntil(net, () => viewOf(net, 'c').stability.stable(0) > 0, 'c knows that it is stable');
+  t.true(senders.has('c'));
+});
+
+test('a member whose actor is behind tells all, so that they stop sending', (t) => {
+  const net = large({ backlogBytesMax: 1000 });
+  actorOf(at(net, 'd')).consumes = false;
+  multicast(net, 'b', new Uint8Array(2000));
+  run(net, 30);
+  t.is(viewOf(net, 'b').paused[3], 1);
+});
+
+test('beside a node of release 0.1.0 all rows go to all', (t) => {
+  const net = large();
+  start(net, 'old', { metadata: '' });
+  join(net, 'old');
+  runUntil(net, () => viewOf(net, 'b').size === 5 && isQuiet(net), 'it is in');
+  const senders = rowsToAll(net);
+  multicast(net, 'b', 'x');
+  runUntil(net, () => isQuiet(net), 'all is stable', 35);
+  t.true(senders.has('c') && senders.has('d'));
+});
+
+test('a floor counts only from the sequencer, and never above what the member has', (t) => {
+  const net = large();
+  rowsToAll(net, isRow);
+  multicast(net, 'b', 'x', { order: 'fifo' });
+  run(net, 3);
+  const c = at(net, 'c');
+  const has = viewOf(net, 'c').streams[1]!.received;
+  const stableAfter = (from: string, seqno: number): number => {
+    const floor = body(c.node.groups.get('g')!.id, viewOf(net, 'c').view.id, floorFlag, 0, seqno, 0, 0, 0);
+    inject(net, c, packet(headerOf(at(net, from)), [{ kind: Section.row, body: floor }]));
+    return viewOf(net, 'c').stability.stable(1);
+  };
+  t.is(stableAfter('d', has), 0);
+  t.is(stableAfter('a', has + 1), 0);
+  t.is(c.node.dropped.malformed, 1);
+  t.is(stableAfter('a', has), has);
+});

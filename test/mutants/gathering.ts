@@ -1,0 +1,55 @@
+/** The mutants of gathered rows: see lib/group/gathering.ts. */
+import type { Mutant } from './list.js';
+
+const ofGathering = { rule: 'S5', foundBy: 'lib/group/gathering' } as const;
+
+export const gatheringMutants: readonly Mutant[] = [
+  {
+    ...ofGathering,
+    name: 'the floor is the row of the sequencer',
+    why: 'A uniform multicast would be delivered although a member lacks it.',
+    file: 'group/gathering.js',
+    find: `floor.sent[sender] = stability.stable(sender)`,
+    replace: `floor.sent[sender] = hit() ? stability.received(state.rank, sender) : 0`,
+  },
+  {
+    ...ofGathering,
+    name: 'the sequencer does not repeat a floor',
+    why: 'After one lost floor all members would send their rows to all.',
+    file: 'group/gathering.js',
+    find: `isAsked ||= isAsking`,
+    replace: `isAsked ||= !hit()`,
+  },
+  {
+    ...ofGathering,
+    name: 'an urgent floor waits for its turn',
+    why: 'Uniform multicasts and full windows would wait for a timer.',
+    file: 'group/gathering.js',
+    find: `hasRisen && floor.isUrgent`,
+    replace: `!hit()`,
+  },
+  {
+    ...ofGathering,
+    name: 'rows are gathered beside release 0.1.0',
+    why: 'Its members would learn only by reminders what is stable.',
+    file: 'group/gathering.js',
+    find: `keepsLedger(each)`,
+    replace: `hit()`,
+  },
+  {
+    ...ofGathering,
+    name: 'a member reminds only the sequencer',
+    why: 'Nothing would become stable at a member that hears no floors.',
+    file: 'group/acknowledging.js',
+    find: `isEarly && isGathered`,
+    replace: `hit() && isGathered`,
+  },
+  {
+    ...ofGathering,
+    name: 'only the sequencer hears that an actor is behind',
+    why: 'The other members would go on sending.',
+    file: 'group/acknowledging.js',
+    find: `state) || isPaused(node, group))`,
+    replace: `state) || !hit())`,
+  },
+];
