@@ -120,3 +120,22 @@ test('a node that was forced on stops rather than follow the log that was given 
   await forceA();
   t.deepEqual(await linesOf(shop, 'a'), ['tea', 'rice']);
 });
+
+test('of two nodes on one backup, the one with the old options goes on although the other started first', async (t) => {
+  const options = { directory: 'data', quorum: 'verified-deaths', detector: { timeout: 1000 } } as const;
+  const shop = await testDomain({
+    nodes: 1,
+    groups: options,
+    spawn: (system) => spawnReplicated(system, append, 'lines', { initialState: [], durable: true }),
+  });
+  t.teardown(() => shop.losePower());
+  await put(shop, 'a', 'tea');
+  shop.losePower();
+  (shop.disk('b') as SimulatedDisk).tree = (shop.disk('a') as SimulatedDisk).tree.copy();
+  Object.assign(options.detector, { timeout: 3000 });
+  shop.start('a');
+  await shop.advance(50);
+  Object.assign(options.detector, { timeout: 1000 });
+  shop.start('b');
+  t.deepEqual(await linesOf(shop, 'b'), ['tea']);
+});

@@ -103,7 +103,9 @@ function prepare(m: Membership, estate: Estate, state: DomainState, now: Millis)
   const rank = state.nodes.findIndex(({ incarnation }) => lives.includes(incarnation));
   // one backup may have been restored on several machines: then only one of the nodes may use its ranks
   const isTwin = (other: Presence) =>
-    other.who.incarnation < m.options.incarnation && other.lives.some((life) => lives.includes(life));
+    other.who.incarnation < m.options.incarnation &&
+    fits(state, other.who) &&
+    other.lives.some((life) => lives.includes(life));
   if (rank < 0 || [...estate.present.values()].some(isTwin)) return null;
   const ballot = nextBallot(m.instance, rank);
   promise(m.instance, ballot);
