@@ -9,7 +9,6 @@
 import { assertNever } from '../assert.js';
 import type { Effect, NodeEvent } from '../events.js';
 import { createArena } from '../multicasts/arena.js';
-import { groupDue } from '../group/group.js';
 import { leaveGroup } from '../group/leaving.js';
 import { createWindow } from '../group/window.js';
 import { type Millis, type NodeId, nodeId } from '../ids.js';
@@ -42,7 +41,7 @@ import { joinGroup, stepGroup } from './group-events.js';
 import { receivePacket } from './inbound.js';
 import type { NodeOptions } from '../state/options.js';
 import { carryOut } from './outputs.js';
-import { serveGroups } from './serving.js';
+import { firstDue, serveGroups, wakeTimed } from './serving.js';
 import { type Node, log, trace } from '../state/node.js';
 import { forceGroups } from '../durable/resuming.js';
 import { updateStatus } from '../group/replica.js';
@@ -88,6 +87,7 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     onlookers: new Map(),
     dirty: new Set(),
     timed: new Set(),
+    timedFrom: Infinity,
     donors: new Set(),
     moved: new Set(),
     queueing: new Set(),
@@ -198,7 +198,7 @@ function tick(node: Node, behind: boolean, now: Millis): void {
   for (const group of node.bequeathing.keys()) node.dirty.add(group);
   // there may be an heir on this machine that is still busy with its start
   if (node.bequeathing.size > 0) node.effects.push({ kind: 'look' });
-  for (const group of node.timed) if (groupDue(group) <= now) node.dirty.add(group);
+  wakeTimed(node, now);
   // the status says for whom a restart waits
   if (node.membership.estate && !node.domain) for (const group of node.groups.values()) updateStatus(node, group);
   measureDistances(node, now);
@@ -241,8 +241,7 @@ function maybeLeaveDomain(node: Node, now: Millis): void {
 
 /** When the next `tick` is due, in the time base of `now`. */
 export function nextTick(node: Node): Millis {
-  let due: Millis = Math.min(membershipDue(node.membership), node.asks.due);
-  for (const group of node.timed) due = Math.min(due, groupDue(group));
+  let due: Millis = Math.min(membershipDue(node.membership), node.asks.due, firstDue(node));
   for (const link of node.links.values()) due = Math.min(due, link.repeatAt);
   return due;
 }

@@ -8,6 +8,8 @@ import { moveLetters, noteLostState } from './letters.js';
 import { carryOut } from './outputs.js';
 import type { Node } from '../state/node.js';
 import { wakeNext } from '../group/window.js';
+import type { Millis } from '../ids.js';
+import { crowdGroups } from '../limits.js';
 import { none } from '../lists.js';
 
 /** Has the groups do what the steps allow. Returns the items for the members' actors. */
@@ -40,8 +42,7 @@ function serveAll(node: Node): ReadonlySet<Group> {
       serveGroup(node, group);
       if (node.outputs.length > 0) carryOut(node);
       if (group.ended) keepPast(node, group);
-      if (groupDue(group) === Infinity) node.timed.delete(group);
-      else node.timed.add(group);
+      noteDue(node, group);
       node.moved.add(group);
       served.add(group);
       if (node.dirty.size === 0) wakeNext(node);
@@ -49,6 +50,32 @@ function serveAll(node: Node): ReadonlySet<Group> {
     reviewAsks(node);
   } while (moveLetters(node) || node.dirty.size > 0);
   return served;
+}
+
+function noteDue(node: Node, group: Group): void {
+  const due = groupDue(group);
+  if (due === Infinity) node.timed.delete(group);
+  else node.timed.add(group);
+  node.timedFrom = Math.min(node.timedFrom, due);
+}
+
+/** Gives work to the groups whose time has come. */
+export function wakeTimed(node: Node, now: Millis): void {
+  if (node.timed.size > crowdGroups && now < node.timedFrom) return;
+  node.timedFrom = Infinity;
+  for (const group of node.timed) {
+    const due = groupDue(group);
+    if (due <= now) node.dirty.add(group);
+    else node.timedFrom = Math.min(node.timedFrom, due);
+  }
+}
+
+/** When the first group is due. In a crowd it may be too early: a needless tick costs less than a look at all in each turn. */
+export function firstDue({ timed, timedFrom }: Node): Millis {
+  if (timed.size > crowdGroups) return timedFrom;
+  let due = Infinity;
+  for (const group of timed) due = Math.min(due, groupDue(group));
+  return due;
 }
 
 function takeItems(group: Group): readonly GroupItem[] {

@@ -72,6 +72,8 @@ export interface Node {
   /** Groups with work for the end of the batch, and groups that wait for a time. */
   readonly dirty: Set<Group>;
   readonly timed: Set<Group>;
+  /** No group of `timed` is due earlier. */
+  timedFrom: Millis;
   /** Groups whose member here gives its state to a joiner. */
   readonly donors: Set<Group>;
   /** Groups that had work since the last letter, and groups whose queues may hold multicasts. Letters look at no others. */

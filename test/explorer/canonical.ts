@@ -26,6 +26,7 @@ const ignored: ReadonlySet<string> = new Set([
     'groupsById',
     'sources',
     'timed',
+    'timedFrom',
     'donors',
     'dirty',
     'packers',
