@@ -110,13 +110,17 @@ function titleOf({ domain, number, phase, nodes, groups, groupsOmitted }: Snapsh
   return `${printable(domain)} · state ${number} · ${nodes.length} nodes${health} · ${groups.length + groupsOmitted} groups`;
 }
 
-const number = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
+const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
+const small = new Intl.NumberFormat('en', { maximumSignificantDigits: 1 });
+
+/** A rate below 1 keeps a digit, so that little traffic does not look like none. */
+const rounded = (rate: number): string => (rate < 1 ? small : whole).format(rate);
 
 /** All rates in one line. */
 export function ratesLine(rates: Rates | null): string {
   if (rates === null) return 'no rates yet';
   const { multicasts, bytes, packets } = rates;
-  return `${number.format(multicasts)} multicasts/s · ${number.format(bytes / 1000)} kB/s · ${number.format(packets)} packets/s`;
+  return `${rounded(multicasts)} multicasts/s · ${rounded(bytes / 1000)} kB/s · ${rounded(packets)} packets/s`;
 }
 
 function nodeLines(
@@ -128,9 +132,9 @@ function nodeLines(
   const rows = nodes.map(({ id, name, address, weight, suspected, silence, lag }) => [
     printable(name),
     suspected ? 'suspected' : id === self ? 'this one' : 'heard',
-    number.format(sending.get(id) ?? 0),
-    silence === null ? '' : `${number.format(silence)} ms`,
-    `${number.format(lag)} ms`,
+    rounded(sending.get(id) ?? 0),
+    silence === null ? '' : `${whole.format(silence)} ms`,
+    `${whole.format(lag)} ms`,
     String(weight),
     printable(address),
   ]);
@@ -151,7 +155,7 @@ function waitLines(waits: Snapshot['waits'], width: number): Line[] {
   const rows = long.map(({ group, node, what, who, millis }) => [
     printable(group),
     printable(nameOf(node)),
-    `${number.format(Math.floor(millis / 1000))} s`,
+    `${whole.format(Math.floor(millis / 1000))} s`,
     printable(who.map(nameOf).join(' ')),
     printable(what),
   ]);
@@ -167,7 +171,7 @@ function groupLines(groups: readonly GroupSeen[], rates: Rates | null, width: nu
   const busiest = [...groups].sort((a, b) => rateOf(b) - rateOf(a) || a.name.localeCompare(b.name, 'en', byNumber));
   const rows = busiest.map((group) => [
     printable(group.name),
-    number.format(rateOf(group)),
+    rounded(rateOf(group)),
     group.view,
     String(group.members.length),
     printable(group.members.map(nameOf).join(' ')),
@@ -189,7 +193,7 @@ function summaryLines(group: string, { title, columns: heads, rows, total }: Sho
     { text: '' },
     { tone: 'strong', text: printable(`${title} · ${group}`) },
     ...tableOf(columns(cells, { right, elastic, names: elastic, width }), () => false),
-    ...(total > rows.length ? [{ tone: 'soft' as const, text: `${number.format(total - rows.length)} more` }] : []),
+    ...(total > rows.length ? [{ tone: 'soft' as const, text: `${whole.format(total - rows.length)} more` }] : []),
   ];
 }
 

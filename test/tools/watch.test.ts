@@ -6,6 +6,7 @@ import { changesBetween } from '../../actors/tools/watch-changes.js';
 import {
   changeLine,
   helpLine,
+  ratesLine,
   scrollOf,
   watchScreen,
   type Picture,
@@ -191,4 +192,9 @@ test('columns are as wide as their contents, or as the space allows', (t) => {
   t.deepEqual(columns(rows, { right: new Set([1]) }), ['a                   1', 'bcdefghijklmnop  1000']);
   const layout = { right: new Set([1]), elastic: new Set([0]), width: 16 };
   t.deepEqual(columns(rows, layout), ['a              1', 'bcdefghij…  1000']);
+});
+
+test('little traffic does not look like none', (t) => {
+  const rates = { multicasts: 0.4, bytes: 42, packets: 1234.5 } as Rates;
+  t.is(ratesLine(rates), '0.4 multicasts/s · 0.04 kB/s · 1,235 packets/s');
 });
