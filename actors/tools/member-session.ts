@@ -13,6 +13,8 @@ export interface MemberCommand extends NodeFlags {
   readonly group: string;
   readonly minimumNodes: number;
   readonly weight: number;
+  readonly heartbeat: number;
+  readonly timeout?: number;
   readonly behindMax?: number;
   readonly directory?: string;
   readonly trace?: string;

@@ -6,6 +6,7 @@
  */
 import { createInterface } from 'node:readline';
 import { start } from 'nact';
+import { defaults } from '../../lib/state/options.js';
 import { domain, groups, ready } from '../index.js';
 import { nodeOptions } from './node-flags.js';
 import { exit, fail, failWithNode, spawnMember, type MemberCommand, type Session } from './member-session.js';
@@ -14,12 +15,14 @@ import { run } from './member-commands.js';
 /** Runs a member until it is told to exit. Returns the exit status. */
 export async function runMember(options: MemberCommand): Promise<number> {
   const print = options.json ? printJson : printText;
+  const { heartbeat, timeout = Math.max(defaults.timeout, 10 * heartbeat) } = options;
   const system = start(
     groups({
       ...nodeOptions(options),
       minimumNodes: options.minimumNodes,
       directory: options.directory,
       weights: options.weight,
+      detector: { heartbeat, timeout },
       ...(options.behindMax === undefined ? {} : { limits: { behindMax: options.behindMax } }),
       ...(options.trace === undefined ? {} : { trace: options.trace }),
     }),

@@ -1,5 +1,6 @@
 /** Flags of the commands that open a transport to a domain, and the options of `groups` that follow from them. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
+import { defaults } from '../../lib/state/options.js';
 import type { GroupsOptions } from '../index.js';
 import { endpoint, weight, wholeNumber } from './arguments.js';
 import { transportOf, type TransportFlags } from './transport-flags.js';
@@ -89,6 +90,17 @@ export function addMemberFlags(command: Command): Command {
     )
     .addOption(
       new Option('--weight <N>', 'weight of this node in a quorum').argParser(wholeNumber(0, 1_000_000)).default(1),
+    )
+    .addOption(
+      new Option('--heartbeat <MS>', 'time between signs of life; raise it if many processes share few cores')
+        .argParser(wholeNumber(1, 360_000))
+        .default(defaults.heartbeat),
+    )
+    .addOption(
+      new Option(
+        '--timeout <MS>',
+        `silence after which a node is suspected (default: ten heartbeats, at least ${defaults.timeout})`,
+      ).argParser(wholeNumber(1, 3_600_000)),
     );
 }
 

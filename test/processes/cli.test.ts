@@ -74,6 +74,7 @@ test.serial('a command ends with status 1 and names a value that the node refuse
     [[...member, ''], /needs a name/],
     [[...member, 'Liste/日本語'], /Liste\/日本語/],
     [[...member, 'g', '--minimum-weight', 'heavy'], /'heavy' is not a weight/],
+    [[...member, 'g', '--heartbeat', '300', '--timeout', '500'], /timeout \(500 ms\) must be .* \(300 ms\)/],
     [
       [...member, 'g', '--trace', '/nowhere/a.jsonl'],
       /cannot open '\/nowhere\/a\.jsonl': there is no folder \/nowhere/,
