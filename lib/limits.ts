@@ -57,6 +57,10 @@ export const crowdMillis = 16;
 export const rowsPerHeartbeat = 64;
 /** Floors that a sequencer sends in the pause between two rows of a member, unless a sender needs one at once. */
 export const floorsPerRowPause = 4;
+/** After so many answers to the sequencer that have not raised the floor, a member sends its rows to all for a while. */
+export const answersInVainMax = 2;
+/** It then sends so many rows to all, and each further time so many times more. */
+export const rowsToAllFactor = 16;
 /** The longest time between two repetitions of a flush message. */
 export const flushRepeatMax = 400;
 /** After this many unanswered requests for a gap, requests and answers go by other ways in turn. */

@@ -5,7 +5,7 @@
  * and nothing moves, a member reminds all others. Once everything is stable and everybody knows it, nobody sends
  * anything. In a large view most rows go to the sequencer alone (`gathering.ts`).
  */
-import type { Rank } from '../ids.js';
+import type { Millis, Rank } from '../ids.js';
 import { must } from '../assert.js';
 import { ackDelay, ackDelayMax, repeatDelay, repeatDelayMax, repeatEveryWay, rowsAskedFor } from '../limits.js';
 import { measureAgain } from '../links/distances.js';
@@ -13,7 +13,7 @@ import { addBesides, addSection, toNode } from '../links/outbox.js';
 import { incarnationOf } from '../ids.js';
 import type { Node } from '../state/node.js';
 import { Section } from '../wire/packet.js';
-import { isGathered } from './gathering.js';
+import { countRow, gatheringOf } from './gathering.js';
 import { gatheredFlag, inVainFlag, isPaused, noteRowSent, urgentFlag, writeFlags } from './rows.js';
 import type { Group, ViewState } from '../state/group.js';
 import { acknowledgeWithData } from './transmit.js';
@@ -38,7 +38,8 @@ function sendRow(node: Node, group: Group, state: ViewState, lagging: readonly R
 
 /** Sends this member's whole row to those who need it. All need it if one has asked, or if this member's actor is behind. */
 function sendAcknowledgement(node: Node, group: Group, state: ViewState, isUrgent: boolean): void {
-  if (state.rowAsked || state.pausedSent || !isGathered(node, group, state) || isPaused(node, group))
+  const gathering = gatheringOf(node, group, state);
+  if (!gathering || countRow(gathering) || state.rowAsked || state.pausedSent || isPaused(node, group))
     sendRow(node, group, state, []);
   else sendToSequencer(node, group, state, [], isUrgent ? urgentFlag : 0);
 }
@@ -55,7 +56,7 @@ function sendToSequencer(node: Node, group: Group, state: ViewState, asked: read
 
 function noteWholeRow(node: Node, state: ViewState): void {
   for (let rank = 0; rank < state.size; rank++) state.rowSent[rank] = state.stability.received(state.rank, rank);
-  state.sequencerAsked = false;
+  if (state.gathering) state.gathering.isAsked = false;
   const pause = rowPause(node, state.view);
   if (pause > 0) state.nextRowAt = node.now + pause;
   noteRowSent(state);
@@ -116,13 +117,14 @@ export function acknowledge(node: Node, group: Group, state: ViewState): void {
     const bytes = state.bytesSinceRow[rank] as number;
     isMuch ||= bytes > 0 && bytes >= acknowledgedAfter(node, state.windows[rank] as number);
   }
-  const isAsked = state.rowAsked || state.sequencerAsked;
+  const isAskedBySequencer = state.gathering?.isAsked === true;
+  const isAsked = state.rowAsked || isAskedBySequencer;
   if (!owed && !state.ackNow && !isAsked) {
     // a pause may end before the others were told of it
     state.ackAt = Infinity;
     return;
   }
-  const isUrgent = state.ackNow || isMuch;
+  const isUrgent = state.ackNow || isMuch || isAskedBySequencer;
   if (isUrgent || (isAsked && node.now >= state.nextRowAt) || node.now >= state.ackAt) {
     if (isAsked) sendAcknowledgement(node, group, state, isUrgent);
     // small multicasts that wait go out with the whole row as well
@@ -178,14 +180,19 @@ export function remind(node: Node, group: Group, state: ViewState): void {
     // a sender does not wait for a round trip: only its reminder shows that its last frame is lost
     const isSender = state.stability.stable(state.rank) < state.stability.received(state.rank, state.rank);
     state.repeatAt =
-      node.now + state.repeatDelay + crowdDelay(node, state.view) + (isSender ? 0 : node.distances.longest);
+      node.now + state.repeatDelay + reminderDelay(node, state) + (isSender ? 0 : node.distances.longest);
   } else if (node.now >= state.repeatAt) {
     const isEarly = state.repeatDelay < repeatEveryWay && !state.paused.includes(1);
-    if (isEarly && isGathered(node, group, state)) sendToSequencer(node, group, state, [state.sequencer], 0);
+    if (isEarly && gatheringOf(node, group, state)) sendToSequencer(node, group, state, [state.sequencer], 0);
     else remindAll(node, group, state, behind);
     state.repeatDelay = Math.min(state.repeatDelay * 2, repeatDelayMax);
-    state.repeatAt = node.now + state.repeatDelay + crowdDelay(node, state.view) + node.distances.longest / 2;
+    state.repeatAt = node.now + state.repeatDelay + reminderDelay(node, state) + node.distances.longest / 2;
   }
+}
+
+/** The answers to a sequencer that gathers go to it alone. So it need not spare the members while a sender waits. */
+function reminderDelay(node: Node, { floor, view }: ViewState): Millis {
+  return crowdDelay(node, view) - (floor?.isUrgent ? 2 * rowPause(node, view) : 0);
 }
 
 function remindAll(node: Node, group: Group, state: ViewState, behind: readonly Rank[]): void {

@@ -4,31 +4,74 @@
  * If each of a hundred members sent its row to all, a round of acknowledgements would be ten thousand events. So each
  * sends its row to the sequencer alone. The sequencer multicasts the *floor*: the least entry of each column.
  *
+ * A floor has the form of a row that asks nobody. Then comes what only rows would have told, in one number for each
+ * rank: a member that holds its column down, and whether its own actor is behind.
+ *
  * Invariant: a floor names only what every member has acknowledged in this view. Progress does not rest on gathering.
- * A member whose reminders to the sequencer are in vain reminds all others, and they answer to all.
+ * A member whose rows seem not to reach the sequencer sends them to all. A member for which nothing becomes stable
+ * reminds the sequencer first, and then all others, which answer to all.
  */
-import { ackDelay, floorsPerRowPause } from '../limits.js';
+import type { Rank, Seqno } from '../ids.js';
+import { ackDelay, answersInVainMax, floorsPerRowPause, rowsToAllFactor } from '../limits.js';
 import { addSection } from '../links/outbox.js';
 import { zeros } from '../lists.js';
 import { keepsLedger } from '../membership/restart/marks.js';
-import type { Group, ViewState } from '../state/group.js';
+import type { Gathering, Group, ViewState } from '../state/group.js';
 import type { Node } from '../state/node.js';
 import { Malformed, type Reader, Writer } from '../wire/bytes.js';
 import { Section } from '../wire/packet.js';
 import { rowPause } from './crowding.js';
-import { floorFlag, raiseFloor, urgentFlag, writeFlags } from './rows.js';
+import { floorFlag, isPaused, notePaused, raiseFloor, urgentFlag, writeFlags } from './rows.js';
 
 const scratch = new Writer();
 
 /**
- * True if this member sends its rows to the sequencer alone. In a durable group each member needs to know how far each
- * other has synced. Far apart, the second hop would hold up the window.
+ * This member's part in gathering; null if it sends all its rows to all. In a durable group each member needs to know how
+ * far each other has synced. Far apart, the second hop would hold up the window.
  */
-export function isGathered(node: Node, group: Group, state: ViewState): boolean {
-  if (state.size <= node.options.relayAbove || state.rank === state.sequencer) return false;
-  // release 0.1.0 knows no floors
-  state.knowFloors ??= node.domain?.nodes.every((each) => keepsLedger(each) || !state.view.ranks.has(each.id)) ?? false;
-  return state.knowFloors && group.keeping === null && node.distances.longest === 0;
+export function gatheringOf(node: Node, group: Group, state: ViewState): Gathering | null {
+  if (state.size <= node.options.relayAbove || state.rank === state.sequencer) return null;
+  state.gathering ??= {
+    isPossible: group.keeping === null && knowFloors(node, state),
+    isAsked: false,
+    answers: 0,
+    rowsToAll: 0,
+    nextRowsToAll: rowsToAllFactor,
+    slowest: [],
+  };
+  return state.gathering.isPossible && node.distances.longest === 0 ? state.gathering : null;
+}
+
+/** Release 0.1.0 knows no floors. */
+function knowFloors({ domain }: Node, { view }: ViewState): boolean {
+  return domain?.nodes.every((each) => keepsLedger(each) || !view.ranks.has(each.id)) ?? false;
+}
+
+/** Counts a row that this member is about to send. True if it has to go to all, since the sequencer seems not to get any. */
+export function countRow(gathering: Gathering): boolean {
+  if (gathering.isAsked && gathering.rowsToAll === 0 && ++gathering.answers > answersInVainMax) {
+    gathering.rowsToAll = gathering.nextRowsToAll;
+    gathering.nextRowsToAll = Math.min(gathering.nextRowsToAll * rowsToAllFactor, Number.MAX_SAFE_INTEGER);
+  }
+  if (gathering.rowsToAll === 0) return false;
+  gathering.rowsToAll -= 1;
+  return true;
+}
+
+/**
+ * True if `observer` is to blame that `sender`'s stream is not stable up to `seqno`. With floors this member knows that
+ * of one observer only. If it knows of none, it waits for the sequencer.
+ */
+export function isLacking(
+  { gathering, stability, sequencer }: ViewState,
+  observer: Rank,
+  sender: Rank,
+  seqno: Seqno,
+): boolean {
+  const slowest = gathering?.slowest[sender];
+  if (slowest === undefined) return stability.received(observer, sender) < seqno;
+  if (stability.stable(sender) >= seqno) return false;
+  return observer === (stability.received(slowest, sender) < seqno ? slowest : sequencer);
 }
 
 /** At the sequencer: a member has sent its row here alone. `isAsking` is true if it may have missed the last floor. */
@@ -54,8 +97,10 @@ export function tellFloor(node: Node, group: Group, state: ViewState): void {
   scratch.varint(state.view.id);
   writeFlags(scratch, node, group, state, floorFlag);
   for (let sender = 0; sender < state.size; sender++) scratch.varint((floor.sent[sender] = stability.stable(sender)));
-  // the form of a row, which asks nobody
   scratch.varint(0);
+  const ownPause = isPaused(node, group) ? 1 : 0;
+  for (let rank = 0; rank < state.size; rank++)
+    scratch.varint(2 * stability.slowest(rank) + (rank === state.rank ? ownPause : (state.paused[rank] as number)));
   addSection(node.out, node.out.all, Section.row, scratch.bytes.subarray(0, scratch.length));
   floor.isAsked = floor.isUrgent = false;
   floor.quietUntil = node.now + Math.max(ackDelay, rowPause(node, state.view) / floorsPerRowPause);
@@ -69,8 +114,22 @@ export function receiveFloor(node: Node, group: Group, state: ViewState, r: Read
     if (seqno > state.stability.received(state.rank, sender)) throw new Malformed(`a floor of ${seqno} above my row`);
   }
   if (r.varint() !== 0) throw new Malformed('a floor that asks for rows');
+  for (let rank = 0; rank < state.size; rank++) {
+    if (r.varint() >= 2 * state.size) throw new Malformed(`a rank above ${state.size} in a floor`);
+  }
   r.mustEnd();
   // all of it is well formed
+  gatheringOf(node, group, state);
+  const { gathering } = state;
   r.at = floorAt;
-  for (let sender = 0; sender < state.size; sender++) raiseFloor(node, group, state, sender, r.varint());
+  for (let sender = 0; sender < state.size; sender++) {
+    if (raiseFloor(node, group, state, sender, r.varint()) && gathering) gathering.answers = 0;
+  }
+  r.varint();
+  for (let rank = 0; rank < state.size; rank++) {
+    const entry = r.varint();
+    if (gathering) gathering.slowest[rank] = entry >>> 1;
+    if (rank !== state.rank) notePaused(state, rank, entry);
+  }
+  node.dirty.add(group);
 }

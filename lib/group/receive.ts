@@ -12,7 +12,7 @@ import { Malformed, Reader, countMalformed, owned } from '../wire/bytes.js';
 import { type Chunk, checkRecords, slice } from '../multicasts/record.js';
 import { scan } from './arriving.js';
 import { deliverReady } from './delivery.js';
-import { isGathered, noteGathered, receiveFloor } from './gathering.js';
+import { gatheringOf, noteGathered, receiveFloor } from './gathering.js';
 import { floorFlag, gatheredFlag, inVainFlag, mustBeSent, notePaused, noteWindow, raise, readSynced } from './rows.js';
 import type { Group, ViewState } from '../state/group.js';
 import { takeIn } from '../multicasts/stream.js';
@@ -148,9 +148,10 @@ export function receiveRow(node: Node, group: Group, source: NodeId, view: ViewI
     const seqno = r.varint();
     if (seqno > state.stability.received(observer, rank)) raise(node, group, state, observer, rank, seqno);
   }
+  const isBySequencer = observer === state.sequencer && (flags & inVainFlag) === 0;
+  const gathering = isAsked && isBySequencer ? gatheringOf(node, group, state) : null;
   if ((flags & gatheredFlag) !== 0 && state.rank === state.sequencer) noteGathered(state, flags, isAsked);
-  else if (observer === state.sequencer && (flags & inVainFlag) === 0 && isGathered(node, group, state))
-    state.sequencerAsked ||= isAsked;
+  else if (gathering) gathering.isAsked = true;
   else state.rowAsked ||= isAsked;
   if (lagging > 0 && group.keeping) group.keeping.rowsAskedAt = node.now;
   if (isAsked && (flags & inVainFlag) !== 0) state.askedInVain.add(observer);

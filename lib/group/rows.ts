@@ -85,9 +85,11 @@ export function raise(node: Node, group: Group, state: ViewState, observer: Rank
   if (state.stability.raise(observer, sender, seqno)) releaseStable(node, group, state, sender);
 }
 
-/** Notes that all members, this one too, have received `sender`'s stream up to `seqno`. */
-export function raiseFloor(node: Node, group: Group, state: ViewState, sender: Rank, seqno: Seqno): void {
-  if (state.stability.raiseAll(sender, seqno)) releaseStable(node, group, state, sender);
+/** Notes that all members, this one too, have received `sender`'s stream up to `seqno`. True if that is news. */
+export function raiseFloor(node: Node, group: Group, state: ViewState, sender: Rank, seqno: Seqno): boolean {
+  const isNews = state.stability.raiseAll(sender, seqno);
+  if (isNews) releaseStable(node, group, state, sender);
+  return isNews;
 }
 
 function releaseStable(node: Node, group: Group, state: ViewState, sender: Rank): void {

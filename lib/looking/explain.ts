@@ -2,6 +2,7 @@
  * Explains why nothing moves: for which nodes a decree, a flush, a credit, an order, stability or a state waits, and
  * for how long, as this node sees it. The only thing that this changes is the node's memory of how long.
  */
+import { isLacking } from '../group/gathering.js';
 import type { Millis, NodeId, Rank } from '../ids.js';
 import { behindSince, noteBacklog } from '../multicasts/backlog.js';
 import type { Group, ViewState } from '../state/group.js';
@@ -226,7 +227,7 @@ function explainView(group: Group, add: Add): void {
   /** The members that have not acknowledged everything, each with the first record that it has not acknowledged. */
   const behind = new Map<NodeId, string>();
   for (const [observer, id] of nodes.entries()) {
-    const sender = nodes.findIndex((_, of) => stability.received(observer, of) < stability.received(current.rank, of));
+    const sender = nodes.findIndex((_, of) => isLacking(current, observer, of, stability.received(current.rank, of)));
     if (sender >= 0) behind.set(id, `record ${sender} ${stability.received(observer, sender)}`);
   }
   add('acknowledgements', [...behind.keys()], (id) => behind.get(id) ?? '');
@@ -238,7 +239,7 @@ function explainView(group: Group, add: Add): void {
  * that all members have it.
  */
 function explainOrder(current: ViewState, nodes: readonly NodeId[], add: Add): void {
-  const { runs, streams, stability, sequencer } = current;
+  const { runs, streams, sequencer } = current;
   const run = runs.first;
   const only = (rank: Rank): readonly NodeId[] => nodes.slice(rank, rank + 1);
   if (!run) {
@@ -263,9 +264,9 @@ function explainOrder(current: ViewState, nodes: readonly NodeId[], add: Add): v
   add(
     'a uniform multicast and its place in the order to be with all members',
     nodes.filter((_, observer) => {
-      if (stability.received(observer, run.rank) < head.seqno || stability.received(observer, sequencer) < run.by)
+      if (isLacking(current, observer, run.rank, head.seqno) || isLacking(current, observer, sequencer, run.by))
         return true;
-      return nodes.some((__, sender) => stability.received(observer, sender) < (current.delivered[sender] as number));
+      return nodes.some((__, sender) => isLacking(current, observer, sender, current.delivered[sender] as number));
     }),
     place,
   );

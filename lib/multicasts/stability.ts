@@ -31,6 +31,13 @@ export class Stability {
     return this.#stable[sender] as number;
   }
 
+  /** The first observer that is not known to have more of `sender`'s stream than what is stable. */
+  slowest(sender: Rank): Rank {
+    let observer = 0;
+    while (observer < this.size - 1 && this.received(observer, sender) > this.stable(sender)) observer++;
+    return observer;
+  }
+
   /** Notes that `observer` has received `sender`'s stream up to `seqno`. True if that makes more of the stream stable. */
   raise(observer: Rank, sender: Rank, seqno: Seqno): boolean {
     this.#entries ??= zeros(this.size * this.size);

@@ -68,6 +68,21 @@ export interface Sent {
   readonly past: number[];
 }
 
+/** The part of a member of a large view whose rows the sequencer may gather. */
+export interface Gathering {
+  /** True if all members can read floors, and the group is not durable. */
+  readonly isPossible: boolean;
+  /** True if the sequencer has asked for this member's row. */
+  isAsked: boolean;
+  /** Answers to the sequencer since the floor last rose. */
+  answers: number;
+  /** So many more rows go to all, because answers were in vain; and so many the next time. */
+  rowsToAll: number;
+  nextRowsToAll: number;
+  /** By sender: a member that held the last floor down. Empty before the first floor. */
+  readonly slowest: Rank[];
+}
+
 /** What the sequencer of a large view tells all of the rows that it gathers. */
 export interface Floor {
   /** What it has last called stable, by sender. */
@@ -135,10 +150,8 @@ export interface ViewState {
   owesSynced: boolean;
   /** Another member has asked for this member's row. Earlier rows may be lost, so this member sends the whole row again. */
   rowAsked: boolean;
-  /** The same, if the sequencer has asked and gets the row alone. */
-  sequencerAsked: boolean;
-  /** True if all members can read floors; null until a large view needs to know. */
-  knowFloors: boolean | null;
+  /** At the other members of a large view, from their first acknowledgement on. */
+  gathering: Gathering | null;
   /** At the sequencer, once a member has sent its row here alone. */
   floor: Floor | null;
   /** Members that multicasts may not reach: this member sends them its row by other ways as well. */

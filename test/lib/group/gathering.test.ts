@@ -127,6 +127,50 @@ test('a member whose actor is behind tells all, so that they stop sending', (t) 
   t.is(viewOf(net, 'b').paused[3], 1);
 });
 
+/** Lets time pass while a member multicasts, so that the floor keeps rising. */
+function runBusy(net: Network, millis: number): void {
+  for (let passed = 0; passed < millis; passed += 10) {
+    multicast(net, 'a', 'noise', { order: 'fifo' });
+    run(net, 10);
+  }
+}
+
+test('a member that has missed the end of a pause learns it from a floor', (t) => {
+  const net = large();
+  runBusy(net, 50);
+  viewOf(net, 'b').paused[3] = 1;
+  multicast(net, 'b', 'x');
+  runBusy(net, 100);
+  t.is(actorOf(at(net, 'b')).stable, 1);
+});
+
+test('while others send, each member names only the one that lacks a multicast', (t) => {
+  const net = large();
+  const isLost = ({ to, bytes }: Packet) => to === addressOf(net, 'd') && Buffer.from(bytes).includes('the lost one');
+  rowsToAll(net, isLost);
+  multicast(net, 'b', 'the lost one', { order: 'fifo' });
+  runBusy(net, 3000);
+  for (const name of ['a', 'b', 'c']) {
+    const waits = explain(at(net, name).node, 'g').filter(({ millis }) => millis > 1500);
+    t.deepEqual(
+      waits.flatMap(({ who }) => who),
+      [at(net, 'd').node.self],
+    );
+  }
+});
+
+test('a member whose rows do not reach the sequencer holds the others up less and less often', (t) => {
+  const net = large();
+  rowsToAll(net, (sent) => isRow(sent) && sent.by === 'unicast' && sent.from === addressOf(net, 'c'));
+  const slow = Array.from({ length: 60 }, (_, before) => {
+    const from = net.now;
+    multicast(net, 'b', 'x', { uniform: true });
+    runUntil(net, () => actorOf(at(net, 'b')).deliveries.length > before, 'it is delivered');
+    return net.now - from;
+  }).filter((millis) => millis > 10);
+  t.is(slow.length, 2, slow.join(' '));
+});
+
 test('beside a node of release 0.1.0 all rows go to all', (t) => {
   const net = large();
   start(net, 'old', { metadata: '' });
@@ -146,7 +190,7 @@ test('a floor counts only from the sequencer, and never above what the member ha
   const c = at(net, 'c');
   const has = viewOf(net, 'c').streams[1]!.received;
   const stableAfter = (from: string, seqno: number): number => {
-    const floor = body(c.node.groups.get('g')!.id, viewOf(net, 'c').view.id, floorFlag, 0, seqno, 0, 0, 0);
+    const floor = body(c.node.groups.get('g')!.id, viewOf(net, 'c').view.id, floorFlag, 0, seqno, 0, 0, 0, 0, 0, 0, 0);
     inject(net, c, packet(headerOf(at(net, from)), [{ kind: Section.row, body: floor }]));
     return viewOf(net, 'c').stability.stable(1);
   };
