@@ -48,9 +48,13 @@ export function isHeavy({ rules }: DomainState, nodes: readonly NodeInfo[]): boo
 
 /**
  * True if a decree does not take the nodes' weight from above the minimum to the minimum or below. While a domain is
- * being set up, its weight may be below.
+ * being set up, its weight may be below. Of the nodes after the decree, only those weigh for which `counts` holds.
  */
-export function keepsWeight(state: DomainState, decree: Decree): boolean {
+export function keepsWeight(
+  state: DomainState,
+  decree: Decree,
+  counts: (node: NodeInfo) => boolean = () => true,
+): boolean {
   if (state.rules.minimumWeight === 0 || !isHeavy(state, state.nodes)) return true;
-  return isHeavy(state, applyDecree(state, decree).nodes);
+  return isHeavy(state, applyDecree(state, decree).nodes.filter(counts));
 }
