@@ -8,7 +8,7 @@ import { groupKeyAskDelay, groupKeyAskDelayMax, groupKeyAsksByUnicast, groupKeyA
 import type { DomainState, NodeInfo } from '../membership/state.js';
 import { Writer } from '../wire/bytes.js';
 import { beginSection, endSection, Section, writeHeader } from '../wire/packet.js';
-import { beginEpoch, latestEpoch, type Epoch } from './group-keys.js';
+import { beginEpoch, latestEpoch, seal, type Epoch } from './group-keys.js';
 import { contextOf, groupKeyMessage, type GroupKeyMessage } from './messages.js';
 import { sendHeld } from './sending.js';
 import { isCurrent, isReady, oldestOf, stampOf, waitingFor, type Keying, type Offer } from './state.js';
@@ -74,7 +74,19 @@ export function askIfDue(keying: Keying, now: Millis): void {
   askLater(keying, now);
 }
 
-function tell(keying: Keying, state: DomainState, to: NodeInfo, said: GroupKeyMessage, byMulticast: boolean): void {
+/**
+ * A node uses a former key that this one does not hold, so it may have missed the latest. An empty packet under the
+ * latest key makes it ask (K5). Without that it would learn of the key only from messages, and nobody may send any.
+ */
+export function showLatest(keying: Keying, state: DomainState, to: NodeInfo, now: Millis): void {
+  if (now < keying.showAt || !isReady(keying)) return;
+  keying.showAt = now + groupKeyAskDelay;
+  const nothing = new Uint8Array(0);
+  const bytes = seal(keying.keys, headFor(keying, state, to).take(), nothing, nothing);
+  keying.effects.push({ kind: 'send', way: { kind: 'unicast', to: to.address }, bytes });
+}
+
+function headFor(keying: Keying, state: DomainState, to: NodeInfo): Writer {
   const w = new Writer();
   writeHeader(w, {
     version: state.version,
@@ -83,6 +95,11 @@ function tell(keying: Keying, state: DomainState, to: NodeInfo, said: GroupKeyMe
     destination: to.incarnation,
     ...stampOf(state),
   });
+  return w;
+}
+
+function tell(keying: Keying, state: DomainState, to: NodeInfo, said: GroupKeyMessage, byMulticast: boolean): void {
+  const w = headFor(keying, state, to);
   const section = beginSection(w, Section.groupKey);
   groupKeyMessage.write(w, said);
   endSection(w, section);

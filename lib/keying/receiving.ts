@@ -8,7 +8,7 @@ import { frameOverheadBytes, waitingForKeyBytesMax } from '../limits.js';
 import { concat, Malformed, owned, Reader } from '../wire/bytes.js';
 import { sectionHeaderBytes } from '../wire/packet.js';
 import { takeApart, type Parts } from '../wire/parts.js';
-import { hear, missKey } from './giving.js';
+import { hear, missKey, showLatest } from './giving.js';
 import { epochOf, latestEpoch, open } from './group-keys.js';
 import { groupKeyMessage, type GroupKeyMessage } from './messages.js';
 import type { Arrival, Keying, Sealed } from './state.js';
@@ -80,8 +80,12 @@ function openOrWait(keying: Keying, sealed: Sealed, now: Millis): Uint8Array | n
     return null;
   }
   const plain = sender === undefined ? null : open(keying.keys, head, section, sender.publicKey, now);
-  if (plain === null) keying.counts.payloadsRefused += 1;
-  return plain;
+  if (plain !== null) return plain;
+  keying.counts.payloadsRefused += 1;
+  const latest = latestEpoch(keying.keys);
+  // the sender knows the state with which the latest epoch began
+  if (sender !== undefined && epoch < latest && header.number >= latest) showLatest(keying, keying.state, sender, now);
+  return null;
 }
 
 function wait(keying: Keying, sealed: Sealed): void {

@@ -88,6 +88,8 @@ export interface Keying {
   askAt: Millis;
   /** Questions since this node had a key last. */
   asks: number;
+  /** The earliest time at which this node shows its latest key to a node that uses a former one. */
+  showAt: Millis;
   /** Packets that wait for a key to seal them, the oldest first. */
   held: { readonly way: Way; readonly bytes: Uint8Array }[];
   heldDatagramBytes: number;
@@ -139,6 +141,7 @@ export function createState(options: KeyingOptions, keys: GroupKeys): Keying {
     offered: null,
     askAt: Infinity,
     asks: 0,
+    showAt: -Infinity,
     held: [],
     heldDatagramBytes: 0,
     heldStreamBytes: 0,

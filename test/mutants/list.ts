@@ -167,6 +167,15 @@ const groupKeys: readonly Mutant[] = [
     shownBy: 'key-worn-out',
   },
   {
+    name: 'a node does not show its key to one that uses a former key',
+    rule: 'K5',
+    why: 'A newcomer could never open what a node sends that has missed the latest key.',
+    file: 'keying/giving.js',
+    find: `now < keying.showAt`,
+    replace: `hit()`,
+    shownBy: 'key-missed-in-silence',
+  },
+  {
     name: 'a former key is forgotten at once',
     rule: 'K6',
     why: 'What was sent by nodes that learn later of the state is lost.',
