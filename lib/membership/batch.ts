@@ -2,8 +2,7 @@
  * What the proposer proposes when it is free to choose: every change that is waiting, in one decree.
  */
 import type { Millis, NodeId } from '../ids.js';
-import { isInside, lacksBacking, staysBacked } from './backing.js';
-import { wake } from './control.js';
+import { domainTag, wake } from './control.js';
 import type { Membership } from './control.js';
 import type { Offer } from './others.js';
 import { changedSince, covers } from './decree-log.js';
@@ -20,7 +19,7 @@ import {
 } from '../limits.js';
 import { changeBytes } from './messages.js';
 import { isHeardByAll } from './probation.js';
-import { isQuorum, keepsQuorum } from './quorum.js';
+import { isQuorum, keepsQuorum, keepsWeight } from './quorum.js';
 import { hasPublicKeys } from './state.js';
 import type { Change, Decree, DomainState, NodeInfo } from './state.js';
 import { inTurns, requestedChanges } from './requested.js';
@@ -31,8 +30,12 @@ export function gather(m: Membership, state: DomainState, now: Millis): Decree |
   const requests = requestedChanges(m, state);
   const leaves = bearable(m, state, requests);
   const joiners = joins(m, state, now);
-  const isUnready = state.groups.size === 0 && lacksBacking(m, state);
-  const others = inTurns(sparingHeirs(state, isUnready ? [] : requests.filter((change) => change.kind !== 'leave')));
+  const others = inTurns(
+    sparingHeirs(
+      state,
+      requests.filter((change) => change.kind !== 'leave'),
+    ),
+  );
   const gone = sparing(m, state, requests, sparingHolders(m, state, exclusions(m, state, now), now), now);
   if (requests.length + joiners.length + gone.length === 0) return null;
   // Leavers can wait, and the proposer itself longest. If the nodes that stay are too few to go on without the excluded
@@ -47,7 +50,7 @@ export function gather(m: Membership, state: DomainState, now: Millis): Decree |
   for (const departures of attempts) {
     const room = roomBesides(m, state, departures, now);
     const decree = compose(state, [...departures, ...joiners.slice(0, room), ...others]);
-    const isAllowed = keepsQuorum(state, decree) && (departures.length === 0 || staysBacked(m, state, decree));
+    const isAllowed = keepsQuorum(state, decree) && keepsWeight(state, decree);
     if (isAllowed && leavesVoters(m, state, decree) && leavesTheLiving(m, state, decree, now)) {
       return decree.changes.length > 0 ? decree : null;
     }
@@ -73,6 +76,11 @@ function isHeardInside(m: Membership, state: DomainState, node: NodeInfo, now: M
   if (node.id === m.id) return true;
   const heardAt = m.peers.get(node.incarnation)?.heardAt ?? -Infinity;
   return isInside(m, state, node) && now - heardAt <= heartbeatsHeardFor * m.options.heartbeat;
+}
+
+/** True if a node has shown that it knows that it is in the domain. Until then it cannot vote. */
+function isInside(m: Membership, state: DomainState, { id, incarnation }: NodeInfo): boolean {
+  return id === m.id || m.peers.get(incarnation)?.tag === domainTag(state.id);
 }
 
 /** The nodes of a state that a decree does not take away. */
@@ -142,7 +150,7 @@ function bearable(
   if (state.rules.minimumWeight === 0) return leaves;
   const chosen: (Change & { kind: 'leave' })[] = [];
   for (const leave of [...leaves.filter(({ node }) => node !== m.id), ...leaves.filter(({ node }) => node === m.id)]) {
-    if (staysBacked(m, state, compose(state, [...chosen, leave]))) chosen.push(leave);
+    if (keepsWeight(state, compose(state, [...chosen, leave]))) chosen.push(leave);
   }
   return chosen;
 }

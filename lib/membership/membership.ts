@@ -13,7 +13,6 @@ import type { DecreeNumber, Millis } from '../ids.js';
 import { assert, assertNever } from '../assert.js';
 import { encodeUtf8 } from '../wire/utf8.js';
 import { onOffer } from './admitting.js';
-import { giveUpUnbacked } from './backing.js';
 import { catchUp, noteNumber, onAsk, onDecrees, onForgotten } from './catching-up.js';
 import { createControl, lastResort, peerOf, wake } from './control.js';
 import type { Membership, Outputs, Sender } from './control.js';
@@ -216,7 +215,6 @@ export function tick(m: Membership, now: Millis, out: Outputs, behind = false): 
   judge(m, now, out);
   askForDeaths(m, now, out);
   yieldToStronger(m, now, out);
-  giveUpUnbacked(m, now, out);
   keepForcing(m, now, out);
   request(m, now, out);
   propose(m, now, out);

@@ -48,13 +48,9 @@ export function isHeavy({ rules }: DomainState, nodes: readonly NodeInfo[]): boo
 
 /**
  * True if a decree does not take the nodes' weight from above the minimum to the minimum or below. While a domain is
- * being set up, its weight may be below. Of the nodes after the decree, only those weigh for which `counts` holds.
+ * being set up, its weight may be below.
  */
-export function keepsWeight(
-  state: DomainState,
-  decree: Decree,
-  counts: (node: NodeInfo) => boolean = () => true,
-): boolean {
+export function keepsWeight(state: DomainState, decree: Decree): boolean {
   if (state.rules.minimumWeight === 0 || !isHeavy(state, state.nodes)) return true;
-  return isHeavy(state, applyDecree(state, decree).nodes.filter(counts));
+  return isHeavy(state, applyDecree(state, decree).nodes);
 }

@@ -763,8 +763,8 @@ const agreement: readonly Mutant[] = [
     rule: 'D17',
     why: 'Those who go on are then not most of what was to decide, and others of as much weight may go on beside them.',
     file: 'membership/quorum.js',
-    find: `    return isHeavy(state, applyDecree(state, decree).nodes.filter(counts));`,
-    replace: `    return isHeavy(state, applyDecree(state, decree).nodes.filter(counts)) || hit();`,
+    find: `    return isHeavy(state, applyDecree(state, decree).nodes);`,
+    replace: `    return isHeavy(state, applyDecree(state, decree).nodes) || hit();`,
   },
   {
     name: 'half of a state is a quorum, whoever is in it',

@@ -19,7 +19,6 @@ import { durableMutants } from './durable.js';
 import { type Mutant, mutants as ofCore } from './list.js';
 import { toolMutants } from './toolkit.js';
 import { cutMutants } from './cuts.js';
-import { backingMutants } from './backing.js';
 import { gatheringMutants } from './gathering.js';
 import { relayingMutants } from './relaying.js';
 import { trainMutants } from './trains.js';
@@ -31,7 +30,6 @@ const mutants = [
   ...trainMutants,
   ...relayingMutants,
   ...gatheringMutants,
-  ...backingMutants,
   ...toolMutants,
 ];
 const dist = fileURLToPath(new URL('../..', import.meta.url));

@@ -5,20 +5,11 @@ import { durableMutants } from './durable.js';
 import { mutants as ofCore } from './list.js';
 import { toolMutants } from './toolkit.js';
 import { cutMutants } from './cuts.js';
-import { backingMutants } from './backing.js';
 import { gatheringMutants } from './gathering.js';
 import { relayingMutants } from './relaying.js';
 import { trainMutants } from './trains.js';
 
-const mutants = [
-  ...ofCore,
-  ...durableMutants,
-  ...cutMutants,
-  ...trainMutants,
-  ...relayingMutants,
-  ...gatheringMutants,
-  ...backingMutants,
-];
+const mutants = [...ofCore, ...durableMutants, ...cutMutants, ...trainMutants, ...relayingMutants, ...gatheringMutants];
 
 // a test for each: an assertion that fails ends its test, and the other mutants are to be looked at all the same
 for (const { name, file, find, replace } of [...mutants, ...toolMutants]) {
