@@ -21,7 +21,7 @@ import type { Node } from '../state/node.js';
 import { Malformed, type Reader, Writer } from '../wire/bytes.js';
 import { Section } from '../wire/packet.js';
 import { rowPause } from './crowding.js';
-import { floorFlag, isPaused, notePaused, raiseFloor, urgentFlag, writeFlags } from './rows.js';
+import { floorFlag, isPaused, notePaused, pausedFlag, raiseFloor, urgentFlag, writeFlags } from './rows.js';
 
 const scratch = new Writer();
 
@@ -129,7 +129,8 @@ export function receiveFloor(node: Node, group: Group, state: ViewState, r: Read
   for (let rank = 0; rank < state.size; rank++) {
     const entry = r.varint();
     if (gathering) gathering.slowest[rank] = entry >>> 1;
-    if (rank !== state.rank) notePaused(state, rank, entry);
+    // the sequencer may have missed the end of a pause too, so only a member's own word begins one
+    if ((entry & pausedFlag) === 0) notePaused(state, rank, entry);
   }
   node.dirty.add(group);
 }

@@ -54,6 +54,14 @@ export const gatheringMutants: readonly Mutant[] = [
   },
   {
     ...ofGathering,
+    name: 'a floor begins a pause',
+    why: 'Senders would wait for a member that has long caught up.',
+    file: 'group/gathering.js',
+    find: `(entry & pausedFlag) === 0`,
+    replace: `rank !== state.rank && hit()`,
+  },
+  {
+    ...ofGathering,
     name: 'a floor does not say who holds it down',
     why: 'Members would blame all others for one that is slow.',
     file: 'group/gathering.js',

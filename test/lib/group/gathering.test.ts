@@ -144,6 +144,19 @@ test('a member that has missed the end of a pause learns it from a floor', (t) =
   t.is(actorOf(at(net, 'b')).stable, 1);
 });
 
+test('a sequencer that has missed the end of a pause stops no other sender', (t) => {
+  const net = large();
+  runBusy(net, 50);
+  rowsToAll(net, (sent) => isRow(sent) && sent.from === addressOf(net, 'd') && sent.to === addressOf(net, 'a'));
+  viewOf(net, 'a').paused[3] = 1;
+  multicast(net, 'b', 'x', { order: 'fifo' });
+  for (let passed = 0; passed < 200; passed++) {
+    run(net, 1);
+    if (viewOf(net, 'b').paused[3] === 1) t.fail(`paused after ${passed} ms`);
+  }
+  t.deepEqual(viewOf(net, 'b').gathering?.slowest.length, names.length, 'floors have come');
+});
+
 test('while others send, each member names only the one that lacks a multicast', (t) => {
   const net = large();
   const isLost = ({ to, bytes }: Packet) => to === addressOf(net, 'd') && Buffer.from(bytes).includes('the lost one');
