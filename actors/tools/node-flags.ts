@@ -92,14 +92,17 @@ export function addMemberFlags(command: Command): Command {
       new Option('--weight <N>', 'weight of this node in a quorum').argParser(wholeNumber(0, 1_000_000)).default(1),
     )
     .addOption(
-      new Option('--heartbeat <MS>', 'time between signs of life; raise it if many processes share few cores')
+      new Option(
+        '--heartbeat <MS>',
+        'time between signs of life, the same at all nodes; raise it if many processes share few cores',
+      )
         .argParser(wholeNumber(1, 360_000))
         .default(defaults.heartbeat),
     )
     .addOption(
       new Option(
         '--timeout <MS>',
-        `silence after which a node is suspected (default: ten heartbeats, at least ${defaults.timeout})`,
+        `silence after which a node is suspected, at least two heartbeats (default: ten heartbeats, at least ${defaults.timeout})`,
       ).argParser(wholeNumber(1, 3_600_000)),
     );
 }

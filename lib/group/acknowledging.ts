@@ -13,7 +13,7 @@ import { addBesides, addSection, toNode } from '../links/outbox.js';
 import { incarnationOf } from '../ids.js';
 import type { Node } from '../state/node.js';
 import { Section } from '../wire/packet.js';
-import { countRow, gatheringOf } from './gathering.js';
+import { countRow, gatheringOf, noteReminder } from './gathering.js';
 import { gatheredFlag, inVainFlag, isPaused, noteRowSent, urgentFlag, writeFlags } from './rows.js';
 import type { Group, ViewState } from '../state/group.js';
 import { acknowledgeWithData } from './transmit.js';
@@ -183,8 +183,11 @@ export function remind(node: Node, group: Group, state: ViewState): void {
       node.now + state.repeatDelay + reminderDelay(node, state) + (isSender ? 0 : node.distances.longest);
   } else if (node.now >= state.repeatAt) {
     const isEarly = state.repeatDelay < repeatEveryWay && !state.paused.includes(1);
-    if (isEarly && gatheringOf(node, group, state)) sendToSequencer(node, group, state, [state.sequencer], 0);
-    else remindAll(node, group, state, behind);
+    const gathering = isEarly && gatheringOf(node, group, state);
+    if (gathering) {
+      noteReminder(gathering, state);
+      sendToSequencer(node, group, state, [state.sequencer], 0);
+    } else remindAll(node, group, state, behind);
     state.repeatDelay = Math.min(state.repeatDelay * 2, repeatDelayMax);
     state.repeatAt = node.now + state.repeatDelay + reminderDelay(node, state) + node.distances.longest / 2;
   }
@@ -196,6 +199,8 @@ function reminderDelay(node: Node, { floor, view }: ViewState): Millis {
 }
 
 function remindAll(node: Node, group: Group, state: ViewState, behind: readonly Rank[]): void {
+  // the answers will show who is behind
+  state.gathering?.slowest.splice(0);
   for (const rank of behind) measureAgain(node.distances, must(state.view.members[rank], 'member').node);
   sendRow(node, group, state, behind);
   acknowledgeWithData(node, group, state);

@@ -35,6 +35,7 @@ export function gatheringOf(node: Node, group: Group, state: ViewState): Gatheri
     isPossible: group.keeping === null && knowFloors(node, state),
     isAsked: false,
     answers: 0,
+    hasReminded: false,
     rowsToAll: 0,
     nextRowsToAll: rowsToAllFactor,
     slowest: [],
@@ -56,6 +57,12 @@ export function countRow(gathering: Gathering): boolean {
   if (gathering.rowsToAll === 0) return false;
   gathering.rowsToAll -= 1;
   return true;
+}
+
+/** Notes a reminder to the sequencer. If it has not answered the last one, it is the member that holds all up. */
+export function noteReminder(gathering: Gathering, { size, sequencer }: ViewState): void {
+  if (gathering.hasReminded) for (let sender = 0; sender < size; sender++) gathering.slowest[sender] = sequencer;
+  gathering.hasReminded = true;
 }
 
 /**
@@ -126,6 +133,7 @@ export function receiveFloor(node: Node, group: Group, state: ViewState, r: Read
     if (raiseFloor(node, group, state, sender, r.varint()) && gathering) gathering.answers = 0;
   }
   r.varint();
+  if (gathering) gathering.hasReminded = false;
   for (let rank = 0; rank < state.size; rank++) {
     const entry = r.varint();
     if (gathering) gathering.slowest[rank] = entry >>> 1;

@@ -79,7 +79,9 @@ export interface Gathering {
   /** So many more rows go to all, because answers were in vain; and so many the next time. */
   rowsToAll: number;
   nextRowsToAll: number;
-  /** By sender: a member that held the last floor down. Empty before the first floor. */
+  /** True if no floor has come since this member last reminded the sequencer. */
+  hasReminded: boolean;
+  /** By sender: a member that held the last floor down. Empty before the first floor, and while all are asked for rows. */
   readonly slowest: Rank[];
 }
 

@@ -172,6 +172,18 @@ test('while others send, each member names only the one that lacks a multicast',
   }
 });
 
+test('while the sequencer is silent, a member blames it and not the last one that a floor has named', (t) => {
+  const net = large({ timeout: 5000, timeoutMax: 5000 });
+  rowsToAll(net, (sent) => isRow(sent) && sent.from === addressOf(net, 'd'));
+  multicast(net, 'b', 'x', { order: 'fifo' });
+  const blamed = () => explain(at(net, 'b').node, 'g').flatMap(({ who }) => who);
+  run(net, 50);
+  t.deepEqual(blamed(), [at(net, 'd').node.self]);
+  rowsToAll(net, ({ from }) => from === addressOf(net, 'a'));
+  run(net, 300);
+  t.deepEqual(blamed(), [at(net, 'a').node.self]);
+});
+
 test('a member whose rows do not reach the sequencer holds the others up less and less often', (t) => {
   const net = large();
   rowsToAll(net, (sent) => isRow(sent) && sent.by === 'unicast' && sent.from === addressOf(net, 'c'));
