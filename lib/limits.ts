@@ -211,12 +211,10 @@ export const queueRoundTrips = 50;
 export const nodesMax = 1024;
 /** Above this many nodes a domain is large. Its nodes then put off what each would otherwise do at once for all others. */
 export const smallDomainMax = 16;
-/** The oldest of many nodes on one machine polls the others this often in a heartbeat, if all answer. Otherwise once. */
-export const pollsPerHeartbeat = 2;
 /** A node remembers so many polls. An answer to an earlier one is no sign of life. */
-export const pollsKept = 8;
-/** From a poll on, nodes excuse each other's silence for so many heartbeats. Later polls renew that after two. */
-export const heartbeatsExcusedFor = 4;
+export const pollsKept = 16;
+/** A node whose answer so many polls in a row have not named sends heartbeats again. */
+export const pollsUnnamedMax = 4;
 /** Groups of a domain. */
 export const groupsMax = 65_536;
 /** Bytes of a state that a joiner can get: one message of a stream, less room for the decrees that come with it. */

@@ -25,6 +25,9 @@ import type { Change, Decree, DomainState, NodeInfo } from './state.js';
 import { inTurns, requestedChanges } from './requested.js';
 import { listsBy } from '../lists.js';
 
+/** The proposer waits for the requests of so many newcomers. */
+const manyNewcomers = 4;
+
 /** The next decree, or null if no waiting change can be made now. */
 export function gather(m: Membership, state: DomainState, now: Millis): Decree | null {
   const requests = requestedChanges(m, state);
@@ -38,6 +41,7 @@ export function gather(m: Membership, state: DomainState, now: Millis): Decree |
   );
   const gone = sparing(m, state, requests, sparingHolders(m, state, exclusions(m, state, now), now), now);
   if (requests.length + joiners.length + gone.length === 0) return null;
+  if (leaves.length + gone.length === 0 && awaitsNewcomers(m, state, now)) return null;
   // Leavers can wait, and the proposer itself longest. If the nodes that stay are too few to go on without the excluded
   // ones, the leavers first have to help exclude those. If that fails too, the decree takes nobody away.
   const attempts = [
@@ -56,6 +60,23 @@ export function gather(m: Membership, state: DomainState, now: Millis): Decree |
     }
   }
   return null;
+}
+
+/**
+ * True while some of many newcomers have not shown that they are in, for two heartbeats at most (J12). Their requests are about to
+ * come, and one decree can serve them all. Where deaths are confirmed, a decree would wait for their votes anyway (D14).
+ */
+function awaitsNewcomers(m: Membership, state: DomainState, now: Millis): boolean {
+  if (state.rules.quorum !== 'verified-deaths' || state.nodes.at(-manyNewcomers)?.joined !== state.number) return false;
+  const { heartbeat } = m.options;
+  const until = (m.peers.get(state.nodes.at(-1)?.incarnation ?? 0)?.watchedAt ?? -Infinity) + 2 * heartbeat;
+  // a request follows the first sign of life, but this node may read it a moment later
+  const hasSpoken = (node: NodeInfo): boolean =>
+    m.requests.has(node.id) ||
+    (isInside(m, state, node) && now - (m.peers.get(node.incarnation)?.heardAt ?? -Infinity) >= heartbeat / 2);
+  if (now >= until || state.nodes.every((node) => node.joined < state.number || hasSpoken(node))) return false;
+  wake(m, now + heartbeat / 10);
+  return true;
 }
 
 /**

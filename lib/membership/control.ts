@@ -29,7 +29,7 @@ import type { Decree, DomainState, GroupSettings, NodeInfo } from './state.js';
 import { createLedger, type Ledger } from './restart/ledger.js';
 import type { Estate } from './restart/estate.js';
 import type { MembershipOptions } from './options.js';
-import type { DecreeRequest, Offer, Peer, Relay } from './others.js';
+import { type DecreeRequest, type Offer, type Peer, type Relay, createRelay } from './others.js';
 
 /**
  * What the next life of a node does after an operator has ended this one: `found` founds the domain anew, `join` joins
@@ -351,7 +351,7 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
     lastMulticast: now,
     lastHeartbeat: now,
     toldLag: 0,
-    relay: { silentUntil: -Infinity, polls: [], pollAt: now, answers: new Map() },
+    relay: createRelay(now),
     news: false,
     random: createRandom(options.seed),
     wakeAt: now,
@@ -435,7 +435,7 @@ export function peerOf(m: Membership, from: Sender, now: Millis): Peer {
       reached: false,
       reachAt: -Infinity,
       polls: undefined,
-      excusing: 0,
+      excusedUntil: -Infinity,
     };
     m.peers.set(from.incarnation, peer);
   }

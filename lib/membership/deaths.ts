@@ -13,7 +13,7 @@
  *
  * The rules rest on one assumption: of two running processes of the machine, each hears the other within the detector's
  * timeout. So a node that another one suspects stood still, or is dead. Among many nodes, the timeout begins only
- * when a node is no longer excused from heartbeats (`relaying.ts`).
+ * when a node is no longer excused from heartbeats (`excuses.ts`).
  *
  * Then two proposers never decide differently about one decree. Say p decided in a lower ballot, with the answers of
  * the nodes A, and q in a higher one, with the answers of the nodes B. If A and B share a node, q learns the value of
@@ -67,7 +67,7 @@ export function askForDeaths(m: Membership, now: Millis, out: Outputs): void {
     if (id === m.id || peer === undefined || process === '' || m.confirmed.has(id)) continue;
     const silence = now - Math.max(peer.heardAt, peer.watchedAt);
     // after one crash there may be more, of nodes that are excused from heartbeats
-    const undue = m.suspects.size > 0 ? silence : now - dueSince(m.detector, peer);
+    const undue = m.suspects.size > 0 ? silence : now - dueSince(peer);
     if (undue < 2.5 * heartbeat && !m.suspects.has(id) && peer.goneAt === null) continue;
     // a death that the system confirms later would not count, and the detector needs no help
     if (silence > 2 * timeout && m.suspects.has(id)) continue;

@@ -4,7 +4,7 @@
  * Suspicion is a function of signals and time. Any packet is a sign of life, and silence counts from the last one. If a
  * newer incarnation claims a node's address, the node is most likely dead already, so three heartbeats of silence are
  * enough. The detector need not wait for a crash at all: a crash breaks the node's tethers (see `tether.ts`).
- * While nodes are excused from heartbeats, their silence does not count (see `relaying.ts`).
+ * While nodes are excused from heartbeats, their silence does not count (see `excuses.ts`).
  *
  * Patience adapts, between two bounds. A node that came back from a long silence may fall silent again, whatever held
  * up the node or its packets. So the detector grants it twice the longest silence from which it came back lately. If a
@@ -60,8 +60,6 @@ export interface Detector {
    * packets. Otherwise null.
    */
   resumedAt: Millis | null;
-  /** This node has agreed that others need send no heartbeat until this time (`relaying.ts`). */
-  excusedUntil: Millis;
 }
 
 /** What the detector knows of one node. */
@@ -74,6 +72,8 @@ export interface Signals {
   streamedAt: Millis;
   /** When the detector began to expect packets from the node. */
   watchedAt: Millis;
+  /** The node's silence does not count before this time (`excuses.ts`). */
+  excusedUntil: Millis;
   /** When a newer incarnation last claimed the node's address, or null. */
   claimedAt: Millis | null;
   /** When this process found out that the node has crashed, or null. */
@@ -104,7 +104,6 @@ export function createDetector(patience: Patience, now: Millis): Detector {
     farthest: 0,
     awakeSince: -Infinity,
     resumedAt: null,
-    excusedUntil: -Infinity,
   };
 }
 
@@ -162,9 +161,9 @@ export function silentSince({ heardAt, watchedAt }: Signals): Millis {
   return Math.max(heardAt, watchedAt);
 }
 
-/** Since when the silence of a node counts: from a heartbeat before it had to send the next one. */
-export function dueSince({ excusedUntil, patience }: Detector, signals: Signals): Millis {
-  return Math.max(silentSince(signals), excusedUntil - patience.heartbeat);
+/** Since when the silence of a node counts. */
+export function dueSince(signals: Signals): Millis {
+  return Math.max(silentSince(signals), signals.excusedUntil);
 }
 
 /** When a node becomes a suspect if it stays silent. */
@@ -175,11 +174,7 @@ export function suspectAt(detector: Detector, signals: Signals): Millis {
   const { heartbeat, timeout } = patience;
   const span = signals.claimedAt !== null ? Math.min(timeout, 3 * heartbeat) : patienceWith(detector, signals);
   const expectedAt = signals.heardAt === -Infinity ? connectedBy(detector, signals) : -Infinity;
-  return Math.max(
-    Math.min(dueSince(detector, signals) + span, muteFrom(detector, signals)),
-    detector.judgeFrom,
-    expectedAt,
-  );
+  return Math.max(Math.min(dueSince(signals) + span, muteFrom(detector, signals)), detector.judgeFrom, expectedAt);
 }
 
 /** Since when no packet to all has arrived from a node. */

@@ -16,7 +16,7 @@ import { helloPaddingBytes, nodesMax, sightingsMax, smallDomainMax } from '../li
 import { messageBytes } from './messages.js';
 import type { ControlMessageOf } from './messages.js';
 import { isStronger, readSeasoning, strengthOf, winsOver, readKeeping } from './strength.js';
-import type { DomainState } from './state.js';
+import type { DomainState, NodeInfo } from './state.js';
 import { draw } from './random.js';
 import { holdsOut, voidVotes } from './restart/giving-up.js';
 import { isDivisible } from './side-marks.js';
@@ -68,13 +68,19 @@ export function onHello(
   const proposer = believedProposer(m, m.state);
   // one of the other nodes answers as well now and then, in case the proposer has gone
   if (proposer.id !== m.id && draw(m.random) * m.state.nodes.length >= 1) return;
-  const { id: domain, number } = m.state;
-  const { id: proposerId, address } = proposer;
-  const size = strengthOf(m);
-  const invitation = { kind: 'invitation', domain, number, size, proposer: proposerId, address } as const;
+  const invitation = invitationOf(m, m.state, proposer);
   // the sender may have named the address of another node: so no answer is larger than the hello
   if (m.options.challenge !== null && messageBytes(invitation) > messageBytes(message)) return;
   unicast({ id: nodeId(message.name, from.incarnation), address: message.address }, invitation, out);
+}
+
+function invitationOf(m: Membership, state: DomainState, { id, address }: NodeInfo): ControlMessageOf<'invitation'> {
+  return { kind: 'invitation', domain: state.id, number: state.number, size: strengthOf(m), proposer: id, address };
+}
+
+/** A founder invites all seekers of a throng. Otherwise each would say hello again, which all the others have to read. */
+export function inviteThrong(m: Membership, now: Millis, out: Outputs): void {
+  if (m.state !== null && isThronged(m)) multicast(m, invitationOf(m, m.state, believedProposer(m, m.state)), now, out);
 }
 
 /** A newer life claims a node's address, so the older life is most likely over. Tells the detector. */

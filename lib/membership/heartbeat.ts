@@ -11,6 +11,7 @@ import { must } from '../assert.js';
 import { lastResort, multicast, replyTo, unicast, wake } from './control.js';
 import type { Membership, Outputs, Sender } from './control.js';
 import { lagOf } from './detector.js';
+import { isExcused } from './excuses.js';
 import { isNeeded } from './holders.js';
 import { lagMax, nodesMax } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
@@ -46,7 +47,7 @@ export function beat(m: Membership, now: Millis, out: Outputs): void {
  * then wakes once for many heartbeats, which costs far less than waking for each.
  */
 export function beatAlong(m: Membership, now: Millis): void {
-  if (now - m.lastMulticast < m.options.heartbeat / 2 || now < relayedUntil(m, now)) return;
+  if (now - m.lastMulticast < m.options.heartbeat / 2 || isSilent(m, now)) return;
   m.news = true;
   wake(m, now);
 }
@@ -56,22 +57,22 @@ export function beatAlong(m: Membership, now: Millis): void {
  * packets of the others, and release 0.1.0 reads no polls.
  */
 export function beatBack(m: Membership, from: Sender, number: DecreeNumber, now: Millis, out: Outputs): void {
-  if (number <= (m.state?.number ?? 0) && now < relayedUntil(m, now))
-    unicast(replyTo(m, from), heartbeatOf(m, now), out);
+  if (number <= (m.state?.number ?? 0) && isSilent(m, now)) unicast(replyTo(m, from), heartbeatOf(m, now), out);
 }
 
-/** Until when polls say all that a heartbeat would. They name no suspects, and no delay that has changed. */
-function relayedUntil(m: Membership, now: Millis): Millis {
-  if (now >= m.relay.silentUntil || m.phase.kind !== 'member' || m.suspects.size > 0) return -Infinity;
+/** True if polls say all that a heartbeat would. They name no suspects, and no delay that has changed. */
+function isSilent(m: Membership, now: Millis): boolean {
+  if (m.suspects.size > 0 || !isExcused(m, now)) return false;
   const lag = Math.min(lagMax, lagOf(m.detector, now));
   // a process that was ever late repeats its delay now and then, as a heartbeat may be lost
   const isTold = m.detector.lag.millis === 0 || now < m.lastHeartbeat + lastResort(m);
-  return isTold && Math.abs(lag - m.toldLag) < m.options.heartbeat ? m.relay.silentUntil : -Infinity;
+  return isTold && Math.abs(lag - m.toldLag) < m.options.heartbeat;
 }
 
 function dueAt(m: Membership, now: Millis): Millis {
   if (m.news) return -Infinity;
+  if (isSilent(m, now)) return Infinity;
   const { heartbeat, timeout } = m.options;
   const repeat = m.lastHeartbeat + (m.suspects.size > 0 ? heartbeat : timeout / 2);
-  return Math.max(Math.min(m.lastMulticast + heartbeat, repeat), relayedUntil(m, now));
+  return Math.min(m.lastMulticast + heartbeat, repeat);
 }

@@ -48,7 +48,9 @@ export function join(m: Membership, phase: Joining, now: Millis, out: Outputs): 
     if (sighting.contact !== null) {
       // among many seekers an offer waits for its turn, and each one by every way would wake all of them
       const isAgain = phase.offers > datagramsInVain && phase.offers % crowding === 0;
-      unicast(sighting.contact, offerOf(m, phase, now), out, isAgain);
+      // and the proposer has to read them all
+      if (isAgain || crowding === 1 || phase.offers % 2 === 1)
+        unicast(sighting.contact, offerOf(m, phase, now), out, isAgain);
     }
     const pause = m.options.heartbeat / 2;
     phase.offerAt = now + jittered(m, pause);

@@ -19,6 +19,7 @@ import type { Membership, Outputs } from './control.js';
 import type { Peer } from './others.js';
 import { connectedBy, muteFrom, silentSince, suspectAt, unheardSince } from './detector.js';
 import { areDead, mournedFrom, noteDoubt } from './deaths.js';
+import { noteWanted, reviewExcuses } from './excuses.js';
 import { heartbeatsToComeRound } from '../limits.js';
 import { isHeavy, isQuorum, weightOf } from './quorum.js';
 import { ageRank, nodeByIncarnation } from './state.js';
@@ -43,6 +44,7 @@ export function isSuspected(m: Membership, id: NodeId): boolean {
 export function isQuorate(m: Membership): boolean {
   if (m.phase.kind !== 'member' || m.state === null || (!m.quorate && m.behindSince !== null)) return false;
   if (isDazed(m, m.state)) return false;
+  if (m.suspects.size === 0) return true;
   const unsuspected = m.state.nodes.filter(({ id }) => !m.suspects.has(id));
   if (isHeavy(m.state, m.state.nodes) && !isHeavy(m.state, unsuspected)) return false;
   return isQuorum(m.state.nodes, (id) => !m.suspects.has(id)) || areDead(m, m.state, m.suspects);
@@ -106,9 +108,11 @@ export function believedProposer(m: Membership, state: DomainState): NodeInfo {
 /** Suspects the nodes that have been silent for too long. */
 export function judge(m: Membership, now: Millis, out: Outputs): void {
   if (m.state === null || m.phase.kind !== 'member') return;
+  reviewExcuses(m, m.state, now);
   for (const node of m.state.nodes) {
     if (node.id === m.id || m.suspects.has(node.id)) continue;
     const peer = signalsOf(m, node);
+    if (peer.excusedUntil === Infinity && peer.goneAt === null) continue;
     const due = Math.max(suspectAt(m.detector, peer), mournedFrom(m, m.state, node, peer));
     if (due > now) wake(m, due);
     else suspect(m, node, reasonToSuspect(m, peer, now), out);
@@ -182,7 +186,10 @@ export function takeReport(m: Membership, reporter: NodeInfo, suspected: readonl
     m.reports.delete(reporter.id);
     return false;
   }
-  if (suspected.includes(m.options.incarnation)) noteDoubt(m, now);
+  if (suspected.includes(m.options.incarnation)) {
+    noteDoubt(m, now);
+    noteWanted(m, now);
+  }
   const report = new Map<NodeId, Millis>();
   const news: NodeInfo[] = [];
   for (const incarnation of suspected) {

@@ -12,7 +12,7 @@ import { applyDecree, groupsTouchedBy } from './decree.js';
 import { joinsCountedFor } from '../limits.js';
 import { heartbeatOf } from './heartbeat.js';
 import { noteExclusions } from './probation.js';
-import { welcomeToRelay } from './relaying.js';
+import { followInExcuses } from './excuses.js';
 import { reconsider } from './requesting.js';
 import { seasonedFrom } from './strength.js';
 import { nodeOf, isLarge } from './state.js';
@@ -90,7 +90,7 @@ function moveTo(m: Membership, state: DomainState, watched: readonly NodeInfo[],
   m.quietUntil = now;
   m.attempts = 0;
   m.behindSince = null;
-  welcomeToRelay(m, state, watched, now);
+  followInExcuses(m, state);
   // in a large domain only newcomers show a new state at once, and the others with their next heartbeat
   m.news ||= !isLarge(state) || watched.some(({ id }) => id === m.id);
   for (const node of watched) {

@@ -20,15 +20,16 @@ import { askForDeaths } from './deaths.js';
 import { departWhenKnown } from './departing.js';
 import { awake, hear, muteFrom, silentSince } from './detector.js';
 import { forgetSightings, onHello, onInvitation, sight, yieldToStronger } from './discovery.js';
+import { alarm, noteWanted } from './excuses.js';
 import { keepForcing, onForce } from './forcing.js';
 import { beat, beatAlong, beatBack } from './heartbeat.js';
 import { join, noteContact, onChallenge, onExpired, onRefusal, onWelcome } from './joining.js';
 import { doubtOneself, judge, takeReport, unsuspect } from './judging.js';
-import { addressBytesMax, nameBytesMax } from '../limits.js';
-import { isInward, isRestart } from './messages.js';
-import type { ControlMessage, ControlMessageOf, InwardMessage, OutwardMessage } from './messages.js';
+import { addressBytesMax, nameBytesMax, smallDomainMax } from '../limits.js';
+import { isInward, isRelayed, isRestart } from './messages.js';
+import type { ControlMessage, ControlMessageOf, InwardMessage, OutwardMessage, RelayedMessage } from './messages.js';
 import { onAccept, onAccepted, onPrepare, onPromise, onRejected, propose } from './proposing.js';
-import { onAnswer, onPoll, poll } from './relaying.js';
+import { answer, onAnswer, onPoll, poll } from './relaying.js';
 import { request, onGroupRefusal, takeRequest } from './requesting.js';
 import { seek } from './seeking.js';
 import { nodeByIncarnation, isLarge } from './state.js';
@@ -94,21 +95,16 @@ export function receive(m: Membership, from: Sender, message: ControlMessage, no
   if (m.phase.kind === 'over' || from.incarnation === m.options.incarnation) return;
   awaken(m, now, out);
   if (isRestart(message)) receiveRestart(m, from, message, now, out);
-  else if (message.kind === 'poll' || message.kind === 'answer') receiveRelayed(m, from, message, now, out);
+  else if (isRelayed(message)) receiveRelayed(m, from, message, now, out);
   else if (!isInward(message)) receiveOutward(m, from, message, now, out);
   else if (message.domain === m.state?.id) receiveInward(m, from, message, now, out);
 }
 
-function receiveRelayed(
-  m: Membership,
-  from: Sender,
-  message: ControlMessageOf<'poll' | 'answer'>,
-  now: Millis,
-  out: Outputs,
-): void {
+function receiveRelayed(m: Membership, from: Sender, message: RelayedMessage, now: Millis, out: Outputs): void {
   if (message.domain !== m.state?.id) return;
   if (message.kind === 'poll') onPoll(m, from, message, now, out);
-  else onAnswer(m, from, message, now);
+  else if (message.kind === 'answer') onAnswer(m, from, message, now);
+  else if (nodeByIncarnation(m.state, from.incarnation)) noteWanted(m, now);
   if (m.news) wake(m, now);
 }
 
@@ -137,8 +133,14 @@ function receiveOutward(m: Membership, from: Sender, message: OutwardMessage, no
 
 function receiveInward(m: Membership, from: Sender, message: InwardMessage, now: Millis, out: Outputs): void {
   stepInward(m, from, message, now, out);
+  // among many nodes, the next tick looks once at all that they want
+  if ((message.kind === 'offer' || message.kind === 'request') && isCrowd(m)) wake(m, now);
   // a vote may have decided, a request may be waiting
-  propose(m, now, out);
+  else propose(m, now, out);
+}
+
+function isCrowd({ state, offers }: Membership): boolean {
+  return (state?.nodes.length ?? 0) + offers.size > smallDomainMax;
 }
 
 function stepInward(m: Membership, from: Sender, message: InwardMessage, now: Millis, out: Outputs): void {
@@ -221,7 +223,9 @@ export function tick(m: Membership, now: Millis, out: Outputs, behind = false): 
   catchUp(m, now, out);
   departWhenKnown(m, now, out);
   poll(m, now, out);
+  alarm(m, now, out);
   beat(m, now, out);
+  answer(m, now, out);
   prune(m, now);
 }
 
@@ -243,6 +247,7 @@ export function multicastSent(m: Membership, now: Millis): void {
 
 function awaken(m: Membership, now: Millis, out: Outputs): void {
   if (!awake(m.detector, now)) return;
+  if (m.detector.resumedAt === now) noteWanted(m, now);
   doubtOneself(m, now, out);
   // this node tells the others at once how late it runs
   m.news = true;

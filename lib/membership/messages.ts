@@ -313,19 +313,16 @@ const restart = {
 
 /** Signs of life that the oldest node relays: see `relaying.ts`. Nobody sends them beside a node of release 0.1.0. */
 const relayed = {
-  /**
-   * To all: who is there? These nodes have answered these polls, in these states. All nodes of the state `number` excuse
-   * silence from the poll `excused` on.
-   */
+  /** To all: who is there? These nodes have answered these polls, in these states. */
   poll: struct({
     domain,
-    number,
     round: uint(),
-    excused: uint(),
     answers: list(struct({ round: uint(), number, nodes: list(incarnation, nodesMax) }), nodesMax),
   }),
-  /** To the node that polls: I run, suspect nobody, and excuse the silence of all from the poll `excusing` on. */
-  answer: struct({ domain, round: uint(), excusing: uint() }),
+  /** To the oldest node: I run and suspect nobody. This is its last poll that I have read, or 0. */
+  answer: struct({ domain, round: uint() }),
+  /** To all: send heartbeats. */
+  alarm: struct({ domain }),
 } as const;
 
 type Spoken<T extends Readonly<Record<string, Codec<unknown>>>> = {
@@ -338,10 +335,12 @@ export type OutwardMessage = Exclude<Spoken<typeof lasting> | Spoken<typeof entr
 export type InwardMessage = Spoken<typeof inward> | ControlMessageOf<'offer'>;
 /** A message from one control plane to another, or to all. */
 export type ControlMessage =
-  Spoken<typeof lasting> | Spoken<typeof entry> | Spoken<typeof inward> | RestartMessage | Spoken<typeof relayed>;
+  Spoken<typeof lasting> | Spoken<typeof entry> | Spoken<typeof inward> | RestartMessage | RelayedMessage;
 
 /** A message of a roll call. */
 export type RestartMessage = Spoken<typeof restart>;
+/** A message about signs of life among many nodes. */
+export type RelayedMessage = Spoken<typeof relayed>;
 /** The variant of this kind. */
 export type ControlMessageOf<K extends ControlMessage['kind']> = Extract<ControlMessage, { kind: K }>;
 
@@ -353,6 +352,11 @@ export function isInward(message: ControlMessage): message is InwardMessage {
 /** True if a message belongs to a roll call. */
 export function isRestart(message: ControlMessage): message is RestartMessage {
   return message.kind in restart;
+}
+
+/** True if a message is about signs of life among many nodes. */
+export function isRelayed(message: ControlMessage): message is RelayedMessage {
+  return message.kind in relayed;
 }
 
 /** How a control message is written, read and bounded. */

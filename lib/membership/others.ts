@@ -41,26 +41,49 @@ export interface Peer extends Signals {
   reachAt: Millis;
   /** The last polls of the node, oldest first; undefined if it has sent none. See `relaying.ts`. */
   polls: Poll[] | undefined;
-  /** The last poll of this node from which the other one excuses the silence of all; 0 if there is none. */
-  excusing: number;
 }
 
 /** A poll that this node has received or sent. */
 export interface Poll {
   readonly round: number;
   readonly at: Millis;
-  /** The poll was sent after this time; -Infinity if nothing shows when. */
-  readonly sentAfter: Millis;
 }
 
 /** This node's part in relaying signs of life. */
 export interface Relay {
-  /** All other nodes excuse this one from heartbeats until this time. */
-  silentUntil: Millis;
+  /** The first of the relayed states that this node has been in since it was in another; null in another. */
+  since: DecreeNumber | null;
+  /** True once no node that watches this one can be in a state before `since`. */
+  isKnown: boolean;
+  /** Another node may expect heartbeats until this time. */
+  wantedUntil: Millis;
+  /** When this node's next alarm is due; Infinity while it needs no heartbeats. */
+  alarmAt: Millis;
+  /** When this node's next answer is due. */
+  answerAt: Millis;
+  /** The polls in a row that should have named this node, and the latest round whose answers the last poll named. */
+  unnamed: number;
+  latestNamed: number;
   /** At the oldest node: its last polls, when the next is due, and the last poll that each node has answered since. */
   readonly polls: Poll[];
   pollAt: Millis;
   readonly answers: Map<Incarnation, number>;
+}
+
+/** A node that has taken no part in relaying yet. */
+export function createRelay(now: Millis): Relay {
+  return {
+    since: null,
+    isKnown: false,
+    wantedUntil: -Infinity,
+    alarmAt: Infinity,
+    answerAt: now,
+    unnamed: 0,
+    latestNamed: -1,
+    polls: [],
+    pollAt: now,
+    answers: new Map(),
+  };
 }
 
 /** A node that wants to join. */

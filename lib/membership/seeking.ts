@@ -5,7 +5,7 @@
 import type { Millis } from '../ids.js';
 import { jittered, wake } from './control.js';
 import type { Membership, Outputs, Phase } from './control.js';
-import { bestSighting, sayHello, isThronged } from './discovery.js';
+import { bestSighting, inviteThrong, sayHello, isThronged } from './discovery.js';
 import { discoveryOf, foundDomain, isSomebodyThere } from './founding.js';
 import { join } from './joining.js';
 
@@ -38,6 +38,7 @@ export function seek(m: Membership, phase: Phase & { kind: 'seeking' }, now: Mil
   const isBound = m.estate !== null && (m.estate.state !== null || m.estate.heldElsewhereSince !== null);
   if (!isBound && now >= foundAt && now >= elderUntil && !isSomebodyThere(m, phase, now)) {
     foundDomain(m, now, out);
+    inviteThrong(m, now, out);
     return;
   }
   if (now >= phase.helloAt) {

@@ -31,7 +31,7 @@ test('of twenty nodes on one machine, one goes on alone when all others die at o
   for (const { actors } of domain.nodes) dispatch(actors, 1);
   await domain.advance(2000);
   const [survivor] = domain.nodes.slice(10);
-  t.true(hostOf(survivor!.system).life.core!.membership.relay.silentUntil > 0, 'the oldest relays');
+  t.true(hostOf(survivor!.system).life.core!.membership.relay.isKnown, 'the oldest relays');
   for (const node of domain.nodes) if (node !== survivor) domain.crash(node.name);
   await domain.advance(1000);
   t.is(await domain.until(read(survivor!.actors, (sum) => sum)), 20);

@@ -32,12 +32,19 @@ function suspicions(w: World): number {
   return [...w.processes.values()].flatMap(({ outputs }) => outputs.filter(({ kind }) => kind === 'suspect')).length;
 }
 
+/** Gives a node the heartbeat of another, which suspects a third. */
+function report(w: World, from: string, to: string, suspect: string): void {
+  const { state, options } = w.get(suspect).membership;
+  const heartbeat = { domain: state!.id, number: state!.number, size: 20, lag: 0, strangers: [] };
+  w.inject(from, to, { kind: 'heartbeat', ...heartbeat, suspected: [options.incarnation] });
+}
+
 const lose = (isLost: (packet: Packet, to: string) => boolean) => (packet: Packet, to: { name: string }) =>
   isLost(packet, to.name) ? 'drop' : 'pass';
 
 test('twenty nodes at rest read a few messages each in a heartbeat, and suspect nobody', (t) => {
   const w = twenty();
-  t.is(readInHeartbeat(w), 5);
+  t.is(readInHeartbeat(w), 3);
   w.run(10_000);
   t.is(suspicions(w), 0);
 });
@@ -78,17 +85,21 @@ for (const victim of ['a', 'k']) {
     const w = twenty();
     const { id } = w.get(victim).membership;
     w.crash(victim);
-    t.true(w.until('nineteen', () => w.settled(), 3000) < 1600);
+    t.true(w.until('nineteen', () => w.settled(), 3000) < 1300);
     const outputs = [...w.processes.values()].flatMap((process) => process.outputs);
     t.true(outputs.every((output) => output.kind !== 'suspect' || output.who === id));
     w.run(1000);
-    t.is(readInHeartbeat(w), 5);
+    t.is(readInHeartbeat(w), 3);
   });
 }
 
 test('an answer that the oldest node has kept for long is no new sign of life', (t) => {
   const w = twenty();
-  w.until('an answer of k', () => w.get('a').membership.relay.answers.size === 19, 100);
+  w.until(
+    'an answer of k',
+    () => w.get('a').membership.relay.answers.has(w.get('k').membership.options.incarnation),
+    200,
+  );
   w.stall('a', 300);
   w.stall('k', 600);
   const stoppedAt = w.now;
@@ -104,32 +115,114 @@ test('a node that hears the oldest no more suspects nobody else', (t) => {
   t.deepEqual([...w.get('k').membership.suspects], [id]);
 });
 
-test('the timeout of a node begins only when it has to send heartbeats again', (t) => {
+test('nodes stay silent while the oldest reads and polls late', (t) => {
   const w = twenty();
-  const { silentUntil } = w.get('k').membership.relay;
-  w.rule = lose(({ from, message }) => message.kind === 'poll' || (from.name === 'k' && w.now < silentUntil + 750));
-  w.run(3000);
-  t.is(suspicions(w), 0);
+  let heartbeats = 0;
+  w.watch = ({ name }, output) => {
+    if (name !== 'a' && output.kind === 'send' && output.message.kind === 'heartbeat') heartbeats += 1;
+  };
+  for (let i = 0; i < 10; i++) {
+    w.stall('a', 700);
+    w.run(710);
+  }
+  t.deepEqual([heartbeats, suspicions(w)], [0, 0]);
 });
 
-test('no node omits heartbeats for longer than another excuses it, whatever is lost or late', (t) => {
-  const w = new World(2, { ...oneMachine, relayAbove: 1 });
-  w.weather = { loss: 0.1, duplication: 0.1, delayMin: 0.1, delayMax: 20 };
-  const members = () => [...w.processes.values()].map(({ membership }) => membership).filter(({ state }) => state);
-  let silences = 0;
-  for (let step = 0; step < 6000; step++) {
-    if (step % 1000 === 0) w.start(names[step / 1000]!);
-    const paused = [...w.processes.values()][w.below(w.processes.size)]!;
-    if (w.random() < 0.02 && !paused.stalled) w.stall(paused.key, w.below(300));
-    w.run(10);
-    for (const { id, relay } of members().filter(({ relay }) => relay.silentUntil > w.now)) {
-      silences += 1;
-      const impatient = members().find((other) => other.id !== id && other.detector.excusedUntil < relay.silentUntil);
-      if (impatient) t.fail(`at ${w.now} ms ${impatient.id} does not excuse ${id}`);
-    }
-  }
-  t.true(silences > 1000, `${silences}`);
+test('a node that hangs together with the oldest is excluded too', (t) => {
+  const w = twenty();
+  for (const name of ['a', 'k']) w.crash(name);
+  t.true(w.until('eighteen', () => w.settled(), 5000) < 3500);
 });
+
+test('an alarm may take a timeout to arrive, and a heartbeat another', (t) => {
+  const w = twenty();
+  w.rule = lose(({ from }, to) => from.name === 'a' && to === 'k');
+  w.until('a suspicion', () => suspicions(w) > 0, 2000);
+  const from = w.now;
+  w.rule = lose((packet, to) => {
+    if (packet.from.name === 'k') return packet.message.kind === 'alarm' && w.now < from + 1000;
+    return to === 'k' && (packet.from.name === 'a' || w.now < from + 1900);
+  });
+  w.run(2500);
+  t.is(w.get('k').outputs.filter(({ kind }) => kind === 'suspect').length, 1);
+});
+
+test('the others suspect a node that the oldest reports and cannot exclude', (t) => {
+  const w = twenty();
+  const { id } = w.get('k').membership;
+  w.rule = lose(({ message }) => message.kind === 'accept' || message.kind === 'prepare');
+  w.crash('k');
+  w.run(1400);
+  t.deepEqual([...w.get('m').membership.suspects], [id]);
+});
+
+for (const [what, happen] of [
+  ['reads a report of itself', (w: World) => report(w, 'm', 'k', 'k')],
+  ['has stood still for a timeout', (w: World) => w.stall('k', 1000)],
+] as const) {
+  test(`a node that ${what} sends heartbeats for a while`, (t) => {
+    const w = twenty();
+    w.rule = lose(({ message }, to) => message.kind === 'accept' || (to === 'k' && w.get('k').stalled));
+    happen(w);
+    w.until('its next step', () => !w.get('k').stalled, 2000);
+    w.rule = lose(({ message }, to) => message.kind === 'accept' || (to === 'k' && message.kind === 'heartbeat'));
+    w.run(600);
+    t.true(w.now - w.get('k').membership.lastMulticast <= 100);
+  });
+}
+
+for (const [what, settings, happen] of [
+  ['lets in a node of release 0.1.0', {}, (w: World) => (Object.assign(w.settings, { metadata: '' }), w.start('old'))],
+  ['makes the domain small', { relayAbove: 19 }, (w: World) => w.leave('t')],
+  ['takes the oldest away', {}, (w: World) => w.leave('a')],
+] as const) {
+  test(`a node that votes for a decree which ${what}, and does not learn it, is not suspected`, (t) => {
+    const w = twenty({ ...oneMachine, ...settings });
+    const { number } = w.get('k').membership.state!;
+    w.rule = lose((packet, to) => to === 'k' && (packet.number > number || packet.message.kind === 'decided'));
+    happen(w);
+    w.until('the decree', () => w.get('b').membership.state!.number > number, 3000);
+    // from then on k would miss the oldest, and send heartbeats for that reason
+    w.run(500);
+    t.is(w.get('k').membership.state?.number, number);
+    t.true(w.now - w.get('k').membership.lastMulticast <= 100);
+  });
+}
+
+test('nodes send heartbeats until all know that the domain has become large', (t) => {
+  const w = twenty({ ...oneMachine, relayAbove: 20 });
+  const { number } = w.get('k').membership.state!;
+  w.rule = lose(({ message }, to) => to === 'k' && ['decided', 'decrees', 'poll'].includes(message.kind));
+  w.start('z');
+  w.run(4000);
+  t.deepEqual([w.get('k').membership.state?.number, suspicions(w)], [number, 0]);
+});
+
+for (const seed of [1, 2, 3]) {
+  test(`only a node that has hung is suspected, whoever comes and goes, and whatever is lost or late (${seed})`, (t) => {
+    const w = new World(seed, { ...oneMachine, relayAbove: 3 });
+    w.weather = { loss: 0.1, duplication: 0.1, delayMin: 0.1, delayMax: 20 };
+    const hung = new Set<string>();
+    w.watch = ({ name }, output) => {
+      if (output.kind === 'suspect' && !hung.has(output.who)) t.fail(`at ${w.now} ms ${name} suspects ${output.who}`);
+    };
+    let relayed = 0;
+    for (let step = 0; step < 60; step++) {
+      const running = [...w.processes.values()].filter(({ alive }) => alive);
+      const one = running[w.random() < 0.5 ? 0 : w.below(running.length)];
+      if (!one || running.length < 3 + w.below(5)) w.start(`n${step}`);
+      else if (w.random() < 0.5) w.stall(one.key, w.below(300));
+      else {
+        hung.add(one.membership.id);
+        if (w.random() < 0.5) w.leave(one.key);
+        else w.crash(one.key);
+      }
+      w.run(4000);
+      relayed += running.filter(({ alive, membership }) => alive && w.now - membership.lastMulticast > 1000).length;
+    }
+    t.true(relayed > 50, `${relayed}`);
+  });
+}
 
 test('a node that departs and reads no polls still sees that the others know it', (t) => {
   const w = twenty();
@@ -138,23 +231,6 @@ test('a node that departs and reads no polls still sees that the others know it'
   w.rule = lose(({ message }, to) => to === 'k' && (old.stalled || message.kind === 'poll'));
   w.run(3000);
   t.true(w.until('the end of its life', () => !old.alive, 15_000) < 1000);
-});
-
-test('nodes send heartbeats at once when one joins that knows no polls', (t) => {
-  const w = twenty();
-  Object.assign(w.settings, { metadata: '' });
-  w.start('old');
-  w.until('twenty-one', () => w.settled(), 3000);
-  t.true(w.get('k').membership.relay.silentUntil < w.now);
-});
-
-test('nodes send heartbeats at once when one joins just after the domain has become small', (t) => {
-  const w = twenty({ ...oneMachine, relayAbove: 19 });
-  for (const name of ['s', 't']) w.leave(name);
-  w.run(40);
-  w.start('z');
-  w.until('nineteen', () => w.settled(), 3000);
-  t.true(w.get('k').membership.relay.silentUntil < w.now);
 });
 
 test('the delay of a node fades at the others too, even if heartbeats are lost', (t) => {
@@ -173,12 +249,10 @@ test('the delay of a node fades at the others too, even if heartbeats are lost',
 
 test('a report is forgotten even if the heartbeat that took it back is lost', (t) => {
   const w = twenty();
-  const { state, options } = w.get('m').membership;
-  const report = { domain: state!.id, number: state!.number, size: 20, lag: 0, strangers: [] };
-  for (const to of ['a', 'b']) w.inject('k', to, { kind: 'heartbeat', ...report, suspected: [options.incarnation] });
+  for (const to of ['a', 'b']) report(w, 'k', to, 'm');
   const reports = () => ['a', 'b'].map((name) => w.get(name).membership.reports.size);
   t.deepEqual(reports(), [1, 1]);
-  w.run(300);
+  w.run(400);
   t.deepEqual(reports(), [0, 0]);
 });
 

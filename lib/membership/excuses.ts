@@ -1,0 +1,104 @@
+/**
+ * Excuses (E13): which nodes of a relayed state need each other's heartbeats.
+ *
+ * The oldest node and each other one always watch each other. Any other two *excuse* each other's silence for as long as
+ * they hear the oldest. An excuse does not run out: heartbeats would make a busy machine busier, until nothing could
+ * renew it. It ends for one of three reasons:
+ *
+ * - A report names the excused node. That node has stood still then, and sends heartbeats when it goes on.
+ * - This node suspects the oldest. It sends *alarms*, to which all respond with heartbeats. Their silence counts only
+ *   after a timeout, within which they have heard an alarm.
+ * - A decree ends relaying, or takes the oldest away. All send heartbeats from their vote on, which the decree needs (D14).
+ *
+ * Invariant: a running node that another one watches sends it a packet each heartbeat. Confirmed deaths rest on that
+ * (`deaths.ts`).
+ */
+import type { Millis, NodeId } from '../ids.js';
+import { pollsUnnamedMax } from '../limits.js';
+import { type Membership, type Outputs, multicast, wake } from './control.js';
+import { keepsLedger } from './restart/marks.js';
+import { type DomainState, nodeOf } from './state.js';
+
+/** Follows a new state. It is *relayed* if it has many nodes, all of one machine, and none of release 0.1.0. */
+export function followInExcuses({ id, options, relay }: Membership, state: DomainState): void {
+  const { nodes, rules, number } = state;
+  if (nodes.length <= options.relayAbove || rules.quorum !== 'verified-deaths' || !nodes.every(keepsLedger)) {
+    relay.since = null;
+  } else if (relay.since === null) {
+    relay.since = number;
+    // nodes in earlier states do not watch a newcomer
+    relay.isKnown = nodeOf(state, id)?.joined === number;
+  }
+}
+
+/** True if no node expects heartbeats of this one, as long as the oldest gets its answers. */
+export function isExcused(m: Membership, now: Millis): boolean {
+  const { relay, state } = m;
+  if (relay.since === null || state === null || m.phase.kind !== 'member' || state.nodes[0]?.id === m.id) return false;
+  if (now < relay.wantedUntil || relay.unnamed >= pollsUnnamedMax || mayEndExcuses(m, state)) return false;
+  const { since } = relay;
+  relay.isKnown ||= state.nodes.every(
+    ({ id, incarnation, joined }) => id === m.id || Math.max(joined, m.peers.get(incarnation)?.number ?? 0) >= since,
+  );
+  return relay.isKnown;
+}
+
+/** True if this node has voted for a decree after which others may watch it. They may know that decree long before. */
+function mayEndExcuses({ instance, options }: Membership, { nodes }: DomainState): boolean {
+  const changes = instance.acceptor.accepted?.decree.changes;
+  if (changes === undefined) return false;
+  const gone = changes.flatMap((change) => (change.kind === 'leave' || change.kind === 'exclude' ? [change.node] : []));
+  if (nodes.length - gone.length <= options.relayAbove || gone.some((id) => id === nodes[0]?.id)) return true;
+  return changes.some((change) => change.kind === 'join' && !keepsLedger(change));
+}
+
+/** Another node may be watching this one, which sends heartbeats for a timeout. */
+export function noteWanted(m: Membership, now: Millis): void {
+  m.relay.wantedUntil = now + m.options.timeout;
+  if (m.relay.since !== null) wake(m, now);
+}
+
+/** Says for each node whether its silence counts, and from when on. */
+export function reviewExcuses(m: Membership, { nodes }: DomainState, now: Millis): void {
+  const { heartbeat, timeout } = m.options;
+  const [oldest] = nodes;
+  const isRelayed = m.relay.since !== null && oldest?.id !== m.id;
+  const isAlarmed = isRelayed && missesOldest(m);
+  for (const node of nodes) {
+    const peer = node.id === m.id ? undefined : m.peers.get(node.incarnation);
+    if (peer === undefined) continue;
+    if (isRelayed && !isAlarmed && node !== oldest && !isAccused(m, node.id)) peer.excusedUntil = Infinity;
+    else if (peer.excusedUntil < Infinity) continue;
+    else if (isAccused(m, node.id)) peer.excusedUntil = -Infinity;
+    else peer.excusedUntil = now + heartbeat + (isAlarmed ? timeout : 0);
+  }
+}
+
+function isAccused({ suspects, reports }: Membership, id: NodeId): boolean {
+  if (reports.size > 0) for (const report of reports.values()) if (report.has(id)) return true;
+  return suspects.has(id);
+}
+
+function missesOldest({ state, suspects }: Membership): boolean {
+  const oldest = state?.nodes[0];
+  return oldest !== undefined && suspects.has(oldest.id);
+}
+
+/**
+ * Asks all for heartbeats, if this node misses the oldest or a node on probation has to hear them (E8). The first alarm
+ * waits a heartbeat: after a crash, a decree has mostly come by then.
+ */
+export function alarm(m: Membership, now: Millis, out: Outputs): void {
+  const { relay, state } = m;
+  if (relay.since === null || state === null || m.phase.kind !== 'member' || !(missesOldest(m) || hasProbationer(m))) {
+    relay.alarmAt = Infinity;
+    return;
+  }
+  if (now >= relay.alarmAt) multicast(m, { kind: 'alarm', domain: state.id }, now, out);
+  if (now >= relay.alarmAt || relay.alarmAt === Infinity) relay.alarmAt = now + m.options.heartbeat;
+  wake(m, relay.alarmAt);
+}
+
+function hasProbationer({ id, state, offers, excludedFrom }: Membership): boolean {
+  return state?.nodes[0]?.id === id && [...offers.values()].some(({ address }) => excludedFrom.has(address));
+}
