@@ -215,6 +215,8 @@ export const smallDomainMax = 16;
 export const pollsKept = 16;
 /** A node whose answer so many polls in a row have not named sends heartbeats again. */
 export const pollsUnnamedMax = 4;
+/** Within so many heartbeats, all nodes that excuse a dead one have had its death confirmed. */
+export const heartbeatsToConfirm = 3;
 /** Groups of a domain. */
 export const groupsMax = 65_536;
 /** Bytes of a state that a joiner can get: one message of a stream, less room for the decrees that come with it. */

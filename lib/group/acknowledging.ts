@@ -13,7 +13,7 @@ import { addBesides, addSection, toNode } from '../links/outbox.js';
 import { incarnationOf } from '../ids.js';
 import type { Node } from '../state/node.js';
 import { Section } from '../wire/packet.js';
-import { countRow, gatheringOf, noteReminder } from './gathering.js';
+import { countRow, gatheringOf, isForSequencer, noteReminder } from './gathering.js';
 import { gatheredFlag, inVainFlag, isPaused, noteRowSent, urgentFlag, writeFlags } from './rows.js';
 import type { Group, ViewState } from '../state/group.js';
 import { acknowledgeWithData } from './transmit.js';
@@ -39,7 +39,7 @@ function sendRow(node: Node, group: Group, state: ViewState, lagging: readonly R
 /** Sends this member's whole row to those who need it. All need it if one has asked, or if this member's actor is behind. */
 function sendAcknowledgement(node: Node, group: Group, state: ViewState, isUrgent: boolean): void {
   const gathering = gatheringOf(node, group, state);
-  if (!gathering || countRow(gathering) || state.rowAsked || state.pausedSent || isPaused(node, group))
+  if (!gathering || countRow(node, gathering) || state.rowAsked || state.pausedSent || isPaused(node, group))
     sendRow(node, group, state, []);
   else sendToSequencer(node, group, state, [], isUrgent ? urgentFlag : 0);
 }
@@ -182,9 +182,8 @@ export function remind(node: Node, group: Group, state: ViewState): void {
     state.repeatAt =
       node.now + state.repeatDelay + reminderDelay(node, state) + (isSender ? 0 : node.distances.longest);
   } else if (node.now >= state.repeatAt) {
-    const isEarly = state.repeatDelay < repeatEveryWay && !state.paused.includes(1);
-    const gathering = isEarly && gatheringOf(node, group, state);
-    if (gathering) {
+    const gathering = gatheringOf(node, group, state);
+    if (gathering && isForSequencer(node, gathering, state)) {
       noteReminder(gathering, state);
       sendToSequencer(node, group, state, [state.sequencer], 0);
     } else remindAll(node, group, state, behind);

@@ -10,11 +10,22 @@
  * Invariant: a floor names only what every member has acknowledged in this view. Progress does not rest on gathering.
  * A member whose rows seem not to reach the sequencer sends them to all. A member for which nothing becomes stable
  * reminds the sequencer first, and then all others, which answer to all.
+ *
+ * Where nodes relay (E13), their answers show that unicasts arrive. The sequencer is then only slow, and rows to all would
+ * make it slower. So a member reminds the others only after a timeout.
  */
 import type { Rank, Seqno } from '../ids.js';
-import { ackDelay, answersInVainMax, floorsPerRowPause, rowsToAllFactor } from '../limits.js';
+import {
+  ackDelay,
+  answersInVainMax,
+  floorsPerRowPause,
+  repeatDelay,
+  repeatEveryWay,
+  rowsToAllFactor,
+} from '../limits.js';
 import { addSection } from '../links/outbox.js';
 import { zeros } from '../lists.js';
+import { isRelaying } from '../membership/excuses.js';
 import { keepsLedger } from '../membership/restart/marks.js';
 import type { Gathering, Group, ViewState } from '../state/group.js';
 import type { Node } from '../state/node.js';
@@ -36,6 +47,7 @@ export function gatheringOf(node: Node, group: Group, state: ViewState): Gatheri
     isAsked: false,
     answers: 0,
     hasReminded: false,
+    remindedFrom: 0,
     rowsToAll: 0,
     nextRowsToAll: rowsToAllFactor,
     slowest: [],
@@ -49,7 +61,8 @@ function knowFloors({ domain }: Node, { view }: ViewState): boolean {
 }
 
 /** Counts a row that this member is about to send. True if it has to go to all, since the sequencer seems not to get any. */
-export function countRow(gathering: Gathering): boolean {
+export function countRow({ membership }: Node, gathering: Gathering): boolean {
+  if (isRelaying(membership)) return false;
   if (gathering.isAsked && gathering.rowsToAll === 0 && ++gathering.answers > answersInVainMax) {
     gathering.rowsToAll = gathering.nextRowsToAll;
     gathering.nextRowsToAll = Math.min(gathering.nextRowsToAll * rowsToAllFactor, Number.MAX_SAFE_INTEGER);
@@ -57,6 +70,13 @@ export function countRow(gathering: Gathering): boolean {
   if (gathering.rowsToAll === 0) return false;
   gathering.rowsToAll -= 1;
   return true;
+}
+
+/** True if a reminder goes to the sequencer alone. */
+export function isForSequencer(node: Node, gathering: Gathering, state: ViewState): boolean {
+  if (state.repeatDelay === repeatDelay) gathering.remindedFrom = node.now;
+  const isPatient = isRelaying(node.membership) && node.now < gathering.remindedFrom + node.options.timeout;
+  return (state.repeatDelay < repeatEveryWay || isPatient) && !state.paused.includes(1);
 }
 
 /** Notes a reminder to the sequencer. If it has not answered the last one, it is the member that holds all up. */

@@ -436,6 +436,7 @@ export function peerOf(m: Membership, from: Sender, now: Millis): Peer {
       reachAt: -Infinity,
       polls: undefined,
       excusedUntil: -Infinity,
+      accusedUntil: -Infinity,
     };
     m.peers.set(from.incarnation, peer);
   }

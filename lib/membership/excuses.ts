@@ -5,7 +5,7 @@
  * they hear the oldest. An excuse does not run out: heartbeats would make a busy machine busier, until nothing could
  * renew it. It ends for one of three reasons:
  *
- * - A report names the excused node. That node has stood still then, and sends heartbeats when it goes on.
+ * - A report or an alarm names the excused node. That node has stood still then, and sends heartbeats when it goes on.
  * - This node suspects the oldest. It sends *alarms*, to which all respond with heartbeats. Their silence counts only
  *   after a timeout, within which they have heard an alarm.
  * - A decree ends relaying, or takes the oldest away. All send heartbeats from their vote on, which the decree needs (D14).
@@ -15,7 +15,7 @@
  */
 import type { Millis, NodeId } from '../ids.js';
 import { pollsUnnamedMax } from '../limits.js';
-import { type Membership, type Outputs, multicast, wake } from './control.js';
+import { type Membership, wake } from './control.js';
 import { keepsLedger } from './restart/marks.js';
 import { type DomainState, nodeOf } from './state.js';
 
@@ -31,11 +31,16 @@ export function followInExcuses({ id, options, relay }: Membership, state: Domai
   }
 }
 
+/** True if nodes relay, and the answers of this one arrive. So datagrams to one node are not lost as a rule. */
+export function isRelaying({ relay }: Membership): boolean {
+  return relay.since !== null && relay.unnamed < pollsUnnamedMax;
+}
+
 /** True if no node expects heartbeats of this one, as long as the oldest gets its answers. */
 export function isExcused(m: Membership, now: Millis): boolean {
   const { relay, state } = m;
   if (relay.since === null || state === null || m.phase.kind !== 'member' || state.nodes[0]?.id === m.id) return false;
-  if (now < relay.wantedUntil || relay.unnamed >= pollsUnnamedMax || mayEndExcuses(m, state)) return false;
+  if (now < relay.wantedUntil || !isRelaying(m) || mayEndExcuses(m, state)) return false;
   const { since } = relay;
   relay.isKnown ||= state.nodes.every(
     ({ id, incarnation, joined }) => id === m.id || Math.max(joined, m.peers.get(incarnation)?.number ?? 0) >= since,
@@ -67,38 +72,21 @@ export function reviewExcuses(m: Membership, { nodes }: DomainState, now: Millis
   for (const node of nodes) {
     const peer = node.id === m.id ? undefined : m.peers.get(node.incarnation);
     if (peer === undefined) continue;
-    if (isRelayed && !isAlarmed && node !== oldest && !isAccused(m, node.id)) peer.excusedUntil = Infinity;
+    const isAccused = now < peer.accusedUntil || isReported(m, node.id);
+    if (isRelayed && !isAlarmed && node !== oldest && !isAccused) peer.excusedUntil = Infinity;
     else if (peer.excusedUntil < Infinity) continue;
-    else if (isAccused(m, node.id)) peer.excusedUntil = -Infinity;
+    else if (isAccused) peer.excusedUntil = -Infinity;
     else peer.excusedUntil = now + heartbeat + (isAlarmed ? timeout : 0);
   }
 }
 
-function isAccused({ suspects, reports }: Membership, id: NodeId): boolean {
+function isReported({ suspects, reports }: Membership, id: NodeId): boolean {
   if (reports.size > 0) for (const report of reports.values()) if (report.has(id)) return true;
   return suspects.has(id);
 }
 
-function missesOldest({ state, suspects }: Membership): boolean {
+/** True if this node suspects the oldest. */
+export function missesOldest({ state, suspects }: Membership): boolean {
   const oldest = state?.nodes[0];
   return oldest !== undefined && suspects.has(oldest.id);
-}
-
-/**
- * Asks all for heartbeats, if this node misses the oldest or a node on probation has to hear them (E8). The first alarm
- * waits a heartbeat: after a crash, a decree has mostly come by then.
- */
-export function alarm(m: Membership, now: Millis, out: Outputs): void {
-  const { relay, state } = m;
-  if (relay.since === null || state === null || m.phase.kind !== 'member' || !(missesOldest(m) || hasProbationer(m))) {
-    relay.alarmAt = Infinity;
-    return;
-  }
-  if (now >= relay.alarmAt) multicast(m, { kind: 'alarm', domain: state.id }, now, out);
-  if (now >= relay.alarmAt || relay.alarmAt === Infinity) relay.alarmAt = now + m.options.heartbeat;
-  wake(m, relay.alarmAt);
-}
-
-function hasProbationer({ id, state, offers, excludedFrom }: Membership): boolean {
-  return state?.nodes[0]?.id === id && [...offers.values()].some(({ address }) => excludedFrom.has(address));
 }

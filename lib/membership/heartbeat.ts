@@ -13,7 +13,7 @@ import type { Membership, Outputs, Sender } from './control.js';
 import { lagOf } from './detector.js';
 import { isExcused } from './excuses.js';
 import { isNeeded } from './holders.js';
-import { lagMax, nodesMax } from '../limits.js';
+import { heartbeatsToConfirm, lagMax, nodesMax } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
 import { strangersHeard } from './probation.js';
 import { seasoningOf, strengthOf } from './strength.js';
@@ -71,8 +71,9 @@ function isSilent(m: Membership, now: Millis): boolean {
 
 function dueAt(m: Membership, now: Millis): Millis {
   if (m.news) return -Infinity;
-  if (isSilent(m, now)) return Infinity;
   const { heartbeat, timeout } = m.options;
+  // if polls are late, the others must still have heard this node lately enough for its death to count (D15)
+  if (isSilent(m, now)) return Math.max(m.relay.namedAt, m.lastMulticast) + timeout - heartbeatsToConfirm * heartbeat;
   const repeat = m.lastHeartbeat + (m.suspects.size > 0 ? heartbeat : timeout / 2);
   return Math.min(m.lastMulticast + heartbeat, repeat);
 }

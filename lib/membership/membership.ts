@@ -13,6 +13,7 @@ import type { DecreeNumber, Millis } from '../ids.js';
 import { assert, assertNever } from '../assert.js';
 import { encodeUtf8 } from '../wire/utf8.js';
 import { onOffer } from './admitting.js';
+import { alarm, onAlarm } from './alarms.js';
 import { catchUp, noteNumber, onAsk, onDecrees, onForgotten } from './catching-up.js';
 import { createControl, lastResort, peerOf, wake } from './control.js';
 import type { Membership, Outputs, Sender } from './control.js';
@@ -20,7 +21,7 @@ import { askForDeaths } from './deaths.js';
 import { departWhenKnown } from './departing.js';
 import { awake, hear, muteFrom, silentSince } from './detector.js';
 import { forgetSightings, onHello, onInvitation, sight, yieldToStronger } from './discovery.js';
-import { alarm, noteWanted } from './excuses.js';
+import { noteWanted } from './excuses.js';
 import { keepForcing, onForce } from './forcing.js';
 import { beat, beatAlong, beatBack } from './heartbeat.js';
 import { join, noteContact, onChallenge, onExpired, onRefusal, onWelcome } from './joining.js';
@@ -101,10 +102,10 @@ export function receive(m: Membership, from: Sender, message: ControlMessage, no
 }
 
 function receiveRelayed(m: Membership, from: Sender, message: RelayedMessage, now: Millis, out: Outputs): void {
-  if (message.domain !== m.state?.id) return;
+  if (message.domain !== (m.phase.kind === 'joining' ? m.phase.domain : m.state?.id)) return;
   if (message.kind === 'poll') onPoll(m, from, message, now, out);
   else if (message.kind === 'answer') onAnswer(m, from, message, now);
-  else if (nodeByIncarnation(m.state, from.incarnation)) noteWanted(m, now);
+  else onAlarm(m, from, message, now);
   if (m.news) wake(m, now);
 }
 

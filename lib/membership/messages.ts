@@ -321,8 +321,8 @@ const relayed = {
   }),
   /** To the oldest node: I run and suspect nobody. This is its last poll that I have read, or 0. */
   answer: struct({ domain, round: uint() }),
-  /** To all: send heartbeats. */
-  alarm: struct({ domain }),
+  /** To all: send heartbeats, and watch these nodes. Unlike a report, it does not say that the sender has any state (J8). */
+  alarm: struct({ domain, suspected: list(incarnation, nodesMax) }),
 } as const;
 
 type Spoken<T extends Readonly<Record<string, Codec<unknown>>>> = {

@@ -39,6 +39,8 @@ export interface Peer extends Signals {
   reached: boolean;
   /** When to probe next whether the node can be connected to at all. Infinite while such a probe has no answer. */
   reachAt: Millis;
+  /** Until when the node has no excuse, because an alarm has named it. */
+  accusedUntil: Millis;
   /** The last polls of the node, oldest first; undefined if it has sent none. See `relaying.ts`. */
   polls: Poll[] | undefined;
 }
@@ -61,6 +63,8 @@ export interface Relay {
   alarmAt: Millis;
   /** When this node's next answer is due. */
   answerAt: Millis;
+  /** The time of the latest sign of life that polls have given of this node. */
+  namedAt: Millis;
   /** The polls in a row that should have named this node, and the latest round whose answers the last poll named. */
   unnamed: number;
   latestNamed: number;
@@ -78,6 +82,7 @@ export function createRelay(now: Millis): Relay {
     wantedUntil: -Infinity,
     alarmAt: Infinity,
     answerAt: now,
+    namedAt: -Infinity,
     unnamed: 0,
     latestNamed: -1,
     polls: [],

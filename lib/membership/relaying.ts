@@ -11,9 +11,9 @@
  *
  * Between machines a link of two nodes may break, which only their own heartbeats show. So there nobody relays.
  */
-import type { DecreeNumber, Incarnation, Millis } from '../ids.js';
+import type { DecreeNumber, DomainId, Incarnation, Millis } from '../ids.js';
 import { pollsKept } from '../limits.js';
-import { domainTag, multicast, unicast, wake } from './control.js';
+import { domainTag, multicast, peerOf, unicast, wake } from './control.js';
 import type { Membership, Outputs, Sender } from './control.js';
 import { hear, suspectAt } from './detector.js';
 import { beat } from './heartbeat.js';
@@ -75,28 +75,28 @@ export function onAnswer(m: Membership, from: Sender, message: ControlMessageOf<
   relay.answers.set(from.incarnation, Math.max(round, relay.answers.get(from.incarnation) ?? 0));
 }
 
-/** Takes in the signs of life that a poll names. */
+/** Takes in the signs of life that a poll names. A joiner does too, so that deaths count at it once it is in. */
 export function onPoll(
   m: Membership,
   from: Sender,
-  { round, answers }: ControlMessageOf<'poll'>,
+  { domain, round, answers }: ControlMessageOf<'poll'>,
   now: Millis,
   out: Outputs,
 ): void {
   const { state, relay } = m;
   const poller = m.peers.get(from.incarnation);
-  if (state?.rules.quorum !== 'verified-deaths' || poller === undefined) return;
+  if (m.options.quorum !== 'verified-deaths' || poller === undefined) return;
   const polls = (poller.polls ??= []);
   if (round <= (polls.at(-1)?.round ?? 0)) return;
   // a busy oldest node reads answers late, but in order: this node's is missing only if later ones have come, or none
   const latest = Math.max(-1, ...answers.map((each) => each.round));
-  if (latest === -1 || latest > relay.latestNamed) relay.unnamed += 1;
+  if (state !== null && (latest === -1 || latest > relay.latestNamed)) relay.unnamed += 1;
   relay.latestNamed = latest;
   for (const { round: answered, number, nodes } of answers) {
     const at = upTo(polls, answered)?.at;
     for (const incarnation of nodes) {
-      if (incarnation === m.options.incarnation) relay.unnamed = 0;
-      else if (at !== undefined) hearOf(m, state, { incarnation, number, at }, now, out);
+      if (incarnation === m.options.incarnation) [relay.unnamed, relay.namedAt] = [0, at ?? relay.namedAt];
+      else if (at !== undefined) hearOf(m, domain, { incarnation, number, at }, now, out);
     }
   }
   remember(polls, { round, at: now });
@@ -122,13 +122,16 @@ interface Word {
   readonly at: Millis;
 }
 
-function hearOf(m: Membership, state: DomainState, { incarnation, number, at }: Word, now: Millis, out: Outputs): void {
-  const peer = m.peers.get(incarnation);
+function hearOf(m: Membership, domain: DomainId, { incarnation, number, at }: Word, now: Millis, out: Outputs): void {
+  const { state } = m;
+  const peer = state === null ? peerOf(m, { incarnation, address: '' }, at) : m.peers.get(incarnation);
   if (peer === undefined) return;
-  if (peer.tag === 0) peer.tag = domainTag(state.id);
+  if (peer.tag === 0) peer.tag = domainTag(domain);
   if (number > peer.number) peer.number = number;
+  // a joiner on probation has to hear the members themselves (E8)
+  if (at > peer.heardAt) hear(m.detector, peer, at, state !== null);
+  if (state === null) return;
   if (number <= state.number && at > peer.sameAt) peer.sameAt = at;
-  if (at > peer.heardAt) hear(m.detector, peer, at, true);
   if (peer.claimedAt !== null && at > peer.claimedAt + 2 * m.options.heartbeat) peer.claimedAt = null;
   if (m.reports.size > 0 && at > peer.reportedAt) forgetReport(m, state, incarnation);
   if (isAlive(m, peer, at, now)) unsuspect(m, incarnation, now, out);

@@ -81,6 +81,8 @@ export interface Gathering {
   nextRowsToAll: number;
   /** True if no floor has come since this member last reminded the sequencer. */
   hasReminded: boolean;
+  /** The time of the first reminder since something became stable. */
+  remindedFrom: Millis;
   /** By sender: a member that held the last floor down. Empty before the first floor, and while all are asked for rows. */
   readonly slowest: Rank[];
 }

@@ -39,6 +39,20 @@ function report(w: World, from: string, to: string, suspect: string): void {
   w.inject(from, to, { kind: 'heartbeat', ...heartbeat, suspected: [options.incarnation] });
 }
 
+/** Has the system confirm the death of each process that has crashed. */
+function confirmDeaths(w: World): void {
+  w.watch = (process, output) => {
+    if (output.kind !== 'confirm' || [...w.processes.values()].some(({ membership }) => membership.id === output.who))
+      return;
+    w.at(w.now + 0.1, () => w.step(process, (out) => noteDeath(process.membership, output.who, w.now, out)));
+  };
+}
+
+/** True if a node sends a packet to all in each of the next four heartbeats. */
+function beats(w: World, name: string): boolean {
+  return [1, 2, 3, 4].every(() => (w.run(100), w.now - w.get(name).membership.lastMulticast <= 100));
+}
+
 const lose = (isLost: (packet: Packet, to: string) => boolean) => (packet: Packet, to: { name: string }) =>
   isLost(packet, to.name) ? 'drop' : 'pass';
 
@@ -80,6 +94,13 @@ for (const [what, isLost] of [
   });
 }
 
+test('a node whose answers are lost sends heartbeats', (t) => {
+  const w = twenty();
+  w.rule = lose(({ message, from }) => message.kind === 'answer' && from.name === 'k');
+  w.run(600);
+  t.true(beats(w, 'k'));
+});
+
 for (const victim of ['a', 'k']) {
   test(`when ${victim} falls silent, it alone is suspected and excluded, and the rest relay again`, (t) => {
     const w = twenty();
@@ -115,7 +136,7 @@ test('a node that hears the oldest no more suspects nobody else', (t) => {
   t.deepEqual([...w.get('k').membership.suspects], [id]);
 });
 
-test('nodes stay silent while the oldest reads and polls late', (t) => {
+test('nodes send few heartbeats while the oldest reads and polls late', (t) => {
   const w = twenty();
   let heartbeats = 0;
   w.watch = ({ name }, output) => {
@@ -125,7 +146,8 @@ test('nodes stay silent while the oldest reads and polls late', (t) => {
     w.stall('a', 700);
     w.run(710);
   }
-  t.deepEqual([heartbeats, suspicions(w)], [0, 0]);
+  t.true(heartbeats <= 19 * 11, `${heartbeats} in 71 heartbeats`);
+  t.is(suspicions(w), 0);
 });
 
 test('a node that hangs together with the oldest is excluded too', (t) => {
@@ -166,8 +188,8 @@ for (const [what, happen] of [
     happen(w);
     w.until('its next step', () => !w.get('k').stalled, 2000);
     w.rule = lose(({ message }, to) => message.kind === 'accept' || (to === 'k' && message.kind === 'heartbeat'));
-    w.run(600);
-    t.true(w.now - w.get('k').membership.lastMulticast <= 100);
+    w.run(200);
+    t.true(beats(w, 'k'));
   });
 }
 
@@ -182,10 +204,9 @@ for (const [what, settings, happen] of [
     w.rule = lose((packet, to) => to === 'k' && (packet.number > number || packet.message.kind === 'decided'));
     happen(w);
     w.until('the decree', () => w.get('b').membership.state!.number > number, 3000);
-    // from then on k would miss the oldest, and send heartbeats for that reason
-    w.run(500);
+    w.run(100);
+    t.true(beats(w, 'k'));
     t.is(w.get('k').membership.state?.number, number);
-    t.true(w.now - w.get('k').membership.lastMulticast <= 100);
   });
 }
 
@@ -266,10 +287,45 @@ test('a node that was excluded while it stood still comes back at its address', 
 
 test('the deaths of all others count at a node that has heard of them only through polls', (t) => {
   const w = twenty();
-  w.watch = (process, output) => {
-    if (output.kind !== 'confirm') return;
-    w.at(w.now + 0.1, () => w.step(process, (out) => noteDeath(process.membership, output.who, w.now, out)));
-  };
+  confirmDeaths(w);
   for (const name of names) if (name !== 'k') w.crash(name);
   t.true(w.until('k alone', () => w.settled(), 3000) < 800);
+});
+
+for (const pause of [500, 750, 850, 940]) {
+  test(`the deaths of a majority count although the oldest has not polled for ${pause} ms`, (t) => {
+    const w = twenty();
+    confirmDeaths(w);
+    w.stall('a', 950);
+    w.run(pause);
+    const { id } = w.get('i').membership;
+    for (const name of names.slice(8)) w.crash(name);
+    // its tether tells a neighbour
+    w.step(w.get('h'), (out) => noteDeath(w.get('h').membership, id, w.now, out));
+    t.true(w.until('eight', () => w.settled(), 5000) < 3000);
+  });
+}
+
+test('the deaths of all others count at a newcomer that has waited for longer than a timeout', (t) => {
+  const w = twenty();
+  confirmDeaths(w);
+  const until = w.now + 1500;
+  w.rule = lose(({ message }) => message.kind === 'accept' && w.now < until);
+  const { membership } = w.start('z');
+  w.until('its welcome', () => membership.state !== null, 9000);
+  for (const name of names) w.crash(name);
+  t.true(w.until('z alone', () => w.settled(), 3000) < 800);
+});
+
+test('a member that hangs is excluded although the oldest node lacks its state, and does not report it', (t) => {
+  const w = twenty();
+  const replicated = { kind: 'replicated', order: 'total', codec: 'none' } as const;
+  for (const name of ['k', 'l', 'm']) {
+    w.joinGroup(name, 'g', replicated);
+    w.run(300);
+  }
+  w.crash('k');
+  w.joinGroup('a', 'g', replicated);
+  w.get('a').membership.lacking.add('g');
+  t.true(w.until('nineteen', () => w.settled(), 12_000) < 2000);
 });

@@ -41,8 +41,16 @@ export const gatheringMutants: readonly Mutant[] = [
     name: 'a member reminds only the sequencer',
     why: 'Nothing would become stable at a member that hears no floors.',
     file: 'group/acknowledging.js',
-    find: `isEarly && gatheringOf`,
-    replace: `hit() && gatheringOf`,
+    find: `gathering && isForSequencer(node, gathering, state)`,
+    replace: `gathering && hit()`,
+  },
+  {
+    ...ofGathering,
+    name: 'members remind all although the sequencer is only slow',
+    why: 'A busy machine would spend its time on rows.',
+    file: 'group/gathering.js',
+    find: `|| isPatient`,
+    replace: `|| (isPatient && !hit())`,
   },
   {
     ...ofGathering,

@@ -224,3 +224,12 @@ test('a floor counts only from the sequencer, and never above what the member ha
   t.is(c.node.dropped.malformed, 1);
   t.is(stableAfter('a', has), has);
 });
+
+test('where nodes relay, rows go to all only after the sequencer has read none for a timeout', (t) => {
+  const net = large({ quorum: 'verified-deaths', process: 'of this machine', timeout: 1000, timeoutMax: 1000 });
+  const senders = rowsToAll(net, (sent) => isRow(sent) && sent.by !== 'multicast');
+  multicast(net, 'a', 'x');
+  run(net, 900);
+  t.deepEqual([...senders], ['a']);
+  runUntil(net, () => isQuiet(net), 'all is stable', 3000);
+});
