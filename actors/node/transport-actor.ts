@@ -91,7 +91,7 @@ function work(host: Host, now: number): void {
   } finally {
     drainFed(host, now);
   }
-  if (host.life.core) armTimer(host, Math.min(nextTick(host.life.core), consentDeadline(host)));
+  if (host.life.core) armTimer(host, Math.min(nextTick(host.life.core), consentDeadline(host)), now);
 }
 
 /** Records the size of the buffers in the trace. The record is written with the next batch. */
@@ -124,10 +124,10 @@ function isBehind(host: Host, due: number, now: number): boolean {
 
 /**
  * Wakes the actor at `due`. Keeps a timer that is set for an earlier time, because one needless turn costs less than a
- * new timer.
+ * new timer in each turn. A timer whose time had come at `now` has no more to do.
  */
-function armTimer(host: Host, due: number): void {
-  if (host.timerDue <= due + 0.5 && host.timerDue !== 0) return;
+function armTimer(host: Host, due: number, now: number): void {
+  if (host.timerDue <= due + 0.5 && host.timerDue > now) return;
   host.runtime.cancel(host.timer);
   host.timer = undefined;
   host.timerDue = due;
