@@ -26,7 +26,7 @@ function untilAllAreIn(w: World): void {
 test('the founder invites a throng, so few seekers say hello again', (t) => {
   const { w, sent } = throng();
   untilAllAreIn(w);
-  t.true((sent.get('late hello') ?? 0) < 16, `${sent.get('late hello')}`);
+  t.true((sent.get('late hello') ?? 0) < 16, String(sent.get('late hello')));
 });
 
 test('one decree lets many newcomers into their group, and as many more into the domain', (t) => {
@@ -45,7 +45,7 @@ test('newcomers to a large domain send one heartbeat each', (t) => {
   sent.clear();
   untilAllAreIn(w);
   w.run(1000);
-  t.true((sent.get('heartbeat') ?? 0) < 100, `${sent.get('heartbeat')}`);
+  t.true((sent.get('heartbeat') ?? 0) < 100, String(sent.get('heartbeat')));
 });
 
 test('a newcomer that never speaks holds up the requests of the others for two heartbeats', (t) => {
