@@ -126,8 +126,10 @@ export function withoutFirst(bytes: Uint8Array): Uint8Array {
 export function copyOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
   if (end - start > pieceBytesMax) {
     noteAllocated(end - start);
-    // `slice` does not fill the memory with zeros first
-    return new Uint8Array(bytes.buffer.slice(bytes.byteOffset + start, bytes.byteOffset + end));
+    // `slice` would fill the memory with zeros first
+    const all = new Uint8Array(Buffer.allocUnsafeSlow(end - start).buffer);
+    all.set(bytes.subarray(start, end));
+    return all;
   }
   const length = end - start;
   const at = reserve(length);
