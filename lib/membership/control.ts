@@ -283,6 +283,8 @@ export interface Membership {
   /** The delay of this process that its last heartbeat has named. */
   toldLag: Millis;
   readonly relay: Relay;
+  /** When this node came into its state. */
+  movedAt: Millis;
   /** True if this node has news for the others, so that a heartbeat is due at once. */
   news: boolean;
   readonly random: Random;
@@ -352,6 +354,7 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
     lastHeartbeat: now,
     toldLag: 0,
     relay: createRelay(now),
+    movedAt: now,
     news: false,
     random: createRandom(options.seed),
     wakeAt: now,

@@ -8,7 +8,8 @@
  * - A report or an alarm names the excused node. That node has stood still then, and sends heartbeats when it goes on.
  * - This node suspects the oldest. It sends *alarms*, to which all respond with heartbeats. Their silence counts only
  *   after a timeout, within which they have heard an alarm.
- * - A decree ends relaying, or takes the oldest away. All send heartbeats from their vote on, which the decree needs (D14).
+ * - A decree ends relaying, or takes the oldest away. A node that has voted for it sends heartbeats until it learns it.
+ *   The decree needs that vote (D14).
  *
  * Invariant: a running node that another one watches sends it a packet each heartbeat. Confirmed deaths rest on that
  * (`deaths.ts`).
@@ -22,6 +23,7 @@ import { type DomainState, nodeOf } from './state.js';
 /** Follows a new state. It is *relayed* if it has many nodes, all of one machine, and none of release 0.1.0. */
 export function followInExcuses({ id, options, relay }: Membership, state: DomainState): void {
   const { nodes, rules, number } = state;
+  relay.succeededBy = null;
   if (nodes.length <= options.relayAbove || rules.quorum !== 'verified-deaths' || !nodes.every(keepsLedger)) {
     relay.since = null;
   } else if (relay.since === null) {
@@ -40,7 +42,7 @@ export function isRelaying({ relay }: Membership): boolean {
 export function isExcused(m: Membership, now: Millis): boolean {
   const { relay, state } = m;
   if (relay.since === null || state === null || m.phase.kind !== 'member' || state.nodes[0]?.id === m.id) return false;
-  if (now < relay.wantedUntil || !isRelaying(m) || mayEndExcuses(m, state)) return false;
+  if (now < relay.wantedUntil || !isRelaying(m) || mayEndExcuses(m, state, now)) return false;
   const { since } = relay;
   relay.isKnown ||= state.nodes.every(
     ({ id, incarnation, joined }) => id === m.id || Math.max(joined, m.peers.get(incarnation)?.number ?? 0) >= since,
@@ -49,12 +51,14 @@ export function isExcused(m: Membership, now: Millis): boolean {
 }
 
 /** True if this node has voted for a decree after which others may watch it. They may know that decree long before. */
-function mayEndExcuses({ instance, options }: Membership, { nodes }: DomainState): boolean {
+function mayEndExcuses({ instance, options, relay }: Membership, { nodes }: DomainState, now: Millis): boolean {
   const changes = instance.acceptor.accepted?.decree.changes;
   if (changes === undefined) return false;
   const gone = changes.flatMap((change) => (change.kind === 'leave' || change.kind === 'exclude' ? [change.node] : []));
-  if (nodes.length - gone.length <= options.relayAbove || gone.some((id) => id === nodes[0]?.id)) return true;
-  return changes.some((change) => change.kind === 'join' && !keepsLedger(change));
+  if (nodes.length - gone.length <= options.relayAbove) return true;
+  if (changes.some((change) => change.kind === 'join' && !keepsLedger(change))) return true;
+  // the heartbeats of all would hold up a takeover, so its new watchers wait for them
+  return gone.some((id) => id === nodes[0]?.id) && now >= (relay.succeededBy ??= now + options.heartbeat);
 }
 
 /** Another node may be watching this one, which sends heartbeats for a timeout. */
@@ -76,7 +80,7 @@ export function reviewExcuses(m: Membership, { nodes }: DomainState, now: Millis
     if (isRelayed && !isAlarmed && node !== oldest && !isAccused) peer.excusedUntil = Infinity;
     else if (peer.excusedUntil < Infinity) continue;
     else if (isAccused) peer.excusedUntil = -Infinity;
-    else peer.excusedUntil = now + heartbeat + (isAlarmed ? timeout : 0);
+    else peer.excusedUntil = now + heartbeat + (isAlarmed ? timeout : heartbeat);
   }
 }
 

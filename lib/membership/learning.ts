@@ -87,7 +87,7 @@ export function joinersOf(state: DomainState): readonly NodeInfo[] {
 function moveTo(m: Membership, state: DomainState, watched: readonly NodeInfo[], now: Millis): void {
   m.state = state;
   m.instance = createInstance(state.number + 1);
-  m.quietUntil = now;
+  m.movedAt = m.quietUntil = now;
   m.attempts = 0;
   m.behindSince = null;
   followInExcuses(m, state);

@@ -59,6 +59,8 @@ export interface Relay {
   isKnown: boolean;
   /** Another node may expect heartbeats until this time. */
   wantedUntil: Millis;
+  /** Until when this node stays silent although it has voted for the oldest node's departure; null if it has not. */
+  succeededBy: Millis | null;
   /** When this node's next alarm is due; Infinity while it needs no heartbeats. */
   alarmAt: Millis;
   /** When this node's next answer is due. */
@@ -80,6 +82,7 @@ export function createRelay(now: Millis): Relay {
     since: null,
     isKnown: false,
     wantedUntil: -Infinity,
+    succeededBy: null,
     alarmAt: Infinity,
     answerAt: now,
     namedAt: -Infinity,

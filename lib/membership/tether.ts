@@ -144,12 +144,15 @@ export function probeDue(m: Membership, now: Millis, out: Outputs): void {
  * In a large domain: when a node first probes another, by the ranks of both. If all probed all at once, a hundred nodes
  * would open ten thousand connections. Neighbours notice a crash, the oldest acts on it, and most nodes have to notice
  * the crash of the oldest. So these pairs come at once, and the others one by one. On one machine the others never do,
- * since the system can tell them of a crash.
+ * since the system can tell them of a crash. For the same reason, probes of and by the oldest wait there until the
+ * groups have had time for their new views.
  */
-function firstReachAt({ options }: Membership, own: number, other: number, { watchedAt }: Peer): Millis {
+function firstReachAt({ options, movedAt }: Membership, own: number, other: number, { watchedAt }: Peer): Millis {
   const distance = Math.abs(own - other);
-  if (Math.min(own, other) < heads || distance <= neighbours) return -Infinity;
-  return options.quorum === 'majority' ? watchedAt + distance * options.timeout : Infinity;
+  const isHead = Math.min(own, other) < heads;
+  if (distance <= neighbours) return -Infinity;
+  if (options.quorum === 'majority') return isHead ? -Infinity : watchedAt + distance * options.timeout;
+  return isHead ? movedAt + options.heartbeat : Infinity;
 }
 
 /** Probes nodes of which this one does not know whether it can connect to them. */

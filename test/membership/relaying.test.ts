@@ -156,6 +156,21 @@ test('a node that hangs together with the oldest is excluded too', (t) => {
   t.true(w.until('eighteen', () => w.settled(), 5000) < 3500);
 });
 
+test('a slow departure of the oldest node makes no other send a heartbeat', (t) => {
+  const w = twenty();
+  const senders = new Set<string>();
+  w.watch = ({ name }, output) => {
+    if (output.kind === 'send' && output.message.kind === 'heartbeat' && output.to.kind === 'all') senders.add(name);
+  };
+  w.weather = { loss: 0, duplication: 0, delayMin: 45, delayMax: 45 };
+  w.leave('a');
+  w.until('nineteen', () => w.settled(names.slice(1)), 1000);
+  t.deepEqual(
+    names.slice(2).filter((name) => senders.has(name)),
+    [],
+  );
+});
+
 test('an alarm may take a timeout to arrive, and a heartbeat another', (t) => {
   const w = twenty();
   w.rule = lose(({ from }, to) => from.name === 'a' && to === 'k');
@@ -204,7 +219,7 @@ for (const [what, settings, happen] of [
     w.rule = lose((packet, to) => to === 'k' && (packet.number > number || packet.message.kind === 'decided'));
     happen(w);
     w.until('the decree', () => w.get('b').membership.state!.number > number, 3000);
-    w.run(100);
+    w.run(200);
     t.true(beats(w, 'k'));
     t.is(w.get('k').membership.state?.number, number);
   });
