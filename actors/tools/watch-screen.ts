@@ -1,4 +1,5 @@
 /** The screen of `nact-groups watch`, as lines of text. */
+import { listsBy } from '../../lib/lists.js';
 import type { GroupSeen, NodeSeen, Rates, Snapshot } from '../inspector/format.js';
 import type { ShownTable } from '../types/summary.js';
 import type { Change } from './watch-changes.js';
@@ -107,7 +108,11 @@ function titleOf({ domain, number, phase, nodes, groups, groupsOmitted }: Snapsh
   if (number === 0) return `${printable(domain)} · ${phase}`;
   const suspected = nodes.filter((node) => node.suspected).length;
   const health = suspected === 0 ? '' : `, ${suspected} suspected`;
-  return `${printable(domain)} · state ${number} · ${nodes.length} nodes${health} · ${groups.length + groupsOmitted} groups`;
+  return `${printable(domain)} · state ${number} · ${counted(nodes.length, 'node')}${health} · ${counted(groups.length + groupsOmitted, 'group')}`;
+}
+
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
@@ -145,6 +150,7 @@ function nodeLines(
 
 /**
  * Members that wait for others, the longest wait first. Waits under a second are normal under load and are left out.
+ * Many members with the same wait share a row.
  */
 function waitLines(waits: Snapshot['waits'], width: number): Line[] {
   const long = waits
@@ -152,9 +158,16 @@ function waitLines(waits: Snapshot['waits'], width: number): Line[] {
     .filter(({ millis }) => millis >= 1000)
     .sort((a, b) => b.millis - a.millis);
   if (long.length === 0) return [];
-  const rows = long.map(({ group, node, what, who, millis }) => [
+  const alike = listsBy(long, ({ group, what, who }) => JSON.stringify([group, what, who]));
+  const shown = [...alike.values()].flatMap((same) =>
+    same.length < sharedRowFrom
+      ? same.map((wait) => ({ ...wait, member: nameOf(wait.node) }))
+      : same.slice(0, 1).map((wait) => ({ ...wait, member: counted(same.length, 'member') })),
+  );
+  shown.sort((a, b) => b.millis - a.millis);
+  const rows = shown.map(({ group, member, what, who, millis }) => [
     printable(group),
-    printable(nameOf(node)),
+    printable(member),
     `${whole.format(Math.floor(millis / 1000))} s`,
     printable(who.map(nameOf).join(' ')),
     printable(what),
@@ -175,7 +188,7 @@ function groupLines(groups: readonly GroupSeen[], rates: Rates | null, width: nu
     group.view,
     String(group.members.length),
     printable(group.members.map(nameOf).join(' ')),
-    printable(group.views[0]?.cause ?? ''),
+    printable((group.views.find(({ id }) => id === group.view) ?? group.views[0])?.cause ?? ''),
     ...(width < kindWidthMin ? [] : [`${group.kind}, ${group.order}`]),
   ]);
   const heads = ['GROUP', 'SENT/S', 'VIEW', '', 'MEMBERS', 'LAST CHANGE', ...(width < kindWidthMin ? [] : ['KIND'])];
@@ -204,6 +217,8 @@ function summaryText({ title, columns: heads, rows, total }: ShownTable): string
   return `${title} (${texts.join('; ') || 'none'})`;
 }
 
+/** So many members with the same wait share a row. */
+const sharedRowFrom = 4;
 /** A narrower screen omits the kind of a group, which never changes. */
 const kindWidthMin = 100;
 /** Sorts group-10 after group-9. */

@@ -40,7 +40,7 @@ const large: Screen = { columns: 100, rows: 40, paint: plain, scrolled: 0 };
 
 test('the screen shows nodes, groups, views and rates, and fits the terminal', (t) => {
   const text = watchScreen(picture, large).lines.join('\n');
-  t.regex(text, /^shop · state 4 · 3 nodes · 1 groups$/m);
+  t.regex(text, /^shop · state 4 · 3 nodes · 1 group$/m);
   t.regex(text, /^1,234 multicasts\/s · 56 kB\/s · 90 packets\/s$/m);
   t.regex(text, /^a {5}heard +1,000 +12 ms +0 ms +1 +127\.0\.0\.1:5$/m);
   t.regex(text, /^w +this one +0 /m);
@@ -106,6 +106,22 @@ test('long names that differ only at the end can be told apart on 80 columns', (
   t.regex(text, /^shop\S+…\S*x8k20 +heard[^]*^shop\S+…\S*x8k24 +heard/m);
   t.regex(text, /^of-s\S+…\S*x8k20 +shop\S+…\S*x8k20 +3 s +shop\S+…\S*x8k24 +ack/m);
   t.regex(text, /^of-s\S+…\S*k20 +0 [^]*^of-s\S+…\S*k24 +0 /m);
+});
+
+test('many members with the same wait share a row', (t) => {
+  const waits = [1000, 4000, 2000, 3000].map((millis, i) => {
+    return {
+      group: 'g',
+      node: `n${i}#1`,
+      status: 'active' as const,
+      waiting: [{ what: 'votes', who: ['z#1'], millis }],
+    };
+  });
+  const { lines } = watchScreen({ ...picture, snapshot: { ...base, waits } }, large);
+  t.deepEqual(
+    lines.filter((line) => line.includes('votes')),
+    ['g      4 members    4 s  z    votes'],
+  );
 });
 
 test('waits of over a second are shown, the longest first', (t) => {
