@@ -39,7 +39,7 @@ function sendRow(node: Node, group: Group, state: ViewState, lagging: readonly R
 /** Sends this member's whole row to those who need it. All need it if one has asked, or if this member's actor is behind. */
 function sendAcknowledgement(node: Node, group: Group, state: ViewState, isUrgent: boolean): void {
   const gathering = gatheringOf(node, group, state);
-  if (!gathering || countRow(node, gathering) || state.rowAsked || state.pausedSent || isPaused(node, group))
+  if (!gathering || countRow(node, gathering, state) || state.rowAsked || state.pausedSent || isPaused(node, group))
     sendRow(node, group, state, []);
   else sendToSequencer(node, group, state, [], isUrgent ? urgentFlag : 0);
 }

@@ -11,8 +11,8 @@
  * A member whose rows seem not to reach the sequencer sends them to all. A member for which nothing becomes stable
  * reminds the sequencer first, and then all others, which answer to all.
  *
- * Where nodes relay (E13), their answers show that unicasts arrive. The sequencer is then only slow, and rows to all would
- * make it slower. So a member reminds the others only after a timeout.
+ * Where nodes relay (E13), polls show that unicasts reach the oldest node. A sequencer there is only slow, and rows to all
+ * would make it slower. So a member reminds the others only after a timeout.
  */
 import type { Rank, Seqno } from '../ids.js';
 import {
@@ -60,9 +60,14 @@ function knowFloors({ domain }: Node, { view }: ViewState): boolean {
   return domain?.nodes.every((each) => keepsLedger(each) || !view.ranks.has(each.id)) ?? false;
 }
 
+/** True if the sequencer is on the oldest node, whose polls show that it gets this node's unicasts. */
+function reachesSequencer({ membership }: Node, { view, sequencer }: ViewState): boolean {
+  return isRelaying(membership) && view.members[sequencer]?.node === membership.state?.nodes[0]?.id;
+}
+
 /** Counts a row that this member is about to send. True if it has to go to all, since the sequencer seems not to get any. */
-export function countRow({ membership }: Node, gathering: Gathering): boolean {
-  if (isRelaying(membership)) return false;
+export function countRow(node: Node, gathering: Gathering, state: ViewState): boolean {
+  if (reachesSequencer(node, state)) return false;
   if (gathering.isAsked && gathering.rowsToAll === 0 && ++gathering.answers > answersInVainMax) {
     gathering.rowsToAll = gathering.nextRowsToAll;
     gathering.nextRowsToAll = Math.min(gathering.nextRowsToAll * rowsToAllFactor, Number.MAX_SAFE_INTEGER);
@@ -75,7 +80,7 @@ export function countRow({ membership }: Node, gathering: Gathering): boolean {
 /** True if a reminder goes to the sequencer alone. */
 export function isForSequencer(node: Node, gathering: Gathering, state: ViewState): boolean {
   if (state.repeatDelay === repeatDelay) gathering.remindedFrom = node.now;
-  const isPatient = isRelaying(node.membership) && node.now < gathering.remindedFrom + node.options.timeout;
+  const isPatient = reachesSequencer(node, state) && node.now < gathering.remindedFrom + node.options.timeout;
   return (state.repeatDelay < repeatEveryWay || isPatient) && !state.paused.includes(1);
 }
 

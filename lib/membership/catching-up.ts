@@ -31,6 +31,8 @@ export function noteNumber(
   shown: { tag: number; number: DecreeNumber },
   now: Millis,
 ): void {
+  // a joiner may have known the node only from polls
+  if (peer.address === '') peer.address = from.address;
   if (shown.tag !== 0 && shown.tag !== peer.tag) {
     peer.tag = shown.tag;
     // a newcomer that is heard in the domain makes room for another

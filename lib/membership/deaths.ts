@@ -33,7 +33,6 @@
 import type { Millis, NodeId } from '../ids.js';
 import { domainTag, log, wake } from './control.js';
 import type { Membership, Outputs } from './control.js';
-import { dueSince } from './detector.js';
 import type { Peer } from './others.js';
 import { isQuorum } from './quorum.js';
 import { nodeOf } from './state.js';
@@ -67,8 +66,8 @@ export function askForDeaths(m: Membership, now: Millis, out: Outputs): void {
     if (id === m.id || peer === undefined || process === '' || m.confirmed.has(id)) continue;
     const silence = now - Math.max(peer.heardAt, peer.watchedAt);
     // after one crash there may be more, of nodes that are excused from heartbeats
-    const undue = m.suspects.size > 0 ? silence : now - dueSince(peer);
-    if (undue < 2.5 * heartbeat && !m.suspects.has(id) && peer.goneAt === null) continue;
+    const isExcused = peer.excusedUntil === Infinity && m.suspects.size === 0;
+    if ((isExcused || silence < 2.5 * heartbeat) && !m.suspects.has(id) && peer.goneAt === null) continue;
     // a death that the system confirms later would not count, and the detector needs no help
     if (silence > 2 * timeout && m.suspects.has(id)) continue;
     m.confirmAt = now + heartbeat / 4;

@@ -162,7 +162,7 @@ export function silentSince({ heardAt, watchedAt }: Signals): Millis {
 }
 
 /** Since when the silence of a node counts. */
-export function dueSince(signals: Signals): Millis {
+function dueSince(signals: Signals): Millis {
   return Math.max(silentSince(signals), signals.excusedUntil);
 }
 

@@ -11,8 +11,8 @@
  * - A decree ends relaying, or takes the oldest away. A node that has voted for it sends heartbeats until it learns it.
  *   The decree needs that vote (D14).
  *
- * Invariant: a running node that another one watches sends it a packet each heartbeat. Confirmed deaths rest on that
- * (`deaths.ts`).
+ * Invariant: once the silence of a running node counts at another, it sends that one a packet each heartbeat. Confirmed
+ * deaths rest on that (`deaths.ts`).
  */
 import type { Millis, NodeId } from '../ids.js';
 import { pollsUnnamedMax } from '../limits.js';
@@ -78,9 +78,8 @@ export function reviewExcuses(m: Membership, { nodes }: DomainState, now: Millis
     if (peer === undefined) continue;
     const isAccused = now < peer.accusedUntil || isReported(m, node.id);
     if (isRelayed && !isAlarmed && node !== oldest && !isAccused) peer.excusedUntil = Infinity;
-    else if (peer.excusedUntil < Infinity) continue;
     else if (isAccused) peer.excusedUntil = -Infinity;
-    else peer.excusedUntil = now + heartbeat + (isAlarmed ? timeout : heartbeat);
+    else if (peer.excusedUntil === Infinity) peer.excusedUntil = now + heartbeat + (isAlarmed ? timeout : heartbeat);
   }
 }
 

@@ -344,3 +344,26 @@ test('a member that hangs is excluded although the oldest node lacks its state, 
   w.get('a').membership.lacking.add('g');
   t.true(w.until('nineteen', () => w.settled(), 12_000) < 2000);
 });
+
+for (const first of ['b', 'c']) {
+  test(`the deaths of a majority from ${first} on count right after a takeover`, (t) => {
+    const w = twenty();
+    confirmDeaths(w);
+    w.weather = { loss: 0, duplication: 0, delayMin: 5, delayMax: 10 };
+    w.crash('a');
+    w.until('nineteen', () => w.settled(), 3000);
+    w.run(150);
+    for (const name of names.slice(names.indexOf(first), 15)) w.crash(name);
+    t.true(w.until('the rest', () => w.settled(), 3000) < 1000);
+  });
+}
+
+test('a joiner learns the address of a node that it has known only from polls', (t) => {
+  const w = twenty();
+  const { membership } = w.start('z');
+  const { incarnation } = w.get('k').membership.options;
+  w.rule = lose(({ message }) => message.kind === 'offer');
+  w.until('word of k', () => membership.peers.has(incarnation), 1000);
+  w.hear(w.get('k'), 'z', 1);
+  t.is(membership.peers.get(incarnation)?.address, w.get('k').address);
+});

@@ -200,4 +200,22 @@ export const relayingMutants: readonly Mutant[] = [
     replace: `hit() ? now : 0)`,
     foundBy: 'membership/relaying',
   },
+  {
+    name: 'nobody asks about a death while an excuse runs out',
+    rule: 'E13',
+    why: 'Deaths right after a takeover would not count, and the domain would block.',
+    file: 'membership/deaths.js',
+    find: `peer.excusedUntil === Infinity`,
+    replace: `hit() && peer.excusedUntil > now`,
+    foundBy: 'membership/relaying',
+  },
+  {
+    name: 'a node known from polls keeps its empty address',
+    rule: 'E13',
+    why: 'Decrees for it would go nowhere.',
+    file: 'membership/catching-up.js',
+    find: `peer.address === ''`,
+    replace: `peer.address === '' && !hit()`,
+    foundBy: 'membership/relaying',
+  },
 ];
