@@ -21,7 +21,7 @@ import {
 } from '../multicasts/record.js';
 import { addFragment, beginAssembly, endAssembly } from '../multicasts/assembly.js';
 import { readHead } from '../multicasts/request-head.js';
-import type { ReceivedMulticasts } from '../multicasts/pending.js';
+import { ReceivedMulticasts } from '../multicasts/pending.js';
 import type { Group, ViewState } from '../state/group.js';
 import type { QueuedMulticast } from '../multicasts/queued.js';
 import type { Stream } from '../multicasts/stream.js';
@@ -138,7 +138,7 @@ function createPending(
     dependencies = state.dependenciesRead[rank] ?? null;
     state.dependenciesRead[rank] = null;
   }
-  return {
+  return new ReceivedMulticasts({
     kind: 'deliveries',
     from: must(state.info.members[rank], 'member'),
     fromRank: rank,
@@ -157,7 +157,7 @@ function createPending(
     end,
     seqno,
     dependencies,
-  };
+  });
 }
 
 function takeMulticasts(node: Node, group: Group, state: ViewState, pending: ReceivedMulticasts): void {

@@ -10,13 +10,16 @@ import type { MessageNumber, Position, Rank, WallTime } from '../ids.js';
 import type { Order } from '../membership/state.js';
 import { locate } from './record.js';
 
+/** Its fields are only declared: as class fields they would be written twice, in a call of their own. */
 class One implements Delivery {
-  readonly message: MessageNumber;
-  readonly position: Position;
-  readonly start: number;
-  readonly end: number;
+  declare readonly among: Deliveries;
+  declare readonly message: MessageNumber;
+  declare readonly position: Position;
+  declare readonly start: number;
+  declare readonly end: number;
 
-  constructor(readonly among: Deliveries) {
+  constructor(among: Deliveries) {
+    this.among = among;
     this.message = among.message;
     this.position = among.position;
     this.start = among.start;
