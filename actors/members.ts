@@ -16,7 +16,8 @@ import { outsideOf } from './messages/references.js';
 import { multicastFromOutside } from './messages/requesting.js';
 import { send, sendMarker } from './messages/sending.js';
 import { unwatched } from './queues/deferred.js';
-import { markSent, OwnReceipt, queuedBytes } from './queues/receipts.js';
+import { classOf, markSent, queuedBytes } from './queues/receipts.js';
+import { receiptFor } from './queues/tickets.js';
 import type { Explanation } from './types/domain.js';
 import { InvalidOption, NotAMember } from './types/errors.js';
 import type { GroupRef } from './types/group-ref.js';
@@ -44,10 +45,10 @@ export function multicast<Msg>(ref: GroupRef<Msg>, message: NoInfer<Msg>, option
   if (outside) return multicastFromOutside(outside, message, options ?? {});
   const member = memberOf(ref);
   if (isRepeating(member)) return repeatedReceipt;
-  const number = send(member, message, options?.order ?? member.order, options?.uniform ?? false);
-  const receipt = new OwnReceipt(member.outbox, number);
-  member.outbox.receipts.add(number, receipt);
-  return receipt;
+  const order = options?.order ?? member.order;
+  const uniform = options?.uniform ?? false;
+  const number = send(member, message, order, uniform);
+  return receiptFor(member.outbox, number, classOf(order, uniform));
 }
 
 const resolved = Promise.resolve();

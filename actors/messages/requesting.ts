@@ -22,7 +22,7 @@ import {
 import { tell, type Host, type Sending } from '../host/host.js';
 import { guarded } from '../codec/internal.js';
 import { renewedRequest } from './payload.js';
-import { printedReceipt, notDurable } from '../queues/receipts.js';
+import { printedReceipt, notDurable } from '../queues/own-receipt.js';
 import { endRequest, openRequest, type Ended, type Pending, type RequestEvent } from '../queues/requests.js';
 import { contextIfFits } from '../codec/trace-context.js';
 import type { Codec } from '../types/props.js';

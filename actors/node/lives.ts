@@ -15,7 +15,7 @@ import { endRemote } from '../messages/remote.js';
 import { askAnew } from '../messages/requesting.js';
 import { outboxOf } from '../messages/sending.js';
 import type { Undelivered } from '../queues/mailbox.js';
-import { failRest, noteAccepted } from '../queues/receipts.js';
+import { failRest, hasReceipt, noteAccepted } from '../queues/receipts.js';
 import { endRequests } from '../queues/requests.js';
 import { DomainRefused, GroupRefused, NotAMember } from '../types/errors.js';
 import { endMembers } from './ending.js';
@@ -107,7 +107,7 @@ function beginAgain(member: Member, node: NodeId): void {
 
 /** What a member's outbox still holds at the end of a life. The log says what becomes of it. */
 function undelivered(member: Member): Omit<Undelivered, 'forced'> {
-  const { accepted, kept, last, stable, waiting, receipts } = member.outbox;
+  const { accepted, kept, last, stable, waiting } = member.outbox;
   noteUndelivered(member, waiting.countBetween(accepted + 1, last), accepted - stable);
   const uncertain = [...kept].filter(({ number }) => number <= accepted);
   const unsent = [...kept].slice(uncertain.length);
@@ -115,7 +115,7 @@ function undelivered(member: Member): Omit<Undelivered, 'forced'> {
   return {
     unsent: messages(unsent),
     uncertain: messages(uncertain),
-    dispatched: messages(unsent.filter(({ number }) => receipts.get(number) === undefined)),
+    dispatched: messages(unsent.filter(({ number }) => !hasReceipt(member.outbox, number))),
   };
 }
 

@@ -22,12 +22,15 @@ export class NumberRing<Item> {
     return number < this.#first || number > this.#last ? undefined : this.#places[number & (this.#places.length - 1)];
   }
 
-  /** Adds an item. Its number must be above all earlier ones. */
+  /** Adds an item. Its number must have none. */
   add(number: number, item: Item): void {
-    if (this.#size === 0) this.#first = number;
-    if (number - this.#first >= this.#places.length) this.#grow(number);
+    if (this.#size === 0) this.#first = this.#last = number;
+    const first = Math.min(this.#first, number);
+    const last = Math.max(this.#last, number);
+    if (last - first >= this.#places.length) this.#grow(last - first);
     this.#places[number & (this.#places.length - 1)] = item;
-    this.#last = number;
+    this.#first = first;
+    this.#last = last;
     this.#size += 1;
   }
 
@@ -46,9 +49,9 @@ export class NumberRing<Item> {
     }
   }
 
-  #grow(number: number): void {
+  #grow(span: number): void {
     let length = this.#places.length || 1;
-    while (number - this.#first >= length) length *= 2;
+    while (span >= length) length *= 2;
     const places = new Array<Item | undefined>(length).fill(undefined);
     for (let n = this.#first; n <= this.#last; n++) places[n & (length - 1)] = this.get(n);
     this.#places = places;

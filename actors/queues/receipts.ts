@@ -5,13 +5,12 @@
  * A few counters hold it, so that a `dispatch` needs no object. `multicast` adds one small receipt, which creates its
  * promises on first use. Numbers count up from 1 in each group and life of the node.
  */
-import { inspect } from 'node:util';
 import type { Order } from '../../lib/membership/state.js';
 import { Queue } from '../../lib/queue.js';
-import { deferred, type Deferred } from './deferred.js';
-import { MulticastFailed, InvalidOption } from '../types/errors.js';
+import { MulticastFailed } from '../types/errors.js';
 import { NumberRing } from './number-ring.js';
-import type { Receipt } from '../types/multicasts.js';
+import type { OwnReceipt } from './own-receipt.js';
+import { markDelivered, markStable, redeemAll, type Tickets } from './tickets.js';
 import { WaitingRoom } from './waiting.js';
 import { LazyMap } from '../../lib/lazy-map.js';
 import { zeros } from '../../lib/lists.js';
@@ -60,10 +59,12 @@ export interface Outbox {
   /** By class: the last number in use, and the last that was delivered here. */
   sentByClass: number[];
   deliveredByClass: number[];
-  /** Total bytes up to and including a number, at `number % sizes.length`. It grows with the queue. */
+  /** Total bytes up to and including a number, in a ring whose length is a power of two. It grows with the queue. */
   sizes: number[];
   /** Receipts that are still in use, oldest first. */
   readonly receipts: NumberRing<OwnReceipt>;
+  /** The receipts of a burst: see tickets.ts. Undefined before the first one. */
+  tickets: Tickets | undefined;
   /** Receipts that are delivered and not durable yet, by position. Undefined unless the group is durable. */
   unconfirmed: Queue<OwnReceipt> | undefined;
   /** nact's senders of own messages, to whom replies go, by number. */
@@ -93,6 +94,7 @@ export function createOutbox(node: string, group: string, guard: Guard): Outbox 
     deliveredByClass: unused,
     sizes: unused,
     receipts: new NumberRing(),
+    tickets: undefined,
     unconfirmed: undefined,
     senders: new LazyMap(),
     waiting: new WaitingRoom(),
@@ -104,7 +106,8 @@ export function createOutbox(node: string, group: string, guard: Guard): Outbox 
 /** Bytes of multicasts that flow control holds back. */
 export function queuedBytes(outbox: Outbox): number {
   const { sizes, last, accepted } = outbox;
-  return (sizes[last % sizes.length] as number) - (sizes[accepted % sizes.length] as number);
+  const mask = sizes.length - 1;
+  return (sizes[last & mask] as number) - (sizes[accepted & mask] as number);
 }
 
 /** Doubles the ring. With two copies in a row, each number finds its total at its new place. */
@@ -118,9 +121,9 @@ export function nextNumber(outbox: Outbox, bytes: number, kind: number): number 
     [outbox.sizes, outbox.sentByClass, outbox.deliveredByClass] = [zeros(2), zeros(classes), zeros(classes)];
   if (outbox.last + 1 - outbox.accepted >= outbox.sizes.length) growSizes(outbox);
   const { sizes } = outbox;
-  const before = sizes[outbox.last % sizes.length] as number;
+  const before = sizes[outbox.last & (sizes.length - 1)] as number;
   outbox.last += 1;
-  sizes[outbox.last % sizes.length] = before + bytes;
+  sizes[outbox.last & (sizes.length - 1)] = before + bytes;
   outbox.sentByClass[kind] = outbox.last;
   return outbox.last;
 }
@@ -139,6 +142,7 @@ export function noteAccepted(outbox: Outbox, number: number): void {
 export function noteDelivered(outbox: Outbox, number: number, kind: number, position: number): void {
   outbox.deliveredByClass[kind] = number;
   if (outbox.senders.size > 0) outbox.senders.delete(number);
+  if (outbox.tickets?.kind === kind) markDelivered(outbox, outbox.tickets, number, position);
   const receipt = outbox.receipts.get(number);
   if (!receipt) return;
   receipt.settleDelivered(position);
@@ -152,6 +156,7 @@ export function noteStable(outbox: Outbox, number: number): void {
   const from = outbox.stable;
   if (number <= from) return;
   outbox.stable = number;
+  if (outbox.tickets) markStable(outbox.tickets, number);
   while (outbox.kept.first && outbox.kept.first.number <= number) outbox.kept.shift();
   if (outbox.receipts.size === 0) return;
   for (let n = from + 1; n <= number; n++) {
@@ -166,6 +171,7 @@ export function noteStable(outbox: Outbox, number: number): void {
  * Notes that own multicasts `first` to `last` have failed. The first `maybeDelivered` of them may have been delivered.
  */
 export function noteFailed(outbox: Outbox, first: number, last: number, maybeDelivered: number, why: string): void {
+  redeemAll(outbox);
   outbox.failed = Math.max(outbox.failed, last);
   if (first <= outbox.accepted + 1) outbox.accepted = Math.max(outbox.accepted, last);
   if (first <= outbox.stable + 1) outbox.stable = Math.max(outbox.stable, last);
@@ -188,13 +194,9 @@ export function failUnconfirmed({ unconfirmed }: Outbox, why: string): void {
     receipt.settleDurable(new MulticastFailed(receipt.id, true, why));
 }
 
-/** The error for a caller who waits for the disk in a group that has none. */
-export function notDurable(group: string): InvalidOption {
-  return new InvalidOption(`'${group}' is not durable: spawn its members with durable: true, or await 'stable'`);
-}
-
 /** Notes that an own multicast was numbered but never sent, because its member had ended. */
 export function failUnsent(outbox: Outbox, number: number, why: string): void {
+  redeemAll(outbox);
   const receipt = outbox.receipts.get(number);
   receipt?.fail(new MulticastFailed(receipt.id, false, why));
   outbox.receipts.delete(number);
@@ -209,6 +211,7 @@ export function closeUnsent(outbox: Outbox): void {
 }
 
 function closeTo(outbox: Outbox, number: number): void {
+  redeemAll(outbox);
   outbox.accepted = Math.max(outbox.accepted, number);
   outbox.stable = Math.max(outbox.stable, number);
   outbox.failed = Math.max(outbox.failed, number);
@@ -220,6 +223,7 @@ function closeTo(outbox: Outbox, number: number): void {
  * and its sender move along. If both outboxes are the same, call {@link closeAll} first.
  */
 export function renumber(former: Outbox, old: number, outbox: Outbox, bytes: number, kind: number): number {
+  redeemAll(former);
   const number = nextNumber(outbox, bytes, kind);
   const receipt = former.receipts.get(old);
   if (receipt) {
@@ -254,11 +258,18 @@ export type ReadMark = readonly number[];
 
 /** Fails the multicasts that are stable but not delivered here, because this node's actor applies nothing more. */
 export function failUndelivered(outbox: Outbox, why: string): void {
+  redeemAll(outbox);
   failUnconfirmed(outbox, why);
   for (const receipt of outbox.receipts.between(1, outbox.stable)) {
     receipt.fail(new MulticastFailed(receipt.id, true, why));
     outbox.receipts.delete(receipt.number);
   }
+}
+
+/** True if the caller of a multicast that is not done has got a receipt. */
+export function hasReceipt(outbox: Outbox, number: number): boolean {
+  redeemAll(outbox);
+  return outbox.receipts.get(number) !== undefined;
 }
 
 /** Marks the multicasts so far. */
@@ -273,130 +284,4 @@ export function sentBefore(outbox: Outbox, mark: ReadMark): boolean {
     if (number > (outbox.deliveredByClass[kind] as number) && number > outbox.failed) return false;
   }
   return true;
-}
-
-/** The promises of a receipt that were requested so far. */
-interface Promises {
-  accepted?: Deferred<void>;
-  delivered?: Deferred<number>;
-  stable?: Deferred<void>;
-  durable?: Deferred<void>;
-}
-
-/** A receipt as text. It tells a user who awaits the receipt itself that the promises are in its fields. */
-export function printedReceipt({ id }: Receipt): string {
-  return `Receipt ${id} { accepted, delivered, stable: promises }`;
-}
-
-/** A receipt. Creates its promises only on request; most are never needed. */
-export class OwnReceipt implements Receipt {
-  /** Undefined until the multicast is delivered here. */
-  position: number | undefined = undefined;
-  private isStable = false;
-  /** True once the multicast is durable, or the reason why nobody will say so. */
-  private onDisk: true | Error | undefined = undefined;
-  private failure: Error | undefined = undefined;
-  private promises: Promises | undefined = undefined;
-  private outbox: Outbox;
-  number: number;
-
-  constructor(outbox: Outbox, number: number) {
-    this.outbox = outbox;
-    this.number = number;
-  }
-
-  /** Moves the receipt of a multicast that was never sent to its new number. */
-  move(outbox: Outbox, number: number): void {
-    this.outbox = outbox;
-    this.number = number;
-  }
-
-  [inspect.custom](): string {
-    return printedReceipt(this);
-  }
-
-  get id(): string {
-    return `${this.outbox.node}:${this.number}`;
-  }
-
-  get accepted(): Promise<void> {
-    const promises = (this.promises ??= {});
-    if (promises.accepted) return promises.accepted.promise;
-    promises.accepted = deferred();
-    if (this.failure && !this.isStable) promises.accepted.reject(this.failure);
-    else if (this.number <= this.outbox.accepted) promises.accepted.resolve();
-    return promises.accepted.promise;
-  }
-
-  get delivered(): Promise<number> {
-    if (this.position !== undefined) return Promise.resolve(this.position);
-    const promises = (this.promises ??= {});
-    if (promises.delivered) return promises.delivered.promise;
-    const asked = deferred<number>();
-    const refused = this.outbox.guard.isOn() && this.check('delivered', 'the delivery', asked);
-    if (refused) return Promise.reject(refused);
-    promises.delivered = asked;
-    if (this.failure) asked.reject(this.failure);
-    return asked.promise;
-  }
-
-  get stable(): Promise<void> {
-    return this.isStable ? Promise.resolve() : this.promiseOf('stable', 'the stability', this.failure);
-  }
-
-  get durable(): Promise<void> {
-    if (this.onDisk === true) return Promise.resolve();
-    if (!this.outbox.unconfirmed) return Promise.reject(notDurable(this.outbox.group));
-    return this.promiseOf('durable', 'the disk', this.onDisk);
-  }
-
-  private promiseOf(name: 'stable' | 'durable', what: string, failure: Error | undefined): Promise<void> {
-    const promises = (this.promises ??= {});
-    if (promises[name]) return promises[name].promise;
-    const asked = deferred<void>();
-    const refused = this.outbox.guard.isOn() && this.check(name, what, asked);
-    if (refused) return Promise.reject(refused);
-    promises[name] = asked;
-    if (failure) asked.reject(failure);
-    return asked.promise;
-  }
-
-  private check(name: keyof Promises, what: string, asked: Pick<Deferred, 'reject'>): Error | undefined {
-    const { outbox, promises } = this;
-    return outbox.guard.check(outbox.group, what, (error) => {
-      // a later request from outside the function gets a new promise
-      if (promises?.[name] === asked) delete promises[name];
-      asked.reject(error);
-    });
-  }
-
-  settleAccepted(): void {
-    this.promises?.accepted?.resolve();
-  }
-
-  settleDelivered(position: number): void {
-    this.position = position;
-    this.promises?.delivered?.resolve(position);
-  }
-
-  settleStable(): void {
-    this.isStable = true;
-    this.promises?.accepted?.resolve();
-    this.promises?.stable?.resolve();
-  }
-
-  settleDurable(error?: Error): void {
-    this.onDisk ??= error ?? true;
-    if (error) this.promises?.durable?.reject(error);
-    else this.promises?.durable?.resolve();
-  }
-
-  fail(error: Error): void {
-    this.settleDurable(error);
-    if (this.isStable && this.position !== undefined) return;
-    this.failure = error;
-    this.promises?.accepted?.reject(error);
-    this.promises?.delivered?.reject(error);
-    this.promises?.stable?.reject(error);
-  }
 }

@@ -1,0 +1,137 @@
+/** The receipt of a multicast of this node. receipts.ts tells it what becomes of the multicast. */
+import { inspect } from 'node:util';
+import { InvalidOption } from '../types/errors.js';
+import type { Receipt } from '../types/multicasts.js';
+import { deferred, type Deferred } from './deferred.js';
+import type { Outbox } from './receipts.js';
+
+/** The error for a caller who waits for the disk in a group that has none. */
+export function notDurable(group: string): InvalidOption {
+  return new InvalidOption(`'${group}' is not durable: spawn its members with durable: true, or await 'stable'`);
+}
+
+/** The promises of a receipt that were requested so far. */
+interface Promises {
+  accepted?: Deferred<void>;
+  delivered?: Deferred<number>;
+  stable?: Deferred<void>;
+  durable?: Deferred<void>;
+}
+
+/** A receipt as text. It tells a user who awaits the receipt itself that the promises are in its fields. */
+export function printedReceipt({ id }: Receipt): string {
+  return `Receipt ${id} { accepted, delivered, stable: promises }`;
+}
+
+/** A receipt. Creates its promises only on request; most are never needed. */
+export class OwnReceipt implements Receipt {
+  /** Undefined until the multicast is delivered here. */
+  position: number | undefined = undefined;
+  private isStable = false;
+  /** True once the multicast is durable, or the reason why nobody will say so. */
+  private onDisk: true | Error | undefined = undefined;
+  private failure: Error | undefined = undefined;
+  private promises: Promises | undefined = undefined;
+  private outbox: Outbox;
+  number: number;
+
+  constructor(outbox: Outbox, number: number) {
+    this.outbox = outbox;
+    this.number = number;
+  }
+
+  /** Moves the receipt of a multicast that was never sent to its new number. */
+  move(outbox: Outbox, number: number): void {
+    this.outbox = outbox;
+    this.number = number;
+  }
+
+  [inspect.custom](): string {
+    return printedReceipt(this);
+  }
+
+  get id(): string {
+    return `${this.outbox.node}:${this.number}`;
+  }
+
+  get accepted(): Promise<void> {
+    const promises = (this.promises ??= {});
+    if (promises.accepted) return promises.accepted.promise;
+    promises.accepted = deferred();
+    if (this.failure && !this.isStable) promises.accepted.reject(this.failure);
+    else if (this.number <= this.outbox.accepted) promises.accepted.resolve();
+    return promises.accepted.promise;
+  }
+
+  get delivered(): Promise<number> {
+    if (this.position !== undefined) return Promise.resolve(this.position);
+    const promises = (this.promises ??= {});
+    if (promises.delivered) return promises.delivered.promise;
+    const asked = deferred<number>();
+    const refused = this.outbox.guard.isOn() && this.check('delivered', 'the delivery', asked);
+    if (refused) return Promise.reject(refused);
+    promises.delivered = asked;
+    if (this.failure) asked.reject(this.failure);
+    return asked.promise;
+  }
+
+  get stable(): Promise<void> {
+    return this.isStable ? Promise.resolve() : this.promiseOf('stable', 'the stability', this.failure);
+  }
+
+  get durable(): Promise<void> {
+    if (this.onDisk === true) return Promise.resolve();
+    if (!this.outbox.unconfirmed) return Promise.reject(notDurable(this.outbox.group));
+    return this.promiseOf('durable', 'the disk', this.onDisk);
+  }
+
+  private promiseOf(name: 'stable' | 'durable', what: string, failure: Error | undefined): Promise<void> {
+    const promises = (this.promises ??= {});
+    if (promises[name]) return promises[name].promise;
+    const asked = deferred<void>();
+    const refused = this.outbox.guard.isOn() && this.check(name, what, asked);
+    if (refused) return Promise.reject(refused);
+    promises[name] = asked;
+    if (failure) asked.reject(failure);
+    return asked.promise;
+  }
+
+  private check(name: keyof Promises, what: string, asked: Pick<Deferred, 'reject'>): Error | undefined {
+    const { outbox, promises } = this;
+    return outbox.guard.check(outbox.group, what, (error) => {
+      // a later request from outside the function gets a new promise
+      if (promises?.[name] === asked) delete promises[name];
+      asked.reject(error);
+    });
+  }
+
+  settleAccepted(): void {
+    this.promises?.accepted?.resolve();
+  }
+
+  settleDelivered(position: number): void {
+    this.position = position;
+    this.promises?.delivered?.resolve(position);
+  }
+
+  settleStable(): void {
+    this.isStable = true;
+    this.promises?.accepted?.resolve();
+    this.promises?.stable?.resolve();
+  }
+
+  settleDurable(error?: Error): void {
+    this.onDisk ??= error ?? true;
+    if (error) this.promises?.durable?.reject(error);
+    else this.promises?.durable?.resolve();
+  }
+
+  fail(error: Error): void {
+    this.settleDurable(error);
+    if (this.isStable && this.position !== undefined) return;
+    this.failure = error;
+    this.promises?.accepted?.reject(error);
+    this.promises?.delivered?.reject(error);
+    this.promises?.stable?.reject(error);
+  }
+}
