@@ -64,6 +64,30 @@ export function asRecord(first: number, message: Uint8Array): Readonly<typeof la
   return lastRecord;
 }
 
+/** The records of a train that lie in the slab. */
+interface Records {
+  readonly bytes: Uint8Array;
+  end: number;
+}
+
+/** True if the slab has room for the record of a message of this length, directly behind these records. */
+export function canExtend({ bytes, end }: Records, length: number): boolean {
+  return end === used && bytes === slab && end + 3 + length <= bytes.length;
+}
+
+/** Adds a record for which {@link canExtend} holds. Its message is the bytes with a marker in front. */
+export function extend(records: Records, first: number, marker: number, message: Uint8Array): void {
+  const { bytes } = records;
+  const length = message.length + 1;
+  let at = records.end;
+  bytes[at++] = first;
+  if (length >= 0x80) bytes[at++] = length | 0x80;
+  bytes[at++] = length >= 0x80 ? length >> 7 : length;
+  bytes[at] = marker;
+  bytes.set(message, at + 1);
+  used = records.end = at + length;
+}
+
 function alone(first: number, bytes: Uint8Array): Uint8Array {
   noteAllocated(bytes.length);
   const { buffer } = Buffer.allocUnsafeSlow(bytes.length + 1);

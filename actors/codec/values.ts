@@ -24,7 +24,7 @@ import { Marker, noRefs, type RefCodec } from './wire-format.js';
 export const codecName = 'cbor-2';
 
 /** True for a plain Uint8Array: neither a Buffer nor an instance of a user's class. */
-function isBytes(value: unknown): value is Uint8Array {
+export function isBytes(value: unknown): value is Uint8Array {
   return value instanceof Uint8Array && Object.getPrototypeOf(value) === Uint8Array.prototype;
 }
 

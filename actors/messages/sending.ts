@@ -9,10 +9,11 @@ import { guardOf } from '../host/calls.js';
 import { type Host, type Member, isSending } from '../host/host.js';
 import { internal, kindStructure } from '../codec/internal.js';
 import { encodePayload } from './payload.js';
-import { Leader, couple, leaderIn } from './trains.js';
+import { Leader, couple, coupleBytes, hasRoom, leaderIn } from './trains.js';
 import { classOf, createOutbox, nextNumber, queuedBytes, type Outbox } from '../queues/receipts.js';
 import { contextIfFits } from '../codec/trace-context.js';
 import { definition, takeWanted, type StructureTable } from '../codec/structures.js';
+import { isBytes } from '../codec/values.js';
 import { Queue } from '../../lib/queue.js';
 import { wakeToSend } from '../host/waking.js';
 
@@ -48,10 +49,13 @@ interface Extras {
 
 function commit(member: Member, message: unknown, order: Order, uniform: boolean, extras?: Extras): number {
   checkReady(member, order);
-  const payload = encoded(member, message, order, extras?.context);
-  const number = extras?.ask
-    ? hand(member, payload, order, uniform, { ask: extras.ask })
-    : handPlain(member, payload, order, uniform);
+  let number = extras === undefined && isBytes(message) ? handBytes(member, message, order, uniform) : undefined;
+  if (number === undefined) {
+    const payload = encoded(member, message, order, extras?.context);
+    number = extras?.ask
+      ? hand(member, payload, order, uniform, { ask: extras.ask })
+      : handPlain(member, payload, order, uniform);
+  }
   keep(member, number, message);
   const { structures } = member.membership;
   if (structures && structures.wanted.length > 0) propose(member, structures);
@@ -153,7 +157,7 @@ type Carried = Pick<Extract<NodeEvent, { kind: 'multicast' }>, 'ask' | 'request'
 
 /** Numbers a multicast that is no plain message of the user, and hands it to the core. */
 function hand(member: Member, payload: Uint8Array, order: Order, uniform: boolean, carried?: Carried): number {
-  const message = takeNumber(member, payload, classOf(order, uniform));
+  const message = takeNumber(member, payload.length, classOf(order, uniform));
   post(member, { kind: 'multicast', group: member.group, message, payload, order, uniform, ...carried });
   return message;
 }
@@ -162,16 +166,32 @@ function hand(member: Member, payload: Uint8Array, order: Order, uniform: boolea
 function handPlain(member: Member, payload: Uint8Array, order: Order, uniform: boolean): number {
   const { host, outbox, group } = member;
   const kind = classOf(order, uniform);
-  const number = takeNumber(member, payload, kind);
+  const number = takeNumber(member, payload.length, kind);
   const leader = isSending(member) ? leaderIn(host.inbox, group, order, uniform) : undefined;
   const train = leader && couple(leader, number, payload);
-  if (!train) post(member, new Leader(group, number, payload, order, uniform));
+  if (!train) post(member, new Leader(group, number, payload, order, uniform, member.isDurable));
   outbox.waiting.add(number, train ?? payload, kind);
   return number;
 }
 
+/** As {@link handPlain}, for a byte array that is not encoded yet. Undefined unless it can follow a train. */
+function handBytes(member: Member, message: Uint8Array, order: Order, uniform: boolean): number | undefined {
+  const { host, outbox, group, membership } = member;
+  // a marker comes first
+  const length = message.length + 1;
+  // an empty array may be detached, and would throw when it has its number
+  if (length === 1 || length > host.options.messageBytesMax) return undefined;
+  if (!membership.structures || !isSending(member)) return undefined;
+  const leader = leaderIn(host.inbox, group, order, uniform);
+  if (!leader || !hasRoom(leader, outbox.last + 1, length)) return undefined;
+  const kind = classOf(order, uniform);
+  const number = takeNumber(member, length, kind);
+  outbox.waiting.add(number, coupleBytes(leader, message), kind);
+  return number;
+}
+
 /** The next number. Throws {@link GroupFull} if too many bytes wait. */
-function takeNumber(member: Member, { length }: Uint8Array, kind: number): number {
+function takeNumber(member: Member, length: number, kind: number): number {
   const { host, outbox } = member;
   const queued = queuedBytes(outbox);
   if (queued > 0 && queued + length > host.options.queueBytesMax) throw full(member);

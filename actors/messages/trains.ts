@@ -8,11 +8,14 @@ import type { NodeEvent } from '../../lib/events.js';
 import { largeMulticastBytes } from '../../lib/limits.js';
 import type { Order } from '../../lib/membership/state.js';
 import { firstByteOf } from '../../lib/multicasts/record.js';
-import { asRecord } from '../codec/pool.js';
+import { asRecord, canExtend, extend } from '../codec/pool.js';
+import { Marker } from '../codec/wire-format.js';
 import type { NumberedTrain } from '../queues/waiting.js';
 
-/** A longer train would save little more, and a burst could not be halved as evenly: see node/staggering.ts. */
-const followersMax = 15;
+/** A longer train would save little more. */
+const followersMax = 127;
+/** The trains of a durable group are short, so that a burst can be halved evenly: see node/staggering.ts. */
+const durableFollowersMax = 15;
 
 class GrowingTrain implements NumberedTrain {
   count = 0;
@@ -38,6 +41,7 @@ export class Leader {
     readonly payload: Uint8Array,
     readonly order: Order,
     readonly uniform: boolean,
+    readonly isDurable = false,
   ) {}
 }
 
@@ -53,16 +57,34 @@ export function leaderIn(
   return last.group === group && last.order === order && last.uniform === uniform ? last : undefined;
 }
 
+/** True if a payload of this length may follow a leader's train under this number. */
+function mayFollow({ message, train, isDurable }: Leader, number: number, length: number): boolean {
+  const count = train?.count ?? 0;
+  const most = isDurable ? durableFollowersMax : followersMax;
+  return length < largeMulticastBytes && count < most && number === message + count + 1;
+}
+
 /** Adds a multicast to a leader's train, and returns the train. Undefined if the multicast has to go alone. */
 export function couple(leader: Leader, number: number, payload: Uint8Array): NumberedTrain | undefined {
-  const count = leader.train?.count ?? 0;
-  if (payload.length >= largeMulticastBytes || count === followersMax || number !== leader.message + count + 1)
-    return undefined;
+  if (!mayFollow(leader, number, payload.length)) return undefined;
   const record = asRecord(firstByteOf(leader.order, leader.uniform), payload);
   if (!record) return undefined;
   const train = (leader.train ??= new GrowingTrain(number, record.bytes, record.start));
   if (train.bytes !== record.bytes || train.end !== record.start) return undefined;
   train.end = record.end;
+  train.count += 1;
+  return train;
+}
+
+/** True if a message that is a byte array can be encoded straight into a leader's train. `length`: that of its payload. */
+export function hasRoom(leader: Leader, number: number, length: number): boolean {
+  return leader.train !== undefined && mayFollow(leader, number, length) && canExtend(leader.train, length);
+}
+
+/** As {@link couple}, for a byte array for which the train {@link hasRoom}. It saves an array for the payload. */
+export function coupleBytes(leader: Leader, message: Uint8Array): NumberedTrain {
+  const train = leader.train as GrowingTrain;
+  extend(train, firstByteOf(leader.order, leader.uniform), Marker.raw, message);
   train.count += 1;
   return train;
 }
