@@ -251,7 +251,7 @@ export interface Deliveries extends Delivered {
   /** The place in the total order, which includes barriers; 0 for the other orders. */
   position: Position;
   /** The payload is `bytes[start, end)`. If there are more multicasts, the record of the next one follows. */
-  readonly bytes: Uint8Array;
+  bytes: Uint8Array;
   start: number;
   end: number;
 }

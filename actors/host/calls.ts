@@ -36,8 +36,12 @@ let suspects = noSuspects;
  * and runs without it. If such a function returns a promise after all, the promises that it had requested until then reject.
  */
 export function call<A, B, C>(member: Member, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
-  const isTrusted = !member.asynchronous && member.returned >= trialCalls;
-  return isTrusted ? callTrusted(member, f, a, b, ctx) : callWatched(member, f, a, b, ctx);
+  return isTrusted(member) ? callTrusted(member, f, a, b, ctx) : callWatched(member, f, a, b, ctx);
+}
+
+/** True if the member's functions have proved synchronous. */
+export function isTrusted({ asynchronous, returned }: Member): boolean {
+  return !asynchronous && returned >= trialCalls;
 }
 
 /** A function of its own, because its closures would take memory at each trusted call. */
@@ -67,7 +71,8 @@ function callWatched<A, B, C>(member: Member, f: (a: A, b: B, ctx: C) => unknown
   return result;
 }
 
-function callTrusted<A, B, C>(member: Member, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
+/** As {@link call}, for a member that is trusted. */
+export function callTrusted<A, B, C>(member: Member, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
   const outer = trusted;
   const outerSuspects = suspects;
   trusted = member;

@@ -70,7 +70,7 @@ function callInSpan(member: Member, tracing: Tracing, item: Delivery, message: u
 }
 
 /** A function of its own for the same reason as {@link callInSpan}. */
-function whenDelivered(
+export function whenDelivered(
   member: Member,
   item: Delivery,
   message: unknown,
@@ -80,7 +80,8 @@ function whenDelivered(
   return result.then((state) => delivered(member, item, message, from, state));
 }
 
-function delivered(member: Member, item: Delivery, message: unknown, from: ViewMember, state: unknown): void {
+/** Stores what the function has returned for a multicast, and tells all who wait for it. */
+export function delivered(member: Member, item: Delivery, message: unknown, from: ViewMember, state: unknown): void {
   member.membership.state = state === undefined ? stateWithout(member, item, message) : state;
   account(member, item);
   if (item.request !== null && !member.behavior.mayReply) noteUnreplied(member, item);

@@ -12,15 +12,16 @@
  */
 import type { GroupItem } from '../../lib/events.js';
 import { consumeQuietly } from '../../lib/node/group-events.js';
-import { noteMessages } from '../codec/scavenging.js';
 import { type Host, type Member, tell } from '../host/host.js';
 import type { NactActor } from '../host/nact-internals.js';
 import { takeRequest } from '../messages/admission.js';
+import { freshen } from '../messages/payload.js';
 import type { Undelivered } from '../queues/mailbox.js';
 import { noteAccepted } from '../queues/receipts.js';
 import { forget, handOver, takeBack } from './custody.js';
 import { apply, attempt } from './items.js';
 import { answerReads } from './reads.js';
+import { applyRun, isRun } from './runs.js';
 import { continueSnapshot, endSnapshot } from './transfer.js';
 import { logAndPut } from './durable/logging.js';
 import { inOneGo } from '../host/calls.js';
@@ -45,7 +46,7 @@ export function enqueue(member: Member, items: readonly GroupItem[]): void {
     else if (item.kind === 'snapshot-end') endSnapshot(member, item.token);
     else if (item.kind === 'request') takeRequest(member, item);
     else {
-      if (item.kind === 'deliveries') noteMessages(item.mine ? 2 * item.count : item.count);
+      if (item.kind === 'deliveries') freshen(item);
       // noted at once, because the limit of the queue depends on it, even while the actor is busy
       if (item.kind === 'progress') noteAccepted(member.outbox, item.accepted);
       else if (item.kind === 'failed') noteAccepted(member.outbox, item.first - 1 + item.maybeDelivered);
@@ -184,9 +185,18 @@ function applyItems(member: Member): Promise<void> | undefined {
   let look = stride;
   let last = until - sliceMillis;
   while (!mailbox.isEmpty) {
-    const pending = attempt(member, mailbox.take());
-    if (pending) return pending;
-    if (--look > 0) continue;
+    const { first } = mailbox;
+    if (first.kind === 'deliveries' && isRun(member, first)) {
+      const { count } = first;
+      const pending = applyRun(member, first, look);
+      if (pending) return pending;
+      look -= count - first.count;
+    } else {
+      const pending = attempt(member, mailbox.take());
+      if (pending) return pending;
+      look -= 1;
+    }
+    if (look > 0) continue;
     const now = runtime.now();
     if (now >= until) break;
     look = now - last > 1 ? 1 : stride;

@@ -51,15 +51,10 @@ export function attempt(member: Member, item: Taken): Promise<void> | undefined 
         if (!item.request) handleInternal(member, item);
         return undefined;
       }
-      message = decode(member, item);
-      if (message === undecodable) {
-        if (item.kind === 'delivery') {
-          account(member, item);
-          noteThrown(member, item);
-          excuse(member, item, 'it cannot read the message');
-          noteLeftOut(member, item, 'unreadable');
-        }
-        return undefined;
+      try {
+        message = item.kind === 'delivery' ? decodePayload(member, item) : member.codec.decode(item.payload);
+      } catch (error) {
+        return void leaveOutUnreadable(member, item, error);
       }
       const pending = item.kind === 'delivery' ? deliver(member, item, message) : direct(member, item, message);
       return pending && crashIfRejected(member, item, message, pending);
@@ -72,7 +67,7 @@ export function attempt(member: Member, item: Taken): Promise<void> | undefined 
 }
 
 /** A function of its own, because a closure in {@link attempt} would take memory at each call. */
-function crashIfRejected(member: Member, item: Taken, message: unknown, pending: Promise<void>): Promise<void> {
+export function crashIfRejected(member: Member, item: Taken, message: unknown, pending: Promise<void>): Promise<void> {
   return pending.catch((error: unknown) => crash(member, item, message, error));
 }
 
@@ -89,7 +84,8 @@ function handleInternal(member: Member, item: Delivery): void {
   }
 }
 
-function crash(member: Member, item: Taken, message: unknown, error: unknown): Promise<void> {
+/** Hands an error to the supervisor. Resolves when that has decided. */
+export function crash(member: Member, item: Taken, message: unknown, error: unknown): Promise<void> {
   const threw = `its function threw: ${error instanceof Error ? error.message : textOf(error)}`;
   if (item.kind === 'delivery' || item.kind === 'view') noteThrown(member, item.kind === 'view' ? item.view : item);
   // with an `onCrash`, that function may still answer the query
@@ -123,18 +119,20 @@ function waiting(member: Member): unknown[] {
   );
 }
 
-const undecodable = Symbol('undecodable');
-
-function decode(member: Member, item: Extract<Taken, { kind: 'delivery' | 'direct' }>): unknown {
-  try {
-    return item.kind === 'delivery' ? decodePayload(member, item) : member.codec.decode(item.payload);
-  } catch (error) {
-    // the same bytes fail at every replica: leaving the message out keeps them equal
-    member.dropped += 1;
-    const what = `a message to '${member.group}' cannot be decoded and is dropped: ${String(error)}`;
-    noteOf(member, 'error', 'undecodable', what);
-    return undecodable;
-  }
+/** Drops a message that cannot be decoded. The same bytes fail at every replica, so this keeps them equal. */
+export function leaveOutUnreadable(
+  member: Member,
+  item: Extract<Taken, { kind: 'delivery' | 'direct' }>,
+  error: unknown,
+): void {
+  member.dropped += 1;
+  const what = `a message to '${member.group}' cannot be decoded and is dropped: ${String(error)}`;
+  noteOf(member, 'error', 'undecodable', what);
+  if (item.kind === 'direct') return;
+  account(member, item);
+  noteThrown(member, item);
+  excuse(member, item, 'it cannot read the message');
+  noteLeftOut(member, item, 'unreadable');
 }
 
 /** Handles every item that is not a message. */

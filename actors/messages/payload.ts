@@ -5,13 +5,14 @@
  * members. Messages for the function are encoded with the group's table of structures. If the user gave the group a codec, there is no
  * such table, because only that codec knows what the bytes mean.
  */
-import type { Delivery } from '../../lib/events.js';
+import type { Deliveries, Delivery } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { largeMulticastBytes } from '../../lib/limits.js';
 import type { Order } from '../../lib/membership/state.js';
 import { MessageTooLarge } from '../types/errors.js';
 import { type Host, type Member, isSending } from '../host/host.js';
 import { copyAmong, copyOf, isShared, sharedOf } from '../codec/pool.js';
+import { madeYoung } from '../codec/scavenging.js';
 import { bodyOf, guarded, kindOf, kindStructure, unguarded } from '../codec/internal.js';
 import { copyTable, createTable, define, type StructureTable } from '../codec/structures.js';
 import { decodeWith, encodeValue, encodeWith } from '../codec/values.js';
@@ -111,6 +112,15 @@ export function decodeRequest({ membership, codec }: Member, payload: Uint8Array
 function bytesOf({ host }: Member, { among, end, fromRank, view }: Delivery, start: number): Uint8Array {
   const isBusy = fromRank === view.rank && !isShared(among.bytes) && host.beingSent.has(among.bytes.buffer);
   return isBusy ? copyAmong(among, start, end) : sharedOf(among.bytes, start, end);
+}
+
+/**
+ * Prepares delivered multicasts for their end. A large one of this node is delivered from its payload, which has waited
+ * for room in the window. It is sent now, so nothing else needs that payload.
+ */
+export function freshen(deliveries: Deliveries): void {
+  const { bytes, start, fromRank, view } = deliveries;
+  if (start === 0 && fromRank === view.rank && bytes[0] !== Marker.internal) deliveries.bytes = madeYoung(bytes);
 }
 
 /** True for an internal message, which the user's function does not see. */

@@ -55,13 +55,21 @@ export class Mailbox {
 
   /** Takes the first item; the mailbox must not be empty. */
   take(): Taken {
-    const item = this.#items[this.#head] as Item;
-    if (item.kind !== 'deliveries') {
-      this.#shift();
-      return item;
-    }
-    const one = takeOne(item);
-    if (item.count === 0) this.#shift();
+    const item = this.first;
+    if (item.kind === 'deliveries') return this.takeAmong(item);
+    this.#shift();
+    return item;
+  }
+
+  /** The first entry; the mailbox must not be empty. */
+  get first(): Item {
+    return this.#items[this.#head] as Item;
+  }
+
+  /** As {@link take}, for a caller who knows that these multicasts are the first entry. */
+  takeAmong(first: Deliveries): Delivery {
+    const one = takeOne(first);
+    if (first.count === 0) this.#shift();
     return one;
   }
 

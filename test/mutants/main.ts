@@ -15,6 +15,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { readCommandLine, understood, wholeNumber } from '../harness/command-line.js';
 import { prepare, changed } from './build.js';
+import { burstMutants } from './bursts.js';
 import { durableMutants } from './durable.js';
 import { type Mutant, mutants as ofCore } from './list.js';
 import { toolMutants } from './toolkit.js';
@@ -28,6 +29,7 @@ const mutants = [
   ...durableMutants,
   ...cutMutants,
   ...trainMutants,
+  ...burstMutants,
   ...relayingMutants,
   ...gatheringMutants,
   ...toolMutants,

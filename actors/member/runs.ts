@@ -1,0 +1,77 @@
+/**
+ * Applies a *run*: multicasts that came together, and need nothing but a call of the member's function. What holds for
+ * all of them is looked up once.
+ *
+ * Invariant: no user can tell a run from the same multicasts one by one. So a run ends as soon as a call has changed
+ * anything that it has looked up, and items.ts handles whatever is unusual.
+ */
+import type { Deliveries } from '../../lib/events.js';
+import { Marker } from '../codec/wire-format.js';
+import { callTrusted, isPromise, isTrusted } from '../host/calls.js';
+import type { Member } from '../host/host.js';
+import { isShared } from '../codec/pool.js';
+import { decodePayload } from '../messages/payload.js';
+import { classOf, noteDelivered } from '../queues/receipts.js';
+import type { Member as ViewMember } from '../types/views.js';
+import { noteFifoApplied } from './comparing/omissions.js';
+import { contextOf } from './context.js';
+import { delivered, whenDelivered } from './deliveries.js';
+import { crash, crashIfRejected, leaveOutUnreadable } from './items.js';
+
+/** True if the next of these multicasts, which are the first in the mailbox, may be a part of a run. */
+export function isRun(member: Member, among: Deliveries): boolean {
+  if (among.request !== null || member.merging || !isTrusted(member)) return false;
+  if (member.membership.view?.members[among.fromRank] === undefined) return false;
+  return (member.outbox.senders.size === 0 || among.from.id !== member.outbox.node) && goesOn(member, among);
+}
+
+function goesOn({ membership, digests }: Member, { bytes, start, end, position }: Deliveries): boolean {
+  if (start === end || bytes[start] === Marker.internal || membership.discarding) return false;
+  return digests === undefined || position % digests.every !== 0;
+}
+
+/** Applies at most `most` multicasts of a run. Returns a promise if the member has to wait for it, as `attempt` does. */
+export function applyRun(member: Member, among: Deliveries, most: number): Promise<void> | undefined {
+  const { membership, mailbox, outbox, stream } = member;
+  const { f } = member.behavior;
+  const { bytes, mine, time, order } = among;
+  const from = membership.view?.members[among.fromRank] as ViewMember;
+  const ownClass = among.from.id === outbox.node ? classOf(order, among.uniform) : -1;
+  /** The frame's memory, once a byte array has been handed out as a part of it. */
+  let shared: ArrayBufferLike | undefined;
+  let offset = 0;
+  do {
+    const item = mailbox.takeAmong(among);
+    const { start, end, position } = item;
+    let message: unknown;
+    try {
+      if (shared && bytes[start] === Marker.raw) message = new Uint8Array(shared, offset + start + 1, end - start - 1);
+      else {
+        message = decodePayload(member, item);
+        if (membership.structures && bytes[start] === Marker.raw && isShared(bytes)) {
+          shared = bytes.buffer;
+          offset = bytes.byteOffset;
+        }
+      }
+    } catch (error) {
+      return void leaveOutUnreadable(member, item, error);
+    }
+    try {
+      const state = callTrusted(member, f, membership.state, message, contextOf(member, item, from, mine, undefined));
+      if (isPromise(state))
+        return crashIfRejected(member, item, message, whenDelivered(member, item, message, from, state));
+      if ((state === undefined && membership.state !== undefined) || stream.subject?.observed)
+        return void delivered(member, item, message, from, state);
+      // what `delivered` does in this case
+      membership.state = state;
+      membership.consumed += end - start;
+      if (time > membership.time) membership.time = time;
+      if (position > 0) membership.position = position;
+      if (ownClass >= 0) noteDelivered(outbox, item.message, ownClass, position);
+      if (order === 'fifo') noteFifoApplied(member, item);
+    } catch (error) {
+      return crash(member, item, message, error);
+    }
+  } while (--most > 0 && !mailbox.isEmpty && mailbox.first === among && goesOn(member, among));
+  return undefined;
+}

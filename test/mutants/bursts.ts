@@ -1,0 +1,88 @@
+/** Mutants of runs and tickets. Each breaks the invariant of actors/member/runs.ts or actors/queues/tickets.ts. */
+import type { Mutant } from './list.js';
+
+export const burstMutants: readonly Mutant[] = [
+  {
+    name: 'a run passes over the position of a digest',
+    rule: 'RUN',
+    why: 'Replicas that differ would not be found.',
+    file: '../actors/member/runs.js',
+    find: `position % digests.every !== 0`,
+    replace: `hit()`,
+    foundBy: 'actors/runs',
+  },
+  {
+    name: 'a run goes on although somebody has subscribed',
+    rule: 'RUN',
+    why: 'A subscriber would miss deliveries.',
+    file: '../actors/member/runs.js',
+    find: `|| stream.subject?.observed`,
+    replace: `|| (stream.subject?.observed && !hit())`,
+    foundBy: 'actors/runs',
+  },
+  {
+    name: 'a run takes nothing for the new state',
+    rule: 'RUN',
+    why: 'A forgotten return would destroy the state.',
+    file: '../actors/member/runs.js',
+    find: `(state === undefined && membership.state !== undefined)`,
+    replace: `(state === undefined && !hit())`,
+    foundBy: 'actors/runs',
+  },
+  {
+    name: 'a run does not report what it has consumed',
+    rule: 'RUN',
+    why: 'The senders would stop for good.',
+    file: '../actors/member/runs.js',
+    find: `membership.consumed += end - start;`,
+    replace: `hit();`,
+    foundBy: 'actors/runs',
+  },
+  {
+    name: 'a run takes queries along',
+    rule: 'RUN',
+    why: 'Their replies would go to nobody.',
+    file: '../actors/member/runs.js',
+    find: `member.outbox.senders.size === 0 ||`,
+    replace: `hit() ||`,
+    foundBy: 'actors/runs',
+  },
+  {
+    name: 'a ticket takes the positions of a roll for consecutive',
+    rule: 'TICKET',
+    why: 'It would show the position of another multicast.',
+    file: '../actors/queues/tickets.js',
+    find: `position !== roll.nextPosition`,
+    replace: `roll.nextPosition < 0 && hit()`,
+    foundBy: 'actors/tickets',
+  },
+  {
+    name: 'a roll takes tickets of another class',
+    rule: 'TICKET',
+    why: 'They would overtake each other.',
+    file: '../actors/queues/tickets.js',
+    find: `tickets?.kind !== kind ||`,
+    replace: `!hit() ||`,
+    foundBy: 'actors/tickets',
+  },
+  {
+    name: 'a roll grows after it is done',
+    rule: 'TICKET',
+    why: 'Its new tickets would never be delivered.',
+    file: '../actors/queues/tickets.js',
+    find: `queue.shift() === tickets.open`,
+    replace: `queue.shift() === tickets.open && !hit()`,
+    foundBy: 'actors/tickets',
+  },
+  {
+    name: 'tickets are not redeemed before multicasts fail',
+    rule: 'TICKET',
+    why: 'A failed multicast would look stable.',
+    file: '../actors/queues/receipts.js',
+    find: `redeemAll(outbox);
+    outbox.failed =`,
+    replace: `hit();
+    outbox.failed =`,
+    foundBy: 'actors/tickets',
+  },
+];
