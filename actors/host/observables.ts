@@ -16,6 +16,8 @@ import type { Member, View } from '../types/views.js';
 export interface GroupStream {
   /** Made for the first subscriber, or at the member's end. */
   subject: Subject<GroupEvent> | undefined;
+  /** The subscriptions that get deliveries. Those to views and to the status do not count. */
+  readers: number;
   view: View | undefined;
   status: GroupStatus;
   why: string;
@@ -25,7 +27,7 @@ export interface GroupStream {
 
 /** A stream at the start of a membership. */
 export function groupStream(): GroupStream {
-  return { subject: undefined, view: undefined, status: 'joining', why: 'spawned', since: Date.now() };
+  return { subject: undefined, readers: 0, view: undefined, status: 'joining', why: 'spawned', since: Date.now() };
 }
 
 function subjectOf(stream: GroupStream): Subject<GroupEvent> {
@@ -78,7 +80,11 @@ export function deliveryEvent(
 
 /** All events from now on. Completes when the member has left. */
 export function eventsOf<Msg>(stream: GroupStream): Observable<GroupEvent<Msg>> {
-  return subjectOf(stream).asObservable() as Observable<GroupEvent<Msg>>;
+  return new Observable<GroupEvent>((subscriber) => {
+    stream.readers += 1;
+    subscriber.add(() => (stream.readers -= 1));
+    return subjectOf(stream).subscribe(subscriber);
+  }) as Observable<GroupEvent<Msg>>;
 }
 
 /** The current view, if there is one, and every later one. */
@@ -109,5 +115,5 @@ export function statusOf(stream: GroupStream): Observable<GroupStatus> {
 
 /** Every delivery, after the actor's function has run. */
 export function deliveriesOf<Msg>(stream: GroupStream): Observable<DeliveryEvent<Msg>> {
-  return subjectOf(stream).pipe(filter((event) => event.kind === 'delivery')) as Observable<DeliveryEvent<Msg>>;
+  return eventsOf<Msg>(stream).pipe(filter((event) => event.kind === 'delivery'));
 }

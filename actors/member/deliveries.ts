@@ -86,9 +86,8 @@ export function delivered(member: Member, item: Delivery, message: unknown, from
   account(member, item);
   if (item.request !== null && !member.behavior.mayReply) noteUnreplied(member, item);
   if (item.order === 'fifo') noteFifoApplied(member, item);
-  const { subject, view } = member.stream;
-  if (!subject?.observed || !view) return;
-  subject.next(deliveryEvent(message, from, item, view));
+  const { subject, readers, view } = member.stream;
+  if (readers > 0 && view) subject?.next(deliveryEvent(message, from, item, view));
 }
 
 /**

@@ -192,8 +192,8 @@ export function apply(
       tellVerdicts(member);
       if (item.stable <= member.outbox.stable) return undefined;
       noteStable(member.outbox, item.stable);
-      if (member.stream.subject?.observed) {
-        member.stream.subject.next({ kind: 'stable', id: `${member.outbox.node}:${item.stable}` });
+      if (member.stream.readers > 0) {
+        member.stream.subject?.next({ kind: 'stable', id: `${member.outbox.node}:${item.stable}` });
       }
       return undefined;
     case 'settled':

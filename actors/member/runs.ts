@@ -60,7 +60,7 @@ export function applyRun(member: Member, among: Deliveries, most: number): Promi
       const state = callTrusted(member, f, membership.state, message, contextOf(member, item, from, mine, undefined));
       if (isPromise(state))
         return crashIfRejected(member, item, message, whenDelivered(member, item, message, from, state));
-      if ((state === undefined && membership.state !== undefined) || stream.subject?.observed)
+      if ((state === undefined && membership.state !== undefined) || stream.readers > 0)
         return void delivered(member, item, message, from, state);
       // what `delivered` does in this case
       membership.state = state;

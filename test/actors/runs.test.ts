@@ -1,12 +1,16 @@
 /** What happens in the middle of a burst has the same effect as it has on a single message. */
 import test, { type ExecutionContext } from 'ava';
 import { dispatch, query, stop, type Ref } from 'nact';
+import type { Observable } from 'rxjs';
 import {
   deliveries,
+  events,
   memoryHub,
   multicast,
   read,
   spawnReplicated,
+  status,
+  views,
   type GroupFunc,
   type GroupRef,
   type ReplicatedProps,
@@ -103,6 +107,17 @@ test('a subscriber gets every delivery from the call on in which it has subscrib
   });
   await statesAfterBurst(members);
   t.deepEqual(seen, burst.slice(middle - 1));
+});
+
+test('only subscribers of deliveries and of all events make the member report each delivery', async (t) => {
+  const [ref] = (await pair(t, append)).refs;
+  const { stream } = memberOf(ref);
+  const subscriptions = [views(ref), status(ref), deliveries(ref), events(ref)].map((each: Observable<unknown>) =>
+    each.subscribe(),
+  );
+  t.is(stream.readers, 2);
+  for (const subscription of subscriptions) subscription.unsubscribe();
+  t.is(stream.readers, 0);
 });
 
 test('a function that stops its system is not called again', async (t) => {

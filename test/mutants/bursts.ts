@@ -16,8 +16,8 @@ export const burstMutants: readonly Mutant[] = [
     rule: 'RUN',
     why: 'A subscriber would miss deliveries.',
     file: '../actors/member/runs.js',
-    find: `|| stream.subject?.observed`,
-    replace: `|| (stream.subject?.observed && !hit())`,
+    find: `|| stream.readers > 0`,
+    replace: `|| (stream.readers > 0 && !hit())`,
     foundBy: 'actors/runs',
   },
   {
