@@ -36,6 +36,8 @@ export function perform(host: Host, effects: readonly Effect[]): void {
   const { rekeying } = host.life;
   const carrier = rekeying ?? transport;
   let state: DomainState | undefined;
+  /** A level that the logger does not take. Thousands of groups may log a view each, and winston is slow to say so. */
+  let unwritten: string | undefined;
   for (const effect of effects) {
     switch (effect.kind) {
       case 'multicast':
@@ -74,7 +76,8 @@ export function perform(host: Host, effects: readonly Effect[]): void {
       case 'trace':
         break;
       case 'log':
-        logEffect(host, effect);
+        if (effect.level === 'warn' && 'from' in effect.fields) noteLimited(host, effect);
+        else if (effect.level !== unwritten && !logEffect(host, effect)) unwritten = effect.level;
         break;
       case 'domain':
         state = effect.state;
@@ -129,13 +132,16 @@ export function perform(host: Host, effects: readonly Effect[]): void {
   if (state) followDomain(host, state);
 }
 
-/**
- * Writes a line of the core's. A warning about packets that somebody sent could come with every packet, so its number
- * is limited.
- */
-function logEffect(host: Host, { level, message, fields }: Effect & { kind: 'log' }): void {
-  if (level === 'warn' && 'from' in fields) host.notes.note(level, message, message, fields);
-  else if (isWritten(host.log, level)) host.log.log(level, message, fields);
+/** A warning about packets that somebody sent could come with every packet, so its number is limited. */
+function noteLimited({ notes }: Host, { message, fields }: Effect & { kind: 'log' }): void {
+  notes.note('warn', message, message, fields);
+}
+
+/** Writes a line of the core's. False if the logger does not take its level. */
+function logEffect({ log }: Host, { level, message, fields }: Effect & { kind: 'log' }): boolean {
+  if (!isWritten(log, level)) return false;
+  log.log(level, message, fields);
+  return true;
 }
 
 async function probe(host: Host, transport: Transport, to: string): Promise<void> {

@@ -227,7 +227,6 @@ function settleCut(
   const cut = current.streams.map((_, rank) =>
     survivors.reduce((max, [, { row }]) => Math.max(max, row[rank] ?? 0), 0),
   );
-  const holders = cut.map((seqno, rank) => holderOf(group, survivors, rank, seqno));
   const allEqual = survivors.every(([, { row }]) => cut.every((seqno, rank) => row[rank] === seqno));
   if (allEqual) {
     installFrom(node, group, target, base, cut, survivors);
@@ -240,6 +239,7 @@ function settleCut(
     return;
   }
   coordination.cut = { base, cut };
+  const holders = cut.map((seqno, rank) => holderOf(group, survivors, rank, seqno));
   const message = { kind: 'cut', target: target.id, base, cut, holders } as const;
   sendToAll(node, group, message);
   onCut(node, group, node.self, message);

@@ -5,7 +5,7 @@ import type { DecreeNumber, NodeId } from '../ids.js';
 import { must } from '../assert.js';
 import type { Change, Decree, GroupState, LeaveCause } from '../membership/state.js';
 import { addTarget } from './flush.js';
-import { noteDeparture } from './install.js';
+import { grown } from '../lists.js';
 import { updateStatus } from './replica.js';
 import type { Group } from '../state/group.js';
 import { rankIn, type View, viewOf } from '../state/view.js';
@@ -51,7 +51,7 @@ function noteDepartures(group: Group, target: View, decree: Decree): void {
   const before = must(group.targets.at(-1) ?? group.current?.view, 'view before the decree');
   for (const member of before.members) {
     if (rankIn(target, member) === undefined)
-      noteDeparture(group, member, causeOf(decree.changes, member.node, group.name));
+      group.departed = grown(group.departed, { member, cause: causeOf(decree.changes, member.node, group.name) });
   }
 }
 

@@ -47,7 +47,7 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     current: null,
     lastInstall: null,
     flush: null,
-    departed: new LazyMap(),
+    departed: none,
     position: 0,
     time: 0,
     unorderedTime: 0,

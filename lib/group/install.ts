@@ -22,8 +22,9 @@ import { openWindow } from './window.js';
 import { type View, rankIn } from '../state/view.js';
 import { openKeeping } from '../durable/confirming.js';
 import { infoOf } from '../durable/records.js';
+import type { Stream } from '../multicasts/stream.js';
 import { isSide } from '../membership/side-marks.js';
-import { sharingLists, trimmed } from '../lists.js';
+import { none, sharingLists, trimmed } from '../lists.js';
 
 /**
  * Installs a target as its install record says. `position` is the position at which the cut must end; null where nobody
@@ -65,7 +66,8 @@ export function install(
   const isQuiet = group.future.length === 0 && group.keeping === null;
   group.current = isQuiet ? quietViewState(target, view, rank) : createViewState(target, view, rank, node.arena);
   group.targets = trimmed(group.targets.filter(({ id }) => id > target.id));
-  forgetDepartures(group, target);
+  // the actor knows of those that left before this view; later departures belong to the next one
+  group.departed = trimmed(group.departed.filter(({ member }) => rankIn(target, member) !== undefined));
   group.flush = null;
   group.wedged = false;
   if (group.keeping) openKeeping(group.keeping, target);
@@ -90,9 +92,13 @@ function closeView(node: Node, group: Group, state: ViewState, target: View, rec
   state.streams.forEach((stream, rank) => {
     assert(stream.received === record.cut[rank], `stream ${rank} is received up to the cut`);
   });
-  if (!state.isQuiet) deliverRest(node, group, state, target);
+  if (!state.isQuiet && state.streams.some(hasUndelivered)) deliverRest(node, group, state, target);
   openWindow(node, must(state.streams[state.rank], 'own stream').unstableBytes);
   noteStable(node, group, group.acceptedMessage);
+}
+
+function hasUndelivered({ pending, heldFifo }: Stream): boolean {
+  return pending.length > 0 || heldFifo.length > 0;
 }
 
 /** Notes that this member's multicasts up to this one are stable. */
@@ -131,7 +137,7 @@ function sharedInfoOf(member: GroupMember): MemberInfo {
 function describe(group: Group, target: View, record: InstallRecord, rank: number, before: ViewState | null): ViewInfo {
   const members = sharedInfos(target.members.map(sharedInfoOf));
   // when a group resumes, all members of the log's last view have failed, and all members of this view are new
-  const causes = record.durable?.resumed ? null : group.departed;
+  const departed = record.durable?.resumed ? null : group.departed;
   return {
     id: target.id,
     group: group.name,
@@ -139,11 +145,11 @@ function describe(group: Group, target: View, record: InstallRecord, rank: numbe
     domain: target.domain,
     members,
     rank,
-    joined: sharedInfos(members.filter(({ joined }) => joined > record.base || causes === null)),
+    joined: sharedInfos(members.filter(({ joined }) => joined > record.base || departed === null)),
     left: sharedDepartures(
       (record.durable?.resumed?.members ?? before?.view.members ?? [])
         .filter((member) => rankIn(target, member) === undefined)
-        .map((member) => ({ member: sharedInfoOf(member), cause: causes?.get(memberKey(member)) ?? 'failed' })),
+        .map((member) => ({ member: sharedInfoOf(member), cause: causeIn(departed ?? none, member) })),
     ),
     primary: !isSide(target.domain),
     previous: before ? before.view.id : null,
@@ -152,19 +158,6 @@ function describe(group: Group, target: View, record: InstallRecord, rank: numbe
   };
 }
 
-/** Names a member uniquely among all that a group ever had. */
-export function memberKey(member: GroupMember): string {
-  return `${member.node} ${member.joined}`;
-}
-
-/** Notes why a member will be missing from the next view. */
-export function noteDeparture(group: Group, member: GroupMember, cause: LeaveCause): void {
-  group.departed.set(memberKey(member), cause);
-}
-
-/** Forgets the members that left before this view, since the actor knows of them. Later departures belong to the next view. */
-function forgetDepartures(group: Group, target: View): void {
-  if (group.departed.size === 0) return;
-  const present = new Set(target.members.map(memberKey));
-  for (const key of group.departed.keys()) if (!present.has(key)) group.departed.delete(key);
+function causeIn(departed: Group['departed'], { node, joined }: GroupMember): LeaveCause {
+  return departed.find(({ member }) => member.node === node && member.joined === joined)?.cause ?? 'failed';
 }

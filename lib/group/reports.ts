@@ -8,9 +8,10 @@ import type { View } from '../state/view.js';
 
 /** Refuses a report unless a member of the target sent it, with the record of its last install and a row for all senders of that view. */
 export function checkReport(group: Group, target: View, source: NodeId, { installed, install, row }: Report): void {
-  const views = [...(group.current ? [group.current.view] : []), ...group.targets];
-  const size = views.find(({ id }) => id === installed)?.members.length ?? (installed === 0 ? 0 : undefined);
-  const isKnown = size === undefined ? installed < (group.current?.view.id ?? 0) : row.length === size;
+  const { current, targets } = group;
+  const view = current?.view.id === installed ? current.view : targets.find(({ id }) => id === installed);
+  const size = view?.members.length ?? (installed === 0 ? 0 : undefined);
+  const isKnown = size === undefined ? installed < (current?.view.id ?? 0) : row.length === size;
   if (!isKnown || (install?.target ?? 0) !== installed || !target.ranks.has(source)) {
     throw new Malformed(`report of ${source}: installed ${installed}, row of ${row.length}`);
   }

@@ -283,8 +283,8 @@ export interface Group {
   /** The install record of the current view. This member keeps it until the next install, in case no other member has it. */
   lastInstall: InstallRecord | null;
   flush: Flush | null;
-  /** Why members have left since the current view began, by `node joined`. */
-  departed: LazyMap<string, LeaveCause>;
+  /** Why members have left since the current view began. */
+  departed: readonly { readonly member: GroupMember; readonly cause: LeaveCause }[];
   position: Position;
   /** The agreed time at `position`: the latest clock of a sender among the ordered multicasts up to there. */
   time: WallTime;
