@@ -53,9 +53,13 @@ export class WaitingRoom {
   between(from: number, to: number): Waiting[] {
     const found: Waiting[] = [];
     const mask = this.#payloads.length - 1;
+    /** The last train, which is split only once. */
+    let split: { readonly train: NumberedTrain; readonly payloads: readonly Uint8Array[] } | undefined;
     for (let number = Math.max(from, this.#first); number <= Math.min(to, this.#last); number++) {
       const place = this.#payloads[number & mask];
-      const payload = place && 'first' in place ? payloadsOf(place)[number - place.first] : place;
+      const isTrain = place !== undefined && 'first' in place;
+      if (isTrain && split?.train !== place) split = { train: place, payloads: payloadsOf(place) };
+      const payload = isTrain ? split?.payloads[number - place.first] : place;
       if (payload) found.push({ number, payload, kind: this.#kinds[number & mask] as number });
     }
     return found;

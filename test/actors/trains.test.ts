@@ -30,6 +30,25 @@ test('messages that are encoded in a row form a train, which stands for them whi
   t.deepEqual(whole?.train && payloadsOf(whole.train), whole?.payloads ?? []);
 });
 
+test('a waiting train is split once, and not once for each of its multicasts', (t) => {
+  const room = new WaitingRoom();
+  const records = Uint8Array.from({ length: 300 }, (_, i) => [2, 1, i][i % 3] ?? 0);
+  let splits = 0;
+  const train = {
+    first: 2,
+    start: 0,
+    end: records.length,
+    count: 100,
+    get bytes() {
+      splits += 1;
+      return records;
+    },
+  };
+  for (let i = 0; i < train.count; i++) room.add(train.first + i, train, 0);
+  t.is(room.countBetween(1, 200), train.count);
+  t.is(splits, 1);
+});
+
 test('no multicast follows after a gap in the numbers, or from other memory, or if it is large', (t) => {
   t.is(couple(leading(), 3, encodeValue('late')), undefined);
   t.is(couple(leading(), 2, Uint8Array.of(1, 2)), undefined);
