@@ -48,7 +48,9 @@ const movedBytesMin = 32 * 1024;
 export function madeYoung(bytes: Uint8Array): Uint8Array {
   if (bytes.length < movedBytesMin || bytes.length !== bytes.buffer.byteLength) return bytes;
   const buffer = bytes.buffer as ArrayBuffer;
-  return new Uint8Array(structuredClone(buffer, { transfer: [buffer] }));
+  // some test runners take the function away, or bring one that cannot transfer
+  const moved = typeof structuredClone === 'function' ? structuredClone(buffer, { transfer: [buffer] }) : buffer;
+  return buffer.byteLength === 0 ? new Uint8Array(moved) : bytes;
 }
 
 /**

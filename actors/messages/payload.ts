@@ -116,7 +116,7 @@ function bytesOf({ host }: Member, { among, end, fromRank, view }: Delivery, sta
 
 /**
  * Prepares delivered multicasts for their end. A large one of this node is delivered from its payload, which has waited
- * for room in the window. It is sent now, so nothing else needs that payload.
+ * for room in the window. It is accepted now, so the outbox drops that payload and never sends it again.
  */
 export function freshen(deliveries: Deliveries): void {
   const { bytes, start, fromRank, view } = deliveries;
