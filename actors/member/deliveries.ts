@@ -1,4 +1,4 @@
-/** Calls the actor's function for each message and stores the new state. */
+/** Calls the actor's function for each message and stores the new state. A change here may be needed in runs.ts too. */
 import type { Delivery, GroupItem } from '../../lib/events.js';
 import { contextAt, isTraced } from '../codec/trace-context.js';
 import { call, isPromise } from '../host/calls.js';

@@ -1,6 +1,6 @@
 /**
- * What a member does with each item of its mailbox. deliveries.ts handles the messages. If a function of the user
- * throws, the supervisor sees that one item, not the rest of the batch.
+ * What a member does with each item of its mailbox. deliveries.ts handles the messages, and runs.ts the usual ones of
+ * a burst. If a function of the user throws, the supervisor sees that one item, not the rest of the batch.
  */
 import { assertNever } from '../../lib/assert.js';
 import type { Delivery } from '../../lib/events.js';

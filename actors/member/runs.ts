@@ -45,18 +45,19 @@ export function applyRun(member: Member, among: Deliveries, most: number): Promi
     const { start, end, position } = item;
     let message: unknown;
     try {
-      if (shared && bytes[start] === Marker.raw) message = new Uint8Array(shared, offset + start + 1, end - start - 1);
-      else {
-        message = decodePayload(member, item);
-        if (membership.structures && bytes[start] === Marker.raw && isShared(bytes)) {
-          shared = bytes.buffer;
-          offset = bytes.byteOffset;
+      try {
+        if (shared && bytes[start] === Marker.raw)
+          message = new Uint8Array(shared, offset + start + 1, end - start - 1);
+        else {
+          message = decodePayload(member, item);
+          if (membership.structures && bytes[start] === Marker.raw && isShared(bytes)) {
+            shared = bytes.buffer;
+            offset = bytes.byteOffset;
+          }
         }
+      } catch (error) {
+        return void leaveOutUnreadable(member, item, error);
       }
-    } catch (error) {
-      return void leaveOutUnreadable(member, item, error);
-    }
-    try {
       const state = callTrusted(member, f, membership.state, message, contextOf(member, item, from, mine, undefined));
       if (isPromise(state))
         return crashIfRejected(member, item, message, whenDelivered(member, item, message, from, state));

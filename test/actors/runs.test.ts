@@ -75,18 +75,20 @@ test('a function that throws loses that message alone', async (t) => {
   t.deepEqual(await statesAfterBurst(members), [withoutMiddle, withoutMiddle]);
 });
 
-test('a message that cannot be decoded is left out alone', async (t) => {
-  const codec = {
-    name: 'text',
-    encode: (value: unknown) => Buffer.from(JSON.stringify(value)),
-    decode(bytes: Uint8Array): unknown {
-      const value: unknown = JSON.parse(Buffer.from(bytes).toString());
-      if (value === middle) throw new Error('unreadable');
-      return value;
-    },
-  };
-  t.deepEqual(await statesAfterBurst(await pair(t, append, { codec })), [withoutMiddle, withoutMiddle]);
-});
+for (const [what, thrown] of Object.entries({ 'an error': new Error('no'), 'no text': Object.create(null) as Error })) {
+  test(`a message that cannot be decoded is left out alone, if the codec throws ${what}`, async (t) => {
+    const codec = {
+      name: 'text',
+      encode: (value: unknown) => Buffer.from(JSON.stringify(value)),
+      decode(bytes: Uint8Array): unknown {
+        const value: unknown = JSON.parse(Buffer.from(bytes).toString());
+        if (value === middle) throw thrown;
+        return value;
+      },
+    };
+    t.deepEqual(await statesAfterBurst(await pair(t, append, { codec })), [withoutMiddle, withoutMiddle]);
+  });
+}
 
 test('a function that returns nothing keeps the state', async (t) => {
   const members = await pair(t, (log, n) => (n === middle ? (undefined as never) : append(log, n)));
