@@ -1,6 +1,6 @@
 /** The receipt of a multicast of this node. receipts.ts tells it what becomes of the multicast. */
 import { inspect } from 'node:util';
-import { InvalidOption } from '../types/errors.js';
+import { InvalidOption, type MulticastFailed } from '../types/errors.js';
 import type { Receipt } from '../types/multicasts.js';
 import { deferred, type Deferred } from './deferred.js';
 import type { Outbox } from './receipts.js';
@@ -30,7 +30,7 @@ export class OwnReceipt implements Receipt {
   private isStable = false;
   /** True once the multicast is durable, or the reason why nobody will say so. */
   private onDisk: true | Error | undefined = undefined;
-  private failure: Error | undefined = undefined;
+  private failure: MulticastFailed | undefined = undefined;
   private promises: Promises | undefined = undefined;
   private outbox: Outbox;
   number: number;
@@ -58,7 +58,8 @@ export class OwnReceipt implements Receipt {
     const promises = (this.promises ??= {});
     if (promises.accepted) return promises.accepted.promise;
     promises.accepted = deferred();
-    if (this.failure && !this.isStable) promises.accepted.reject(this.failure);
+    // a multicast that others may have delivered was accepted before it failed
+    if (this.failure && !this.isStable && !this.failure.mayHaveBeenDelivered) promises.accepted.reject(this.failure);
     else if (this.number <= this.outbox.accepted) promises.accepted.resolve();
     return promises.accepted.promise;
   }
@@ -126,7 +127,7 @@ export class OwnReceipt implements Receipt {
     else this.promises?.durable?.resolve();
   }
 
-  fail(error: Error): void {
+  fail(error: MulticastFailed): void {
     this.settleDurable(error);
     if (this.isStable && this.position !== undefined) return;
     this.failure = error;

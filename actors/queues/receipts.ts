@@ -2,8 +2,8 @@
  * The progress of this node's own multicasts in a group, by number: accepted by flow control, delivered here, stable,
  * or failed.
  *
- * A few counters hold it, so that a `dispatch` needs no object. `multicast` adds one small receipt, which creates its
- * promises on first use. Numbers count up from 1 in each group and life of the node.
+ * A few counters hold it, so that a `dispatch` needs no object. `multicast` adds a receipt (own-receipt.ts), or
+ * in a burst a ticket (tickets.ts). Numbers count up from 1 in each group and life of the node.
  */
 import type { Order } from '../../lib/membership/state.js';
 import { Queue } from '../../lib/queue.js';

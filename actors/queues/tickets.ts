@@ -35,20 +35,22 @@ class Roll {
   nextPosition = -1;
   /** Where each stretch of consecutive positions begins. */
   readonly stretches: { readonly number: number; readonly position: number }[] = [];
+  readonly #outbox: Outbox;
   readonly #receipts = new LazyMap<number, OwnReceipt>();
 
   constructor(
-    private readonly outbox: Outbox,
+    outbox: Outbox,
     readonly first: number,
   ) {
+    this.#outbox = outbox;
     this.last = this.next = first;
   }
 
   /** The receipt that a ticket stands for. */
-  redeem(number: number): OwnReceipt {
+  readonly redeem = (number: number): OwnReceipt => {
     const known = this.#receipts.get(number);
     if (known) return known;
-    const { outbox } = this;
+    const outbox = this.#outbox;
     const receipt = new OwnReceipt(outbox, number);
     this.#receipts.set(number, receipt);
     const stretch = number < this.next ? this.stretches.findLast((each) => each.number <= number) : undefined;
@@ -57,40 +59,38 @@ class Roll {
     if (number <= outbox.stable) receipt.settleStable();
     if (!stretch || number > outbox.stable) outbox.receipts.add(number, receipt);
     return receipt;
-  }
+  };
 }
 
+/** It has no private field and refers to no object, so that it works through a proxy. */
 class Ticket implements Receipt {
-  readonly #roll: Roll;
-  readonly #number: number;
-
-  constructor(roll: Roll, number: number) {
-    this.#roll = roll;
-    this.#number = number;
-  }
+  constructor(
+    private readonly redeem: Roll['redeem'],
+    private readonly number: number,
+  ) {}
 
   [inspect.custom](): string {
     return printedReceipt(this);
   }
 
   get id(): string {
-    return this.#roll.redeem(this.#number).id;
+    return this.redeem(this.number).id;
   }
 
   get accepted(): Promise<void> {
-    return this.#roll.redeem(this.#number).accepted;
+    return this.redeem(this.number).accepted;
   }
 
   get delivered(): Promise<number> {
-    return this.#roll.redeem(this.#number).delivered;
+    return this.redeem(this.number).delivered;
   }
 
   get stable(): Promise<void> {
-    return this.#roll.redeem(this.#number).stable;
+    return this.redeem(this.number).stable;
   }
 
   get durable(): Promise<void> {
-    return this.#roll.redeem(this.#number).durable;
+    return this.redeem(this.number).durable;
   }
 }
 
@@ -101,7 +101,7 @@ export function receiptFor(outbox: Outbox, number: number, kind: number): Receip
   if (open?.last !== number - 1 || tickets?.kind !== kind || number - open.first === rollLengthMax)
     return firstReceiptFor(outbox, number, kind);
   open.last = number;
-  return new Ticket(open, number);
+  return new Ticket(open.redeem, number);
 }
 
 function firstReceiptFor(outbox: Outbox, number: number, kind: number): Receipt {
@@ -118,7 +118,7 @@ function firstReceiptFor(outbox: Outbox, number: number, kind: number): Receipt 
   tickets.open = roll;
   tickets.undelivered.push(roll);
   tickets.unstable.push(roll);
-  return new Ticket(roll, number);
+  return new Ticket(roll.redeem, number);
 }
 
 /** Notes the position of a delivered multicast, if it has a ticket. */

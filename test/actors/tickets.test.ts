@@ -135,3 +135,32 @@ test('an outbox keeps no object for each multicast of a burst, and nothing once 
   t.is(await sender.receipts[6999]?.delivered, 9000);
   t.deepEqual([outbox.receipts.size, outbox.tickets?.undelivered.length, outbox.tickets?.unstable.length], [0, 0, 0]);
 });
+
+test('a ticket works through a proxy, and both kinds can be logged as JSON', (t) => {
+  const sender = new Sender(receiptFor);
+  sender.take({ does: 'multicast', amount: 100, kind: total });
+  const deep = <T extends object>(target: T): T =>
+    new Proxy(target, {
+      get(...args) {
+        const value: unknown = Reflect.get(...args);
+        return typeof value === 'object' && value !== null ? deep(value) : value;
+      },
+    });
+  t.deepEqual(
+    sender.receipts.map((receipt) => deep(receipt).id),
+    sender.receipts.map((_, i) => `a#1:${i + 1}`),
+  );
+  t.notThrows(() => JSON.stringify(sender.receipts));
+});
+
+test('a multicast that was accepted says so after it has failed, however late its caller looks', async (t) => {
+  const sender = new Sender(receiptFor);
+  sender.take({ does: 'multicast', amount: 100, kind: total });
+  noteAccepted(sender.outbox, 80);
+  failRest(sender.outbox, 'ended');
+  const outcomes = await Promise.allSettled(sender.receipts.map(({ accepted }) => accepted));
+  t.deepEqual(
+    outcomes.map(({ status }) => status),
+    sender.receipts.map((_, i) => (i < 80 ? 'fulfilled' : 'rejected')),
+  );
+});
