@@ -2,22 +2,32 @@
  * Makes V8 collect short-lived arrays while they are few.
  *
  * A frame is an array outside of V8's heap that lives for some milliseconds. By itself V8 collects dead ones when they
- * amount to 32 MB. But in a process that has run for a while, 7 MB of them make it mark the whole heap. At 200 MB/s of
- * frames this happens ten times a second and takes half of the processor time (measured on Node.js 20.20). A minor
- * collection before that point takes less than a millisecond.
+ * amount to 32 MB. But above 16 MB, or above the growth of its heap, each check of its limits makes it mark the whole
+ * heap. At 200 MB/s of frames this happens ten times a second and takes half of the processor time (measured on Node.js
+ * 20.20). A minor collection before that point took one to three milliseconds, on two cores that four processes shared.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-/** Bytes of new arrays between two collections. With half as many, the collections cost a quarter of the rate. */
-const bytesMax = 6 * 1024 * 1024;
-/** Collections that are less than so many milliseconds apart belong to a burst. */
-const burstMillis = 50;
+/** Bytes of new arrays between two collections. */
+const bytesMax = 8 * 1024 * 1024;
+/**
+ * With a small heap V8 begins to mark at 7 MB. So fewer bytes suffice if the last collection is so long ago that the
+ * messages which waited then are gone.
+ */
+const early = { bytes: 2 * 1024 * 1024, millis: 50 };
+
+/** So many messages, sent or delivered, fill V8's young generation by themselves. */
+const messagesMax = 64 * 1024;
+/** With fewer bytes than this for each message, V8 comes before an early collection. */
+const smallBytes = 256;
+
 /** More than a collection frees, and below the 32 MB up to which glibc adapts. */
-const blockBytes = 16 * 1024 * 1024;
+const blockBytes = 2 * bytesMax;
 
 let hasFreedBlock = false;
 let allocated = 0;
+let messages = 0;
 let collectedAt = 0;
 let collect: ((options: { readonly type: 'minor' }) => void) | undefined | null;
 
@@ -26,13 +36,20 @@ export function noteAllocated(bytes: number): void {
   allocated += bytes;
 }
 
-/** Collects if enough memory has gathered. Call it while the stack holds few references. */
+/** Notes messages. With small ones V8 collects often enough, and a second collection would only age those that wait. */
+export function noteMessages(count: number): void {
+  messages += count;
+  if (messages >= messagesMax) messages = allocated = 0;
+}
+
+/** Collects if enough memory was noted. Call it while the stack holds few references. */
 export function maybeCollect(): void {
-  if (allocated < bytesMax) return;
+  if (allocated < early.bytes) return;
   const now = performance.now();
-  if (now - collectedAt < burstMillis) keepFreedMemory();
+  if (allocated < bytesMax && (now - collectedAt < early.millis || allocated < messages * smallBytes)) return;
+  if (now - collectedAt < early.millis) keepFreedMemory();
   collectedAt = now;
-  allocated = 0;
+  messages = allocated = 0;
   if (collect === undefined) collect = collector();
   collect?.({ type: 'minor' });
 }

@@ -12,6 +12,7 @@
  */
 import type { GroupItem } from '../../lib/events.js';
 import { consumeQuietly } from '../../lib/node/group-events.js';
+import { noteMessages } from '../codec/scavenging.js';
 import { type Host, type Member, tell } from '../host/host.js';
 import type { NactActor } from '../host/nact-internals.js';
 import { takeRequest } from '../messages/admission.js';
@@ -46,7 +47,10 @@ export function enqueue(member: Member, items: readonly GroupItem[]): void {
     else if (item.kind === 'snapshot-end') endSnapshot(member, item.token);
     else if (item.kind === 'request') takeRequest(member, item);
     else {
-      if (item.kind === 'deliveries') freshen(item);
+      if (item.kind === 'deliveries') {
+        noteMessages(item.mine ? 2 * item.count : item.count);
+        freshen(item);
+      }
       // noted at once, because the limit of the queue depends on it, even while the actor is busy
       if (item.kind === 'progress') noteAccepted(member.outbox, item.accepted);
       else if (item.kind === 'failed') noteAccepted(member.outbox, item.first - 1 + item.maybeDelivered);
