@@ -23,16 +23,11 @@ import { forget, handOver, takeBack } from './custody.js';
 import { apply, attempt } from './items.js';
 import { answerReads } from './reads.js';
 import { applyRun, isRun } from './runs.js';
+import { Slice, sliceMillis } from './slice.js';
 import { continueSnapshot, endSnapshot } from './transfer.js';
 import { logAndPut } from './durable/logging.js';
 import { inOneGo } from '../host/calls.js';
 
-/**
- * A batch ends after this time, in milliseconds, because the transport has to send acknowledgements and signs of life.
- */
-const sliceMillis = 5;
-/** While items are quick, the actor looks at the clock only once for this many. */
-const stride = 32;
 /** So many members that get items in one turn are a crowd. */
 const crowd = 16;
 
@@ -185,9 +180,8 @@ function applyItems(member: Member): Promise<void> | undefined {
   }
   const { mailbox, host } = member;
   const { runtime } = host;
-  const until = runtime.now() + sliceMillis;
-  let look = stride;
-  let last = until - sliceMillis;
+  const slice = new Slice(runtime.now());
+  let look = slice.items;
   while (!mailbox.isEmpty) {
     const { first } = mailbox;
     if (first.kind === 'deliveries' && isRun(member, first)) {
@@ -201,10 +195,8 @@ function applyItems(member: Member): Promise<void> | undefined {
       look -= 1;
     }
     if (look > 0) continue;
-    const now = runtime.now();
-    if (now >= until) break;
-    look = now - last > 1 ? 1 : stride;
-    last = now;
+    if (slice.isOver(runtime.now())) break;
+    look = slice.items;
   }
   return undefined;
 }
