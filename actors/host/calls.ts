@@ -3,7 +3,7 @@
  * function has returned. The library rejects such a promise with {@link WouldDeadlock}.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { Guard } from '../queues/receipts.js';
+import type { Guard } from '../queues/own-receipt.js';
 import { WouldDeadlock } from '../types/errors.js';
 import type { Host, Member } from './host.js';
 

@@ -1,9 +1,30 @@
 /** The receipt of a multicast of this node. receipts.ts tells it what becomes of the multicast. */
 import { inspect } from 'node:util';
+import type { Queue } from '../../lib/queue.js';
 import { InvalidOption, type MulticastFailed } from '../types/errors.js';
 import type { Receipt } from '../types/multicasts.js';
 import { deferred, type Deferred } from './deferred.js';
-import type { Outbox } from './receipts.js';
+
+/** Keeps a group's function from awaiting something that cannot happen before the function returns. */
+export interface Guard {
+  /** False if no member's function is running, so that there is nothing to check. */
+  isOn(): boolean;
+  /** Returns an error if the caller must not await this. Calls `refuse` if that shows only later. */
+  check(group: string, what: string, refuse: (error: Error) => void): Error | undefined;
+}
+
+/** What a receipt needs of its outbox. */
+export interface Issuer {
+  /** The node's id, the first half of the ids of its multicasts. */
+  readonly node: string;
+  readonly group: string;
+  /** All up to this number are accepted or have failed. */
+  accepted: number;
+  /** Receipts that are delivered and not durable yet, by position. Undefined unless the group is durable. */
+  unconfirmed: Queue<OwnReceipt> | undefined;
+  /** Says why a promise must not be awaited at the place where it is requested. */
+  readonly guard: Guard;
+}
 
 /** The error for a caller who waits for the disk in a group that has none. */
 export function notDurable(group: string): InvalidOption {
@@ -32,16 +53,16 @@ export class OwnReceipt implements Receipt {
   private onDisk: true | Error | undefined = undefined;
   private failure: MulticastFailed | undefined = undefined;
   private promises: Promises | undefined = undefined;
-  private outbox: Outbox;
+  private outbox: Issuer;
   number: number;
 
-  constructor(outbox: Outbox, number: number) {
+  constructor(outbox: Issuer, number: number) {
     this.outbox = outbox;
     this.number = number;
   }
 
   /** Moves the receipt of a multicast that was never sent to its new number. */
-  move(outbox: Outbox, number: number): void {
+  move(outbox: Issuer, number: number): void {
     this.outbox = outbox;
     this.number = number;
   }

@@ -9,8 +9,8 @@ import type { Order } from '../../lib/membership/state.js';
 import { Queue } from '../../lib/queue.js';
 import { MulticastFailed } from '../types/errors.js';
 import { NumberRing } from './number-ring.js';
-import type { OwnReceipt } from './own-receipt.js';
-import { markDelivered, markStable, redeemAll, type Tickets } from './tickets.js';
+import type { Guard } from './own-receipt.js';
+import { markDelivered, markStable, redeemAll, type TicketOffice } from './tickets.js';
 import { WaitingRoom } from './waiting.js';
 import { LazyMap } from '../../lib/lazy-map.js';
 import { zeros } from '../../lib/lists.js';
@@ -33,25 +33,10 @@ export function ofClass(kind: number): { readonly order: Order; readonly uniform
   return { order: (['fifo', 'causal', 'total'] as const)[kind % 3] as Order, uniform: kind >= 3 };
 }
 
-/** Keeps a group's function from awaiting something that cannot happen before the function returns. */
-export interface Guard {
-  /** False if no member's function is running, so that there is nothing to check. */
-  isOn(): boolean;
-  /** Returns an error if the caller must not await this. Calls `refuse` if that shows only later. */
-  check(group: string, what: string, refuse: (error: Error) => void): Error | undefined;
-}
-
 /** This node's multicasts in one group during one life of the node. */
-export interface Outbox {
-  /** The node's id, the first half of the ids of its multicasts. */
-  readonly node: string;
-  readonly group: string;
+export interface Outbox extends TicketOffice {
   /** The last number in use. */
   last: number;
-  /** All up to this number are accepted or have failed. */
-  accepted: number;
-  /** All up to this number are stable or have failed. */
-  stable: number;
   /** All up to this number are finished, in whichever way. */
   failed: number;
   /** The last multicast that was never sent because its member had ended. */
@@ -61,20 +46,12 @@ export interface Outbox {
   deliveredByClass: number[];
   /** Total bytes up to and including a number, in a ring whose length is a power of two. It grows with the queue. */
   sizes: number[];
-  /** Receipts that are still in use, oldest first. */
-  readonly receipts: NumberRing<OwnReceipt>;
-  /** The receipts of a burst: see tickets.ts. Undefined before the first one. */
-  tickets: Tickets | undefined;
-  /** Receipts that are delivered and not durable yet, by position. Undefined unless the group is durable. */
-  unconfirmed: Queue<OwnReceipt> | undefined;
   /** nact's senders of own messages, to whom replies go, by number. */
   readonly senders: LazyMap<number, unknown>;
   /** The user's multicasts that flow control holds back; a new life may still send them. */
   readonly waiting: WaitingRoom;
   /** Messages that are not stable yet, oldest first, if their member wants to know what was not sent. */
   readonly kept: Queue<{ readonly number: number; readonly message: unknown }>;
-  /** Says why a promise must not be awaited at the place where it is requested. */
-  readonly guard: Guard;
 }
 
 /** All outboxes share these zeros until their first multicast. */

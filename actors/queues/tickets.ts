@@ -10,13 +10,23 @@ import { inspect } from 'node:util';
 import { LazyMap } from '../../lib/lazy-map.js';
 import { Queue } from '../../lib/queue.js';
 import type { Receipt } from '../types/multicasts.js';
-import { OwnReceipt, printedReceipt } from './own-receipt.js';
-import type { Outbox } from './receipts.js';
+import type { NumberRing } from './number-ring.js';
+import { type Issuer, OwnReceipt, printedReceipt } from './own-receipt.js';
 
 /** A multicast gets a ticket if more than so many are not stable yet. */
 const burstLength = 64;
 /** A ticket keeps its whole roll in memory. */
 const rollLengthMax = 1024;
+
+/** What tickets need of their outbox. */
+export interface TicketOffice extends Issuer {
+  /** All up to this number are stable or have failed. */
+  stable: number;
+  /** Receipts that are still in use, oldest first. */
+  readonly receipts: NumberRing<OwnReceipt>;
+  /** The receipts of a burst. Undefined before the first one. */
+  tickets: Tickets | undefined;
+}
 
 /** The tickets of an outbox that are not done. They have one class, so they are delivered in the order of their numbers. */
 export interface Tickets {
@@ -35,11 +45,11 @@ class Roll {
   nextPosition = -1;
   /** Where each stretch of consecutive positions begins. */
   readonly stretches: { readonly number: number; readonly position: number }[] = [];
-  readonly #outbox: Outbox;
+  readonly #outbox: TicketOffice;
   readonly #receipts = new LazyMap<number, OwnReceipt>();
 
   constructor(
-    outbox: Outbox,
+    outbox: TicketOffice,
     readonly first: number,
   ) {
     this.#outbox = outbox;
@@ -95,7 +105,7 @@ class Ticket implements Receipt {
 }
 
 /** The receipt for a multicast that has just got its number. `kind` is its class. */
-export function receiptFor(outbox: Outbox, number: number, kind: number): Receipt {
+export function receiptFor(outbox: TicketOffice, number: number, kind: number): Receipt {
   const { tickets } = outbox;
   const open = tickets?.open;
   if (open?.last !== number - 1 || tickets?.kind !== kind || number - open.first === rollLengthMax)
@@ -104,7 +114,7 @@ export function receiptFor(outbox: Outbox, number: number, kind: number): Receip
   return new Ticket(open.redeem, number);
 }
 
-function firstReceiptFor(outbox: Outbox, number: number, kind: number): Receipt {
+function firstReceiptFor(outbox: TicketOffice, number: number, kind: number): Receipt {
   const { stable, unconfirmed } = outbox;
   const isOfOtherClass = outbox.tickets?.undelivered.first !== undefined && outbox.tickets.kind !== kind;
   if (number - stable <= burstLength || unconfirmed || isOfOtherClass) {
@@ -122,7 +132,7 @@ function firstReceiptFor(outbox: Outbox, number: number, kind: number): Receipt 
 }
 
 /** Notes the position of a delivered multicast, if it has a ticket. */
-export function markDelivered(outbox: Outbox, tickets: Tickets, number: number, position: number): void {
+export function markDelivered(outbox: TicketOffice, tickets: Tickets, number: number, position: number): void {
   const roll = tickets.undelivered.first;
   if (roll === undefined || number < roll.next) return;
   // an earlier multicast was passed over
@@ -142,7 +152,7 @@ function close(tickets: Tickets, queue: Queue<Roll>): void {
 }
 
 /** Puts a receipt into the outbox for each ticket that is not done. Must come before multicasts fail or move. */
-export function redeemAll(outbox: Outbox): void {
+export function redeemAll(outbox: TicketOffice): void {
   const { tickets } = outbox;
   if (!tickets) return;
   outbox.tickets = undefined;

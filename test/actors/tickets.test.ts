@@ -20,12 +20,12 @@ import {
   type Outbox,
   renumber,
 } from '../../actors/queues/receipts.js';
-import { receiptFor } from '../../actors/queues/tickets.js';
+import { receiptFor, type TicketOffice } from '../../actors/queues/tickets.js';
 
 const [fifo, total] = [0, 2];
 const newOutbox = (node: string): Outbox => createOutbox(node, 'g', { isOn: () => false, check: () => undefined });
 
-function plainReceiptFor(outbox: Outbox, number: number): Receipt {
+function plainReceiptFor(outbox: TicketOffice, number: number): Receipt {
   const receipt = new OwnReceipt(outbox, number);
   outbox.receipts.add(number, receipt);
   return receipt;
