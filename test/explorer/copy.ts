@@ -3,6 +3,7 @@
  *
  * What the walk does not know (another class, a function) it refuses: a copy that shares state would be worse than none.
  */
+import { ReceivedMulticasts } from '../../lib/multicasts/pending.js';
 import { QueuedMulticast } from '../../lib/multicasts/queued.js';
 import { Stability } from '../../lib/multicasts/stability.js';
 import { Queue } from '../../lib/queue.js';
@@ -94,7 +95,8 @@ function isData(value: object): boolean {
   return (
     fields === Object.prototype ||
     Object.getPrototypeOf(fields) === Object.prototype ||
-    value instanceof QueuedMulticast
+    value instanceof QueuedMulticast ||
+    value instanceof ReceivedMulticasts
   );
 }
 
