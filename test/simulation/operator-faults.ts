@@ -85,13 +85,23 @@ function watchForced(world: World, dom: string): void {
 
 /**
  * Whether those who live without the founder can decide nothing in what was their domain. A quorum that weighs too little still
- * decides all that excludes nobody; and a founder whose vote is on its way has voted.
+ * decides all that excludes nobody; a founder whose vote is on its way has voted; and so has a dead node whose vote a
+ * living proposer holds.
  */
 export function isRight(world: World, dom: string, founder: Process): boolean {
   const others = living(world).filter((process) => process !== founder);
   const instance = founder.node?.membership.instance;
   return lastStates(world.chains).every((state) => {
     const hasVoted = instance?.number === state.k + 1 && instance.acceptor.accepted !== null;
-    return state.dom !== dom || !isQuorumOf(state, idsOf(hasVoted ? [...others, founder] : others));
+    const held = others.flatMap((process) => votesAt(process, state.k + 1));
+    return (
+      state.dom !== dom || !isQuorumOf(state, new Set([...idsOf(hasVoted ? [...others, founder] : others), ...held]))
+    );
   });
+}
+
+/** The votes that a process has gathered for a decree. */
+function votesAt({ node }: Process, decree: number): readonly string[] {
+  const instance = node?.membership.instance;
+  return instance?.number === decree && instance.proposer.kind === 'proposing' ? [...instance.proposer.votes] : [];
 }
