@@ -22,7 +22,7 @@ export class NumberRing<Item> {
     return number < this.#first || number > this.#last ? undefined : this.#places[number & (this.#places.length - 1)];
   }
 
-  /** Adds an item. Its number must have none. */
+  /** Adds an item under a number that is free. The number may be below earlier ones. */
   add(number: number, item: Item): void {
     if (this.#size === 0) this.#first = this.#last = number;
     const first = Math.min(this.#first, number);

@@ -37,3 +37,16 @@ test('a ring holds the same as a Map, whatever is added, skipped and deleted', (
     }),
   );
 });
+
+test('a ring takes free numbers in any order', (t) => {
+  fc.assert(
+    fc.property(fc.uniqueArray(fc.integer({ min: 1, max: 2000 })), (numbers) => {
+      const ring = new NumberRing<number>();
+      for (const number of numbers) ring.add(number, number);
+      t.deepEqual(
+        [...ring.between(0, Infinity)],
+        numbers.toSorted((a, b) => a - b),
+      );
+    }),
+  );
+});
