@@ -60,6 +60,7 @@ function emptyHistory(run: Run): History {
 }
 
 function take(history: History, process: Process, record: Traced, at: number): void {
+  process.last = record;
   switch (record.e) {
     case 'deliver':
       return takeDeliver(history, trackOf(history, process, record.g), record, at);
@@ -332,7 +333,7 @@ function stayIn(life: Life | null, view: string): Stay | null {
 function processIn(history: History, id: string): Process {
   let process = history.processes.get(id);
   if (process === undefined) {
-    process = { id, tracks: new Map(), gauges: [], letters: [], touched: [], ended: null, correct: false };
+    process = { id, tracks: new Map(), gauges: [], last: null, letters: [], touched: [], ended: null, correct: false };
     history.processes.set(id, process);
   }
   return process;

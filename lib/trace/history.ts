@@ -23,6 +23,8 @@ export interface Process {
   /** The process's part in each group, by group name, in the order in which the trace mentions them. */
   readonly tracks: Map<string, Track>;
   gauges: Of<'gauge'>[];
+  /** The last record of the trace. */
+  last: Traced | null;
   /** The letters to and from other nodes, in the order of the trace. */
   readonly letters: Letter[];
   /** The groups in which something has happened since the last letter. */

@@ -62,8 +62,12 @@ test.serial(
   },
 );
 
-/** The lines of a trace that measure its process, each with its end of line if it is whole. */
-const gaugesOf = (file: string) => readFileSync(file, 'utf8').match(/^.*"e":"gauge".*\n/gm) ?? [];
+/** Whether a process has seen a domain of two, and has measured its buffers since its last event and found them empty. */
+function isAtRest(file: string): boolean {
+  const text = readFileSync(file, 'utf8');
+  const domain = text.match(/"e":"view","g":"\$domain".*/g)?.at(-1) ?? '';
+  return /"m":\["[^"]+","[^"]+"\]/.test(domain) && /"e":"gauge","unstable":0,.*\n$/.test(text);
+}
 
 test.serial('a run that ended well passes the liveness checks, though members were killed or left', async (t) => {
   const stage = stageOf(t);
@@ -75,22 +79,20 @@ test.serial('a run that ended well passes the liveness checks, though members we
   const [a, b, c, d] = members as [MemberProcess, MemberProcess, MemberProcess, MemberProcess];
   await a.run('send 10');
   d.child.kill('SIGKILL');
-  await Promise.all([a, b, c].map((member) => member.view(['a', 'b', 'c'])));
+  await Promise.all([a, b, c].map((member) => member.view(['a', 'b', 'c'], member.events.length)));
   c.child.kill('SIGTERM');
-  await Promise.all([a, b].map((member) => member.view(['a', 'b'])));
+  await Promise.all([a, b].map((member) => member.view(['a', 'b'], member.events.length)));
   await b.run('send 10');
   // the other member has received them all, and delivers them a moment later
-  const positions = async () =>
-    (await Promise.all([a, b].map((member) => member.run('digest')))).map((each) => each['position']);
-  await eventually(async () => new Set(await positions()).size === 1, 'equal positions');
+  const count = () => readFileSync(files[0] as string, 'utf8').split('"e":"deliver"').length - 1;
+  await eventually(() => count() === 20, 'all deliveries');
+  // DRAIN judges the last gauge, and members write one a second
+  await eventually(() => files.slice(0, 2).every(isAtRest), 'gauges of empty buffers after the last events');
   const check = async (...flags: string[]) => {
     const { code, stdout } = await runCli('check', '--quiesced', ...flags, ...files);
     t.is(code, 0, stdout);
   };
-  await check('--expect', 'LIVE-VIEW,LIVE-DEL');
-  // DRAIN judges the last gauge, and members write one a second
-  const isDrained = (file: string) => /"e":"gauge","unstable":0,.*\n$/.test(gaugesOf(file).at(-1) ?? '');
-  await eventually(() => files.slice(0, 2).every(isDrained), 'gauges of empty buffers');
+  await check('--expect', 'LIVE-VIEW,LIVE-DEL,DRAIN');
   for (const { child, exited } of [a, b]) {
     child.kill('SIGTERM');
     await exited;

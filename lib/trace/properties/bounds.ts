@@ -1,7 +1,7 @@
 /** Buffers are never above their limits, and are empty when all is quiet. */
 import type { Finding } from '../finding.js';
 import { finding, violate } from '../finding.js';
-import type { History, Of } from '../history.js';
+import type { History, Of, Process } from '../history.js';
 
 /** What a `gauge` record measures. */
 export type GaugeField = Exclude<keyof Of<'gauge'>, 'e' | 'side' | 't' | 'p'>;
@@ -18,9 +18,15 @@ export function drain(history: History): Finding {
     if (!process.correct || last === undefined) continue;
     found.held += 1;
     const left = drained.filter((field) => last[field] !== 0).map((field) => `${field} ${last[field]}`);
-    if (left.length > 0) violate(found, `${process.id} is idle with ${left.join(', ')}`, last);
+    if (left.length > 0) violate(found, `${process.id} is idle with ${left.join(', ')}${hintFor(process)}`, last);
   }
   return found;
+}
+
+/** What to do if the process has gone on since it measured its buffers. */
+function hintFor(process: Process): string {
+  if (process.last?.e === 'gauge') return '';
+  return ', by a gauge from before its last event: a node writes one a second, so check after two seconds of rest';
 }
 
 /** BOUND: no gauge is ever above its limit. */
