@@ -13,7 +13,7 @@ import { build } from 'esbuild';
 const folder = path.resolve('dist/bundle');
 const folders = ['lib', 'transport', 'actors', 'bench'];
 /** Packages of many files that most processes load. ava needs `concordance`. */
-const packages = ['rxjs', 'winston', 'concordance'];
+const packages = ['rxjs', 'winston', 'nact', 'commander', 'concordance'];
 const wrapper = { banner: { js: '(function (module, exports, require, __dirname, load) {' }, footer: { js: '})' } };
 
 /** V8 caches the code of scripts, and a script has neither `import` nor `import.meta`. This plugin replaces both. */
@@ -33,6 +33,14 @@ const asScript = {
   },
 };
 
+/** Escapes what esbuild has left outside ASCII, so that the preload can read the bundle as Latin-1, and compiles it. */
+function scriptOf(filename) {
+  const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  const source = readFileSync(filename, 'utf8').replace(/[\u0080-\uffff]/g, escaped);
+  writeFileSync(filename, source);
+  return new Script(source, { filename });
+}
+
 /** The compiled modules that others can import. Programs have no exports, and Node.js loads them itself. */
 function libraryModules() {
   return folders
@@ -51,7 +59,7 @@ async function bundleLibrary() {
   await build({ ...common, ...wrapper, stdin, outfile });
   // compiles every function at once, so that the cache has them all
   setFlagsFromString('--no-lazy');
-  const script = new Script(readFileSync(outfile, 'utf8'), { filename: outfile });
+  const script = scriptOf(outfile);
   setFlagsFromString('--lazy');
   writeFileSync(`${outfile}.code`, script.createCachedData());
   const survey = { entryPoints: files, format: 'esm', splitting: true, outdir: folder, write: false, metafile: true };
@@ -65,7 +73,7 @@ async function bundlePackage(name) {
   const main = createRequire(import.meta.url).resolve(name);
   const outfile = path.join(folder, `${name}.js`);
   await build({ entryPoints: [main], outfile, bundle: true, platform: 'node', keepNames: true, ...wrapper });
-  const script = new Script(readFileSync(outfile, 'utf8'), { filename: outfile });
+  const script = scriptOf(outfile);
   // V8 compiles a function at its first call, and caches only what it has compiled
   const module = { exports: {} };
   script.runInThisContext()(module, module.exports, createRequire(main), path.dirname(main));

@@ -13,7 +13,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { bundle } from './bundle.mjs';
-import { lanes, shortLived } from './lanes.mjs';
+import { lanes, longerLived, shortLived } from './lanes.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const folders = ['lib', 'transport', 'actors', 'examples', 'bench', 'test'];
@@ -24,6 +24,9 @@ let passed = 0;
 let failed = 0;
 let tests = 0;
 const failures = [];
+/** The causes of the failures, to be printed again at the end: a log is often cut to its last lines. */
+const reports = [];
+const reportLinesMax = 120;
 
 function count(ok, name) {
   if (ok) passed += 1;
@@ -60,6 +63,7 @@ async function check(name, command, args, { isShown = false, prefix = yielding }
   const ok = (await done) === 0;
   console.log(`${ok ? '✔' : '✘'} ${name} (${((performance.now() - from) / 1000).toFixed(1)} s)`);
   if (!ok || isShown) process.stdout.write(Buffer.concat(output));
+  if (!ok) reports.push(`${name}:`, ...Buffer.concat(output).toString().split('\n').slice(-reportLinesMax));
   count(ok, name);
   return ok;
 }
@@ -98,9 +102,13 @@ async function ava(lane, more, prefix = []) {
   let marked = 0;
   let summary = 0;
   const wrong = [];
+  /** What ava prints below its first rule: the causes of the failures. */
+  let causes = null;
   for await (const line of createInterface({ input: child.stdout })) {
     console.log(line);
     const plain = stripVTControlCharacters(line);
+    if (plain === '  ─') causes ??= [];
+    causes?.push(line);
     const [, mark, title] = /^ {2}([✔✘]) (?:\[fail\]: )?(.*)$/.exec(plain) ?? [];
     if (mark === '✔') marked += 1;
     else if (mark === '✘') wrong.push(title);
@@ -113,6 +121,7 @@ async function ava(lane, more, prefix = []) {
     return;
   }
   if (wrong.length === 0) wrong.push(`ava ended with ${code ?? 'a signal'}`);
+  reports.push(...(causes ?? []).slice(0, reportLinesMax));
   passed += marked;
   tests += marked;
   for (const title of wrong) count(false, title);
@@ -155,6 +164,9 @@ async function shortcuts() {
   return { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} ${await bundle()}` };
 }
 
+/** The variables that give V8's flags to the processes of the tests in real time. */
+const v8Flags = { TEST_V8_FLAGS: shortLived.join(' '), TEST_FILE_V8_FLAGS: longerLived.join(' ') };
+
 async function checkCore() {
   const { computing, realTime } = lanes(true);
   const env = await shortcuts();
@@ -162,7 +174,7 @@ async function checkCore() {
   await Promise.all([
     checks([importRules]),
     ava(computing, { SEEDS: '20' }, yielding),
-    ava(realTime, { ...env, TEST_V8_FLAGS: shortLived.join(' ') }),
+    ava(realTime, { ...env, ...v8Flags }),
   ]);
 }
 
@@ -172,7 +184,7 @@ async function checkAll() {
   const beside = [checks([lint, format, importRules, ...others, dependencies]), ava(computing, {}, yielding)];
   // the trials compare measured figures with limits, so only work that yields runs beside them
   await ava(trials, env);
-  await Promise.all([ava(realTime, { ...env, TEST_V8_FLAGS: shortLived.join(' ') }), check(...installed), ...beside]);
+  await Promise.all([ava(realTime, { ...env, ...v8Flags }), check(...installed), ...beside]);
 }
 
 mkdirSync('dist', { recursive: true });
@@ -184,6 +196,7 @@ if (await check('build', 'tsc', ['-b'], { prefix: [] })) {
   if (tests === 0) count(false, 'no test has passed');
 }
 
+if (reports.length > 0) console.log(`\nWhy:\n${reports.join('\n')}`);
 if (failures.length > 0) console.log(`\nFailed:\n${failures.map((name) => `  ${name}`).join('\n')}`);
 writeFileSync(resultFile, `${JSON.stringify({ passed, failed, tests, failures })}\n`);
 console.log(`\n${passed} passed, ${failed} failed`);

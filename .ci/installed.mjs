@@ -115,7 +115,7 @@ function check() {
   must('publint', bin('publint'), [file, '--strict']);
   // every version of Node.js that the package supports loads ES modules by `require`
   const passedOver = ['--ignore-rules', 'cjs-resolves-to-esm'];
-  must('arethetypeswrong', bin('attw'), [file, '--profile', 'node16', ...passedOver]);
+  must('arethetypeswrong', process.execPath, [...shortLived, bin('attw'), file, '--profile', 'node16', ...passedOver]);
   write('package.json', JSON.stringify({ name: 'installed', private: true }));
   const types = `@types/node@${devDependencies['@types/node']}`;
   const wanted = [`./${packed.filename}`, `nact@${devDependencies.nact}`, `rxjs@${devDependencies.rxjs}`, types];

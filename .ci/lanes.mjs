@@ -8,6 +8,8 @@ import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 
 /** Flags by which V8 optimizes later and less. A process of a few seconds spends more on that than it gains. */
 export const shortLived = ['--interrupt-budget=600000', '--no-turbo-inlining'];
+/** The same for the process of a test file, which runs the protocol for longer and gains from some inlining. */
+export const longerLived = ['--interrupt-budget=250000', '--max-inlined-bytecode-size-cumulative=300'];
 
 /** Folders whose tests run in virtual time, or know no time. */
 const virtualFolders = ['simulation', 'membership', 'lib', 'trace', 'scenarios', 'explorer', 'growth', 'mutants'];
@@ -65,7 +67,7 @@ export function lanes(isCoreOnly) {
       files: joined(files.filter(isComputing)),
       concurrency: 2,
       // these tests make much short-lived garbage
-      nodeArguments: ['--min-semi-space-size=32', '--max-semi-space-size=32', '--single-threaded-gc', ...shortLived],
+      nodeArguments: ['--min-semi-space-size=32', '--max-semi-space-size=32', '--single-threaded-gc', ...longerLived],
       // this lane is slow for as long as the others run
       timeout: '30m',
     }),

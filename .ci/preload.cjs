@@ -15,7 +15,10 @@ const load = (url, name) => import(name.startsWith('.') ? new URL(name, url).hre
 /** Runs a bundle as if it were the file `main`, and returns its exports. */
 function run(name, module, main) {
   const filename = path.join(__dirname, `../dist/bundle/${name}.js`);
-  const script = new Script(readFileSync(filename, 'utf8'), { filename, cachedData: readFileSync(`${filename}.code`) });
+  const script = new Script(readFileSync(filename, 'latin1'), {
+    filename,
+    cachedData: readFileSync(`${filename}.code`),
+  });
   script.runInThisContext()(module, module.exports, createRequire(main), path.dirname(main), load);
   return module.exports;
 }
@@ -36,7 +39,8 @@ promises.readFile = (file, ...rest) =>
     : readFile(file, ...rest);
 
 // NODE_OPTIONS takes no such flags. They come after the start, because V8 refuses cached code once its flags have changed
-const flags = process.env.TEST_V8_FLAGS;
+const isTestFile = process.argv[1]?.endsWith('/ava/lib/worker/base.js');
+const flags = isTestFile ? process.env.TEST_FILE_V8_FLAGS : process.env.TEST_V8_FLAGS;
 if (flags) {
   const timer = setInterval(() => {
     if (!library) return;
