@@ -25,6 +25,7 @@ import type { MulticastOptions, Receipt } from './types/multicasts.js';
 import type { ReadContext, ReadOptions } from './types/reading.js';
 import { coreOf } from '../lib/state/node.js';
 import { grown } from '../lib/lists.js';
+import { withEntry } from '../lib/lazy-map.js';
 
 /**
  * Sends a message to the whole group, including the member on this node. If the ref comes from {@link groupRef}, the
@@ -160,12 +161,12 @@ function readContext({ host, group, stream, membership }: Member): ReadContext {
  */
 export function flush(ref: GroupRef<never>): Promise<void> {
   const member = memberOf(ref);
-  const { host, group, flushes } = member;
+  const { host, group } = member;
   const done = unwatched();
   const refused = guard(host, group, 'a flush', done.reject) ?? member.gone;
   if (refused) return Promise.reject(refused);
   flushesBegun += 1;
-  flushes.set(flushesBegun, done);
+  member.flushes = withEntry(member.flushes, flushesBegun, done);
   const event = { kind: 'flush', group, token: flushesBegun } as const;
   // a member that is not in its group yet holds events back: the flush keeps its place behind them
   if (member.phase === 'waiting' || member.phase === 'rejoining' || member.merging?.isHolding) member.held.push(event);

@@ -45,3 +45,16 @@ export class LazyMap<K, V> {
     return (this.#map ?? nothing).entries();
   }
 }
+
+/** A map that is {@link noEntries} until its first entry. Only {@link withEntry} adds to it. */
+export type SparseMap<K, V> = Omit<LazyMap<K, V>, 'set'>;
+
+/** The empty map that all may share. */
+export const noEntries: SparseMap<never, never> = new LazyMap<never, never>();
+
+/** The map with one more entry, to be stored in its place. An empty map is replaced, and any other grows in place. */
+export function withEntry<K, V>(map: SparseMap<K, V>, key: K, value: V): SparseMap<K, V> {
+  const own = map.size === 0 ? new LazyMap<K, V>() : (map as LazyMap<K, V>);
+  own.set(key, value);
+  return own;
+}

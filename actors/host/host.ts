@@ -30,7 +30,7 @@ import type { ResolvedOptions } from './options.js';
 import type { Runtime, Timer } from './runtime.js';
 import type { Disk } from './journal.js';
 import type { Merging } from './merging.js';
-import type { LazyMap } from '../../lib/lazy-map.js';
+import type { LazyMap, SparseMap } from '../../lib/lazy-map.js';
 
 /** A `query` to an actor of another node that waits for its answer. */
 export interface RemoteQuery {
@@ -333,9 +333,9 @@ export interface Member {
   /** Set with the first request from outside the group. */
   admission: Admission | undefined;
   /** Flushes that have not ended, by token. */
-  readonly flushes: LazyMap<number, Deferred>;
+  flushes: SparseMap<number, Deferred>;
   /** Transfers of the state to new members, by `view/joiner`; undefined for one that ended before it began. */
-  readonly outgoing: LazyMap<string, Outgoing | undefined>;
+  outgoing: SparseMap<string, Outgoing | undefined>;
   /** Set while `restore` reads an iterable. Resolves when that call has ended, and never rejects. */
   restoring: Promise<void> | undefined;
 }

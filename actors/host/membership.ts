@@ -11,7 +11,7 @@ import type { SnapshotDecoder } from '../codec/snapshot.js';
 import { createTable, type StructureTable } from '../codec/structures.js';
 import type { Member as ViewMember, View } from '../types/views.js';
 import type { Ancestry } from './merging.js';
-import { LazyMap } from '../../lib/lazy-map.js';
+import { LazyMap, noEntries, type SparseMap } from '../../lib/lazy-map.js';
 
 /** One stay of a member in its group. */
 export interface Membership {
@@ -62,7 +62,7 @@ export interface Incoming {
 /** The comparison of this replica with the others: see member/comparing/. */
 export interface Comparing {
   /** Digests of the state, by position. */
-  readonly digests: LazyMap<number, Poll<string>>;
+  digests: SparseMap<number, Poll<string>>;
   /** True if the log already says that a member does not send its digests. */
   isBehind: boolean;
   /** This member has seen the multicasts of this view and of later ones. */
@@ -121,7 +121,7 @@ export function firstMembership(hasCodec: boolean, state?: unknown, hasState = f
     incoming: undefined,
     ancestry: undefined,
     structures: hasCodec ? undefined : createTable(),
-    comparing: { digests: new LazyMap(), isBehind: false, since: 0, omissions: undefined },
+    comparing: { digests: noEntries, isBehind: false, since: 0, omissions: undefined },
   };
 }
 

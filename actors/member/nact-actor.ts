@@ -12,6 +12,7 @@ import { GroupFull, GroupWedged } from '../types/errors.js';
 import { drain } from './group-actor.js';
 import { beginLeave } from './leave.js';
 import { resetMember } from './supervision.js';
+import { withEntry } from '../../lib/lazy-map.js';
 
 /** The function that nact calls for each message. The only messages are the tokens of group-actor.ts. */
 export function takeToken(_state: unknown, _token: unknown, { self }: { readonly self: object }): unknown {
@@ -44,7 +45,8 @@ function dispatch(this: NactActor, message: unknown, sender: unknown): void {
   if (isRepeating(member)) return;
   try {
     const number = send(member, message, member.order, false);
-    if (sender !== undefined && !(sender instanceof Nobody)) member.outbox.senders.set(number, sender);
+    if (sender !== undefined && !(sender instanceof Nobody))
+      member.outbox.senders = withEntry(member.outbox.senders, number, sender);
   } catch (error) {
     if (!(error instanceof GroupFull) && !(error instanceof GroupWedged)) throw error;
     noteDropped(member, error);

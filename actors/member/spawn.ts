@@ -29,7 +29,7 @@ import { keepState } from './supervision.js';
 import { durableMark } from '../../lib/membership/restart/marks.js';
 import { mergingFor } from './merging/settings.js';
 import { divisibleMark } from '../../lib/membership/side-marks.js';
-import { LazyMap } from '../../lib/lazy-map.js';
+import { noEntries } from '../../lib/lazy-map.js';
 import { none } from '../../lib/lists.js';
 
 const groupOrders: readonly GroupOrder[] = ['fifo', 'causal', 'total'];
@@ -295,8 +295,8 @@ function createMember(
     dropped: 0,
     waiters: none,
     admission: undefined,
-    flushes: new LazyMap(),
-    outgoing: new LazyMap(),
+    flushes: noEntries,
+    outgoing: noEntries,
     restoring: undefined,
   };
 }

@@ -20,6 +20,7 @@ import { type Member, type Outgoing, tell } from '../host/host.js';
 import { noteOf } from '../host/registry.js';
 import { reportProgress } from './restore.js';
 import { headOf, withHead } from './state-head.js';
+import { withEntry } from '../../lib/lazy-map.js';
 
 /**
  * The state is encoded for this long at a time, in milliseconds. That is short against the times of the failure
@@ -169,14 +170,20 @@ function noticeCopy(
 
 function start(member: Member, token: TransferToken, encoder: SnapshotEncoder, ahead: readonly Snapshot[]): void {
   // the head is of the same moment as the state, because nothing is delivered here while a state is copied
-  member.outgoing.set(keyOf(token), { encoder, ahead, taken: 0, head: headOf(member), bytes: 0 });
+  member.outgoing = withEntry(member.outgoing, keyOf(token), {
+    encoder,
+    ahead,
+    taken: 0,
+    head: headOf(member),
+    bytes: 0,
+  });
   continueSnapshot(member, token);
 }
 
 /** Sends a joiner other bytes in place of the state: see durable/catching-up.ts. */
 export function startInstead(member: Member, token: TransferToken, head: Uint8Array, encoder: SnapshotEncoder): void {
   if (!isWanted(member, token)) return;
-  member.outgoing.set(keyOf(token), { encoder, ahead: [], taken: 0, head, bytes: 0 });
+  member.outgoing = withEntry(member.outgoing, keyOf(token), { encoder, ahead: [], taken: 0, head, bytes: 0 });
   continueSnapshot(member, token);
 }
 
@@ -198,7 +205,7 @@ export function endSnapshot(member: Member, token: TransferToken): void {
   const key = keyOf(token);
   const outgoing = member.outgoing.get(key);
   if (member.outgoing.delete(key)) outgoing?.encoder.cancel();
-  else member.outgoing.set(key, undefined);
+  else member.outgoing = withEntry(member.outgoing, key, undefined);
 }
 
 async function sendLater(

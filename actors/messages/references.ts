@@ -36,13 +36,22 @@ class GroupsRef {
     readonly group: string,
     /** The node id of the member, or the group's name. */
     readonly name: string,
-    /** The codec and the timeout of messages from outside the group. */
-    readonly codec?: Codec,
-    readonly timeout = timeoutDefault,
   ) {
     this.system = host.system.reference.system;
     pathModel = host.system.reference.path;
     Object.defineProperty(this, 'path', lazyPath);
+  }
+}
+
+/** A ref to a group, with the codec and the timeout of messages from outside the group. */
+class OutsideRef extends GroupsRef {
+  constructor(
+    host: Host,
+    group: string,
+    readonly codec?: Codec,
+    readonly timeout = timeoutDefault,
+  ) {
+    super('groups-group', host, group, group);
   }
 }
 
@@ -77,12 +86,12 @@ export function memberMaker(host: Host, group: string): (info: MemberInfo) => Vi
 
 /** A ref to a group, for nodes that need not have a member of it. */
 export function refToGroup(host: Host, group: string, codec?: Codec, timeout?: number): NactRef {
-  return new GroupsRef('groups-group', host, group, group, codec, timeout);
+  return new OutsideRef(host, group, codec, timeout);
 }
 
 /** The group behind a ref that `groupRef` made or that came in a message; undefined for any other ref. Throws {@link NotInDomain}. */
 export function outsideOf(ref: object): Outside | undefined {
-  if (!(ref instanceof GroupsRef) || ref.type !== 'groups-group') return undefined;
+  if (!(ref instanceof OutsideRef)) return undefined;
   const { system, group, codec, timeout } = ref;
   const host = hosts.get(system.name);
   if (!host) throw new NotInDomain(`system '${system.name}' has left its domain: '${group}' cannot be reached`);
@@ -213,7 +222,7 @@ function unpack(host: Host, packed: unknown): unknown {
   const [kind, name, rest] = Array.isArray(packed) ? (packed as unknown[]) : [];
   if (kind === 'nobody') return new Nobody();
   if (typeof name !== 'string') throw new NotDecodable('malformed ref');
-  if (kind === 'group') return host.members.get(name)?.ref ?? new GroupsRef('groups-group', host, name, name);
+  if (kind === 'group') return host.members.get(name)?.ref ?? refToGroup(host, name);
   if (kind === 'member' && typeof rest === 'string') return new GroupsRef('groups-member', host, name, rest);
   const place = placeOf(kind, rest);
   if (!place || !/^[^#]+#\d+$/.test(name)) throw new NotDecodable('malformed ref');

@@ -31,9 +31,12 @@ export type Taken = Exclude<Item, Deliveries> | Delivery;
 /** Taken entries stay in the array until there are this many. */
 const takenMax = 1024;
 
+/** The array of all mailboxes that hold nothing. Nothing is ever put into it. */
+const unused: never[] = [];
+
 /** The mailbox of a member: the items that its actor has not taken yet. */
 export class Mailbox {
-  #items: Item[] = [];
+  #items: Item[] = unused;
   #head = 0;
   /** Number of entries ever added, and of those that were taken completely. */
   enqueued = 0;
@@ -49,7 +52,8 @@ export class Mailbox {
   }
 
   put(item: Item): void {
-    this.#items.push(item);
+    if (this.#items === unused) this.#items = [item];
+    else this.#items.push(item);
     this.enqueued += 1;
   }
 
@@ -91,7 +95,7 @@ export class Mailbox {
   }
 
   clear(): void {
-    this.#items = [];
+    this.#items = unused;
     this.#head = 0;
   }
 
@@ -103,7 +107,7 @@ export class Mailbox {
     this.applied += 1;
     this.#head += 1;
     if (this.#head < takenMax && this.#head < this.#items.length) return;
-    this.#items.splice(0, this.#head);
+    this.#items = this.isEmpty ? unused : this.#items.slice(this.#head);
     this.#head = 0;
   }
 }

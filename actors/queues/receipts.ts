@@ -12,7 +12,7 @@ import { NumberRing } from './number-ring.js';
 import type { Guard } from './own-receipt.js';
 import { markDelivered, markStable, redeemAll, type TicketOffice } from './tickets.js';
 import { WaitingRoom } from './waiting.js';
-import { LazyMap } from '../../lib/lazy-map.js';
+import { noEntries, type SparseMap, withEntry } from '../../lib/lazy-map.js';
 import { zeros } from '../../lib/lists.js';
 
 /**
@@ -47,7 +47,7 @@ export interface Outbox extends TicketOffice {
   /** Total bytes up to and including a number, in a ring whose length is a power of two. It grows with the queue. */
   sizes: number[];
   /** nact's senders of own messages, to whom replies go, by number. */
-  readonly senders: LazyMap<number, unknown>;
+  senders: SparseMap<number, unknown>;
   /** The user's multicasts that flow control holds back; a new life may still send them. */
   readonly waiting: WaitingRoom;
   /** Messages that are not stable yet, oldest first, if their member wants to know what was not sent. */
@@ -57,27 +57,45 @@ export interface Outbox extends TicketOffice {
 /** All outboxes share these zeros until their first multicast. */
 const unused = zeros(classes);
 
+/** An outbox that makes its containers on first use: a node may have thousands, and send in few of them. */
+class LateOutbox implements Outbox {
+  last = 0;
+  accepted = 0;
+  stable = 0;
+  failed = 0;
+  unsent = 0;
+  sentByClass = unused;
+  deliveredByClass = unused;
+  sizes = unused;
+  tickets: Outbox['tickets'] = undefined;
+  unconfirmed: Outbox['unconfirmed'] = undefined;
+  senders: Outbox['senders'] = noEntries;
+  #receipts: Outbox['receipts'] | undefined;
+  #waiting: WaitingRoom | undefined;
+  #kept: Outbox['kept'] | undefined;
+
+  constructor(
+    readonly node: string,
+    readonly group: string,
+    readonly guard: Guard,
+  ) {}
+
+  get receipts(): Outbox['receipts'] {
+    return (this.#receipts ??= new NumberRing());
+  }
+
+  get waiting(): WaitingRoom {
+    return (this.#waiting ??= new WaitingRoom());
+  }
+
+  get kept(): Outbox['kept'] {
+    return (this.#kept ??= new Queue());
+  }
+}
+
 /** An outbox at the start of a life. */
 export function createOutbox(node: string, group: string, guard: Guard): Outbox {
-  return {
-    node,
-    group,
-    last: 0,
-    accepted: 0,
-    stable: 0,
-    failed: 0,
-    unsent: 0,
-    sentByClass: unused,
-    deliveredByClass: unused,
-    sizes: unused,
-    receipts: new NumberRing(),
-    tickets: undefined,
-    unconfirmed: undefined,
-    senders: new LazyMap(),
-    waiting: new WaitingRoom(),
-    kept: new Queue(),
-    guard,
-  };
+  return new LateOutbox(node, group, guard);
 }
 
 /** Bytes of multicasts that flow control holds back. */
@@ -192,7 +210,7 @@ function closeTo(outbox: Outbox, number: number): void {
   outbox.accepted = Math.max(outbox.accepted, number);
   outbox.stable = Math.max(outbox.stable, number);
   outbox.failed = Math.max(outbox.failed, number);
-  outbox.waiting.release(outbox.accepted);
+  if (outbox.accepted > 0) outbox.waiting.release(outbox.accepted);
 }
 
 /**
@@ -209,7 +227,7 @@ export function renumber(former: Outbox, old: number, outbox: Outbox, bytes: num
     outbox.receipts.add(number, receipt);
   }
   if (former.senders.has(old)) {
-    outbox.senders.set(number, former.senders.get(old));
+    outbox.senders = withEntry(outbox.senders, number, former.senders.get(old));
     former.senders.delete(old);
   }
   return number;

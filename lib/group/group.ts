@@ -32,7 +32,7 @@ import { createKeeping, type Keeping } from '../state/keeping.js';
 import { confirm } from '../durable/confirming.js';
 import { askForLogs } from '../durable/resuming.js';
 import { isDivisible } from '../membership/side-marks.js';
-import { LazyMap } from '../lazy-map.js';
+import { noEntries } from '../lazy-map.js';
 import { isPaused } from './rows.js';
 import { none } from '../lists.js';
 
@@ -53,10 +53,10 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     unorderedTime: 0,
     replica: { kind: 'absent' },
     keeping: isDurable(settings) ? createKeeping(lastMessage) : null,
-    giving: new LazyMap(),
-    served: new LazyMap(),
+    giving: noEntries,
+    served: noEntries,
     repliesBytes: 0,
-    contacts: new LazyMap(),
+    contacts: noEntries,
     settling: none,
     queue: new Queue(),
     lastMessage,

@@ -29,6 +29,7 @@ import type { Group, ViewState } from '../state/group.js';
 import { dueSpans } from '../multicasts/spans.js';
 import { type Span, missing } from '../multicasts/stream.js';
 import { resend } from './transmit.js';
+import { withEntry } from '../lazy-map.js';
 
 /** Requests what is missing of each stream that is not frozen, if it is time. */
 export function askForGaps(node: Node, group: Group, state: ViewState): void {
@@ -188,7 +189,7 @@ export function receiveNak(node: Node, group: Group, source: NodeId, view: ViewI
   for (const { from, to } of ranges) {
     budget = answer(node, group, state, source, packer, { rank, from, to, tag, way }, budget);
   }
-  state.answered.set(source, before + whole - budget);
+  state.answered = withEntry(state.answered, source, before + whole - budget);
 }
 
 function readWay(r: Reader): Way {
@@ -225,7 +226,7 @@ function answer(
       log(node, 'warn', 'large datagrams are lost on the way: for a while only small ones are sent', { to: source });
     }
     const toAll = !isAgain && asked.tag === 0 && before !== undefined && before !== source;
-    state.resent.set(key, toAll ? 'all' : source);
+    state.resent = withEntry(state.resent, key, toAll ? 'all' : source);
     const to = toAll ? node.out.all : packer;
     const bytesMax = isAgain ? safeDatagramBytes : to.bytesMax;
     resend(node, group, state, to, asked.rank, chunk, asked.tag, bytesMax);

@@ -27,6 +27,7 @@ import type { View } from '../state/view.js';
 import { founding } from '../durable/founding.js';
 import { isDivisible } from '../membership/side-marks.js';
 import { grown, none } from '../lists.js';
+import { withEntry } from '../lazy-map.js';
 
 const present = { kind: 'present' } as const;
 
@@ -90,7 +91,7 @@ export function beginTransfers(
     pass(node, group, { kind: 'snapshot-end', token });
   }
   const given = tokens.filter((token) => token.donor === node.self && token.view === target.id);
-  for (const token of given) group.giving.set(token.joiner, createGiving(group, token));
+  for (const token of given) group.giving = withEntry(group.giving, token.joiner, createGiving(group, token));
   return given;
 }
 

@@ -8,7 +8,7 @@ import { Stability } from '../multicasts/stability.js';
 import type { ViewState } from '../state/group.js';
 import { createStream } from '../multicasts/stream.js';
 import type { View } from '../state/view.js';
-import { LazyMap } from '../lazy-map.js';
+import { noEntries } from '../lazy-map.js';
 import { zeros } from '../lists.js';
 
 /** A view as it starts. The coordinator is the sequencer. */
@@ -53,8 +53,8 @@ export function createViewState(view: View, info: ViewInfo, rank: Rank, arena: A
     repeatAt: Infinity,
     repeatDelay,
     resentAt: 0,
-    resent: new LazyMap(),
-    answered: new LazyMap(),
+    resent: noEntries,
+    answered: noEntries,
   };
 }
 

@@ -27,6 +27,7 @@ import { type Node, trace } from '../state/node.js';
 import { type Answer, membersOf, receiveAnswer } from './answers.js';
 import { type RequestHead, withHead } from '../multicasts/request-head.js';
 import { grown } from '../lists.js';
+import { withEntry } from '../lazy-map.js';
 
 type RequestLetter = Letter & { kind: 'request' };
 
@@ -44,7 +45,7 @@ export function letIn(
     refuse(node, from, number, 'its contact is no member, or not yet', true);
     return;
   }
-  group.contacts.set(`${from}:${number}`, { lowest, wantsReply });
+  group.contacts = withEntry(group.contacts, `${from}:${number}`, { lowest, wantsReply });
   group.items = grown(group.items, { kind: 'request', request: { client: from, number }, previous, payload });
   node.dirty.add(group);
 }
@@ -123,7 +124,7 @@ function servedOf(group: Group, client: NodeId): Served {
   let served = group.served.get(client);
   if (!served) {
     served = { floor: 0, requests: new Map() };
-    group.served.set(client, served);
+    group.served = withEntry(group.served, client, served);
   }
   return served;
 }

@@ -29,7 +29,7 @@ import type { Stability } from '../multicasts/stability.js';
 import type { Stream } from '../multicasts/stream.js';
 import type { View } from './view.js';
 import type { Keeping } from './keeping.js';
-import type { LazyMap } from '../lazy-map.js';
+import type { SparseMap } from '../lazy-map.js';
 
 /**
  * How much this node has under way and may have under way, over all its groups. Each frame counts the kernel's overhead
@@ -172,8 +172,8 @@ export interface ViewState {
    * member: see `resendWindow`.
    */
   resentAt: Millis;
-  resent: LazyMap<string, NodeId | 'all'>;
-  answered: LazyMap<NodeId, number>;
+  resent: SparseMap<string, NodeId | 'all'>;
+  answered: SparseMap<NodeId, number>;
 }
 
 /** What the coordinator of a target has heard from the members. */
@@ -294,18 +294,18 @@ export interface Group {
   /** Null unless the group is durable. */
   readonly keeping: Keeping | null;
   /** Transfers of state from this member, by joiner. */
-  readonly giving: LazyMap<NodeId, Giving>;
+  giving: SparseMap<NodeId, Giving>;
   /**
    * What this member remembers of requests from outside the group, by client, and the bytes of the replies that it
    * keeps with them.
    */
-  readonly served: LazyMap<NodeId, Served>;
+  served: SparseMap<NodeId, Served>;
   repliesBytes: number;
   /**
    * Requests that clients have sent this member as their contact, and that its actor has neither let in nor refused
    * yet, by `client:number`.
    */
-  readonly contacts: LazyMap<string, { readonly lowest: number; readonly wantsReply: boolean }>;
+  contacts: SparseMap<string, { readonly lowest: number; readonly wantsReply: boolean }>;
   /** Flushes of the user that have not ended. */
   settling: readonly Settling[];
   readonly queue: Queue<QueuedMulticast>;

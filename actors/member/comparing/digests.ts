@@ -25,6 +25,7 @@ import { sendInternal } from '../../messages/sending.js';
 import { GroupFull, NotDecodable } from '../../types/errors.js';
 import { diverged } from './diverged.js';
 import { dropGone, missingFrom, openPoll, resultOf, say } from './polls.js';
+import { withEntry } from '../../../lib/lazy-map.js';
 
 /**
  * A larger state gets a digest only if the user gives a `digest` function. The default digest would hold up the node
@@ -41,7 +42,7 @@ export function noteApplied(member: Member, digests: Digests, { position, view }
   const digest = digestOfState(member, digests);
   traceDigest(member, view, position, digest);
   if (view.members.length === 1) return;
-  comparing.digests.set(position, openPoll(view));
+  comparing.digests = withEntry(comparing.digests, position, openPoll(view));
   if (comparing.digests.size > digestChecksMax) giveUpOldest(member);
   try {
     sendInternal(member, kindDigest, encode([position, digest], noRefs), 'total', false);
