@@ -27,6 +27,7 @@ import type { Membership } from './membership.js';
 import type { NactActor, NactParent, NactRef, NactSystem } from './nact-internals.js';
 import type { GroupStream } from './observables.js';
 import type { ResolvedOptions } from './options.js';
+import type { Round } from './round.js';
 import type { Runtime, Timer } from './runtime.js';
 import type { Disk } from './journal.js';
 import type { Merging } from './merging.js';
@@ -141,6 +142,7 @@ export interface Host {
   datagramsTaken: number;
   /** The time when the trace last recorded the sizes of the buffers. */
   gaugedAt: number;
+  readonly round: Round;
   /** The times when a bug ended a life of this node. The node gives up if there are too many. */
   bugs: number[];
   readonly ready: Deferred;

@@ -180,7 +180,7 @@ function applyItems(member: Member): Promise<void> | undefined {
   }
   const { mailbox, host } = member;
   const { runtime } = host;
-  const slice = new Slice(runtime.now());
+  const slice = new Slice(runtime.now(), host.round);
   let look = slice.items;
   while (!mailbox.isEmpty) {
     const { first } = mailbox;

@@ -3,12 +3,14 @@
  *
  * On a busy machine the system takes the processor away in the middle of a batch. If that time counted, the node would
  * read frames faster than its member applies them. They would grow old in the mailbox, which costs a third of the rate.
+ *
+ * Invariant: all batches of a node together leave the event loop its turns. They share one allowance for interruptions,
+ * and the more members have a backlog, the shorter are their batches.
  */
+import type { Round } from '../host/round.js';
 
 /** A batch ends after this many milliseconds, because the transport has to send acknowledgements and signs of life. */
 export const sliceMillis = 5;
-/** Interruptions make a batch this long at most. */
-const millisMax = 25;
 /** While items are quick, the actor looks at the clock only once for this many. */
 const stride = 32;
 /** Items are slow if they take longer than this between two looks. */
@@ -24,19 +26,24 @@ export class Slice {
   #until: number;
   #wasQuick = false;
 
-  constructor(private readonly from: number) {
+  constructor(
+    from: number,
+    private readonly round: Round,
+  ) {
     this.#lookedAt = from;
-    this.#until = from + sliceMillis;
+    this.#until = from + Math.min(sliceMillis, round.shareMillis);
   }
 
   /** Takes a look at the clock, after `items` items. True if the batch has to end. */
   isOver(now: number): boolean {
     const taken = now - this.#lookedAt;
     const isSlow = taken > slowMillis;
-    if (isSlow && this.#wasQuick) this.#until = Math.min(this.#until + taken, this.from + millisMax);
+    if (isSlow && this.#wasQuick) this.#until += this.round.excuse(taken);
     this.#wasQuick = this.items === stride && taken < quickMillis;
     this.items = isSlow ? 1 : stride;
     this.#lookedAt = now;
-    return now >= this.#until;
+    if (now < this.#until) return false;
+    this.round.noteBusy();
+    return true;
   }
 }

@@ -11,6 +11,7 @@ import { hosts, logFieldsOf, registerHost } from '../host/registry.js';
 import type { Host } from '../host/host.js';
 import { beginLeaveDomain, wrapSystem } from './leave-domain.js';
 import { outside, type NactActor, type NactSystem } from '../host/nact-internals.js';
+import { Round } from '../host/round.js';
 import { actorLogger, withFields } from '../host/logging.js';
 import { limitedLog } from '../host/log-limit.js';
 import { resolveOptions } from '../host/options.js';
@@ -86,6 +87,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       lag: 0,
       datagramsTaken: 0,
       gaugedAt: 0,
+      round: new Round(),
       bugs: [],
       ready: unwatched(),
       forcing: undefined,

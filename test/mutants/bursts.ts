@@ -1,4 +1,4 @@
-/** Mutants of runs and tickets. Each breaks the invariant of actors/member/runs.ts or actors/queues/tickets.ts. */
+/** Mutants of runs, tickets and batches. Each breaks the invariant of runs.ts, tickets.ts or slice.ts under actors/. */
 import type { Mutant } from './list.js';
 
 export const burstMutants: readonly Mutant[] = [
@@ -84,5 +84,32 @@ export const burstMutants: readonly Mutant[] = [
     replace: `hit();
     outbox.failed =`,
     foundBy: 'actors/tickets',
+  },
+  {
+    name: 'a batch never ends',
+    rule: 'ROUND',
+    why: 'The node would stand still, and the others would suspect it.',
+    file: '../actors/member/group-actor.js',
+    find: `slice.isOver(runtime.now())`,
+    replace: `slice.isOver(runtime.now()) && !hit()`,
+    foundBy: 'actors/busy-groups',
+  },
+  {
+    name: 'each batch has an allowance of its own',
+    rule: 'ROUND',
+    why: 'The node would stand still, and the others would suspect it.',
+    file: '../actors/host/round.js',
+    find: `this.#excused += excused;`,
+    replace: `hit();`,
+    foundBy: 'actors/busy-groups',
+  },
+  {
+    name: 'batches stay long although many members have a backlog',
+    rule: 'ROUND',
+    why: 'The node would stand still, and the others would suspect it.',
+    file: '../actors/member/slice.js',
+    find: `this.round.noteBusy();`,
+    replace: `hit();`,
+    foundBy: 'actors/busy-groups',
   },
 ];

@@ -1,0 +1,52 @@
+/** However many groups have a backlog, the event loop goes on, so that the node can send its signs of life. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import test, { type ExecutionContext } from 'ava';
+import { hostOf } from '../../actors/host/registry.js';
+import { memoryHub, multicast, spawnReplicated } from '../../actors/index.js';
+import { patient, system, viewOf } from '../harness/systems.js';
+
+/**
+ * The most work in one round of the event loop, in milliseconds. The node's clock stands still but for that work, so the
+ * machine's speed does not matter.
+ */
+async function longestRound(t: ExecutionContext, groups: number, millisOf: (n: number) => number): Promise<number> {
+  const node = system(t, memoryHub(), 'a', patient);
+  const messages = 1500;
+  let [work, applied] = [0, 0];
+  const apply = (state: number, n: number): number => {
+    work += millisOf(n);
+    applied += 1;
+    return state + 1;
+  };
+  const refs = Array.from({ length: groups }, (_, i) => spawnReplicated(node, apply, `g${i}`, { initialState: 0 }));
+  await Promise.all(refs.map((ref) => viewOf(ref, 1)));
+  const { runtime } = hostOf(node);
+  const from = runtime.now();
+  runtime.now = () => from + work;
+  for (const ref of refs) for (let n = 0; n < messages; n++) multicast(ref, n);
+  let longest = 0;
+  while (applied < groups * messages) {
+    const before = work;
+    await nextTurn();
+    longest = Math.max(longest, work - before);
+  }
+  runtime.now = () => performance.now() + work;
+  return longest;
+}
+
+const sometimesSlow = (n: number): number => (n % 150 === 149 ? 1.5 : 0);
+
+test.serial('a member with a backlog lets the event loop go on', async (t) => {
+  const longest = await longestRound(t, 1, () => 0.1);
+  t.true(longest <= 20, `${longest} ms`);
+});
+
+test.serial('members whose function is sometimes slow share one allowance for interruptions', async (t) => {
+  const longest = await longestRound(t, 10, sometimesSlow);
+  t.true(longest <= 10 * 6 + 30, `${longest} ms`);
+});
+
+test.serial('hundreds of members with a backlog hold the event loop for much less than a timeout', async (t) => {
+  const longest = await longestRound(t, 300, () => 0.005);
+  t.true(longest <= 500, `${longest} ms`);
+});
