@@ -96,13 +96,20 @@ export function stepKeys(life: KeyedLife, event: KeyingEvent, now: Millis): read
     }
     if (effect.kind === 'send' && has(effect.bytes, 'sealed')) ledger.sent.add(crc32(effect.bytes));
   }
-  const isRead = effects.some((effect) => effect.kind === 'take' && has(effect.bytes, 'payload'));
-  if (isReadable && !isRead) ledger.fail('KEY-READ', `${publicKey} cannot read what a node of its domain has said`);
+  if (isReadable && !effects.some((effect) => effect.kind === 'take' && isReading(effect.bytes, event.bytes)))
+    ledger.fail('KEY-READ', `${publicKey} cannot read what a node of its domain has said`);
   return effects;
 }
 
 function has(bytes: Uint8Array, wanted: 'payload' | 'sealed'): boolean {
   return takeApart(bytes).parts.some(({ purpose }) => purpose === wanted);
+}
+
+/** True if what a node has taken is the content of a packet. The empty packet of K5 leaves only its head. */
+function isReading(taken: Uint8Array, packet: Uint8Array): boolean {
+  const { head } = takeApart(packet);
+  const isEmpty = packet.length <= head.length + sealedSectionBytes;
+  return has(taken, 'payload') || (isEmpty && taken.length === head.length);
 }
 
 /** True if the life is bound to read a packet. */
