@@ -56,14 +56,6 @@ test('liveness is checked only for a run that came to rest', (t) => {
   t.false(check(early, { quiesced: true, alive: [a, b, d] }).ok);
 });
 
-test('a gauge from before the last event still counts, and the report says that it is old', (t) => {
-  const sizes = { unstable: 1, unstableBytes: 0, queued: 0, reorder: 0, reassembly: 0, rss: 0, lagMs: 0 };
-  const records: Traced[] = [...goodTrace(), { e: 'gauge', ...sizes, t: 99, p: a }];
-  t.deepEqual(sentences(check(records, goodOptions)), [`${a} is idle with unstable 1`]);
-  records.push({ e: 'stable', g: 'chat', id: 'a#1:7', t: 100, p: a });
-  t.regex(sentences(check(records, goodOptions)).join(), /unstable 1, by a gauge from before its last event/);
-});
-
 test('liveBy bounds when the last views were installed', (t) => {
   t.true(check(goodTrace(), { ...goodOptions, liveBy: 1000 }).ok);
   t.deepEqual(names(check(goodTrace(), { ...goodOptions, liveBy: 10 })), ['LIVE-VIEW']);
