@@ -28,7 +28,7 @@ export interface Undelivered extends Pick<Earlier<unknown, unknown>, 'unsent' | 
 /** An item as an actor takes it: one multicast at a time. */
 export type Taken = Exclude<Item, Deliveries> | Delivery;
 
-/** Taken entries stay in the array until there are this many. */
+/** The places of taken entries stay in the array until there are this many. */
 const takenMax = 1024;
 
 /** The array of all mailboxes that hold nothing. Nothing is ever put into it. */
@@ -104,6 +104,8 @@ export class Mailbox {
   }
 
   #shift(): void {
+    // the array would keep the entry's frame in memory
+    (this.#items as unknown[])[this.#head] = undefined;
     this.applied += 1;
     this.#head += 1;
     if (this.#head < takenMax && this.#head < this.#items.length) return;
