@@ -21,6 +21,8 @@ const early = { bytes: 2 * 1024 * 1024, millis: 50 };
 const messagesMax = 64 * 1024;
 /** With fewer bytes than this for each message, V8 comes before an early collection. */
 const smallBytes = 256;
+/** The bytes between two collections for such messages. Their frames come slowly, so few of them live through two. */
+const bytesMaxOfSmall = bytesMax / 2;
 
 /** More than a collection frees, and below the 32 MB up to which glibc adapts. */
 const blockBytes = 2 * bytesMax;
@@ -46,7 +48,8 @@ export function noteMessages(count: number): void {
 export function maybeCollect(): void {
   if (allocated < early.bytes) return;
   const now = performance.now();
-  if (allocated < bytesMax && (now - collectedAt < early.millis || allocated < messages * smallBytes)) return;
+  const areSmall = allocated < messages * smallBytes;
+  if (areSmall ? allocated < bytesMaxOfSmall : allocated < bytesMax && now - collectedAt < early.millis) return;
   if (now - collectedAt < early.millis) keepFreedMemory();
   collectedAt = now;
   messages = allocated = 0;
