@@ -1,7 +1,7 @@
 /**
  * Cuts small byte arrays from larger ones: a separate array costs more than a hundred bytes of content.
  *
- * A piece is given out once and never reused, so it belongs to its receiver. It keeps its slab in memory, as Node's own
+ * A piece belongs to its receiver, who alone may {@link discard} it. It keeps its slab in memory, as Node's own
  * small Buffers do. Slabs cannot be transferred to another thread, as that would take the other pieces along.
  */
 import { markAsUntransferable } from 'node:worker_threads';
@@ -26,66 +26,20 @@ let used = 0;
 /** The bytes with one more in front. */
 export function withFirst(first: number, bytes: Uint8Array): Uint8Array {
   if (bytes.length >= pieceBytesMax) return alone(first, bytes);
-  const at = reserveMessage(bytes.length + 1);
+  const at = reserve(bytes.length + 1);
   slab[at] = first;
   slab.set(bytes, at + 1);
   return (lastMessage = new Uint8Array(slabBuffer, at, bytes.length + 1));
 }
 
-/** The last encoded message, and its record. The slab has room for the record's head before the message. */
+/** The last encoded message, while nothing lies behind it in the slab. */
 let lastMessage: Uint8Array | undefined;
-const lastRecord = { bytes: slab, start: 0, end: 0 };
 
-/** As {@link reserve}, with room before for the head of a record: one byte, and a length of one or two. */
-function reserveMessage(length: number): number {
-  const headBytes = length < 0x80 ? 2 : 3;
-  lastRecord.start = reserve(headBytes + length);
-  lastRecord.end = used;
-  if (lastRecord.bytes !== slab) lastRecord.bytes = slab;
-  return used - length;
-}
-
-/**
- * Makes a record of the message that was encoded last, where it lies. So messages that are encoded in a row become
- * adjacent records. Undefined for any other bytes, and the second time. The result is valid until the next message is encoded.
- */
-export function asRecord(first: number, message: Uint8Array): Readonly<typeof lastRecord> | undefined {
-  const { length } = message;
-  if (message !== lastMessage || length >= pieceBytesMax) return undefined;
-  // a user's codec may return the same bytes for a multicast of another order
+/** Frees the place of a message that was just encoded. Nobody may refer to its bytes any more. */
+export function discard(message: Uint8Array): void {
+  if (message !== lastMessage) return;
+  used -= message.length;
   lastMessage = undefined;
-  const { bytes, start } = lastRecord;
-  bytes[start] = first;
-  if (length < 0x80) bytes[start + 1] = length;
-  else {
-    bytes[start + 1] = length | 0x80;
-    bytes[start + 2] = length >> 7;
-  }
-  return lastRecord;
-}
-
-/** The records of a train that lie in the slab. */
-interface Records {
-  readonly bytes: Uint8Array;
-  end: number;
-}
-
-/** True if the slab has room for the record of a message of this length, directly behind these records. */
-export function canExtend({ bytes, end }: Records, length: number): boolean {
-  return end === used && bytes === slab && end + 3 + length <= bytes.length;
-}
-
-/** Adds a record for which {@link canExtend} holds. Its message is the bytes with a marker in front. */
-export function extend(records: Records, first: number, marker: number, message: Uint8Array): void {
-  const { bytes } = records;
-  const length = message.length + 1;
-  let at = records.end;
-  bytes[at++] = first;
-  if (length >= 0x80) bytes[at++] = length | 0x80;
-  bytes[at++] = length >= 0x80 ? length >> 7 : length;
-  bytes[at] = marker;
-  bytes.set(message, at + 1);
-  used = records.end = at + length;
 }
 
 function alone(first: number, bytes: Uint8Array): Uint8Array {
@@ -166,7 +120,7 @@ export function copyOf(bytes: Uint8Array, start: number, end: number): Uint8Arra
 export function copyMessage(bytes: Uint8Array, words: DataView, start: number, end: number): Uint8Array {
   const length = end - start;
   if (length > pieceBytesMax) return copyOf(bytes, start, end);
-  const at = reserveMessage(length);
+  const at = reserve(length);
   if (isShort(length)) copyWords(words, start, slabWords, at, length);
   else if (length > shortBytes) slab.set(bytes.subarray(start, end), at);
   else for (let i = 0; i < length; i++) slab[at + i] = bytes[start + i] as number;
@@ -184,6 +138,7 @@ function reserve(length: number): number {
     markAsUntransferable(slabBuffer);
     used = 0;
   }
+  lastMessage = undefined;
   used += length;
   return used - length;
 }

@@ -8,8 +8,9 @@ import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, NotEncodable, Orde
 import { guardOf } from '../host/calls.js';
 import { type Host, type Member, isSending } from '../host/host.js';
 import { internal, kindStructure } from '../codec/internal.js';
+import { discard } from '../codec/pool.js';
 import { encodePayload } from './payload.js';
-import { Leader, couple, coupleBytes, hasRoom, leaderIn } from './trains.js';
+import { Leader, couple, coupleBytes, leaderIn, mayFollow } from './trains.js';
 import { classOf, createOutbox, nextNumber, queuedBytes, type Outbox } from '../queues/receipts.js';
 import { contextIfFits } from '../codec/trace-context.js';
 import { definition, takeWanted, type StructureTable } from '../codec/structures.js';
@@ -168,9 +169,14 @@ function handPlain(member: Member, payload: Uint8Array, order: Order, uniform: b
   const kind = classOf(order, uniform);
   const number = takeNumber(member, payload.length, kind);
   const leader = isSending(member) ? leaderIn(host.inbox, group, order, uniform) : undefined;
-  const train = leader && couple(leader, number, payload);
-  if (!train) post(member, new Leader(group, number, payload, order, uniform, member.isDurable));
-  outbox.waiting.add(number, train ?? payload, kind);
+  if (leader && mayFollow(leader, number, payload.length)) {
+    outbox.waiting.addFollower(number, couple(leader, payload), kind);
+    // a user's codec may keep the bytes that it has returned
+    if (member.membership.structures) discard(payload);
+  } else {
+    post(member, new Leader(group, number, payload, order, uniform, member.isDurable));
+    outbox.waiting.add(number, payload, kind);
+  }
   return number;
 }
 
@@ -183,10 +189,10 @@ function handBytes(member: Member, message: Uint8Array, order: Order, uniform: b
   if (length === 1 || length > host.options.messageBytesMax) return undefined;
   if (!membership.structures || !isSending(member)) return undefined;
   const leader = leaderIn(host.inbox, group, order, uniform);
-  if (!leader || !hasRoom(leader, outbox.last + 1, length)) return undefined;
+  if (!leader || !mayFollow(leader, outbox.last + 1, length)) return undefined;
   const kind = classOf(order, uniform);
   const number = takeNumber(member, length, kind);
-  outbox.waiting.add(number, coupleBytes(leader, message), kind);
+  outbox.waiting.addFollower(number, coupleBytes(leader, message), kind);
   return number;
 }
 

@@ -3,12 +3,18 @@
  *
  * Invariant: a train grows only while its leader is the last event in the inbox. So the core gets all events in their
  * order, and never sees a train change.
+ *
+ * Trains wait for flow control, often through several minor collections. V8 would then free their memory only by marking
+ * the whole heap, which takes a third of the rate if all members send. So the memory is used again.
+ *
+ * Invariant: that happens only when both the core and the waiting room are done with a train. If either never is, the
+ * memory goes to the garbage collector.
  */
 import type { NodeEvent } from '../../lib/events.js';
 import { largeMulticastBytes } from '../../lib/limits.js';
 import type { Order } from '../../lib/membership/state.js';
 import { firstByteOf } from '../../lib/multicasts/record.js';
-import { asRecord, canExtend, extend } from '../codec/pool.js';
+import { createArena, letGo, type Slab, slabWithRoom } from '../../lib/multicasts/arena.js';
 import { Marker } from '../codec/wire-format.js';
 import type { NumberedTrain } from '../queues/waiting.js';
 
@@ -17,16 +23,30 @@ const followersMax = 127;
 /** The trains of a durable group are short, so that a burst can be halved evenly: see node/staggering.ts. */
 const durableFollowersMax = 15;
 
+/** The head of a record in a train: one byte, and a length of one or two. */
+const headBytesMax = 3;
+
+/** The memory of all trains in this thread. */
+const arena = createArena(64 * 1024);
+
 class GrowingTrain implements NumberedTrain {
+  readonly loan = { isEnded: false };
+  readonly bytes: Uint8Array;
+  readonly start: number;
   count = 0;
   end: number;
 
   constructor(
     readonly first: number,
-    readonly bytes: Uint8Array,
-    readonly start: number,
+    readonly slab: Slab,
   ) {
-    this.end = start;
+    this.bytes = slab.bytes;
+    this.start = this.end = slab.used;
+    slab.kept += 1;
+  }
+
+  release(): void {
+    if (this.loan.isEnded) letGo(arena, this.slab);
   }
 }
 
@@ -57,34 +77,39 @@ export function leaderIn(
   return last.group === group && last.order === order && last.uniform === uniform ? last : undefined;
 }
 
-/** True if a payload of this length may follow a leader's train under this number. */
-function mayFollow({ message, train, isDurable }: Leader, number: number, length: number): boolean {
+/** True if a payload of this length may follow a leader and its train under this number. */
+export function mayFollow({ message, train, isDurable }: Leader, number: number, length: number): boolean {
   const count = train?.count ?? 0;
   const most = isDurable ? durableFollowersMax : followersMax;
-  return length < largeMulticastBytes && count < most && number === message + count + 1;
+  if (length >= largeMulticastBytes || count >= most || number !== message + count + 1) return false;
+  return !train || (train.end === train.slab.used && train.end + headBytesMax + length <= train.bytes.length);
 }
 
-/** Adds a multicast to a leader's train, and returns the train. Undefined if the multicast has to go alone. */
-export function couple(leader: Leader, number: number, payload: Uint8Array): NumberedTrain | undefined {
-  if (!mayFollow(leader, number, payload.length)) return undefined;
-  const record = asRecord(firstByteOf(leader.order, leader.uniform), payload);
-  if (!record) return undefined;
-  const train = (leader.train ??= new GrowingTrain(number, record.bytes, record.start));
-  if (train.bytes !== record.bytes || train.end !== record.start) return undefined;
-  train.end = record.end;
-  train.count += 1;
+/** Adds a copy of a payload for which {@link mayFollow} holds to a leader's train, and returns the train. */
+export function couple(leader: Leader, payload: Uint8Array): NumberedTrain {
+  const train = extended(leader, payload.length);
+  train.bytes.set(payload, train.end - payload.length);
   return train;
 }
 
-/** True if a message that is a byte array can be encoded straight into a leader's train. `length`: that of its payload. */
-export function hasRoom(leader: Leader, number: number, length: number): boolean {
-  return leader.train !== undefined && mayFollow(leader, number, length) && canExtend(leader.train, length);
+/** As {@link couple}, for a byte array that is not encoded yet. It saves an array for the payload. */
+export function coupleBytes(leader: Leader, message: Uint8Array): NumberedTrain {
+  const train = extended(leader, message.length + 1);
+  const at = train.end - message.length;
+  train.bytes[at - 1] = Marker.raw;
+  train.bytes.set(message, at);
+  return train;
 }
 
-/** As {@link couple}, for a byte array for which the train {@link hasRoom}. It saves an array for the payload. */
-export function coupleBytes(leader: Leader, message: Uint8Array): NumberedTrain {
-  const train = leader.train as GrowingTrain;
-  extend(train, firstByteOf(leader.order, leader.uniform), Marker.raw, message);
+/** A leader's train with one more record, whose payload is still to be written. */
+function extended(leader: Leader, length: number): GrowingTrain {
+  const train = (leader.train ??= new GrowingTrain(leader.message + 1, slabWithRoom(arena, headBytesMax + length)));
+  const { bytes } = train;
+  let at = train.end;
+  bytes[at++] = firstByteOf(leader.order, leader.uniform);
+  if (length >= 0x80) bytes[at++] = length | 0x80;
+  bytes[at++] = length >= 0x80 ? length >> 7 : length;
+  train.slab.used = train.end = at + length;
   train.count += 1;
   return train;
 }

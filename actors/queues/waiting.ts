@@ -6,11 +6,14 @@
  * an array with reused places is enough: a multicast costs two stores on its way in and one on its way out.
  */
 import { zeros } from '../../lib/lists.js';
+import { Queue } from '../../lib/queue.js';
 import { type Train, payloadsOf } from '../../lib/multicasts/train.js';
 
 /** A train, with the number of its first multicast. It stands for the payload of each of them. */
 export interface NumberedTrain extends Train {
   readonly first: number;
+  /** Called once, when the room has removed the train's last multicast. */
+  release(): void;
 }
 
 type Place = Uint8Array | NumberedTrain | undefined;
@@ -33,6 +36,8 @@ export class WaitingRoom {
   /** All entries have numbers from `#first` to `#last`. */
   #first = 1;
   #last = 0;
+  /** The trains of which a multicast may still be here, oldest first. */
+  readonly #trains = new Queue<NumberedTrain>();
 
   /** Adds a multicast. Its number must be above all earlier ones. */
   add(number: number, payload: Uint8Array | NumberedTrain, kind: number): void {
@@ -43,10 +48,18 @@ export class WaitingRoom {
     this.#last = number;
   }
 
+  /** As {@link add}, for the multicast that was just coupled to this train. */
+  addFollower(number: number, train: NumberedTrain, kind: number): void {
+    if (number === train.first) this.#trains.push(train);
+    this.add(number, train, kind);
+  }
+
   /** Removes the multicasts up to this number: they are accepted or have failed. */
   release(number: number): void {
     this.drop(this.#first, number);
     if (number >= this.#first) this.#first = number + 1;
+    for (let train = this.#trains.first; train && train.first + train.count <= this.#first; train = this.#trains.first)
+      this.#trains.shift()?.release();
   }
 
   /** The multicasts with the numbers `from` to `to`, oldest first. */

@@ -234,8 +234,8 @@ function writeFront(
 
 /** Puts what is left of a train back to the head of the queue, with a new leader. */
 function requeueRest(group: Group, { order, uniform, traced }: QueuedMulticast, train: Train, front: Train): void {
-  if (front.count === train.count) return;
   const rest = behind(train, front);
+  if (!rest) return;
   const leader = new QueuedMulticast(group.acceptedMessage + 1, order, uniform, rest.payload, null, 0, rest.train);
   leader.traced = traced;
   group.queue.unshift(leader);

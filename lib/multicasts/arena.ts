@@ -45,16 +45,19 @@ export interface Kept {
 export function keep(arena: Arena, bytes: Uint8Array): Kept {
   const { length } = bytes;
   if (length > arena.slabBytes) return { bytes: bytes.slice(), slab: null };
-  let slab = arena.open;
-  if (!slab || slab.used + length > slab.bytes.length) {
-    slab = arena.free.pop() ?? { bytes: new Uint8Array(arena.slabBytes), used: 0, kept: 0 };
-    arena.open = slab;
-  }
+  const slab = slabWithRoom(arena, length);
   const at = slab.used;
   slab.bytes.set(bytes, at);
   slab.used += length;
   slab.kept += 1;
   return { bytes: slab.bytes.subarray(at, slab.used), slab };
+}
+
+/** The open slab, which is another one if the last had no room for so many bytes. They must fit an empty slab. */
+export function slabWithRoom(arena: Arena, length: number): Slab {
+  const { open } = arena;
+  if (open && open.used + length <= open.bytes.length) return open;
+  return (arena.open = arena.free.pop() ?? { bytes: new Uint8Array(arena.slabBytes), used: 0, kept: 0 });
 }
 
 /** Lets go of one frame in a slab. Its memory may be used for others from then on. */

@@ -1,33 +1,87 @@
 /** A burst of a member's multicasts arrives as it was sent, however the library couples it into trains. */
 import test from 'ava';
 import fc from 'fast-check';
-import { encodeValue } from '../../actors/codec/values.js';
+import { copyOf, discard } from '../../actors/codec/pool.js';
+import { decodeValue, encodeValue } from '../../actors/codec/values.js';
 import { multicast, read, spawnReplicated } from '../../actors/index.js';
-import { couple, Leader, leaderIn } from '../../actors/messages/trains.js';
+import { couple, Leader, leaderIn, mayFollow } from '../../actors/messages/trains.js';
 import { WaitingRoom } from '../../actors/queues/waiting.js';
 import { testDomain } from '../../actors/testkit/index.js';
-import { payloadsOf } from '../../lib/multicasts/train.js';
+import { must } from '../../lib/assert.js';
+import { behind, frontOf, payloadsOf } from '../../lib/multicasts/train.js';
 
 const leading = (): Leader => new Leader('g', 1, encodeValue('first'), 'total', false);
 
-test('messages that are encoded in a row form a train, which stands for them while they wait', (t) => {
-  const lengths = [0, 1, 3, 125, 126, 127, 128, 300, 4094];
+/** Couples payloads to a leader as far as they may follow, and has them wait in the room. Returns those that do. */
+function follow(leader: Leader, room: WaitingRoom, payloads: readonly Uint8Array[]): Uint8Array[] {
+  return payloads.filter((payload, i) => {
+    const number = leader.message + 1 + i;
+    if (!mayFollow(leader, number, payload.length)) return false;
+    room.addFollower(number, couple(leader, payload), 0);
+    return true;
+  });
+}
+
+const large = (fill: number): Uint8Array[] => Array.from({ length: 40 }, () => new Uint8Array(4000).fill(fill));
+
+/** A train that takes the rest of a slab, with its room. */
+function longTrain(fill: number) {
+  const [leader, room] = [leading(), new WaitingRoom()];
+  const payloads = follow(leader, room, large(fill));
+  return { train: must(leader.train, 'train'), room, payloads };
+}
+
+/** Makes trains until one lies in this memory. False if none does. */
+function isUsedAgain(memory: Uint8Array): boolean {
+  return Array.from({ length: 40 }, () => longTrain(0xff)).some(({ train }) => train.bytes === memory);
+}
+
+/** As {@link longTrain}, alone in its slab. */
+function loneTrain(fill: number): ReturnType<typeof longTrain> {
+  longTrain(0);
+  return longTrain(fill);
+}
+
+test('messages in a row form a train, which stands for them while they wait', (t) => {
+  const payloads = [0, 1, 3, 126, 127, 128, 129, 300, 4095].map((length, i) => new Uint8Array(length).fill(i));
   const attempts = Array.from({ length: 2 }, () => {
     const [leader, room] = [leading(), new WaitingRoom()];
-    const payloads = lengths.map((length, i) => {
-      const payload = encodeValue(i % 2 === 0 ? new Uint8Array(length).fill(i) : 'x'.repeat(length));
-      room.add(i + 2, couple(leader, i + 2, payload) ?? payload, 0);
-      return payload;
-    });
+    const coupled = follow(leader, room, payloads);
     t.deepEqual(
       room.between(1, 100).map(({ payload }) => payload),
-      payloads,
+      coupled,
     );
-    return { train: leader.train, payloads };
+    return leader.train;
   });
   // the end of a slab may cut one of two attempts
-  const whole = attempts.find(({ train }) => train?.count === lengths.length);
-  t.deepEqual(whole?.train && payloadsOf(whole.train), whole?.payloads ?? []);
+  const whole = attempts.find((train) => train?.count === payloads.length);
+  t.deepEqual(whole && payloadsOf(whole), payloads);
+});
+
+test('the memory of a train is used again when core and room are done, and what they have taken stays', (t) => {
+  const { train, room, payloads } = loneTrain(1);
+  const waiting = room.between(1, 100).map(({ payload }) => payload);
+  const last = behind(train, frontOf(train, Infinity, train.count - 1));
+  room.release(100);
+  t.true(isUsedAgain(train.bytes));
+  t.deepEqual(waiting, payloads);
+  t.deepEqual(last?.payload, payloads.at(-1));
+});
+
+test('the memory of a train stays while the core has a part of it', (t) => {
+  const { train, room, payloads } = loneTrain(2);
+  const rest = behind(train, frontOf(train, Infinity, train.count - 2));
+  room.release(100);
+  t.false(isUsedAgain(train.bytes));
+  t.deepEqual(rest?.train && payloadsOf(rest.train), payloads.slice(-1));
+});
+
+test('the memory of a train stays while its last multicast waits in the room', (t) => {
+  const { train, room, payloads } = loneTrain(3);
+  behind(train, train);
+  room.release(train.first + train.count - 2);
+  t.false(isUsedAgain(train.bytes));
+  t.deepEqual(room.between(1, 100)[0]?.payload, payloads.at(-1));
 });
 
 test('a waiting train is split once, and not once for each of its multicasts', (t) => {
@@ -39,6 +93,7 @@ test('a waiting train is split once, and not once for each of its multicasts', (
     start: 0,
     end: records.length,
     count: 100,
+    release: () => undefined,
     get bytes() {
       splits += 1;
       return records;
@@ -49,21 +104,44 @@ test('a waiting train is split once, and not once for each of its multicasts', (
   t.is(splits, 1);
 });
 
-test('no multicast follows after a gap in the numbers, or from other memory, or if it is large', (t) => {
-  t.is(couple(leading(), 3, encodeValue('late')), undefined);
-  t.is(couple(leading(), 2, Uint8Array.of(1, 2)), undefined);
-  t.is(couple(leading(), 2, encodeValue(new Uint8Array(4095))), undefined);
-  const leader = leading();
-  t.truthy(couple(leader, 2, encodeValue('second')));
-  encodeValue('a reply between them');
-  t.is(couple(leader, 3, encodeValue('third')), undefined);
+test('no multicast follows after a gap in the numbers, or behind another train, or if it is large', (t) => {
+  t.false(mayFollow(leading(), 3, 10));
+  t.false(mayFollow(leading(), 2, 4096));
+  const [leader, other] = [leading(), leading()];
+  loneTrain(0);
+  couple(leader, new Uint8Array(4000));
+  t.true(mayFollow(leader, 3, 10));
+  couple(other, encodeValue('between them'));
+  t.false(mayFollow(leader, 3, 10));
 });
 
-test('the same bytes join a train only once, since their record has room for one order', (t) => {
-  const [total, fifo] = [leading(), new Leader('g', 3, encodeValue('first'), 'fifo', false)];
-  const bytes = encodeValue('twice');
-  t.truthy(couple(total, 2, bytes));
-  t.is(couple(fifo, 4, bytes), undefined);
+test('only the last encoded message gives its place back, and only once', (t) => {
+  const [earlier, last] = [encodeValue('earlier'), encodeValue('last')];
+  const kept = earlier.slice();
+  for (const each of [earlier, last, last]) discard(each);
+  const [discarded, copy] = [encodeValue('followed by a copy'), copyOf(kept, 0, kept.length)];
+  discard(discarded);
+  encodeValue('x'.repeat(100));
+  t.deepEqual([earlier, copy], [kept, kept]);
+});
+
+test("the bytes that a user's codec returns stay the codec's", async (t) => {
+  const returned: Uint8Array[] = [];
+  const codec = {
+    name: 'keeping',
+    encode: (message: unknown) => must(returned[returned.push(encodeValue(message)) - 1], 'bytes'),
+    decode: (bytes: Uint8Array) => decodeValue(bytes),
+  };
+  const all = await testDomain({
+    spawn: (system) => spawnReplicated(system, (count: number) => count + 1, 'g', { initialState: 0, codec }),
+  });
+  t.teardown(() => all.stop());
+  const words = ['one', 'two', 'three', 'four'];
+  for (const word of words) multicast(all.node('a').actors, word);
+  t.deepEqual(
+    returned.slice(-words.length).map((bytes) => decodeValue(bytes)),
+    words,
+  );
 });
 
 test('only the last event of the inbox leads, and only multicasts of its own kind', (t) => {

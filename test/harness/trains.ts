@@ -2,6 +2,7 @@
 import type { NodeEvent } from '../../lib/events.js';
 import { largeMulticastBytes } from '../../lib/limits.js';
 import { firstByteOf, writeRecord } from '../../lib/multicasts/record.js';
+import type { Train } from '../../lib/multicasts/train.js';
 import { Writer } from '../../lib/wire/bytes.js';
 
 type Multicast = Extract<NodeEvent, { kind: 'multicast' }>;
@@ -13,6 +14,15 @@ function isPlain(event: NodeEvent | undefined): event is Multicast {
 function follows({ group, order, uniform, message, train }: Multicast, next: Multicast): boolean {
   const isAlike = next.group === group && next.order === order && next.uniform === uniform;
   return isAlike && next.message === message + (train?.count ?? 0) + 1 && next.payload.length < largeMulticastBytes;
+}
+
+/** A loan whose memory is overwritten as soon as it has ended. */
+function loanOf(bytes: Uint8Array): Train['loan'] {
+  return {
+    set isEnded(_: boolean) {
+      bytes.fill(0xff);
+    },
+  };
 }
 
 /** The same events, with each multicast that can follow the one before it in that one's train. */
@@ -27,7 +37,8 @@ export function inTrains(events: readonly NodeEvent[]): NodeEvent[] {
     }
     if (!leader.train) records = new Writer();
     writeRecord(records, firstByteOf(event.order, event.uniform), event.payload);
-    const train = { bytes: records.bytes, start: 0, end: records.length, count: event.message - leader.message };
+    const { bytes, length } = records;
+    const train = { bytes, start: 0, end: length, count: event.message - leader.message, loan: loanOf(bytes) };
     coupled[coupled.length - 1] = { ...leader, train };
   }
   return coupled;

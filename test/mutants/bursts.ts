@@ -1,4 +1,4 @@
-/** Mutants of runs, tickets and batches. Each breaks the invariant of runs.ts, tickets.ts or slice.ts under actors/. */
+/** Mutants of bursts. Each breaks the invariant of runs.ts, tickets.ts, trains.ts or slice.ts under actors/. */
 import type { Mutant } from './list.js';
 
 export const burstMutants: readonly Mutant[] = [
@@ -111,5 +111,50 @@ export const burstMutants: readonly Mutant[] = [
     find: `this.round.noteBusy();`,
     replace: `hit();`,
     foundBy: 'actors/busy-groups',
+  },
+  {
+    name: "a train's memory is used again while the core has it",
+    rule: 'LOAN',
+    why: 'Later multicasts would overwrite those that wait.',
+    file: '../actors/messages/trains.js',
+    find: `if (this.loan.isEnded)`,
+    replace: `if (hit())`,
+    foundBy: 'actors/trains',
+  },
+  {
+    name: 'the room releases a train whose last multicast waits',
+    rule: 'LOAN',
+    why: 'A later life would send other bytes.',
+    file: '../actors/queues/waiting.js',
+    find: `train.count <= this.#first`,
+    replace: `train.count - 1 <= this.#first && hit()`,
+    foundBy: 'actors/trains',
+  },
+  {
+    name: 'the payloads of a train share its memory',
+    rule: 'LOAN',
+    why: 'A later life would send other bytes.',
+    file: 'multicasts/train.js',
+    find: `payloads.push(bytes.slice(`,
+    replace: `payloads.push(hit() && bytes.subarray(`,
+    foundBy: 'actors/trains',
+  },
+  {
+    name: 'the new leader of a train shares its memory',
+    rule: 'LOAN',
+    why: 'A fragmented multicast would change before its sender applies it.',
+    file: 'multicasts/train.js',
+    find: `payload: bytes.slice(`,
+    replace: `payload: hit() && bytes.subarray(`,
+    foundBy: 'actors/trains',
+  },
+  {
+    name: "a train takes the bytes of a user's codec away",
+    rule: 'LOAN',
+    why: 'A codec that keeps them would send other bytes.',
+    file: '../actors/messages/sending.js',
+    find: `if (member.membership.structures)`,
+    replace: `if (hit())`,
+    foundBy: 'actors/trains',
   },
 ];

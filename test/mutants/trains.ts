@@ -28,4 +28,13 @@ export const trainMutants: readonly Mutant[] = [
     replace: `group.lastOrdered = train && hit() ? message : group.lastMessage;`,
     foundBy: 'lib/group/trains',
   },
+  {
+    name: 'the core ends the loan of a train of which it has a rest',
+    rule: 'O1',
+    why: 'Later multicasts would overwrite those that still wait.',
+    file: 'multicasts/train.js',
+    find: `if (loan && count <= 0)`,
+    replace: `if (loan && (count <= 0 || hit()))`,
+    foundBy: 'lib/group/trains',
+  },
 ];
