@@ -1,7 +1,7 @@
 /** The receipt of a multicast of this node. receipts.ts tells it what becomes of the multicast. */
 import { inspect } from 'node:util';
 import type { Queue } from '../../lib/queue.js';
-import { InvalidOption, type MulticastFailed } from '../types/errors.js';
+import { InvalidOption, MulticastFailed } from '../types/errors.js';
 import type { Receipt } from '../types/multicasts.js';
 import { deferred, type Deferred } from './deferred.js';
 
@@ -31,6 +31,24 @@ export function notDurable(group: string): InvalidOption {
   return new InvalidOption(`'${group}' is not durable: spawn its members with durable: true, or await 'stable'`);
 }
 
+/**
+ * Why one multicast has failed. Its error is made when somebody looks: an exclusion may fail a hundred thousand
+ * multicasts at once, and their stack traces would stall the node for longer than a timeout.
+ */
+export class Failure {
+  private error: MulticastFailed | undefined = undefined;
+
+  constructor(
+    readonly mayHaveBeenDelivered: boolean,
+    private readonly why: string,
+  ) {}
+
+  /** The error for the multicast's receipt, the same one each time. */
+  errorOf({ id }: Receipt): MulticastFailed {
+    return (this.error ??= new MulticastFailed(id, this.mayHaveBeenDelivered, this.why));
+  }
+}
+
 /** The promises of a receipt that were requested so far. */
 interface Promises {
   accepted?: Deferred<void>;
@@ -50,8 +68,8 @@ export class OwnReceipt implements Receipt {
   position: number | undefined = undefined;
   private isStable = false;
   /** True once the multicast is durable, or the reason why nobody will say so. */
-  private onDisk: true | Error | undefined = undefined;
-  private failure: MulticastFailed | undefined = undefined;
+  private onDisk: true | Failure | undefined = undefined;
+  private failure: Failure | undefined = undefined;
   private promises: Promises | undefined = undefined;
   private outbox: Issuer;
   number: number;
@@ -80,7 +98,8 @@ export class OwnReceipt implements Receipt {
     if (promises.accepted) return promises.accepted.promise;
     promises.accepted = deferred();
     // a multicast that others may have delivered was accepted before it failed
-    if (this.failure && !this.isStable && !this.failure.mayHaveBeenDelivered) promises.accepted.reject(this.failure);
+    if (this.failure && !this.isStable && !this.failure.mayHaveBeenDelivered)
+      promises.accepted.reject(this.failure.errorOf(this));
     else if (this.number <= this.outbox.accepted) promises.accepted.resolve();
     return promises.accepted.promise;
   }
@@ -93,7 +112,7 @@ export class OwnReceipt implements Receipt {
     const refused = this.outbox.guard.isOn() && this.check('delivered', 'the delivery', asked);
     if (refused) return Promise.reject(refused);
     promises.delivered = asked;
-    if (this.failure) asked.reject(this.failure);
+    if (this.failure) asked.reject(this.failure.errorOf(this));
     return asked.promise;
   }
 
@@ -107,14 +126,14 @@ export class OwnReceipt implements Receipt {
     return this.promiseOf('durable', 'the disk', this.onDisk);
   }
 
-  private promiseOf(name: 'stable' | 'durable', what: string, failure: Error | undefined): Promise<void> {
+  private promiseOf(name: 'stable' | 'durable', what: string, failure: Failure | undefined): Promise<void> {
     const promises = (this.promises ??= {});
     if (promises[name]) return promises[name].promise;
     const asked = deferred<void>();
     const refused = this.outbox.guard.isOn() && this.check(name, what, asked);
     if (refused) return Promise.reject(refused);
     promises[name] = asked;
-    if (failure) asked.reject(failure);
+    if (failure) asked.reject(failure.errorOf(this));
     return asked.promise;
   }
 
@@ -142,18 +161,18 @@ export class OwnReceipt implements Receipt {
     this.promises?.stable?.resolve();
   }
 
-  settleDurable(error?: Error): void {
-    this.onDisk ??= error ?? true;
-    if (error) this.promises?.durable?.reject(error);
+  settleDurable(failure?: Failure): void {
+    this.onDisk ??= failure ?? true;
+    if (failure) this.promises?.durable?.reject(failure.errorOf(this));
     else this.promises?.durable?.resolve();
   }
 
-  fail(error: MulticastFailed): void {
-    this.settleDurable(error);
+  fail(failure: Failure): void {
+    this.settleDurable(failure);
     if (this.isStable && this.position !== undefined) return;
-    this.failure = error;
-    this.promises?.accepted?.reject(error);
-    this.promises?.delivered?.reject(error);
-    this.promises?.stable?.reject(error);
+    this.failure = failure;
+    this.promises?.accepted?.reject(failure.errorOf(this));
+    this.promises?.delivered?.reject(failure.errorOf(this));
+    this.promises?.stable?.reject(failure.errorOf(this));
   }
 }

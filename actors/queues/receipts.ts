@@ -7,9 +7,8 @@
  */
 import type { Order } from '../../lib/membership/state.js';
 import { Queue } from '../../lib/queue.js';
-import { MulticastFailed } from '../types/errors.js';
 import { NumberRing } from './number-ring.js';
-import type { Guard } from './own-receipt.js';
+import { Failure, type Guard } from './own-receipt.js';
 import { markDelivered, markStable, redeemAll, type TicketOffice } from './tickets.js';
 import { WaitingRoom } from './waiting.js';
 import { noEntries, type SparseMap, withEntry } from '../../lib/lazy-map.js';
@@ -171,7 +170,7 @@ export function noteFailed(outbox: Outbox, first: number, last: number, maybeDel
   if (first <= outbox.accepted + 1) outbox.accepted = Math.max(outbox.accepted, last);
   if (first <= outbox.stable + 1) outbox.stable = Math.max(outbox.stable, last);
   for (const receipt of outbox.receipts.between(first, last)) {
-    receipt.fail(new MulticastFailed(receipt.id, receipt.number < first + maybeDelivered, why));
+    receipt.fail(new Failure(receipt.number < first + maybeDelivered, why));
     outbox.receipts.delete(receipt.number);
   }
   outbox.waiting.drop(first, last);
@@ -186,14 +185,14 @@ export function noteDurable({ unconfirmed }: Outbox, position: number): void {
 /** Notes that this node will never hear whether its delivered multicasts have become durable. */
 export function failUnconfirmed({ unconfirmed }: Outbox, why: string): void {
   for (let receipt = unconfirmed?.shift(); receipt; receipt = unconfirmed?.shift())
-    receipt.settleDurable(new MulticastFailed(receipt.id, true, why));
+    receipt.settleDurable(new Failure(true, why));
 }
 
 /** Notes that an own multicast was numbered but never sent, because its member had ended. */
 export function failUnsent(outbox: Outbox, number: number, why: string): void {
   redeemAll(outbox);
   const receipt = outbox.receipts.get(number);
-  receipt?.fail(new MulticastFailed(receipt.id, false, why));
+  receipt?.fail(new Failure(false, why));
   outbox.receipts.delete(number);
   outbox.senders.delete(number);
   outbox.waiting.drop(number, number);
@@ -256,7 +255,7 @@ export function failUndelivered(outbox: Outbox, why: string): void {
   redeemAll(outbox);
   failUnconfirmed(outbox, why);
   for (const receipt of outbox.receipts.between(1, outbox.stable)) {
-    receipt.fail(new MulticastFailed(receipt.id, true, why));
+    receipt.fail(new Failure(true, why));
     outbox.receipts.delete(receipt.number);
   }
 }

@@ -164,3 +164,19 @@ test('a multicast that was accepted says so after it has failed, however late it
     sender.receipts.map((_, i) => (i < 80 ? 'fulfilled' : 'rejected')),
   );
 });
+
+test('the end of a life makes no error for a receipt at which nobody looks', async (t) => {
+  const sender = new Sender(receiptFor);
+  sender.take({ does: 'multicast', amount: 300, kind: total });
+  noteStable(sender.outbox, 100);
+  noteAccepted(sender.outbox, 200);
+  failRest(sender.outbox, 'ended');
+  for (const number of [1, 100, 200, 300]) {
+    const receipt = sender.receipts[number - 1] as Receipt;
+    const error = await t.throwsAsync<MulticastFailed>(receipt.delivered);
+    // the stack shows where it was made
+    t.notRegex(error.stack ?? 'failRest', /failRest/);
+    t.like(error, { id: `a#1:${number}`, mayHaveBeenDelivered: number <= 200 });
+    if (number > 100) await t.throwsAsync(receipt.stable, { is: error });
+  }
+});
