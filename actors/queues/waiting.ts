@@ -12,7 +12,7 @@ import { type Train, payloadsOf } from '../../lib/multicasts/train.js';
 /** A train, with the number of its first multicast. It stands for the payload of each of them. */
 export interface NumberedTrain extends Train {
   readonly first: number;
-  /** Called once, when the room has removed the train's last multicast. */
+  /** Called at most once, when the room has none of the train's multicasts any more. */
   release(): void;
 }
 
@@ -56,10 +56,9 @@ export class WaitingRoom {
 
   /** Removes the multicasts up to this number: they are accepted or have failed. */
   release(number: number): void {
-    this.drop(this.#first, number);
+    this.#clear(this.#first, number);
     if (number >= this.#first) this.#first = number + 1;
-    for (let train = this.#trains.first; train && train.first + train.count <= this.#first; train = this.#trains.first)
-      this.#trains.shift()?.release();
+    this.#shiftTrains();
   }
 
   /** The multicasts with the numbers `from` to `to`, oldest first. */
@@ -85,6 +84,21 @@ export class WaitingRoom {
 
   /** Removes the multicasts with the numbers `from` to `to`. */
   drop(from: number, to: number): void {
+    this.#clear(from, to);
+    this.#shiftTrains();
+  }
+
+  /** Forgets the oldest trains whose last multicast is gone. If that was dropped, earlier ones may still be here. */
+  #shiftTrains(): void {
+    for (let train = this.#trains.first; train; train = this.#trains.first) {
+      const last = train.first + train.count - 1;
+      if (last < this.#first) train.release();
+      else if (this.#payloads[last & (this.#payloads.length - 1)] === train) return;
+      this.#trains.shift();
+    }
+  }
+
+  #clear(from: number, to: number): void {
     const mask = this.#payloads.length - 1;
     const last = Math.min(to, this.#last);
     for (let n = Math.max(from, this.#first); n <= last; n++) this.#payloads[n & mask] = undefined;

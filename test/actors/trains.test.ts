@@ -3,7 +3,8 @@ import test from 'ava';
 import fc from 'fast-check';
 import { copyOf, discard } from '../../actors/codec/pool.js';
 import { decodeValue, encodeValue } from '../../actors/codec/values.js';
-import { multicast, read, spawnReplicated } from '../../actors/index.js';
+import { memberOf } from '../../actors/host/registry.js';
+import { flush, multicast, read, spawnReplicated } from '../../actors/index.js';
 import { couple, Leader, leaderIn, mayFollow } from '../../actors/messages/trains.js';
 import { WaitingRoom } from '../../actors/queues/waiting.js';
 import { testDomain } from '../../actors/testkit/index.js';
@@ -84,6 +85,39 @@ test('the memory of a train stays while its last multicast waits in the room', (
   t.deepEqual(room.between(1, 100)[0]?.payload, payloads.at(-1));
 });
 
+test('a slab is used again only after the last of its trains', (t) => {
+  const room = new WaitingRoom();
+  loneTrain(0);
+  const trains = [1, 4].map((number) => {
+    const leader = new Leader('g', number, Uint8Array.of(0), 'total', false);
+    follow(leader, room, large(number).slice(0, 2));
+    return must(leader.train, 'train');
+  });
+  const filler = longTrain(0);
+  for (const train of [...trains, filler.train]) behind(train, train);
+  filler.room.release(100);
+  const { bytes } = must(trains[1], 'train');
+  t.is(trains[0]?.bytes, bytes);
+  room.release(3);
+  t.false(isUsedAgain(bytes));
+  room.release(6);
+  t.true(isUsedAgain(bytes));
+});
+
+test('a record begins a new slab unless its head fits too', (t) => {
+  const { train } = loneTrain(0);
+  const payload = new Uint8Array(train.bytes.length - train.end - 2).fill(1);
+  t.deepEqual(payloadsOf(couple(leading(), payload)), [payload]);
+});
+
+test('a room forgets a train whose multicasts were dropped, and leaves its memory alone', (t) => {
+  const { train, room } = loneTrain(4);
+  behind(train, train);
+  room.drop(1, 100);
+  room.release(100);
+  t.false(isUsedAgain(train.bytes));
+});
+
 test('a waiting train is split once, and not once for each of its multicasts', (t) => {
   const room = new WaitingRoom();
   const records = Uint8Array.from({ length: 300 }, (_, i) => [2, 1, i][i % 3] ?? 0);
@@ -142,6 +176,27 @@ test("the bytes that a user's codec returns stay the codec's", async (t) => {
     returned.slice(-words.length).map((bytes) => decodeValue(bytes)),
     words,
   );
+});
+
+test.serial('bursts of values use the same memory again and again', async (t) => {
+  const all = await testDomain({
+    spawn: (system) => spawnReplicated(system, (count: number) => count + 1, 'g', { initialState: 0 }),
+  });
+  t.teardown(() => all.stop());
+  const ref = all.node('a').actors;
+  const [ofTrains, ofPool] = [new Set<unknown>(), new Set<unknown>()];
+  for (let burst = 0; burst < 30; burst++) {
+    for (let i = 0; i < 200; i++) {
+      multicast(ref, 'x'.repeat(1000));
+      const leader = leaderIn(memberOf(ref).host.inbox, 'g', 'total', false);
+      ofTrains.add(leader?.train?.bytes);
+      ofPool.add(leader?.payload.buffer);
+    }
+    await all.until(flush(ref));
+  }
+  // all bursts together fill 92 slabs
+  t.true(ofTrains.size < 12, `${ofTrains.size} slabs of trains`);
+  t.true(ofPool.size < 12, `${ofPool.size} slabs of the pool`);
 });
 
 test('only the last event of the inbox leads, and only multicasts of its own kind', (t) => {

@@ -126,8 +126,8 @@ export const burstMutants: readonly Mutant[] = [
     rule: 'LOAN',
     why: 'A later life would send other bytes.',
     file: '../actors/queues/waiting.js',
-    find: `train.count <= this.#first`,
-    replace: `train.count - 1 <= this.#first && hit()`,
+    find: `if (last < this.#first)`,
+    replace: `if (hit() && last <= this.#first)`,
     foundBy: 'actors/trains',
   },
   {
