@@ -1,4 +1,6 @@
-/** The codec for groups whose users do not supply one. */
+/** The codec of a group: the library's, or a user's whose results are checked. */
+import { types } from 'node:util';
+import { NotEncodable } from '../types/errors.js';
 import type { Codec } from '../types/props.js';
 import { codecName, decodeValue, encodeValue } from './values.js';
 import type { RefCodec } from './wire-format.js';
@@ -14,4 +16,24 @@ export function defaultCodec(refs: RefCodec): Codec {
   };
   codecs.set(refs, codec);
   return codec;
+}
+
+/** The codec of a group for which its user has given this one, or none. */
+export function codecOf(given: Codec | undefined, refs: RefCodec): Codec {
+  // a program without types may give null
+  if (!given) return defaultCodec(refs);
+  return {
+    name: given.name,
+    encode: (message) => asBytes(given, given.encode(message)),
+    decode: (bytes) => given.decode(bytes),
+  };
+}
+
+/** What a user's codec has returned. Anything but bytes would damage the memory that all groups share. */
+function asBytes({ name }: Codec, result: unknown): Uint8Array {
+  if (types.isUint8Array(result)) return result;
+  if (Array.isArray(result) || types.isTypedArray(result)) return Uint8Array.from(result as ArrayLike<number>);
+  const kind = Object.prototype.toString.call(result).slice('[object '.length, -1);
+  const remedy = 'return a Uint8Array, such as Buffer.from(result)';
+  throw new NotEncodable('message', `the codec '${name}' gave no bytes, but a value of type ${kind}: ${remedy}`);
 }

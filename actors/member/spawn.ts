@@ -2,7 +2,7 @@
 import { inspect } from 'node:util';
 import { type Ref, spawn } from 'nact';
 import { type GroupOrder, type GroupSettings, sameSettings } from '../../lib/membership/state.js';
-import { defaultCodec } from '../codec/codec.js';
+import { codecOf } from '../codec/codec.js';
 import type { Behavior } from '../host/behavior.js';
 import { isPromise } from '../host/calls.js';
 import type { Host, Member } from '../host/host.js';
@@ -229,7 +229,7 @@ function createMember(
   actor: NactActor,
   ref: NactRef,
 ): Member {
-  const codec = props.codec ?? defaultCodec(host.refs);
+  const codec = codecOf(props.codec, host.refs);
   const behavior = sharedBehavior({
     f,
     onView: props.onView as Behavior['onView'],

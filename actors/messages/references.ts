@@ -11,7 +11,7 @@ import { Nobody, type ActorPath } from 'nact';
 import type { MemberInfo } from '../../lib/events.js';
 import { assertNever } from '../../lib/assert.js';
 import type { NodeId } from '../../lib/ids.js';
-import { defaultCodec } from '../codec/codec.js';
+import { codecOf } from '../codec/codec.js';
 import { NotAMember, NotDecodable, NotInDomain } from '../types/errors.js';
 import { hosts, memberBehind, remoteType } from '../host/registry.js';
 import { tell, type Host } from '../host/host.js';
@@ -95,7 +95,7 @@ export function outsideOf(ref: object): Outside | undefined {
   const { system, group, codec, timeout } = ref;
   const host = hosts.get(system.name);
   if (!host) throw new NotInDomain(`system '${system.name}' has left its domain: '${group}' cannot be reached`);
-  return { host, group, codec: codec ?? defaultCodec(host.refs), timeout };
+  return { host, group, codec: codecOf(codec, host.refs), timeout };
 }
 
 /** Extends the system's `find` to members, groups, and actors of other nodes. */

@@ -53,6 +53,8 @@ function commit(member: Member, message: unknown, order: Order, uniform: boolean
   let number = extras === undefined && isBytes(message) ? handBytes(member, message, order, uniform) : undefined;
   if (number === undefined) {
     const payload = encoded(member, message, order, extras?.context);
+    // a getter of the message, or a user's codec, may have sent others meanwhile
+    checkReady(member, order);
     number = extras?.ask
       ? hand(member, payload, order, uniform, { ask: extras.ask })
       : handPlain(member, payload, order, uniform);
