@@ -21,7 +21,7 @@ const quickMillis = 0.1;
 /** The time of one batch. */
 export class Slice {
   /** The number of items until the next look at the clock. */
-  items = stride;
+  items: number;
   #lookedAt: number;
   #until: number;
   #wasQuick = false;
@@ -31,7 +31,10 @@ export class Slice {
     private readonly round: Round,
   ) {
     this.#lookedAt = from;
-    this.#until = from + Math.min(sliceMillis, round.shareMillis);
+    const { shareMillis } = round;
+    this.#until = from + Math.min(sliceMillis, shareMillis);
+    // a whole stride of slow items would take many short shares
+    this.items = shareMillis < sliceMillis ? 1 : stride;
   }
 
   /** Takes a look at the clock, after `items` items. True if the batch has to end. */
@@ -40,7 +43,8 @@ export class Slice {
     const isSlow = taken > slowMillis;
     if (isSlow && this.#wasQuick) this.#until += this.round.excuse(taken);
     this.#wasQuick = this.items === stride && taken < quickMillis;
-    this.items = isSlow ? 1 : stride;
+    const fitting = taken > 0 ? Math.ceil((this.items * (this.#until - now)) / taken) : stride;
+    this.items = isSlow ? 1 : Math.min(stride, fitting);
     this.#lookedAt = now;
     if (now < this.#until) return false;
     this.round.noteBusy();

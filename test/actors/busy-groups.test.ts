@@ -9,9 +9,13 @@ import { patient, system, viewOf } from '../harness/systems.js';
  * The most work in one round of the event loop, in milliseconds. The node's clock stands still but for that work, so the
  * machine's speed does not matter.
  */
-async function longestRound(t: ExecutionContext, groups: number, millisOf: (n: number) => number): Promise<number> {
+async function longestRound(
+  t: ExecutionContext,
+  groups: number,
+  millisOf: (n: number) => number,
+  messages = 1500,
+): Promise<number> {
   const node = system(t, memoryHub(), 'a', patient);
-  const messages = 1500;
   let [work, applied] = [0, 0];
   const apply = (state: number, n: number): number => {
     work += millisOf(n);
@@ -48,5 +52,10 @@ test.serial('members whose function is sometimes slow share one allowance for in
 
 test.serial('hundreds of members with a backlog hold the event loop for much less than a timeout', async (t) => {
   const longest = await longestRound(t, 300, () => 0.005);
+  t.true(longest <= 500, `${longest} ms`);
+});
+
+test.serial('so do they if each call takes a fifth of a millisecond', async (t) => {
+  const longest = await longestRound(t, 300, () => 0.2, 100);
   t.true(longest <= 500, `${longest} ms`);
 });
