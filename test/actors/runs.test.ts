@@ -16,7 +16,7 @@ import {
   type ReplicatedProps,
 } from '../../actors/index.js';
 import { memberOf } from '../../actors/host/registry.js';
-import { rememberingLogger, system, viewOf } from '../harness/systems.js';
+import { patient, rememberingLogger, system, viewOf } from '../harness/systems.js';
 
 type Log = readonly number[];
 type Props = ReplicatedProps<Log, number>;
@@ -36,7 +36,7 @@ interface Pair {
 async function pair(t: ExecutionContext, f: GroupFunc<Log, number>, props: Props = {}): Promise<Pair> {
   const hub = memoryHub();
   const { logger, lines } = rememberingLogger();
-  const systems = ['a', 'b'].map((name) => system(t, hub, name, { logger }));
+  const systems = ['a', 'b'].map((name) => system(t, hub, name, { ...patient, logger }));
   const refs = systems.map((each) => spawnReplicated(each, f, 'g', { initialState: [], ...props }));
   await Promise.all(refs.map((ref) => viewOf(ref, 2)));
   return { refs: refs as unknown as Pair['refs'], systems, lines };
