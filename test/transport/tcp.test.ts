@@ -264,7 +264,7 @@ test('tcp: a node drops a message that is cut off, and reports the break', async
   const domain = freshDomain();
   const a = await node(t, domain);
   const { host, port } = parseAddress(a.address);
-  const socket = connect({ host, port });
+  const socket = connect({ host, port }).on('error', () => {});
   const whole = frame(MessageKind.stream, bytesOf('whole'));
   const cut = frame(MessageKind.stream, pattern(100_000, 1)).subarray(0, 50_000);
   const greeting = encodeGreeting(domainTag(domain), '127.0.0.1:9', meshMagic);
@@ -361,6 +361,8 @@ test('tcp: a node reports each useless seed once, and finds it when it comes to 
   const mute = createServer((socket) => socket.resume());
   const ports: number[] = [];
   for (const server of [web, mute]) {
+    // a node that closes with unread bytes resets the connection
+    server.on('connection', (socket) => socket.on('error', () => socket.destroy()));
     t.teardown(() => server.close());
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
