@@ -29,10 +29,9 @@ test.serial(
 test.serial('udp: a node pauses for a moment when the system has no buffers, and then sends what waits', async (t) => {
   const [a, b] = await nodes(t, udpMulticast(), 2, freshDomain());
   let tries = 0;
-  refuseDatagrams(t, () => ((tries += 1) <= 3 ? 'ENOBUFS' : null));
+  const { firstRefusal } = refuseDatagrams(t, () => ((tries += 1) <= 3 ? 'ENOBUFS' : null));
   a.transport.unicast(b.address, bytesOf('lost'));
-  await a.until(() => a.errors.length === 1);
-  t.regex(a.errors[0]?.message ?? '', /ENOBUFS.*rests for a moment/);
+  await firstRefusal;
   // none of these is tried before the rest is over
   for (let i = 0; i < 99; i++) a.transport.unicast(b.address, bytesOf(`${i}`));
   t.false(a.transport.multicast(bytesOf('99')), 'its bytes are still needed');
@@ -40,15 +39,16 @@ test.serial('udp: a node pauses for a moment when the system has no buffers, and
   t.is(a.transport.datagramsPending, 100);
   await b.until(() => b.datagrams.some((each) => textOf(each) === '99'));
   t.is(b.datagrams.length, 98);
+  t.regex(a.errors[0]?.message ?? '', /ENOBUFS.*rests for a moment/);
   t.is(a.transport.datagramsPending, 0);
   t.like(a.transport.statistics(), { datagramsRefused: 3, datagramsDropped: 0 });
 });
 
 test.serial("udp: a node limits what waits for the system's buffers, and counts what it drops", async (t) => {
   const [a] = await nodes(t, udpMulticast(), 1, freshDomain());
-  refuseDatagrams(t, () => 'ENOBUFS');
+  const { firstRefusal } = refuseDatagrams(t, () => 'ENOBUFS');
   a.transport.multicast(bytesOf('first'));
-  await a.until(() => a.errors.length === 1);
+  await firstRefusal;
   for (let i = 0; i < 200; i++) a.transport.multicast(new Uint8Array(60_000));
   t.is(a.transport.statistics()['datagramsDropped'], 200 - Math.floor((8 * 1024 * 1024) / 60_000));
   await a.until(() => a.errors.some(({ message }) => /wait for the system to take them/.test(message)));
