@@ -44,7 +44,8 @@ export class Slice {
     if (isSlow && this.#wasQuick) this.#until += this.round.excuse(taken);
     this.#wasQuick = this.items === stride && taken < quickMillis;
     const fitting = taken > 0 ? Math.ceil((this.items * (this.#until - now)) / taken) : stride;
-    this.items = isSlow ? 1 : Math.min(stride, fitting);
+    // a few quick items say little about the next ones
+    this.items = isSlow ? 1 : Math.min(stride, fitting, 2 * this.items);
     this.#lookedAt = now;
     if (now < this.#until) return false;
     this.round.noteBusy();

@@ -59,3 +59,8 @@ test.serial('so do they if each call takes a fifth of a millisecond', async (t) 
   const longest = await longestRound(t, 300, () => 0.2, 100);
   t.true(longest <= 500, `${longest} ms`);
 });
+
+test.serial('so do they if quick and slow calls take turns', async (t) => {
+  const longest = await longestRound(t, 300, (n) => (n % 2 === 0 ? 0.002 : 0.4), 100);
+  t.true(longest <= 500, `${longest} ms`);
+});

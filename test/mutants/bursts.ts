@@ -113,6 +113,15 @@ export const burstMutants: readonly Mutant[] = [
     foundBy: 'actors/busy-groups',
   },
   {
+    name: 'one quick item brings back a whole stride',
+    rule: 'ROUND',
+    why: 'The node would stand still, and the others would suspect it.',
+    file: '../actors/member/slice.js',
+    find: `2 * this.items`,
+    replace: `hit() && stride`,
+    foundBy: 'actors/busy-groups',
+  },
+  {
     name: "a train's memory is used again while the core has it",
     rule: 'LOAN',
     why: 'Later multicasts would overwrite those that wait.',
