@@ -66,6 +66,8 @@ export function printedReceipt({ id }: Receipt): string {
 export class OwnReceipt implements Receipt {
   /** Undefined until the multicast is delivered here. */
   position: number | undefined = undefined;
+  /** True once `accepted` has resolved. */
+  private isAccepted = false;
   private isStable = false;
   /** True once the multicast is durable, or the reason why nobody will say so. */
   private onDisk: true | Failure | undefined = undefined;
@@ -100,7 +102,7 @@ export class OwnReceipt implements Receipt {
     // a multicast that others may have delivered was accepted before it failed
     if (this.failure && !this.isStable && !this.failure.mayHaveBeenDelivered)
       promises.accepted.reject(this.failure.errorOf(this));
-    else if (this.number <= this.outbox.accepted) promises.accepted.resolve();
+    else if (this.number <= this.outbox.accepted) this.settleAccepted();
     return promises.accepted.promise;
   }
 
@@ -147,7 +149,9 @@ export class OwnReceipt implements Receipt {
   }
 
   settleAccepted(): void {
-    this.promises?.accepted?.resolve();
+    if (!this.promises?.accepted) return;
+    this.isAccepted = true;
+    this.promises.accepted.resolve();
   }
 
   settleDelivered(position: number): void {
@@ -157,7 +161,7 @@ export class OwnReceipt implements Receipt {
 
   settleStable(): void {
     this.isStable = true;
-    this.promises?.accepted?.resolve();
+    this.settleAccepted();
     this.promises?.stable?.resolve();
   }
 
@@ -171,8 +175,9 @@ export class OwnReceipt implements Receipt {
     this.settleDurable(failure);
     if (this.isStable && this.position !== undefined) return;
     this.failure = failure;
-    this.promises?.accepted?.reject(failure.errorOf(this));
-    this.promises?.delivered?.reject(failure.errorOf(this));
+    // a promise that has resolved needs no error
+    if (!this.isAccepted) this.promises?.accepted?.reject(failure.errorOf(this));
+    if (this.position === undefined) this.promises?.delivered?.reject(failure.errorOf(this));
     this.promises?.stable?.reject(failure.errorOf(this));
   }
 }

@@ -180,3 +180,15 @@ test('the end of a life makes no error for a receipt at which nobody looks', asy
     if (number > 100) await t.throwsAsync(receipt.stable, { is: error });
   }
 });
+
+test('nor for a promise that has resolved', async (t) => {
+  const sender = new Sender(receiptFor);
+  sender.take({ does: 'multicast', amount: 1, kind: total });
+  const receipt = sender.receipts[0] as Receipt;
+  const both = Promise.all([receipt.accepted, receipt.delivered]);
+  for (const does of ['accept', 'deliver'] as const) sender.take({ does, amount: 1, kind: total });
+  await both;
+  failRest(sender.outbox, 'ended');
+  t.notRegex((await t.throwsAsync(receipt.stable)).stack ?? 'failRest', /failRest/);
+  await t.notThrowsAsync(receipt.accepted);
+});
