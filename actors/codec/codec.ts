@@ -32,8 +32,21 @@ export function codecOf(given: Codec | undefined, refs: RefCodec): Codec {
 /** What a user's codec has returned. Anything but bytes would damage the memory that all groups share. */
 function asBytes({ name }: Codec, result: unknown): Uint8Array {
   if (types.isUint8Array(result)) return result;
-  if (Array.isArray(result) || types.isTypedArray(result)) return Uint8Array.from(result as ArrayLike<number>);
+  if (Array.isArray(result) || types.isTypedArray(result) || result instanceof Uint8Array) {
+    const items = Array.prototype.slice.call(result) as unknown[];
+    const at = items.findIndex((item) => !isByte(item));
+    if (at < 0) return Uint8Array.from(items as number[]);
+    throw new NotEncodable(
+      'message',
+      `the codec '${name}' gave a list whose item ${at} is no byte: return a Uint8Array`,
+    );
+  }
   const kind = Object.prototype.toString.call(result).slice('[object '.length, -1);
   const remedy = 'return a Uint8Array, such as Buffer.from(result)';
   throw new NotEncodable('message', `the codec '${name}' gave no bytes, but a value of type ${kind}: ${remedy}`);
+}
+
+/** A byte may have a sign, as in an `Int8Array`. */
+function isByte(item: unknown): boolean {
+  return typeof item === 'number' && Number.isInteger(item) && item >= -128 && item <= 255;
 }

@@ -73,13 +73,11 @@ function askAsMember(member: Member, message: unknown, options: AskOptions): Ask
     member.membership.view?.members.find((each) => each.id === id) ??
     memberMaker(host, group)({ id, name: nameOf(id), joined: 0 });
   return begin({ host, group, codec }, options, viewMember, (asking, replies, timeout) => {
-    const { requests } = host.life;
-    const number = requests.last + 1;
     const { order = member.order, uniform = false } = options;
     const until = host.runtime.now() + timeout;
-    sendAsk(member, message, order, uniform, { number, replies, until }, asking.span?.context);
+    sendAsk(member, message, order, uniform, { replies, until }, asking.span?.context);
+    const number = openRequest(host.life.requests, asking);
     asking.span?.sent(`${host.life.id}:${number}`);
-    openRequest(requests, asking);
     if (!isSending(member) || !host.life.core) asking.watch(number, true);
   });
 }

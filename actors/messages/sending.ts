@@ -40,10 +40,13 @@ export function send(member: Member, message: unknown, order: Order, uniform: bo
   }
 }
 
+/** What a question waits for. */
+type Question = Omit<Ask, 'number'>;
+
 /** What a member's message may have besides its content. */
 interface Extras {
   /** Set if the message is a question that waits for replies. */
-  readonly ask?: Ask;
+  readonly ask?: Question;
   /** The trace that the message is part of. */
   readonly context?: Uint8Array | undefined;
 }
@@ -56,7 +59,7 @@ function commit(member: Member, message: unknown, order: Order, uniform: boolean
     // a getter of the message, or a user's codec, may have sent others meanwhile
     checkReady(member, order);
     number = extras?.ask
-      ? hand(member, payload, order, uniform, { ask: extras.ask })
+      ? hand(member, payload, order, uniform, { ask: { number: member.host.life.requests.last + 1, ...extras.ask } })
       : handPlain(member, payload, order, uniform);
   }
   keep(member, number, message);
@@ -81,13 +84,17 @@ function propose(member: Member, structures: StructureTable): void {
   }
 }
 
-/** As {@link send}, for a question that waits for replies. `context` is the trace that it is part of. */
+/**
+ * As {@link send}, for a question that waits for replies. `context` is the trace that it is part of.
+ *
+ * The question has the number of the request that the node opens next, so the caller has to open it at once.
+ */
 export function sendAsk(
   member: Member,
   message: unknown,
   order: Order,
   uniform: boolean,
-  ask: Ask,
+  ask: Question,
   context?: Uint8Array,
 ): number {
   return commit(member, message, order, uniform, { ask, context });
