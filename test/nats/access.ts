@@ -5,6 +5,8 @@
  */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
 import path from 'node:path';
 import { inspect } from 'node:util';
 import { nkeys } from '@nats-io/transport-node';
@@ -117,4 +119,15 @@ test.serial('TLS works with certificates at both ends, and a node that demands i
   await refuses(t, { servers }, /TLS failed \(.*SELF_SIGNED/);
   await refuses(t, { servers, tls: { caFile: certFile } }, /certificate/);
   await refuses(t, { servers: `tls://${(await startNats(stage)).address}` }, /does not support 'tls'/);
+});
+
+test.serial('a server that resets the login may have wanted a certificate', async (t) => {
+  const server = createServer((socket) => {
+    socket.on('error', () => undefined).once('data', () => socket.resetAndDestroy());
+    socket.write('INFO {"version":"2.9.10","proto":1,"max_payload":1048576}\r\n');
+  }).listen(0, '127.0.0.1');
+  t.teardown(() => server.close());
+  await once(server, 'listening');
+  const servers = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  await refuses(t, { servers }, /reset by the peer .* wants a certificate.* tls\.certFile/);
 });

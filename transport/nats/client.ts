@@ -116,3 +116,13 @@ export function explain(client: Client, error: unknown, subject: string): string
   if (/CERT|SSL|TLS|SIGNATURE/.test(codeOf(error))) return `TLS failed (${codeOf(error)}): check the certificates`;
   return reasonOf(error);
 }
+
+/**
+ * What else to check if a server has hung up during a login. In TLS 1.3 it judges the node's certificate after the
+ * handshake, and its reset may overtake the alert that says why.
+ */
+export function hintFor(error: unknown): string {
+  return ['ECONNRESET', 'EPIPE'].includes(codeOf(error))
+    ? ': if it uses TLS, check whether it wants a certificate, and accepts that of tls.certFile'
+    : '';
+}

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { TransportError } from '../errors.js';
 import { Backoff } from '../patience.js';
 import type { Reporter } from '../reporter.js';
-import { explain, logIn, type Client } from './client.js';
+import { explain, hintFor, logIn, type Client } from './client.js';
 import type { NatsSettings, Server } from './nats-options.js';
 import { Session, type Interest } from './session.js';
 
@@ -101,7 +101,7 @@ export class Uplink {
         await session.begin(interest);
         return session;
       } catch (error) {
-        faults.push(this.#blame(server, error));
+        faults.push(this.#blame(server, error) + hintFor(error));
       }
     }
     return `cannot use ${faults.join('; ')}`;
