@@ -5,6 +5,7 @@
  * tests that only compute take the time that is left. A file that no rule here names runs in real time.
  */
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
 
 /** Flags by which V8 optimizes later and less. A process of a few seconds spends more on that than it gains. */
 export const shortLived = ['--interrupt-budget=600000', '--no-turbo-inlining'];
@@ -23,26 +24,49 @@ const outside =
   /from '(node:(child_process|net|dgram|worker_threads)|.*harness\/(examples|commands|ports|private-network)\.js)'|\b(tcp|udpMulticast)\(/;
 const waiting = /\b(async|await)\b/;
 const hooks = /\btest(\.serial)?\.(before|after|only)/;
+/** What a test uses that waits in real time. */
+const clocks = /\b(setTimeout|setInterval|t\.timeout|performance\.now|Date\.now|memoryHub)\b|'node:(http|timers)/;
+/** What a test uses that needs a process of its own: it measures the heap, or waits before it declares its tests. */
+const solitary = /\b(memoryUsage|gc)\b|'node:v8'|^(const .* = )?await /m;
 
 const folderOf = (file) => file.split('/')[2];
 const has = (file, ...patterns) => patterns.some((pattern) => pattern.test(readFileSync(file, 'utf8')));
 
+/** A test file and all helpers that it imports. */
+function withHelpers(file, found = new Set()) {
+  if (found.has(file) || !file.startsWith('dist/test/')) return found;
+  found.add(file);
+  for (const [, name] of readFileSync(file, 'utf8').matchAll(/^(?:import|export) (?:.* from )?'(\..*)';$/gm))
+    withHelpers(path.posix.join(path.posix.dirname(file), name), found);
+  return found;
+}
+
 const isCore = (file) => coreFolders.includes(folderOf(file)) && !has(file, outside);
 const isTrial = (file) => folderOf(file) === 'trials';
-const isComputing = (file) =>
+const isSynchronous = (file) =>
   [...virtualFolders, 'docs', 'fuzz'].includes(folderOf(file)) && !has(file, waiting, outside);
-const isSharing = (file) => sharingFolders.includes(folderOf(file)) && !has(file, hooks);
+/** Most of these tests run whole nodes in the test kit's virtual time. */
+const isVirtual = (file) =>
+  !isSynchronous(file) && ![...withHelpers(file)].some((each) => has(each, outside, clocks, solitary, hooks));
+const isComputing = (file) => isSynchronous(file) || isVirtual(file);
 
-/** Replaces the files that share a process by one for each folder, which imports them. */
+/** The name of the process that a file shares with others, if it does. */
+function sharedBy(file) {
+  if (isVirtual(file)) return 'virtual';
+  return sharingFolders.includes(folderOf(file)) && !has(file, hooks) ? folderOf(file) : undefined;
+}
+
+/** Replaces the files that share a process by one that imports them. */
 function joined(files) {
-  const sharing = files.filter(isSharing);
-  const shared = [...new Set(sharing.map(folderOf))].map((folder) => {
-    const parts = sharing.filter((file) => folderOf(file) === folder);
-    const whole = `dist/test/${folder}/all.mjs`;
+  const names = files.map(sharedBy);
+  const shared = [...new Set(names.filter(Boolean))].map((name) => {
+    const parts = files.filter((_, i) => names[i] === name);
+    const whole = `dist/test/${name}/all.mjs`;
+    mkdirSync(path.dirname(whole), { recursive: true });
     writeFileSync(whole, parts.map((file) => `import '../../../${file}';\n`).join(''));
     return whole;
   });
-  return [...shared, ...files.filter((file) => !sharing.includes(file))];
+  return [...shared, ...files.filter((_, i) => !names[i])];
 }
 
 /** Writes ava's configuration for a lane, and returns its path. */
@@ -66,6 +90,8 @@ export function lanes(isCoreOnly) {
     computing: lane('computing', {
       files: joined(files.filter(isComputing)),
       concurrency: 2,
+      // tests of different files must not run at once
+      serial: true,
       // these tests make much short-lived garbage
       nodeArguments: ['--min-semi-space-size=32', '--max-semi-space-size=32', '--single-threaded-gc', ...longerLived],
       // this lane is slow for as long as the others run
