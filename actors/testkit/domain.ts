@@ -476,12 +476,17 @@ function settlementOf<T>(promise: PromiseLike<T>): Wait<T> {
 
 /** True if an actor of the node works or has messages to process. */
 function isBusy(host: Host): boolean {
-  let busy = host.phase === 'opening' || host.woken;
-  for (const { tokened, draining } of host.members.values()) busy ||= tokened || draining;
-  forEachActor(host.system, (actor) => {
-    busy ||= (actor as { busy?: boolean }).busy === true;
-  });
-  return busy;
+  if (host.phase === 'opening' || host.woken) return true;
+  for (const { tokened, draining } of host.members.values()) if (tokened || draining) return true;
+  return hasBusyActor(host.system);
+}
+
+/** This runs for each node after each event, so it copies nothing. */
+function hasBusyActor({ children }: NactParent): boolean {
+  for (const actor of children.values()) {
+    if ((actor as { busy?: boolean }).busy === true || (actor.children.size > 0 && hasBusyActor(actor))) return true;
+  }
+  return false;
 }
 
 function forEachActor(parent: NactParent, f: (actor: NactActor) => void): void {
