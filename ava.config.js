@@ -9,7 +9,7 @@ export default {
   timeout: '5m',
 };
 
-const longest = ['chaos', 'virtual', 'simulation', 'membership', 'lib', 'inspector', 'processes'];
+const longest = ['chaos', 'simulation', 'membership', 'lib', 'inspector', 'processes', 'durable', 'virtual'];
 /** Folders of short files. They fill the gaps at the end, after all folders that neither list names. */
 const shortest = ['actors', 'transport', 'tools', 'telemetry'];
 

@@ -18,6 +18,8 @@ const virtualFolders = ['simulation', 'membership', 'lib', 'trace', 'scenarios',
 const coreFolders = ['lib', 'membership', 'trace', 'scenarios', 'simulation', 'actors'];
 /** Folders of many small files, which share a process: loading and warming up the protocol takes longer than most of them. */
 const sharingFolders = ['lib', 'membership', 'trace'];
+/** The virtual tests of these folders get a process each. A single one would end last, beside an idle core. */
+const largeFolders = ['cuts', 'durable', 'toolkit'];
 
 /** A test that starts programs or opens sockets is recognized by what it imports and calls. */
 const outside =
@@ -52,7 +54,7 @@ const isComputing = (file) => isSynchronous(file) || isVirtual(file);
 
 /** The name of the process that a file shares with others, if it does. */
 function sharedBy(file) {
-  if (isVirtual(file)) return 'virtual';
+  if (isVirtual(file)) return largeFolders.includes(folderOf(file)) ? folderOf(file) : 'virtual';
   return sharingFolders.includes(folderOf(file)) && !has(file, hooks) ? folderOf(file) : undefined;
 }
 
