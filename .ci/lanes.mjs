@@ -18,7 +18,7 @@ const virtualFolders = ['simulation', 'membership', 'lib', 'trace', 'scenarios',
 const coreFolders = ['lib', 'membership', 'trace', 'scenarios', 'simulation', 'actors'];
 /** Folders of many small files, which share a process: loading and warming up the protocol takes longer than most of them. */
 const sharingFolders = ['lib', 'membership', 'trace'];
-/** The virtual tests of these folders get a process each. A single one would end last, beside an idle core. */
+/** The virtual tests of these folders get a process each. Shorter processes end closer together. */
 const largeFolders = ['cuts', 'durable', 'toolkit'];
 
 /** A test that starts programs or opens sockets is recognized by what it imports and calls. */
@@ -65,7 +65,7 @@ function joined(files) {
     const parts = files.filter((_, i) => names[i] === name);
     const whole = `dist/test/${name}/all.mjs`;
     mkdirSync(path.dirname(whole), { recursive: true });
-    writeFileSync(whole, parts.map((file) => `import '../../../${file}';\n`).join(''));
+    writeFileSync(whole, ['.ci/in-turn.mjs', ...parts].map((file) => `import '../../../${file}';\n`).join(''));
     return whole;
   });
   return [...shared, ...files.filter((_, i) => !names[i])];
@@ -92,8 +92,6 @@ export function lanes(isCoreOnly) {
     computing: lane('computing', {
       files: joined(files.filter(isComputing)),
       concurrency: 2,
-      // tests of different files must not run at once
-      serial: true,
       // these tests make much short-lived garbage
       nodeArguments: ['--min-semi-space-size=32', '--max-semi-space-size=32', '--single-threaded-gc', ...longerLived],
       // this lane is slow for as long as the others run
