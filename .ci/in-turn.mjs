@@ -5,11 +5,14 @@
 import test from 'ava';
 
 let last = Promise.resolve();
+let endTurn;
 
-test.beforeEach((t) => {
+test.beforeEach(async () => {
   const before = last;
-  last = new Promise((resolve) => (t.context = { endTurn: resolve }));
-  return before;
+  let end;
+  last = new Promise((resolve) => (end = resolve));
+  await before;
+  endTurn = end;
 });
 
-test.afterEach.always((t) => t.context.endTurn());
+test.afterEach.always(() => endTurn());

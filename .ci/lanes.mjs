@@ -2,9 +2,9 @@
  * Sorts the test files into lanes. A lane is one run of ava.
  *
  * Tests in real time wait much, but need a processor at once when they wake. So several of them run side by side, and
- * tests that only compute take the time that is left. A file that no rule here names runs in real time.
+ * tests that only compute take the time that is left. A file that no rule here recognizes runs in real time.
  */
-import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 
 /** Flags by which V8 optimizes later and less. A process of a few seconds spends more on that than it gains. */
@@ -27,7 +27,8 @@ const outside =
 const waiting = /\b(async|await)\b/;
 const hooks = /\btest(\.serial)?\.(before|after|only)/;
 /** What a test uses that waits in real time. */
-const clocks = /\b(setTimeout|setInterval|t\.timeout|performance\.now|Date\.now|memoryHub)\b|'node:(http|timers)/;
+const clocks =
+  /\b(setTimeout|setInterval|t\.timeout|performance\.now|Date\.now|memoryHub)\b|\bgroups\(|'node:(http|timers|tls)/;
 /** What a test uses that needs a process of its own: it measures the heap, or waits before it declares its tests. */
 const solitary = /\b(memoryUsage|gc)\b|'node:v8'|^(const .* = )?await /m;
 
@@ -36,7 +37,7 @@ const has = (file, ...patterns) => patterns.some((pattern) => pattern.test(readF
 
 /** A test file and all helpers that it imports. */
 function withHelpers(file, found = new Set()) {
-  if (found.has(file) || !file.startsWith('dist/test/')) return found;
+  if (found.has(file) || !file.startsWith('dist/test/') || !existsSync(file)) return found;
   found.add(file);
   for (const [, name] of readFileSync(file, 'utf8').matchAll(/^(?:import|export) (?:.* from )?'(\..*)';$/gm))
     withHelpers(path.posix.join(path.posix.dirname(file), name), found);
@@ -47,9 +48,14 @@ const isCore = (file) => coreFolders.includes(folderOf(file)) && !has(file, outs
 const isTrial = (file) => folderOf(file) === 'trials';
 const isSynchronous = (file) =>
   [...virtualFolders, 'docs', 'fuzz'].includes(folderOf(file)) && !has(file, waiting, outside);
-/** Most of these tests run whole nodes in the test kit's virtual time. */
-const isVirtual = (file) =>
-  !isSynchronous(file) && ![...withHelpers(file)].some((each) => has(each, outside, clocks, solitary, hooks));
+
+/** True if a test waits for nothing, or only for the test kit's virtual time, and can share a process. */
+function isVirtual(file) {
+  const uses = (...patterns) => [...withHelpers(file)].some((each) => has(each, ...patterns));
+  if (isSynchronous(file) || uses(outside, clocks, solitary, hooks)) return false;
+  return !uses(waiting) || uses(/\btestDomain\b/);
+}
+
 const isComputing = (file) => isSynchronous(file) || isVirtual(file);
 
 /** The name of the process that a file shares with others, if it does. */
