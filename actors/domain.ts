@@ -75,6 +75,12 @@ export interface Domain {
    * nodes to name, and also if nothing has happened after 20 times `detector.timeout`.
    */
   forceOn(nodes: readonly string[]): Promise<void>;
+  /**
+   * The states that this node had when its domain gave way to another of the same name, by group. That happens only if
+   * both have confirmed writes, and the log reports it as an error. Delete an entry when you have saved what you need.
+   * A durable group keeps such a state in a file instead.
+   */
+  readonly setAside: Map<string, unknown>;
   /** The keys with which this node encrypts and decrypts. You can change them while the node runs. */
   readonly keys: DomainKeys;
   /**
@@ -129,6 +135,7 @@ export function domain(system: Ref<never>): Domain {
       return groupsOf(host);
     },
     forceOn: (nodes) => forceOn(host, nodes),
+    setAside: host.setAside,
     keys: domainKeys(host),
     statistics: () => statisticsOf(host),
   };

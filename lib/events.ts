@@ -166,9 +166,14 @@ export type GroupItem =
   | { readonly kind: 'direct'; readonly from: MemberInfo; readonly payload: Uint8Array }
   /**
    * This member founds the group: its initial state becomes the state of the group. `loud`: other members had a state,
-   * which is lost with them.
+   * which is lost with them. `resumes`: the state from the node's earlier life becomes that of the group instead.
    */
-  | { readonly kind: 'found'; readonly loud: boolean }
+  | { readonly kind: 'found'; readonly loud: boolean; readonly resumes?: true }
+  /**
+   * The node's life ends, and this member has received these multicasts without delivering them. Some may be confirmed.
+   * The actor applies them only if the group resumes from its state.
+   */
+  | { readonly kind: 'rest'; readonly deliveries: readonly Deliveries[] }
   /** A chunk of the state that replaces this member's own. The transfer starts over with a chunk that is `first`. */
   | {
       readonly kind: 'state';
@@ -375,6 +380,8 @@ export type NodeEvent =
       readonly others: readonly Uint8Array[];
       readonly isDamaged: boolean;
     }
+  /** A member of this node has applied a message that must not be lost. */
+  | { readonly kind: 'written' }
   /** The answer to a `survey`. */
   | { readonly kind: 'logs'; readonly group: string; readonly logs: readonly FoundLog[] }
   /** The member's disk has a whole state, this view, and all up to this position: `bytes` of payloads more than before. */
@@ -461,4 +468,4 @@ export type Effect =
    * `forced`: an operator has ended this life. Members then keep their states for the next one. If it is `found`, start
    * the node with the option `founds`.
    */
-  | { readonly kind: 'restart'; readonly why: string; readonly forced?: Forced };
+  | { readonly kind: 'restart'; readonly why: string; readonly forced?: Forced; readonly isDisplaced?: true };

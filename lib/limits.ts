@@ -209,6 +209,9 @@ export const queueRoundTrips = 50;
 
 /** Nodes of a domain. Between machines every node hears the heartbeats of every other, so more nodes would spend their time on that. */
 export const nodesMax = 1024;
+
+/** The largest stated number of voters. Each votes on every decree, and its vacant seat is part of the state. */
+export const votersMax = 255;
 /** Above this many nodes a domain is large. Its nodes then put off what each would otherwise do at once for all others. */
 export const smallDomainMax = 16;
 /** A node remembers so many polls. An answer to an earlier one is no sign of life. */

@@ -10,7 +10,7 @@ import type { NodeId } from '../../lib/ids.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import { metadataBytesMax } from '../../lib/limits.js';
 import { InvalidOption } from '../types/errors.js';
-import { folderMark, laterMark } from '../../lib/membership/restart/marks.js';
+import { folderMark, laterMark, traitsMark } from '../../lib/membership/restart/marks.js';
 
 /** The claims of a node. */
 export interface Claims {
@@ -47,25 +47,24 @@ function isGroups(value: unknown): value is readonly string[] {
 }
 
 /**
- * Nodes later than release 0.1.0 end their claims with a space. JSON allows that, and release 0.1.0 ignores it.
+ * Ends claims with the marks that tell this node's release, its number of voters and whether it has a directory. They
+ * are white space, which JSON allows and earlier releases ignore: see lib/membership/restart/marks.ts.
  *
- * The mark matters where replicas have to behave alike and release 0.1.0 behaves differently. The new behaviour then waits until all
- * members of a group run a later release.
- *
- * This adds the mark to claims. If there is no room for it, the node counts as one of release 0.1.0.
+ * The marks matter where nodes have to behave alike and an earlier release behaves differently. The new behaviour then
+ * waits until all nodes concerned run a later release. A node whose claims leave no room for a mark counts as one of an
+ * earlier release. Throws {@link InvalidOption} if its options need that mark.
  */
-export function asLater(claims: string): string {
-  const text = (claims === '' ? '{}' : claims) + laterMark;
-  return Buffer.byteLength(text) <= metadataBytesMax ? text : claims;
-}
-
-/** Adds the mark of a node with a directory to claims. Throws {@link InvalidOption} if there is no room for it. */
-export function withFolder(claims: string): string {
-  const text = (claims === '' ? '{}' : claims) + folderMark;
-  if (Buffer.byteLength(text) <= metadataBytesMax) return text;
-  const most = metadataBytesMax - folderMark.length;
+export function withMarks(claims: string, voters: number, hasFolder: boolean): string {
+  const last = hasFolder ? folderMark : laterMark;
+  const all = traitsMark({ voters, isReturning: false }) + last;
+  const needed = voters > 0 ? all : hasFolder ? last : '';
+  const json = claims === '' ? '{}' : claims;
+  const room = metadataBytesMax - Buffer.byteLength(json);
+  const marks = [all, last, ''].find((some) => some.length <= room && some.length >= needed.length);
+  if (marks !== undefined) return json + marks;
   throw new InvalidOption(
-    `with a directory, metadata and groups must have at most ${most} bytes as JSON: shorten them`,
+    `with ${voters > 0 ? 'voters' : 'a directory'}, metadata and groups must have at most ` +
+      `${metadataBytesMax - needed.length} bytes as JSON: shorten them`,
   );
 }
 

@@ -163,6 +163,8 @@ export interface Host {
   readonly skipped: Map<string, string>;
   /** New members that wait until an earlier member of the same group has gone, by group. */
   readonly successors: Map<string, Member>;
+  /** The states that have lost against another history, by group: see `Domain.setAside`. */
+  readonly setAside: Map<string, unknown>;
   readonly refs: RefCodec;
   /** As `refs`, for messages that members of release 0.1.0 get too. Buffers are then decoded as Uint8Arrays. */
   readonly olderRefs: RefCodec;
@@ -184,6 +186,10 @@ export interface Host {
 export interface Former extends Earlier<unknown, unknown> {
   readonly hadState: boolean;
   readonly forced: boolean;
+  /** True if the state belongs to a history that has lost against another. */
+  readonly isDisplaced: boolean;
+  /** The stay in which the member had the state, if that has left multicasts undelivered. */
+  readonly stay: Membership | undefined;
   /** True if the member was alone in its group, so that nobody else can have changed the state since. */
   readonly wasAlone: boolean;
   readonly dispatched: readonly unknown[];

@@ -5,7 +5,7 @@
  * Each stay has a new object (see member/joining.ts), so that nothing of the previous one remains by mistake. {@link Member} holds what
  * lasts longer: the actor, its settings and what the user has sent.
  */
-import type { TransferToken, ViewInfo } from '../../lib/events.js';
+import type { Deliveries, TransferToken, ViewInfo } from '../../lib/events.js';
 import type { Feed } from '../codec/feed.js';
 import type { SnapshotDecoder } from '../codec/snapshot.js';
 import { createTable, type StructureTable } from '../codec/structures.js';
@@ -24,6 +24,8 @@ export interface Membership {
   discarding: boolean;
   /** True while the actor applies its log again. */
   isRecovering: boolean;
+  /** True if the actor has got messages of users, and its node does not know of a write yet: see member/written.ts. */
+  hasMessages: boolean;
   /** The position of the last delivery. */
   position: number;
   /** The latest time among the deliveries. */
@@ -41,6 +43,8 @@ export interface Membership {
   /** The shapes of objects in the group's messages; undefined if the user gave the group a codec. */
   readonly structures: StructureTable | undefined;
   readonly comparing: Comparing;
+  /** The multicasts that the member had received and not delivered when its node's life ended. */
+  rest: readonly Deliveries[] | undefined;
   /** Only in a group that goes on at both sides of a cut. */
   ancestry: Ancestry | undefined;
 }
@@ -111,6 +115,7 @@ export function firstMembership(hasCodec: boolean, state?: unknown, hasState = f
     founder: false,
     discarding: false,
     isRecovering: false,
+    hasMessages: false,
     position: 0,
     time: 0,
     view: undefined,
@@ -119,6 +124,7 @@ export function firstMembership(hasCodec: boolean, state?: unknown, hasState = f
     isLater: false,
     consumed: 0,
     incoming: undefined,
+    rest: undefined,
     ancestry: undefined,
     structures: hasCodec ? undefined : createTable(),
     comparing: { digests: noEntries, isBehind: false, since: 0, omissions: undefined },

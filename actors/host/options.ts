@@ -6,14 +6,14 @@ import { hostname } from 'node:os';
 import { inspect } from 'node:util';
 import { isMainThread, threadId } from 'node:worker_threads';
 import type { Logger } from 'winston';
-import { multicastBytesMax, nameBytesMax, nodesMax, queueBytesMax, weightMax } from '../../lib/limits.js';
+import { multicastBytesMax, nameBytesMax, nodesMax, queueBytesMax, votersMax, weightMax } from '../../lib/limits.js';
 import { defaults } from '../../lib/state/options.js';
 import { encodeUtf8 } from '../../lib/wire/utf8.js';
 import type { Traced } from '../../lib/trace/format.js';
 import { optionMillisMax, optionsFault } from '../../transport/options.js';
 import type { TransportFactory } from '../../transport/transport.js';
 import { udpMulticast } from '../../transport/udp/udp-multicast.js';
-import { asLater, claimsOption, withFolder } from './claims.js';
+import { claimsOption, withMarks } from './claims.js';
 import { InvalidOption } from '../types/errors.js';
 import { keySource, type KeySource } from './keys.js';
 import { consoleLogger, literalLogger } from './logging.js';
@@ -31,6 +31,8 @@ export interface ResolvedOptions {
   readonly groups: GroupsOptions['groups'];
   /** The node's metadata and groups, encoded: see claims.ts. */
   readonly metadata: string;
+  /** 0 if the user has stated no number. */
+  readonly voters: number;
   readonly minimumNodes: number;
   readonly weight: number;
   readonly minimumWeight: number;
@@ -74,6 +76,7 @@ const known = [
   'authorize',
   'metadata',
   'groups',
+  'voters',
   'minimumNodes',
   'weights',
   'minimumWeight',
@@ -107,6 +110,7 @@ export function resolveOptions(options: GroupsOptions): ResolvedOptions {
   checkKeys('detector', detector, knownTimes);
   const timeout = time('timeout', detector.timeout ?? defaults.timeout, 1);
   const name = nameOption('name', options.name ?? defaultName());
+  const voters = options.voters === undefined ? 0 : count('voters', options.voters, 1, votersMax);
   const resolved: ResolvedOptions = {
     domain: nameOption('domain', options.domain),
     name,
@@ -116,12 +120,13 @@ export function resolveOptions(options: GroupsOptions): ResolvedOptions {
     rekey: flag('rekey', options.rekey ?? false),
     authorize: authorizeOption(options.authorize),
     groups: options.groups,
-    metadata: (options.directory === undefined ? asLater : withFolder)(claimsOption(options.metadata, options.groups)),
+    metadata: withMarks(claimsOption(options.metadata, options.groups), voters, options.directory !== undefined),
+    voters,
     directory: directoryOption(options.directory),
     minimumNodes: count('minimumNodes', options.minimumNodes ?? defaults.minimumNodes, 1, nodesMax),
     weight: weightOption(options.weights, name),
     minimumWeight: halves('minimumWeight', options.minimumWeight ?? defaults.minimumWeight),
-    quorum: quorumOption(options.quorum),
+    quorum: quorumOption(options.quorum) ?? (voters > 0 ? 'majority' : undefined),
     logger: literalLogger(loggerOption(options.logger)),
     trace: traceOption(options.trace),
     windowBytes: limits.windowBytes === undefined ? undefined : count('limits.windowBytes', limits.windowBytes, 4096),
@@ -146,6 +151,11 @@ export function resolveOptions(options: GroupsOptions): ResolvedOptions {
   if (resolved.timeout < 2 * resolved.heartbeat) {
     throw new InvalidOption(
       `detector.timeout (${resolved.timeout} ms) must be at least twice detector.heartbeat (${resolved.heartbeat} ms)`,
+    );
+  }
+  if (voters > 0 && resolved.quorum !== 'majority') {
+    throw new InvalidOption(
+      `voters: ${voters} needs a majority for every change, and quorum: 'verified-deaths' does not: leave one of them out`,
     );
   }
   if (resolved.rekey && resolved.keys === undefined) {

@@ -25,6 +25,7 @@ import { answerReads } from './reads.js';
 import { applyRun, isRun } from './runs.js';
 import { Slice, sliceMillis } from './slice.js';
 import { continueSnapshot, endSnapshot } from './transfer.js';
+import { noteMessagesOfUsers, tellOfWrites } from './written.js';
 import { logAndPut } from './durable/logging.js';
 import { inOneGo } from '../host/calls.js';
 
@@ -45,6 +46,7 @@ export function enqueue(member: Member, items: readonly GroupItem[]): void {
       if (item.kind === 'deliveries') {
         noteMessages(item.mine ? 2 * item.count : item.count);
         freshen(item);
+        noteMessagesOfUsers(member, item);
       }
       // noted at once, because the limit of the queue depends on it, even while the actor is busy
       if (item.kind === 'progress') noteAccepted(member.outbox, item.accepted);
@@ -166,6 +168,7 @@ async function drainSlowly(member: Member, first: Promise<void>): Promise<void> 
 
 function endBatch(member: Member): void {
   member.draining = false;
+  tellOfWrites(member);
   if (member.custody) handOver(member);
   report(member);
   answerReads(member);

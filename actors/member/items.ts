@@ -179,7 +179,10 @@ export function apply(
           `no member with the state of '${member.group}' is left, if there ever was one; it starts from the initial state`,
         );
       }
-      return found(member);
+      return found(member, item.resumes === true);
+    case 'rest':
+      member.membership.rest = item.deliveries;
+      return undefined;
     case 'state':
       if (member.membership.discarding) return undefined;
       // the state includes everything that was delivered before this view

@@ -13,6 +13,7 @@ import { type Member, tell } from '../host/host.js';
 import type { Incoming } from '../host/membership.js';
 import { NotDecodable, TransferInterrupted } from '../types/errors.js';
 import type { Earlier } from '../types/props.js';
+import { setAside } from './written.js';
 import { takeHead } from './state-head.js';
 
 type StateItem = Extract<GroupItem, { kind: 'state' }>;
@@ -156,6 +157,7 @@ function earlierOf({ former }: Member): Earlier<unknown, unknown> {
 }
 
 function setState(member: Member, state: unknown): void {
+  setAside(member);
   member.former = undefined;
   member.membership.state = state;
   member.membership.hasState = true;

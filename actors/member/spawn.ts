@@ -87,6 +87,7 @@ type AnyProps = CommonProps<unknown, unknown> &
     ReplicatedProps<unknown, unknown>,
     | 'snapshot'
     | 'summary'
+    | 'isEmpty'
     | 'onTransfer'
     | 'immutable'
     | 'durable'
@@ -124,6 +125,7 @@ const propNames = Object.keys({
   immutable: 1,
   snapshot: 1,
   summary: 1,
+  isEmpty: 1,
   restore: 1,
   onTransfer: 1,
   digests: 1,
@@ -159,6 +161,8 @@ function spawnGroup(
     throw new InvalidOption("a member of a group needs a name: the group's");
   if (!groupName.test(group))
     throw new InvalidOption(`${inspect(group)} cannot name a group: use only a-z, A-Z, 0-9 and $-_.+!*'(),`);
+  if (props.isEmpty !== undefined && typeof props.isEmpty !== 'function')
+    throw new InvalidOption(`isEmpty must be a function of the state, not ${inspect(props.isEmpty)}`);
   if (props.summary !== undefined && typeof props.summary !== 'function')
     throw new InvalidOption(`summary must be a function that returns tables, not ${inspect(props.summary)}`);
   const claimed = host.options.groups;
@@ -237,6 +241,7 @@ function createMember(
     snapshot: props.snapshot,
     restore: props.restore,
     summary: props.summary,
+    isEmpty: props.isEmpty,
     accept: props.accept,
     onTransfer: props.onTransfer,
     immutable: props.immutable,

@@ -15,6 +15,7 @@ import { endForcing } from './forcing.js';
 import { noteEncrypted } from './input.js';
 import { endHost } from './leave-domain.js';
 import { conclude, restart, stopForDisk } from './lives.js';
+import { warnOfSetup } from './setup-warnings.js';
 import { keepVotes } from './folder.js';
 import { isWritten } from '../host/logging.js';
 
@@ -84,6 +85,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         rekeying?.follow(state);
         host.life.shortcut?.neighbours.follow(state.nodes);
         transport.setNodes(state.nodes.map(({ address }) => address));
+        warnOfSetup(host, state, host.domain.value);
         host.domain.next(state);
         break;
       case 'joined':
@@ -122,7 +124,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         endForcing(host, new CannotForce(effect.why));
         break;
       case 'restart':
-        restart(host, effect.why, effect.forced);
+        restart(host, effect.why, effect.forced, effect.isDisplaced);
         return;
       default:
         assertNever(effect);

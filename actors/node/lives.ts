@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../../lib/ids.js';
 import type { Forced } from '../../lib/membership/control.js';
+import { formerNodeOf } from '../../lib/node/node.js';
 import { type Host, type Member, wake } from '../host/host.js';
 import { textOf } from '../host/logging.js';
 import { carryOver } from '../member/carrying.js';
@@ -47,7 +48,7 @@ export async function conclude(host: Host, status: 'left' | 'excluded', error: E
  * Begins a new life under the same name, with a new core. The members join their groups again and send what was not
  * sent in the old life.
  */
-export function restart(host: Host, why: string, forced?: Forced): void {
+export function restart(host: Host, why: string, forced?: Forced, isDisplaced = false): void {
   if (host.phase !== 'running' || (!host.options.rejoin && !forced)) {
     void conclude(host, 'excluded', host.phase === 'running' ? new DomainRefused(host.options.domain, why) : undefined);
     return;
@@ -69,7 +70,7 @@ export function restart(host: Host, why: string, forced?: Forced): void {
     if (!earlier) continue;
     member.phase = 'member';
     member.merging?.outboxes.push(member.outbox);
-    enqueueReborn(member, { forced: forced !== undefined, ...earlier });
+    enqueueReborn(member, { forced: forced !== undefined, isDisplaced, ...earlier });
   }
   endRemote(host, `this node starts anew: ${why}`);
   // the new life counts its messages anew, so events of the old life must not reach the new core
@@ -77,7 +78,7 @@ export function restart(host: Host, why: string, forced?: Forced): void {
   host.inbox = [];
   host.log.warn(`${old.id} starts anew as ${host.life.id}: ${why}; refs that others hold to its actors are dead`);
   old.trace?.close();
-  startCore(host);
+  startCore(host, core && formerNodeOf(core, isDisplaced));
   if ([...host.members.values()].some(({ merging }) => merging))
     host.life.core?.effects.push({ kind: 'trace', record: { e: 'reborn', was: old.id } });
   const leaving = [...host.members.values()].filter(({ phase }) => phase === 'leaving');
@@ -106,7 +107,7 @@ function beginAgain(member: Member, node: NodeId): void {
 }
 
 /** What a member's outbox still holds at the end of a life. The log says what becomes of it. */
-function undelivered(member: Member): Omit<Undelivered, 'forced'> {
+function undelivered(member: Member): Omit<Undelivered, 'forced' | 'isDisplaced'> {
   const { accepted, kept, last, stable, waiting } = member.outbox;
   noteUndelivered(member, waiting.countBetween(accepted + 1, last), accepted - stable);
   const uncertain = [...kept].filter(({ number }) => number <= accepted);

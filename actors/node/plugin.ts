@@ -97,6 +97,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       successors: new Map(),
       faults: new Map(),
       skipped: new Map(),
+      setAside: new Map(),
       laterNodes: new LaterNodes(),
       refs: { isRef: () => false, pack: () => undefined, unpack: () => undefined },
       olderRefs: { isRef: () => false, pack: () => undefined, unpack: () => undefined },

@@ -1,7 +1,9 @@
 /** Begins a node's life: creates the core with the options from the user and the transport. */
 import { nodeId } from '../../lib/ids.js';
 import type { Forced } from '../../lib/membership/control.js';
+import { asReturning } from '../../lib/membership/restart/marks.js';
 import { createNode, defaults } from '../../lib/node/node.js';
+import type { FormerNode } from '../../lib/state/options.js';
 import { KeyPair } from '../../transport/sealing/key-agreement.js';
 import { Rekeying, rekeyingBytes } from '../../transport/sealing/rekeying.js';
 import type { Transport } from '../../transport/transport.js';
@@ -49,8 +51,8 @@ export function newLife(
   };
 }
 
-/** Creates the core of the current life. The transport must be open. */
-export function startCore(host: Host): void {
+/** Creates the core of the current life, with what the last one has passed on. The transport must be open. */
+export function startCore(host: Host, former?: FormerNode): void {
   const { options, life, transport, runtime } = host;
   if (!transport) return;
   const rekeying = (life.rekeying = options.rekey ? rekeyOver(host, transport) : undefined);
@@ -69,7 +71,8 @@ export function startCore(host: Host): void {
       founds: life.forced === 'found',
       weight: options.weight,
       process: runtime.process,
-      metadata: options.metadata,
+      metadata: former ? asReturning(options.metadata) : options.metadata,
+      former,
       publicKey: rekeying?.keyPair.publicKey ?? '',
       versions: defaults.versions,
       authorize: authorizeFor(host),

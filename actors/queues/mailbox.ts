@@ -21,6 +21,8 @@ export type Item =
 export interface Undelivered extends Pick<Earlier<unknown, unknown>, 'unsent' | 'uncertain'> {
   /** True if an operator ended that life with `forceOn`: then its state is the one to continue with. */
   readonly forced: boolean;
+  /** True if that life had confirmed writes of a history that has lost against another. */
+  readonly isDisplaced: boolean;
   /** Those of `unsent` without a receipt: nothing else reports their failure. */
   readonly dispatched: readonly unknown[];
 }

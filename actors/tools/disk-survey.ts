@@ -7,7 +7,7 @@ import { incarnationOf } from '../../lib/ids.js';
 import { founderOf } from '../../lib/membership/control.js';
 import { emptyRoll, type Ledger } from '../../lib/membership/restart/ledger.js';
 import { isDurable } from '../../lib/membership/restart/marks.js';
-import { readVotes as decodeVotes, type Votes } from '../../lib/membership/restart/votes.js';
+import { readVotes as decodeVotes, type Votes } from '../../lib/membership/restart/votes-form.js';
 import type { DomainState, GroupMember } from '../../lib/membership/state.js';
 import { Malformed } from '../../lib/wire/bytes.js';
 import type { Copy } from '../../lib/wire/durable-messages.js';

@@ -139,7 +139,7 @@ export type AuthorizeRequest =
  *   transport: tcp({ listen: '0.0.0.0:7000', dns: 'shop.internal:7000' }),
  *   key: { file: '/etc/shop/keys' },
  *   rekey: true, // a node that has left cannot read on
- *   minimumNodes: 2,
+ *   voters: 3,
  * };
  * const shop = start(groups(options));
  * ```
@@ -196,7 +196,16 @@ export interface GroupsOptions {
    * to other groups remain possible. Default: the node names no groups and can join any.
    */
   readonly groups?: readonly string[] | undefined;
-  /** No group forms before the domain has this many nodes. Default 1. */
+  /**
+   * How many processes of the deployment vote: one for each machine, as a rule three or five. Give it to all nodes of a
+   * domain that spans machines. A majority of this number founds the domain and goes on, and a minority never does.
+   * Restarted processes take their old places. A node with `weights: 0` takes part without a vote.
+   *
+   * To change the number, restart the nodes with the new one, one after the other. Implies `quorum: 'majority'`.
+   * Default: the majority follows the nodes that are there.
+   */
+  readonly voters?: number | undefined;
+  /** No group forms before the domain has this many nodes. Default 1. For several machines use `voters` instead. */
   readonly minimumNodes?: number | undefined;
   /**
    * The weight of this node, or the weights of all nodes by name; a node without an entry weighs 1. Whole numbers;

@@ -244,6 +244,11 @@ export interface ReplicatedProps<State, Msg> extends CommonProps<State, Msg> {
    */
   readonly onTransfer?: ((progress: TransferProgress) => void) | undefined;
   /**
+   * Says whether the state holds nothing that was written to it. When two domains meet, one with writes never gives way
+   * to one without. Default: every message is a write. Give this if messages also read, or only tell who is there.
+   */
+  readonly isEmpty?: ((state: State) => boolean) | undefined;
+  /**
    * Describes the state in a few small tables, which `explain`, `watch` and the inspector show. The library calls it a
    * few times a second while somebody looks. It must not change the state. Leave secrets out.
    */

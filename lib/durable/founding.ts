@@ -9,7 +9,7 @@ import type { InstallRecord } from '../wire/flush-messages.js';
 
 /** The item that gives the founder's actor its state. A founder that resumes remembers the requests in its log again. */
 export function founding(node: Node, group: Group, target: View, { durable, loud }: InstallRecord): GroupItem {
-  if (durable === undefined) return { kind: 'found', loud };
+  if (durable === undefined) return { kind: 'found', loud, ...(node.copies.has(group.name) && { resumes: true }) };
   const { resumed: copy, history } = durable;
   trace(node, {
     e: 'resumed',

@@ -8,7 +8,6 @@ import { must } from '../assert.js';
 import { incarnationOf, type DomainId, type NodeId } from '../ids.js';
 import { inheritEvery, logsShownMax, restartToldEvery, resumeToldAfter } from '../limits.js';
 import { lastResort } from '../membership/control.js';
-import { misnamed } from '../membership/forcing.js';
 import { emptyRoll, type Roll } from '../membership/restart/ledger.js';
 import { hasFolder, keepsLedger } from '../membership/restart/marks.js';
 import { restartWait, startThem } from '../membership/restart/presence.js';
@@ -21,7 +20,8 @@ import type { InstallRecord, Report } from '../wire/flush-messages.js';
 import { bestOf, choose, type Choice } from './choosing.js';
 import { grown } from '../lists.js';
 
-function rollOf(node: Node, group: Group): Roll {
+/** The past of a durable group, as this node's ledger has it. */
+export function rollOf(node: Node, group: Group): Roll {
   return node.membership.ledger.rolls.get(group.name) ?? emptyRoll;
 }
 
@@ -164,20 +164,4 @@ function resumeWait(node: Node, { missing, position }: Obstacle): { what: string
 /** A wait in words. */
 export function spellWait({ what, who }: { what: string; who: readonly NodeId[] }): string {
   return `${what}: ${who.join(', ')}`;
-}
-
-/** An operator gives up the logs for which this node's groups wait. False if no group waits in a domain with a quorum. */
-export function forceGroups(node: Node, nodes: readonly string[]): boolean {
-  const waiting = [...node.groups.values()].filter(({ keeping }) => keeping?.obstacle);
-  if (waiting.length === 0 || !node.quorate || node.domain === null) return false;
-  const why = misnamed(
-    nodes,
-    node.domain.nodes.map(({ name }) => name),
-  );
-  node.lastEffects.push(why === null ? { kind: 'forced' } : { kind: 'force-refused', why });
-  for (const group of why === null ? waiting : []) {
-    node.membership.ledger.rolls.set(group.name, { ...rollOf(node, group), forcedAt: node.domain.number });
-    log(node, 'error', 'an operator gives up the logs that are missing', { group: group.name });
-  }
-  return true;
 }

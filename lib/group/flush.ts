@@ -28,12 +28,15 @@ import { flushRepeat, flushRepeatEveryWay, flushRepeatMax, groupIdsPerDecree } f
 import { Malformed } from '../wire/bytes.js';
 import { install } from './install.js';
 import type { FlushMessage, InstallRecord, Report } from '../wire/flush-messages.js';
+import { holdersOf } from '../membership/roster.js';
+import { updateStatus } from './replica.js';
 import { fetchFrom } from './repair.js';
 import { type Coordination, type Flush, type Group, selfIn } from '../state/group.js';
 import { freeze } from '../multicasts/stream.js';
 import { assignTransfers } from './transfer.js';
 import { type View, rankIn } from '../state/view.js';
 import { durableInstall, holdingsOf, noteObstacle } from '../durable/resuming.js';
+import { copyToReport, installFromCopies, tellHolderWait } from './copies.js';
 import { crowdDelay, firstReportAt } from './crowding.js';
 import { createViewState } from './view-state.js';
 import { grown } from '../lists.js';
@@ -97,6 +100,7 @@ export function continueFlush(node: Node, group: Group): void {
   if (!flush || node.now < flush.repeatAt) return;
   flush.repeatAt = node.now + flush.repeatDelay + crowdDelay(node, flush.target);
   flush.repeatDelay = Math.min(flush.repeatDelay * 2, flushRepeatMax);
+  if (holdersOf(node.domain).length > 0) updateStatus(node, group);
   if (flush.cut && !holdsCut(group)) fetch(node, group);
   else if (flush.cut) sayHaveAll(node, group);
   if (flush.coordination) {
@@ -115,7 +119,7 @@ function report(node: Node, group: Group, { target, repeatDelay }: Flush): Repor
     hasState: replica.kind === 'present',
     waitsFor: replica.kind === 'transferring' ? { donor: replica.token.donor, view: replica.token.view } : null,
     inVain: repeatDelay >= flushRepeatEveryWay,
-    ...(group.keeping ? { holdings: holdingsOf(node, group, group.keeping) } : {}),
+    ...(group.keeping ? { holdings: holdingsOf(node, group, group.keeping) } : copyToReport(node, group, target)),
   };
 }
 
@@ -334,9 +338,11 @@ function installFrom(
 /** Installs the target here first, which shows at which position the cut ends, and then everywhere. */
 function sendInstall(node: Node, group: Group, target: View, planned: InstallRecord): void {
   const { reports } = must(group.flush?.coordination, 'coordination');
-  const record = group.keeping ? durableInstall(node, group, target, planned, reports) : planned;
-  if (record === null)
-    return sendToAll(node, group, { kind: 'waiting', target: target.id, obstacle: group.keeping?.obstacle ?? null });
+  const record = (group.keeping ? durableInstall : installFromCopies)(node, group, target, planned, reports);
+  if (record === null) {
+    if (!group.keeping) return tellHolderWait(node, group);
+    return sendToAll(node, group, { kind: 'waiting', target: target.id, obstacle: group.keeping.obstacle });
+  }
   const isFounding = record.base === 0 && !group.keeping;
   install(node, group, target, record, isFounding ? 0 : null);
   sendToAll(node, group, { kind: 'install', record: must(group.lastInstall, 'install record') });

@@ -11,6 +11,7 @@ import { leaveGroup as leaveGroupByDecree } from '../membership/requesting.js';
 import { endAsksOf } from '../requests/answers.js';
 import { heartbeatsToHearOfHeirs, timeoutsToHandOver } from '../limits.js';
 import type { Group } from '../state/group.js';
+import { holderWait } from './copies.js';
 import { openWindow } from './window.js';
 import { hasHandedOver } from '../durable/confirming.js';
 import { restartWait } from '../membership/restart/presence.js';
@@ -29,7 +30,7 @@ export function leaveGroup(node: Node, group: Group, abort: boolean): void {
 
 /** True if a leaving member has sent everything and no joiner waits for its state. */
 function isDrained(node: Node, group: Group): boolean {
-  if (group.keeping?.obstacle || restartWait(node.membership)) return true;
+  if (group.keeping?.obstacle || restartWait(node.membership) || holderWait(node, group)) return true;
   if (!group.current) return group.queue.length === 0 || group.leaving === 'aborting' || !mayGetIn(node);
   // this member has sent nothing, and takes in no state any more with which it could send
   if (group.leaving === 'aborting' && group.replica.kind !== 'present') return !group.wedged;

@@ -15,6 +15,7 @@ import type { Group } from '../state/group.js';
 import { noteUnsynced } from '../durable/confirming.js';
 import { diskWait, spellWait } from '../durable/resuming.js';
 import { isDivisible } from '../membership/side-marks.js';
+import { holderWait } from './copies.js';
 import { grown } from '../lists.js';
 
 /** Hands an item to the actor, after everything before it. */
@@ -88,7 +89,7 @@ export function setStatus(node: Node, group: Group, status: GroupStatus, why: st
 /** Works out the member's status and tells the actor of a change. */
 export function updateStatus(node: Node, group: Group): void {
   if (group.ended) return;
-  const wait = diskWait(node, group.keeping);
+  const wait = diskWait(node, group.keeping) ?? holderWait(node, group);
   if (wait) setStatus(node, group, 'joining', `waits for ${spellWait(wait)}`);
   else if (!group.current) setStatus(node, group, 'joining', 'waits for its first view');
   else if (!node.quorate && isDivisible(group.settings)) {

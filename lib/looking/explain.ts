@@ -2,6 +2,7 @@
  * Explains why nothing moves: for which nodes a decree, a flush, a credit, an order, stability or a state waits, and
  * for how long, as this node sees it. The only thing that this changes is the node's memory of how long.
  */
+import { holderWait } from '../group/copies.js';
 import { isLacking } from '../group/gathering.js';
 import type { Millis, NodeId, Rank } from '../ids.js';
 import { behindSince, noteBacklog } from '../multicasts/backlog.js';
@@ -14,6 +15,7 @@ import { type Node, log } from '../state/node.js';
 import { onAllDisks } from '../durable/confirming.js';
 import { diskWait } from '../durable/resuming.js';
 import { restartWait } from '../membership/restart/presence.js';
+import { votersLacking } from '../membership/requesting.js';
 import { hasWishes } from '../membership/wishes.js';
 
 /**
@@ -131,8 +133,9 @@ function waitsOf(node: Node, name: string): readonly Wait[] {
 }
 
 /** The folders that a restart waits for, and the disks that a durable group waits for. */
-function explainDisks(node: Node, { keeping, current, position }: Group, add: Add): void {
-  const wait = diskWait(node, keeping);
+function explainDisks(node: Node, group: Group, add: Add): void {
+  const { keeping, current, position } = group;
+  const wait = diskWait(node, keeping) ?? holderWait(node, group);
   if (wait) return add(wait.what, wait.who, 'folder');
   if (!keeping) return;
   if (keeping.logs === null && node.domain) add('its own logs to be read', [node.self]);
@@ -170,6 +173,8 @@ function explainIncomplete(m: Node['membership'], state: DomainState, self: Node
   const { minimumNodes } = m.options;
   const { nodes, rules } = state;
   if (nodes.length < minimumNodes) add(`more nodes: ${nodes.length} are in, ${minimumNodes} are needed`, [self]);
+  const lacking = votersLacking(m, nodes);
+  if (lacking > 0) add(`more nodes: a majority of the voters takes ${lacking} more`, [self]);
   const weight = weightOf(nodes);
   if (weight <= rules.minimumWeight) {
     add(`more nodes: those that are in weigh ${weight}, more than ${rules.minimumWeight} is needed`, [self]);

@@ -104,7 +104,7 @@ export function show(node: Node, { source }: PacketHeader, from: string, r: Read
   const denial = authorize({ kind: 'join', ...looker });
   const isKnown = asked.founding === domainTag(state.id) && asked.number >= state.number;
   if (denial !== null) reply(node, source, from, { kind: 'refused', why: reasonOf(denial) });
-  else reply(node, source, from, shownOf(node, isKnown ? null : state));
+  else reply(node, source, from, shownOf(node, isKnown ? null : { ...state, roster: undefined }));
   const summaries = denial === null ? (node.options.summaries?.(looker) ?? '') : '';
   if (summaries !== '') reply(node, source, from, { kind: 'summaries', text: summaries });
 }

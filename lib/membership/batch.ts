@@ -19,7 +19,8 @@ import {
 } from '../limits.js';
 import { changeBytes } from './messages.js';
 import { isHeardByAll } from './probation.js';
-import { isQuorum, keepsQuorum, keepsWeight } from './quorum.js';
+import { electorateOf, isQuorum, keepsQuorum, keepsWeight, votingIn } from './quorum.js';
+import { releaseOf } from './roster.js';
 import { hasPublicKeys } from './state.js';
 import type { Change, Decree, DomainState, NodeInfo } from './state.js';
 import { inTurns, requestedChanges } from './requested.js';
@@ -53,7 +54,9 @@ export function gather(m: Membership, state: DomainState, now: Millis): Decree |
   ];
   for (const departures of attempts) {
     const room = roomBesides(m, state, departures, now);
-    const decree = compose(state, [...departures, ...joiners.slice(0, room), ...others]);
+    const crashed = departures.filter((change) => change.kind === 'exclude' && isSurelyGone(m, change.node));
+    const releases = crashed.map(({ node }) => releaseOf(node));
+    const decree = compose(state, [...departures, ...releases, ...joiners.slice(0, room), ...others]);
     const isAllowed = keepsQuorum(state, decree) && keepsWeight(state, decree);
     if (isAllowed && leavesVoters(m, state, decree) && leavesTheLiving(m, state, decree, now)) {
       return decree.changes.length > 0 ? decree : null;
@@ -86,7 +89,7 @@ function awaitsNewcomers(m: Membership, state: DomainState, now: Millis): boolea
  */
 function roomBesides(m: Membership, state: DomainState, departures: readonly Change[], now: Millis): number {
   const gone = new Set(departures.map((change) => 'node' in change && change.node));
-  const stay = state.nodes.filter(({ id }) => !gone.has(id));
+  const stay = votingIn(state).filter(({ id }) => !gone.has(id));
   const heard = stay.filter((node) => isHeardInside(m, state, node, now));
   const isOldestHeard = heard.length > 0 && heard[0] === stay[0];
   return Math.max(0, 2 * heard.length - stay.length - (isOldestHeard ? 0 : 1));
@@ -120,7 +123,7 @@ function leavesVoters(m: Membership, state: DomainState, decree: Decree): boolea
   const stay = stayersOf(state, decree);
   if (stay.length === state.nodes.length) return true;
   const voters = new Set(stay.filter((node) => isInside(m, state, node)).map(({ id }) => id));
-  return isQuorum(stay, (id) => voters.has(id));
+  return isQuorum(electorateOf(state, stay), (id) => voters.has(id));
 }
 
 /**
@@ -190,7 +193,7 @@ function leavesTheLiving(m: Membership, state: DomainState, decree: Decree, now:
   const heard = new Set(
     stay.filter((node) => (m.peers.get(node.incarnation)?.heardAt ?? now) >= recently).map(({ id }) => id),
   );
-  return isQuorum(stay, (id) => heard.has(id));
+  return isQuorum(electorateOf(state, stay), (id) => heard.has(id));
 }
 
 /** The changes that have an effect, within the limits of a decree. */

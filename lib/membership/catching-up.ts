@@ -18,6 +18,7 @@ import { answersPerHeartbeat, datagramsInVain } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
 import { nodeByIncarnation, isLarge } from './state.js';
 import type { Decree, DomainState } from './state.js';
+import { isBlank } from './restart/ledger.js';
 import { laterMark } from './restart/marks.js';
 import { draw } from './random.js';
 
@@ -168,7 +169,7 @@ function answer(
 export function welcomeOf(m: Membership, state: DomainState, to: Sender): ControlMessageOf<'welcome' | 'legacy'> {
   const { ledger } = m;
   const isLater = nodeByIncarnation(state, to.incarnation)?.metadata.endsWith(laterMark);
-  if (isLater && ledger.rolls.size > 0) return { kind: 'legacy', state, decrees: tail(m.log), ledger };
+  if (isLater && !isBlank(ledger)) return { kind: 'legacy', state, decrees: tail(m.log), ledger };
   return { kind: 'welcome', state, decrees: tail(m.log) };
 }
 

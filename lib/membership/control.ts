@@ -25,11 +25,11 @@ import type { ControlMessage } from './messages.js';
 import { createRandom, draw } from './random.js';
 import type { Random } from './random.js';
 import { nodeByIncarnation, isLarge } from './state.js';
-import type { Decree, DomainState, GroupSettings, NodeInfo } from './state.js';
+import type { Decree, DomainState, GroupSettings, Holder, NodeInfo } from './state.js';
 import { createLedger, type Ledger } from './restart/ledger.js';
 import type { Estate } from './restart/estate.js';
 import type { MembershipOptions } from './options.js';
-import { type DecreeRequest, type Offer, type Peer, type Relay, createRelay } from './others.js';
+import { type DecreeRequest, type Offer, type Peer, type Relay, type Standing, createRelay } from './others.js';
 
 /**
  * What the next life of a node does after an operator has ended this one: `found` founds the domain anew, `join` joins
@@ -69,8 +69,8 @@ export type MembershipOutput =
   | { readonly kind: 'excluded'; readonly why: string; readonly state: DomainState }
   /** A graceful leave is complete. */
   | { readonly kind: 'left' }
-  /** This incarnation has ended. Another one may start. */
-  | { readonly kind: 'restart'; readonly why: string; readonly forced?: Forced }
+  /** This incarnation has ended. Another one may start. `isDisplaced`: its writes have lost against another history. */
+  | { readonly kind: 'restart'; readonly why: string; readonly forced?: Forced; readonly isDisplaced?: true }
   /** The domain does not go on as the operator has told it to. */
   | { readonly kind: 'force-refused'; readonly why: string }
   /** The domain refuses this node, and would refuse its other incarnations too. */
@@ -158,6 +158,11 @@ export interface Sighting {
   /** The domain's proposer, once a node has named it. */
   contact: (Destination & { readonly kind: 'node' }) | null;
   heardAt: Millis;
+  /** When one of its nodes last said that it is in touch with a quorum, and in which state. */
+  runningAt: Millis;
+  runningIn: DecreeNumber;
+  /** Null if its nodes do not say. */
+  standing: Standing | null;
   /** True if the domain has lasted for a while. Null if its nodes do not say. */
   isSeasoned: boolean | null;
   /** True if the domain has durable groups. */
@@ -200,8 +205,16 @@ export interface Membership {
   readonly log: DecreeLog;
   /** The past of the domain's durable groups. The groups' own part of the node reads and shortens it. */
   ledger: Ledger;
-  /** What this node has inherited; null if it has no folder. */
+  /** What this node has inherited; null in the first life of a process that has no folder and is no voter. */
   estate: Estate | null;
+  /** True if this node knows that its history has confirmed writes. The runner says so of its own members. */
+  isWritten: boolean;
+  /** The holders that the next founding waits for, and whether this node founds that one: see `former.ts`. */
+  sequel: { readonly holders: readonly Holder[]; readonly founds: boolean };
+  /** When this node next probes an absent node's address, and when it last found nobody there. */
+  readonly probes: Map<string, { dueAt: Millis; desertedAt: Millis }>;
+  /** At the proposer: the nodes whose turn it is to leave. */
+  readonly leavers: Set<NodeId>;
   /** The agreement on the next decree. */
   instance: Instance;
   /** This node starts no new ballot before this time, since another node is proposing or was faster. */
@@ -260,8 +273,12 @@ export interface Membership {
   readonly left: Map<string, DecreeNumber>;
   /** The views in which this node has sent a barrier, by group. */
   readonly barriers: Map<string, ViewId>;
-  /** The groups that this node has to leave and to join to get what it wants: see `wishes.ts`. */
-  readonly wishes: { readonly leaves: Set<string>; readonly joins: Map<string, GroupSettings> };
+  /** The groups that this node has to leave and to join to get what it wants, and the holders to release: see `wishes.ts`. */
+  readonly wishes: {
+    readonly leaves: Set<string>;
+    readonly joins: Map<string, GroupSettings>;
+    readonly releases: Set<NodeId>;
+  };
   /** True if this node knows that the domain has had its minimum of nodes. */
   complete: boolean;
   /** When the user told this node to leave the domain; null if that has not happened. */
@@ -313,6 +330,10 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
     log: [],
     ledger: createLedger(),
     estate: null,
+    isWritten: false,
+    sequel: { holders: [], founds: false },
+    probes: new Map(),
+    leavers: new Set(),
     instance: createInstance(0),
     quietUntil: now,
     attempts: 0,
@@ -341,7 +362,7 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
     lacking: new Set(),
     left: new Map(),
     barriers: new Map(),
-    wishes: { leaves: new Set(), joins: new Map() },
+    wishes: { leaves: new Set(), joins: new Map(), releases: new Set() },
     complete: false,
     isLeaving: false,
     leavingSince: null,

@@ -40,7 +40,7 @@ import type { DomainState, NodeInfo } from './state.js';
 
 /** True if the nodes that answered can decide for the whole state. */
 export function canDecide(m: Membership, state: DomainState, hasAnswered: (id: NodeId) => boolean): boolean {
-  const isMajority = isQuorum(state.nodes, hasAnswered);
+  const isMajority = isQuorum(state, hasAnswered);
   if (state.rules.quorum === 'majority') return isMajority;
   const missing = state.nodes.filter(({ id }) => !hasAnswered(id)).map(({ id }) => id);
   return areDead(m, state, missing) || (isMajority && missing.every((id) => m.suspects.has(id)));
@@ -83,7 +83,7 @@ export function askForDeaths(m: Membership, now: Millis, out: Outputs): void {
  */
 export function mournedFrom(m: Membership, state: DomainState, { id, process }: NodeInfo, peer: Peer): Millis {
   if (peer.goneAt === null || state.rules.quorum === 'majority' || process === '') return -Infinity;
-  const isSpared = isQuorum(state.nodes, (other) => other !== id && !m.suspects.has(other));
+  const isSpared = isQuorum(state, (other) => other !== id && !m.suspects.has(other));
   return isSpared || areDead(m, state, [id, ...m.suspects]) ? -Infinity : peer.goneAt + m.options.heartbeat;
 }
 

@@ -5,11 +5,12 @@
  * A change that is impossible has no effect, such as the join of a node that is in, or the leave of a node that is out.
  * The proposer may have heard of such a change twice.
  */
-import { nodeId } from '../ids.js';
+import { incarnationOf, nodeId } from '../ids.js';
 import type { DecreeNumber, NodeId, ViewId } from '../ids.js';
 import { assert, assertNever } from '../assert.js';
 import { creationsPerDecreeMax, groupIdsPerDecree, groupsMax, joinsPerDecreeMax, nodesMax } from '../limits.js';
 import { versionAfter } from './protocol.js';
+import { asHolder, holdersOf, keepsRoster, rosterAfter } from './roster.js';
 import { sameSettings } from './state.js';
 import type {
   Change,
@@ -18,6 +19,7 @@ import type {
   GroupMember,
   GroupSettings,
   GroupState,
+  Holder,
   LeaveCause,
   NodeInfo,
 } from './state.js';
@@ -35,6 +37,8 @@ export interface Draft {
   readonly groups: Map<string, GroupState>;
   /** The members that this decree makes. All groups that a node enters by it share one. */
   readonly entrants: Map<NodeId, GroupMember>;
+  /** Null if the domain keeps no roster. */
+  holders: readonly Holder[] | null;
   joins: number;
   creations: number;
 }
@@ -46,7 +50,10 @@ export function applyDecree(state: DomainState, decree: Decree): DomainState {
   for (const change of decree.changes) applyChange(draft, change);
   assert(draft.nodes.length > 0, 'a domain is never empty');
   const { nodes, groups } = draft;
-  return { ...state, number: decree.number, version: versionAfter(state.nodes, nodes), nodes, groups };
+  const { id, rules } = state;
+  const next = { id, number: decree.number, rules, version: versionAfter(state.nodes, nodes), nodes, groups };
+  const roster = rosterAfter(state, nodes, draft.holders ?? []);
+  return roster ? { ...next, roster } : next;
 }
 
 /** A draft of the state that follows. */
@@ -58,6 +65,7 @@ export function draftOf(state: DomainState): Draft {
     nodes: [...state.nodes],
     groups: new Map(state.groups),
     entrants: new Map(),
+    holders: keepsRoster(state) ? holdersOf(state) : null,
     joins: 0,
     creations: 0,
   };
@@ -69,8 +77,9 @@ export function applyChange(draft: Draft, change: Change): boolean {
     case 'join':
       return admit(draft, change);
     case 'leave':
-    case 'exclude':
       return remove(draft, change.node);
+    case 'exclude':
+      return exclude(draft, change.node);
     case 'group-join':
       return enter(draft, change.group, change.node, change.settings);
     case 'group-leave':
@@ -106,6 +115,20 @@ function admit(draft: Draft, change: Change & { kind: 'join' }): boolean {
   });
   draft.joins += 1;
   return true;
+}
+
+/** Excludes a node, which becomes a holder. To exclude a holder releases it. */
+function exclude(draft: Draft, id: NodeId): boolean {
+  const { holders } = draft;
+  if (holders === null) return remove(draft, id);
+  const node = draft.nodes.find((one) => one.id === id);
+  if (node === undefined) {
+    draft.holders = holders.filter((holder) => holder.id !== id);
+    return draft.holders.length < holders.length;
+  }
+  const end = { founder: incarnationOf(draft.domain as string as NodeId), last: draft.number - 1 };
+  draft.holders = [...holders, ...asHolder(node, draft.groups, end)];
+  return remove(draft, id);
 }
 
 function remove(draft: Draft, id: NodeId): boolean {
@@ -170,10 +193,12 @@ function viewOf(draft: Draft): ViewId {
 
 /** The nodes that a decree removes, each with the cause. */
 export function departuresIn({ changes }: Decree): readonly (readonly [NodeId, LeaveCause])[] {
-  return changes.flatMap((change): (readonly [NodeId, LeaveCause])[] => {
-    if (change.kind === 'leave') return [[change.node, 'left']];
-    return change.kind === 'exclude' ? [[change.node, change.cause]] : [];
-  });
+  const causes = new Map<NodeId, LeaveCause>();
+  for (const change of changes) {
+    if ((change.kind === 'leave' || change.kind === 'exclude') && !causes.has(change.node))
+      causes.set(change.node, change.kind === 'leave' ? 'left' : change.cause);
+  }
+  return [...causes];
 }
 
 /** The groups that a decree may change. Null if nodes come or go by it, which may concern any group. */

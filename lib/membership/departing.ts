@@ -10,6 +10,7 @@ import type { Millis, NodeId } from '../ids.js';
 import { domainTag, end, lastResort, wake } from './control.js';
 import type { Membership, Outputs } from './control.js';
 import { isQuorum } from './quorum.js';
+import { votersOf } from './roster.js';
 import { nodeOf } from './state.js';
 import type { DomainState, NodeInfo } from './state.js';
 
@@ -20,7 +21,9 @@ import type { DomainState, NodeInfo } from './state.js';
 export function departWhenKnown(m: Membership, now: Millis, out: Outputs): void {
   if (m.phase.kind !== 'departing' || m.state === null) return;
   const deadline = m.phase.since + lastResort(m);
-  if (!isKnown(m, m.state, now) && now < deadline) {
+  // an excluded voter's next life knows the decree too, and the others may need its vote
+  const staysAVoter = m.phase.cause === 'excluded' && m.leavingSince === null && votersOf(m.state) > 0;
+  if (!staysAVoter && !isKnown(m, m.state, now) && now < deadline) {
     wake(m, Math.min(deadline, now + m.options.heartbeat));
     return;
   }
@@ -41,7 +44,7 @@ function isKnown(m: Membership, state: DomainState, now: Millis): boolean {
     const peer = node && m.peers.get(node.incarnation);
     return peer !== undefined && peer.tag === tag && peer.number >= state.number;
   };
-  if (!isQuorum(state.nodes, knows)) return false;
+  if (!isQuorum(state, knows)) return false;
   // with verified deaths, any node may be the only one left: so all nodes that can be heard have to know
   const silent = now - m.options.timeout;
   const isSilent = (node: NodeInfo) => (m.peers.get(node.incarnation)?.heardAt ?? -Infinity) <= silent;

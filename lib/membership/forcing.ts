@@ -15,13 +15,13 @@
 import type { Millis, NodeId } from '../ids.js';
 import { nameOf } from '../ids.js';
 import { must } from '../assert.js';
-import { end, log, unicast, wake } from './control.js';
-import type { Membership, Outputs, Sender } from './control.js';
+import { log, unicast, wake } from './control.js';
+import type { Forced, Membership, Outputs, Sender } from './control.js';
 import { isQuorate } from './judging.js';
 import type { ControlMessageOf } from './messages.js';
 import type { DomainState, NodeInfo } from './state.js';
 import type { Estate } from './restart/estate.js';
-import { giveUpFounding, voidVotes } from './restart/giving-up.js';
+import { giveUp, holdersAtEnd } from './restart/giving-up.js';
 import { absentFrom, allPresent } from './restart/presence.js';
 import { isOutside } from './restart/votes.js';
 
@@ -55,7 +55,22 @@ function forceRestart(m: Membership, estate: Estate, state: DomainState, nodes: 
     return;
   }
   const absent = absentFrom(state, answers).map(({ id }) => id);
-  giveUpFounding(m, state, `an operator has forced ${nodes.join(', ')} on, without ${absent.join(', ')}`, out, 'found');
+  obey(m, state, nodes, absent, 'found', out);
+}
+
+/** Gives the founding up. The next one waits only for the states of the nodes that the operator has named. */
+function obey(
+  m: Membership,
+  state: DomainState,
+  nodes: readonly string[],
+  missing: readonly NodeId[],
+  forced: Forced,
+  out: Outputs,
+): void {
+  const why = `an operator has forced ${nodes.join(', ')} on, without ${missing.join(', ')}`;
+  log(out, 'error', why, { founding: state.id, number: state.number });
+  m.sequel = { holders: holdersAtEnd(state).filter(({ id }) => nodes.includes(nameOf(id))), founds: false };
+  giveUp(m, state, { why, isFinal: true, forced }, out);
 }
 
 /** Why the domain cannot be forced on with these nodes, or null if it can. */
@@ -89,11 +104,7 @@ function oldestOf(state: DomainState, nodes: readonly string[]): NodeInfo {
  */
 function begin(m: Membership, state: DomainState, nodes: readonly string[], out: Outputs): void {
   for (const node of state.nodes) if (node.id !== m.id && nodes.includes(node.name)) tell(m, state, nodes, node, out);
-  const why = `an operator has forced ${nodes.join(', ')} on, without ${missingOf(state, nodes).join(', ')}`;
-  log(out, 'error', why, { founding: state.id, number: state.number });
-  voidVotes(m, state, 'forced');
-  out.push({ kind: 'excluded', why, state });
-  end(m, { kind: 'restart', why, forced: 'found' }, out);
+  obey(m, state, nodes, missingOf(state, nodes), 'found', out);
 }
 
 function missingOf(state: DomainState, nodes: readonly string[]): NodeId[] {
@@ -139,9 +150,5 @@ export function onForce(m: Membership, from: Sender, message: ControlMessageOf<'
   }
   const isFounder = m.state.nodes.some(({ id, incarnation }) => id === founder && incarnation === from.incarnation);
   if (!isFounder || !nodes.includes(m.options.name)) return;
-  const why = `an operator has forced ${nodes.join(', ')} on, without ${missingOf(m.state, nodes).join(', ')}`;
-  log(out, 'error', why, { founding: m.state.id, number: m.state.number });
-  voidVotes(m, m.state, 'forced');
-  out.push({ kind: 'excluded', why, state: m.state });
-  end(m, { kind: 'restart', why, forced: 'join' }, out);
+  obey(m, m.state, nodes, missingOf(m.state, nodes), 'join', out);
 }

@@ -13,6 +13,7 @@ import type { DomainId, Millis } from '../ids.js';
 import { log, wake } from './control.js';
 import type { Membership, Outputs, Phase } from './control.js';
 import { enter } from './learning.js';
+import { keepsRoster, rosterOf, statedBy } from './roster.js';
 import type { DomainState, Rules } from './state.js';
 
 /** Founds a domain of its own. */
@@ -22,7 +23,10 @@ export function foundDomain(m: Membership, now: Millis, out: Outputs): void {
   const founder = { id: m.id, name, incarnation, address, weight, process, metadata, publicKey, version, joined: 1 };
   const id = m.options.founding ?? (m.id as string as DomainId);
   const state: DomainState = { id, number: 1, rules: rulesOf(m), version, nodes: [founder], groups: new Map() };
-  enter(m, state, [], now, out);
+  const roster = keepsRoster(state)
+    ? rosterOf({ voters: statedBy(state.nodes, 0), vacant: [], holders: m.sequel.holders })
+    : undefined;
+  enter(m, roster ? { ...state, roster } : state, [], now, out);
 }
 
 /** The rules that this node wants for its domain. */

@@ -22,6 +22,7 @@ import { areDead, mournedFrom, noteDoubt } from './deaths.js';
 import { noteWanted, reviewExcuses } from './excuses.js';
 import { heartbeatsToComeRound } from '../limits.js';
 import { isHeavy, isQuorum, weightOf } from './quorum.js';
+import { votersOf } from './roster.js';
 import { ageRank, nodeByIncarnation } from './state.js';
 import type { Change, DomainState, NodeInfo } from './state.js';
 import { lookAt } from './tether.js';
@@ -44,10 +45,24 @@ export function isSuspected(m: Membership, id: NodeId): boolean {
 export function isQuorate(m: Membership): boolean {
   if (m.phase.kind !== 'member' || m.state === null || (!m.quorate && m.behindSince !== null)) return false;
   if (isDazed(m, m.state)) return false;
+  if (m.reports.size > 0 && votersOf(m.state) > 0) return isHeardByQuorum(m, m.state);
   if (m.suspects.size === 0) return true;
   const unsuspected = m.state.nodes.filter(({ id }) => !m.suspects.has(id));
   if (isHeavy(m.state, m.state.nodes) && !isHeavy(m.state, unsuspected)) return false;
-  return isQuorum(m.state.nodes, (id) => !m.suspects.has(id)) || areDead(m, m.state, m.suspects);
+  return isQuorum(m.state, (id) => !m.suspects.has(id)) || areDead(m, m.state, m.suspects);
+}
+
+/**
+ * True if a quorum hears this node and is heard by it. A domain with a stated number of voters may be unable to exclude
+ * a node that has stopped hearing, and then needs a roll call (Q2).
+ */
+function isHeardByQuorum(m: Membership, state: DomainState): boolean {
+  const isDeafToMe = (node: NodeInfo) =>
+    (m.reports.get(node.id)?.get(m.id) ?? Infinity) + m.options.timeout <=
+    (m.peers.get(node.incarnation)?.reportedAt ?? 0);
+  const inTouch = state.nodes.filter((node) => !m.suspects.has(node.id) && !isDeafToMe(node));
+  if (isHeavy(state, state.nodes) && !isHeavy(state, inTouch)) return false;
+  return isQuorum(state, (id) => inTouch.some((node) => node.id === id));
 }
 
 /**
@@ -58,10 +73,10 @@ export function isQuorate(m: Membership): boolean {
 function isDazed(m: Membership, state: DomainState): boolean {
   const { resumedAt, awakeAt } = m.detector;
   if (resumedAt === null) return false;
-  const canGoOnWithout = !isQuorum(state.nodes, (id) => id === m.id);
+  const canGoOnWithout = !isQuorum(state, (id) => id === m.id);
   if (canGoOnWithout && awakeAt < resumedAt + heartbeatsToComeRound * m.options.heartbeat) return true;
   const unheard = new Set(unheardOf(m, state, resumedAt));
-  return !isQuorum(state.nodes, (id) => !unheard.has(id)) && !areDead(m, state, unheard);
+  return !isQuorum(state, (id) => !unheard.has(id)) && !areDead(m, state, unheard);
 }
 
 /** The nodes that this node has not heard since its process resumed. */
@@ -89,12 +104,16 @@ export function lackOf(m: Membership): string {
     const who = missing.length === 0 ? 'it looks whether they have' : `${missing.join(', ')} not heard since`;
     return `this process stood still, and others may have gone on without it: ${who}`;
   }
-  if (missing.length === 0) return 'others are in a later state, which is being fetched';
+  if (missing.length === 0)
+    return m.behindSince === null && m.reports.size > 0
+      ? `these nodes do not hear this one: ${[...m.reports.keys()].join(', ')}`
+      : 'others are in a later state, which is being fetched';
   if (isHeavy(m.state, m.state.nodes) && !isHeavy(m.state, heard)) {
     const { minimumWeight } = m.state.rules;
     return `nodes that can be heard weigh ${weightOf(heard)}, not more than ${minimumWeight}: ${missing.join(', ')} missing`;
   }
-  return `no quorum of the ${m.state.nodes.length} nodes can be heard: ${missing.join(', ')} missing`;
+  const voters = votersOf(m.state);
+  return `no quorum of the ${voters > 0 ? `${voters} voters` : `${m.state.nodes.length} nodes`} can be heard: ${missing.join(', ')} missing`;
 }
 
 /** The node that ought to propose: the oldest that this node does not suspect. */
@@ -132,7 +151,7 @@ function isDeaf(m: Membership, state: DomainState, node: NodeInfo): boolean {
   const report = m.reports.get(node.id);
   if (report === undefined || node.id === m.id || 2 * report.size < state.nodes.length) return false;
   const long = signalsOf(m, node).reportedAt - m.options.timeout;
-  return !isQuorum(state.nodes, (other) => (report.get(other) ?? Infinity) > long);
+  return !isQuorum(state, (other) => (report.get(other) ?? Infinity) > long);
 }
 
 function suspect(m: Membership, node: NodeInfo, why: string, out: Outputs): void {

@@ -14,6 +14,7 @@ import { heartbeatOf } from './heartbeat.js';
 import { noteExclusions } from './probation.js';
 import { followInExcuses } from './excuses.js';
 import { reconsider } from './requesting.js';
+import { holdersOf } from './roster.js';
 import { seasonedFrom } from './strength.js';
 import { nodeOf, isLarge } from './state.js';
 import type { Decree, DomainState, NodeInfo } from './state.js';
@@ -27,6 +28,8 @@ export function enter(m: Membership, state: DomainState, decrees: readonly Decre
   m.phase = { kind: 'member' };
   m.log.push(...decrees);
   m.seasonedFrom = seasonedFrom(m, m.sightings.get(state.id), now);
+  m.isWritten ||= m.sightings.get(state.id)?.standing?.isWritten === true;
+  m.sequel = { holders: [], founds: false };
   m.sightings.delete(state.id);
   const { instance, estate } = m;
   moveTo(m, state, state.nodes, now);
@@ -89,6 +92,12 @@ function moveTo(m: Membership, state: DomainState, watched: readonly NodeInfo[],
   m.instance = createInstance(state.number + 1);
   m.movedAt = m.quietUntil = now;
   m.attempts = 0;
+  if (m.estate) {
+    m.estate.attempt = null;
+    m.estate.present.clear();
+  }
+  const holders = holdersOf(state);
+  for (const id of m.wishes.releases) if (!holders.some((holder) => holder.id === id)) m.wishes.releases.delete(id);
   m.behindSince = null;
   followInExcuses(m, state);
   // in a large domain only newcomers show a new state at once, and the others with their next heartbeat
@@ -120,6 +129,7 @@ function forgetTheGone(m: Membership, before: DomainState, state: DomainState): 
     m.reports.delete(id);
     m.strangers.delete(id);
     m.requests.delete(id);
+    m.leavers.delete(id);
     for (const report of m.reports.values()) report.delete(id);
   }
 }

@@ -9,9 +9,10 @@
  * `out` what the caller has to do.
  */
 import type { Found } from './found.js';
-import type { DecreeNumber, Millis } from '../ids.js';
+import { incarnationOf, type DecreeNumber, type Millis } from '../ids.js';
 import { assert, assertNever } from '../assert.js';
 import { encodeUtf8 } from '../wire/utf8.js';
+import { forgetProbes, noteDeserted } from './absence.js';
 import { onOffer } from './admitting.js';
 import { alarm, onAlarm } from './alarms.js';
 import { catchUp, noteNumber, onAsk, onDecrees, onForgotten } from './catching-up.js';
@@ -20,18 +21,23 @@ import type { Membership, Outputs, Sender } from './control.js';
 import { askForDeaths } from './deaths.js';
 import { departWhenKnown } from './departing.js';
 import { awake, hear, muteFrom, silentSince } from './detector.js';
-import { forgetSightings, onHello, onInvitation, sight, yieldToStronger } from './discovery.js';
+import { onHello, onInvitation } from './discovery.js';
 import { noteWanted } from './excuses.js';
 import { keepForcing, onForce } from './forcing.js';
-import { beat, beatAlong, beatBack } from './heartbeat.js';
+import { takeFormerLife } from './former.js';
+import { answerOtherFounding, beat, beatAlong, beatBack } from './heartbeat.js';
 import { join, noteContact, onChallenge, onExpired, onRefusal, onWelcome } from './joining.js';
 import { doubtOneself, judge, takeReport, unsuspect } from './judging.js';
 import { addressBytesMax, nameBytesMax, smallDomainMax } from '../limits.js';
+import { forgetSightings, sight, yieldToStronger } from './meeting.js';
 import { isInward, isRelayed, isRestart } from './messages.js';
 import type { ControlMessage, ControlMessageOf, InwardMessage, OutwardMessage, RelayedMessage } from './messages.js';
 import { onAccept, onAccepted, onPrepare, onPromise, onRejected, propose } from './proposing.js';
 import { answer, onAnswer, onPoll, poll } from './relaying.js';
 import { request, onGroupRefusal, takeRequest } from './requesting.js';
+import { reviewHolders } from './releasing.js';
+import { holdersOf } from './roster.js';
+import { readStanding } from './standing.js';
 import { seek } from './seeking.js';
 import { nodeByIncarnation, isLarge } from './state.js';
 import { isGone, noteReach, probeDue } from './tether.js';
@@ -56,7 +62,9 @@ export function createMembership(options: MembershipOptions, now: Millis): Membe
   assert(encodeUtf8(options.name).length <= nameBytesMax, `a node's name has at most ${nameBytesMax} bytes`);
   assert(encodeUtf8(options.address).length <= addressBytesMax, `an address has at most ${addressBytesMax} bytes`);
   assert(Number.isSafeInteger(options.incarnation) && options.incarnation > 0, 'an incarnation is a positive integer');
-  return createControl(options, now);
+  const m = createControl(options, now);
+  takeFormerLife(m, now);
+  return m;
 }
 
 /**
@@ -186,9 +194,14 @@ function onHeartbeat(
   out: Outputs,
 ): boolean {
   if (m.state === null || message.domain !== m.state.id) {
-    sight(m, message, now, message.strangers);
+    const sighting = sight(m, message, now, message.strangers);
+    const own = m.state === null ? m.estate?.state : null;
+    const isOfMember = (m.peers.get(from.incarnation)?.tag ?? 0) !== 0;
+    if (own && own.id !== message.domain && sighting?.standing && isOfMember)
+      answerOtherFounding(m, own, from, now, out);
     return false;
   }
+  if (!m.isWritten && readStanding(message.strangers)?.isWritten) m.isWritten = true;
   const node = nodeByIncarnation(m.state, from.incarnation);
   if (node !== undefined) {
     peerOf(m, node, now).lag = message.lag;
@@ -219,6 +232,7 @@ export function tick(m: Membership, now: Millis, out: Outputs, behind = false): 
   askForDeaths(m, now, out);
   yieldToStronger(m, now, out);
   keepForcing(m, now, out);
+  reviewHolders(m, now, out);
   request(m, now, out);
   propose(m, now, out);
   catchUp(m, now, out);
@@ -232,8 +246,16 @@ export function tick(m: Membership, now: Millis, out: Outputs, behind = false): 
 
 /** Takes in the result of a probe. */
 export function noteProbe(m: Membership, address: string, found: Found, now: Millis): void {
+  noteDeserted(m, address, found, now);
   if (m.phase.kind === 'joining') noteContact(m, m.phase, address, found, now);
   else noteReach(m, address, found, now);
+}
+
+/** A member of this node has applied a write. The others hear of that at once, since it decides when domains meet. */
+export function noteWritten(m: Membership, now: Millis): void {
+  if (m.isWritten) return;
+  m.isWritten = m.news = true;
+  wake(m, now);
 }
 
 /** When `tick` is due. */
@@ -261,8 +283,10 @@ function prune(m: Membership, now: Millis): void {
   m.lastPruned = now;
   if (m.phase.kind !== 'joining') forgetSightings(m, now);
   for (const [incarnation, at] of m.withdrawn) if (now - at > m.options.timeout) m.withdrawn.delete(incarnation);
+  forgetProbes(m, now);
+  const holders = new Set(holdersOf(m.state).map(({ id }) => incarnationOf(id)));
   for (const [incarnation, peer] of m.peers) {
-    if (now - silentSince(peer) < lastResort(m)) continue;
+    if (now - silentSince(peer) < lastResort(m) || holders.has(incarnation)) continue;
     if (m.state === null || nodeByIncarnation(m.state, incarnation) === undefined) m.peers.delete(incarnation);
   }
 }

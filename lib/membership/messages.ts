@@ -30,7 +30,8 @@ import {
   formerMembersMax,
 } from '../limits.js';
 import { versionMax } from './protocol.js';
-import type { Change, Decree, DomainState, GroupMember, GroupSettings, GroupState, NodeInfo, Rules } from './state.js';
+import type { Change, Decree, DomainState, GroupMember, GroupSettings, GroupState, NodeInfo } from './state.js';
+import type { Roster, Rules } from './state.js';
 import type { Ledger } from './restart/ledger.js';
 
 const name = text(nameBytesMax);
@@ -79,12 +80,9 @@ const halves: Codec<number> = {
   read: (r) => uint(2 * weightMax * nodesMax).read(r) / 2,
 };
 const version: Codec<number> = atLeastOne(uint(versionMax));
-const rules: Codec<Rules> = struct({
-  quorum: oneOf('majority', 'verified-deaths'),
-  minimumWeight: halves,
-  heartbeat: uint(),
-  timeout: uint(),
-});
+const quorums = ['majority', 'verified-deaths'] as const;
+const otherRules = { minimumWeight: halves, heartbeat: uint(), timeout: uint() };
+const rules: Codec<Rules> = struct({ quorum: oneOf(...quorums), ...otherRules });
 
 /** Written and read by hand, since joins come by the thousand. */
 const groupJoin: Codec<Change & { kind: 'group-join' }> = {
@@ -117,31 +115,81 @@ const group = struct({
   view: uint<ViewId>(),
   members: list(struct({ rank: uint(nodesMax - 1), joined: number }), nodesMax),
 });
+/** A state. Its kind of quorum is 2 higher if a roster follows, which makes it malformed for releases that know none. */
 const table = struct({
   id: domain,
   number,
-  rules,
+  form: uint(2 * quorums.length - 1),
+  rules: struct(otherRules),
   version,
   nodes: list(node, nodesMax),
   groups: list(group, groupsMax),
 });
+
+/** A roster. It names the groups that the state has by their places there. */
+const spelledRoster = struct({
+  voters: uint(nodesMax),
+  vacant: list(struct({ id, address }), nodesMax),
+  holders: list(
+    struct({
+      id,
+      address,
+      founder: incarnation,
+      last: number,
+      places: list(uint(groupsMax), groupsMax),
+      others: list(groupName, groupsMax),
+    }),
+    nodesMax,
+  ),
+});
+
+function writeRoster(w: Writer, roster: Roster, groups: DomainState['groups']): void {
+  const places = new Map([...groups.keys()].map((group, place) => [group, place]));
+  const holders = roster.holders.map((holder) => ({
+    ...holder,
+    places: holder.groups.flatMap((group) => places.get(group) ?? []),
+    others: holder.groups.filter((group) => !places.has(group)),
+  }));
+  spelledRoster.write(w, { ...roster, holders });
+}
+
+function readRoster(r: Reader, groups: readonly { readonly name: string }[]): Roster {
+  const { holders, ...rest } = spelledRoster.read(r);
+  const nameAt = (place: number): string => {
+    const found = groups[place];
+    if (found === undefined) throw new Malformed('a holder of a group that is not in the state');
+    return found.name;
+  };
+  return {
+    ...rest,
+    holders: holders.map(({ places, others, ...who }) => ({ ...who, groups: [...places.map(nameAt), ...others] })),
+  };
+}
 
 const state: Codec<DomainState> = {
   write: (w, value) => {
     const ranks = new Map(value.nodes.map((info, rank) => [info.id, rank]));
     const spell = (member: GroupMember) => ({ rank: ranks.get(member.node) ?? 0, joined: member.joined });
     const groups = [...value.groups.values()].map((one) => ({ ...one, members: one.members.map(spell) }));
-    table.write(w, { ...value, groups });
+    const form = quorums.indexOf(value.rules.quorum) + (value.roster ? quorums.length : 0);
+    table.write(w, { ...value, form, groups });
+    if (value.roster) writeRoster(w, value.roster, value.groups);
   },
   read: (r) => {
-    const { groups, ...rest } = table.read(r);
+    const { groups, form, ...rest } = table.read(r);
     const nodes = rest.nodes.map((info): NodeInfo => ({ id: nodeId(info.name, info.incarnation), ...info }));
     if (nodes.length === 0) throw new Malformed('a domain without nodes');
     mustDiffer('a node twice', nodes, ({ incarnation }) => incarnation);
     mustDiffer('a name twice', nodes, ({ name }) => name);
     mustDiffer('a group twice', groups, ({ id }) => id);
     mustDiffer('a group name twice', groups, ({ name }) => name);
-    return { ...rest, nodes, groups: new Map(groups.map((one) => [one.name, readGroup(one, nodes)])) };
+    return {
+      ...rest,
+      rules: { quorum: form % quorums.length === 0 ? 'majority' : 'verified-deaths', ...rest.rules },
+      nodes,
+      groups: new Map(groups.map((one) => [one.name, readGroup(one, nodes)])),
+      ...(form >= quorums.length ? { roster: readRoster(r, groups) } : {}),
+    };
   },
 };
 

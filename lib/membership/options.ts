@@ -2,7 +2,20 @@
 import type { Incarnation, Millis, DomainId, DecreeNumber } from '../ids.js';
 import type { Authorize } from './authorizing.js';
 import type { Versions } from './protocol.js';
-import type { Rules } from './state.js';
+import type { Votes } from './restart/votes-form.js';
+import type { Holder, Rules } from './state.js';
+
+/** What one life of a process passes to the next: see `former.ts`. */
+export interface FormerLife {
+  /** Null if the folder keeps them. */
+  readonly votes: Votes | null;
+  /** True if the history that the process belongs to has confirmed writes. */
+  readonly isWritten: boolean;
+  /** The holders of a founding that has ended. The next founding waits for them. */
+  readonly holders: readonly Holder[];
+  /** True if this process has found that its founding cannot go on, and founds the next one. */
+  readonly founds: boolean;
+}
 
 /** The identity of a node, and how long it waits for others. */
 export interface MembershipOptions {
@@ -65,6 +78,8 @@ export interface MembershipOptions {
   readonly minimumWeight: number;
   /** True if the node founds its domain at once, without a look at others, because an operator has forced it on. */
   readonly founds: boolean;
+  /** What the last life of this process has passed on, if there was one. */
+  readonly former?: FormerLife | undefined;
   /** Only for the core of a side: the id of the side, should this core found one. */
   readonly founding?: DomainId;
   /** Only for the core of a side: the last state of each founding that this incarnation was in before, by tag. */

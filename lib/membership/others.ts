@@ -110,3 +110,15 @@ export interface DecreeRequest {
   /** Since when the node has asked to leave the domain; null if it has not. */
   readonly leavingSince: Millis | null;
 }
+
+/** What counts when domains meet, in this order. At a tie the older domain wins. */
+export interface Standing {
+  /** True if the domain has confirmed writes. */
+  readonly isWritten: boolean;
+  /** True if a majority of a stated number of voters runs in it. No other founding can run beside it. */
+  readonly isMajority: boolean;
+  /** True if it has had its minimum of nodes. */
+  readonly isComplete: boolean;
+  /** The number of its nodes; 0 if too many of them have ended for it to go on. */
+  readonly nodes: number;
+}

@@ -26,6 +26,7 @@ import { isQuorate, mayPropose } from './judging.js';
 import { joinersOf, learn } from './learning.js';
 import { datagramsInVain, messageBytesMax, crowdGroups, crowdMillis } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
+import { isBlank } from './restart/ledger.js';
 import { ageRank, nodeByIncarnation } from './state.js';
 import type { Decree, DomainState } from './state.js';
 
@@ -237,7 +238,7 @@ function welcomeJoiners(m: Membership, now: Millis, out: Outputs): void {
   const state = must(m.state, 'the state that was decided');
   const joiners = joinersOf(state);
   const [, second] = joiners;
-  const isOneForAll = second !== undefined && m.ledger.rolls.size === 0 && roughBytes(state) < messageBytesMax;
+  const isOneForAll = second !== undefined && isBlank(m.ledger) && roughBytes(state) < messageBytesMax;
   if (isOneForAll) multicast(m, welcomeOf(m, state, second), now, out);
   else for (const joiner of joiners) unicast(joiner, welcomeOf(m, state, joiner), out);
 }

@@ -4,6 +4,8 @@ import type { Membership } from './control.js';
 import type { DecreeRequest } from './others.js';
 import { covers } from './decree-log.js';
 import { isOutdated } from './heirs.js';
+import { inLeavingTurn } from './leavers.js';
+import { holdersOf } from './roster.js';
 import type { Change, DomainState } from './state.js';
 import { fitting, wishesOf } from './wishes.js';
 import { listsBy } from '../lists.js';
@@ -14,13 +16,12 @@ const lapsed = new WeakSet<DecreeRequest>();
 /** The changes that the nodes want, by the nodes' age. */
 export function requestedChanges(m: Membership, state: DomainState): readonly Change[] {
   return state.nodes.flatMap(({ id }) => {
-    if (id === m.id) return wishesOf(m);
+    if (id === m.id) return inLeavingTurn(m, state, id, wishesOf(m));
     const request = m.requests.get(id);
     if (request === undefined || lapsed.has(request)) return [];
-    if (request.at >= state.number) return request.changes;
-    const changes = stillMeant(m, state, id, request);
+    const changes = request.at >= state.number ? request.changes : stillMeant(m, state, id, request);
     if (changes.length === 0) lapsed.add(request);
-    return changes;
+    return inLeavingTurn(m, state, id, changes, request.changes);
   });
 }
 
@@ -33,6 +34,7 @@ function stillMeant(m: Membership, state: DomainState, id: NodeId, { at, changes
   const settled = settledSince(m, id, at);
   return changes.filter((wish) => {
     if (wish.kind === 'group-leave' && isOutdated(state.groups.get(wish.group), at)) return false;
+    if (wish.kind === 'exclude') return holdersOf(state).some((holder) => holder.id === wish.node);
     return !isMove(wish) || !settled.has(wish.group);
   });
 }

@@ -9,10 +9,13 @@
 import type { DecreeNumber, Millis, NodeId, ViewId } from '../ids.js';
 import { end, lastResort, log, unicast, wake, mayTryEveryWay } from './control.js';
 import type { Membership, Outputs, Sender } from './control.js';
-import { believedProposer } from './judging.js';
-import { datagramsInVain, groupNameBytesMax, crowdGroups } from '../limits.js';
+import { believedProposer, isSurelyGone } from './judging.js';
+import { isIndispensable } from './leavers.js';
+import { datagramsInVain, groupNameBytesMax, crowdGroups, heartbeatsHeardFor } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
 import { isHeavy } from './quorum.js';
+import { traitsOf } from './restart/marks.js';
+import { holdersOf, isVoter, majorityOf } from './roster.js';
 import { membershipIn, nodeByIncarnation } from './state.js';
 import type { Change, DomainState, GroupSettings, NodeInfo } from './state.js';
 import { reasonOf } from './authorizing.js';
@@ -82,7 +85,8 @@ export function leaveDomain(m: Membership, now: Millis, out: Outputs): void {
 /** Works out which changes this node wants, after a new state or a new want that touches these groups; null: all. */
 export function reconsider(m: Membership, touched: Iterable<string> | null, now: Millis, out: Outputs): void {
   if (m.state === null || m.phase.kind !== 'member') return;
-  const isComplete = m.state.nodes.length >= m.options.minimumNodes && isHeavy(m.state, m.state.nodes);
+  const { nodes } = m.state;
+  const isComplete = nodes.length >= m.options.minimumNodes && isHeavy(m.state, nodes) && votersLacking(m, nodes) === 0;
   m.complete ||= isComplete || m.state.groups.size > 0;
   const names =
     touched ??
@@ -101,9 +105,16 @@ export function reconsider(m: Membership, touched: Iterable<string> | null, now:
   }
 }
 
+/** How many more voters the domain needs before its first group forms. */
+export function votersLacking({ options }: Membership, nodes: readonly NodeInfo[]): number {
+  const voters = traitsOf(options)?.voters ?? 0;
+  return voters === 0 ? 0 : Math.max(0, majorityOf(voters) - nodes.filter(isVoter).length);
+}
+
 /** Tells the node that can propose it which changes this node wants. */
 export function request(m: Membership, now: Millis, out: Outputs): void {
   if (m.state === null || m.phase.kind !== 'member') return;
+  if (m.isLeaving && isIndispensable(m, m.state) && isDone(m)) leaveDomain(m, now, out);
   if (m.leavingSince !== null && leaveAlone(m, m.state, m.leavingSince, now, out)) return;
   const proposer = believedProposer(m, m.state);
   if (!hasWishes(m) || proposer.id === m.id) {
@@ -120,6 +131,11 @@ export function request(m: Membership, now: Millis, out: Outputs): void {
   wake(m, m.requestAt);
 }
 
+/** True if this node has nothing left to do in its groups, or lacks a quorum because other nodes have ended. */
+function isDone(m: Membership): boolean {
+  return m.wanted.size === 0 || (!m.quorate && [...m.suspects].every((id) => isSurelyGone(m, id)));
+}
+
 /** Leaves without a decree if this node is the last one, or if nobody has answered it for long. True if it has left. */
 function leaveAlone(m: Membership, state: DomainState, since: Millis, now: Millis, out: Outputs): boolean {
   // a node that has just had an answer is about to offer itself
@@ -129,9 +145,12 @@ function leaveAlone(m: Membership, state: DomainState, since: Millis, now: Milli
   const rest = state.nodes.filter(({ id }) => id !== m.id);
   // the domain decides no leave that makes it too light
   const light = isHeavy(state, state.nodes) && !isHeavy(state, rest) && now - since >= 2 * m.options.timeout;
-  const inVain = light || now - since >= lastResort(m);
+  // others that stop at the same time may still need this node's acknowledgements
+  const stops = isIndispensable(m, state) && now - since >= heartbeatsHeardFor * m.options.heartbeat;
+  const inVain = light || stops || now - since >= lastResort(m);
   if (!last && !inVain) return false;
-  if (!last) {
+  if (stops) log(out, 'info', 'stops in its seat: the voters that stay are no majority', { number: state.number });
+  else if (!last) {
     const why = light ? 'the others weigh too little to go on' : 'no quorum answered';
     log(out, 'warn', `left without a decree: ${why}`, { number: state.number });
   }
@@ -139,7 +158,7 @@ function leaveAlone(m: Membership, state: DomainState, since: Millis, now: Milli
   return true;
 }
 
-/** Keeps the latest request of each node. A node may ask only for itself. */
+/** Keeps the latest request of each node. A node may ask only for itself, and for the release of holders. */
 export function takeRequest(
   m: Membership,
   from: Sender,
@@ -148,7 +167,7 @@ export function takeRequest(
   out: Outputs,
 ): void {
   const node = m.state === null ? undefined : nodeByIncarnation(m.state, from.incarnation);
-  if (node === undefined || !message.changes.every((change) => concernsOnly(change, node.id))) return;
+  if (node === undefined || !message.changes.every((change) => concernsOnly(m, change, node.id))) return;
   // no node of this protocol asks for more at a time than one decree takes
   if (fitting(message.changes).length < message.changes.length) return;
   const before = m.requests.get(node.id);
@@ -182,6 +201,7 @@ export function onGroupRefusal(
   reconsider(m, [group], now, out);
 }
 
-function concernsOnly(change: Change, id: NodeId): boolean {
-  return change.kind !== 'join' && change.kind !== 'exclude' && change.node === id;
+function concernsOnly({ state }: Membership, change: Change, id: NodeId): boolean {
+  if (change.kind === 'exclude') return holdersOf(state).some((holder) => holder.id === change.node);
+  return change.kind !== 'join' && change.node === id;
 }

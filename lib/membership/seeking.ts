@@ -11,9 +11,9 @@ import { join } from './joining.js';
 
 /** A seeker's turn: it says hello, founds a domain, or offers itself to one. */
 export function seek(m: Membership, phase: Phase & { kind: 'seeking' }, now: Millis, out: Outputs): void {
-  if (m.options.founds && !m.estate?.state) {
+  if ((m.options.founds || m.options.former?.founds) && !m.estate?.state) {
     // the operator knows which other nodes there are
-    m.complete = true;
+    m.complete = m.options.founds;
     foundDomain(m, now, out);
     return;
   }
@@ -34,7 +34,7 @@ export function seek(m: Membership, phase: Phase & { kind: 'seeking' }, now: Mil
   if (late > heartbeat / 4) phase.since = Math.max(phase.since, now + heartbeat / 4 - discovery);
   const foundAt = Math.max(phase.since, m.domainHeardAt) + discovery;
   const elderUntil = elderCandidateUntil(m, phase);
-  // a node that knows of a domain on disk waits for that one (P8)
+  // a node that knows of a domain waits for that one (J13, P8)
   const isBound = m.estate !== null && (m.estate.state !== null || m.estate.heldElsewhereSince !== null);
   if (!isBound && now >= foundAt && now >= elderUntil && !isSomebodyThere(m, phase, now)) {
     foundDomain(m, now, out);

@@ -97,6 +97,30 @@ export interface Rules {
   readonly timeout: Millis;
 }
 
+/** Where a node was. */
+export interface Seat {
+  readonly id: NodeId;
+  readonly address: string;
+}
+
+/** A node that is out of the domain, and may still have states in its memory. */
+export interface Holder extends Seat {
+  /** The last state that had the node: the founder of its domain, and its number. */
+  readonly founder: Incarnation;
+  readonly last: DecreeNumber;
+  readonly groups: readonly string[];
+}
+
+/** What a state remembers of nodes that are not in it: see `roster.ts`. */
+export interface Roster {
+  /** The stated number of voters; 0 until the domain has had a majority of them. */
+  readonly voters: number;
+  /** In the order in which they fell vacant. With the voters of the state they are at most `voters`. */
+  readonly vacant: readonly Seat[];
+  /** In the order of their exclusion. */
+  readonly holders: readonly Holder[];
+}
+
 /** One state of the domain. */
 export interface DomainState {
   readonly id: DomainId;
@@ -108,6 +132,8 @@ export interface DomainState {
   readonly nodes: readonly NodeInfo[];
   /** By name, in the order of creation. */
   readonly groups: ReadonlyMap<string, GroupState>;
+  /** What the state remembers of nodes that are not in it, if anything. */
+  readonly roster?: Roster | undefined;
 }
 
 /**

@@ -1,5 +1,6 @@
 /**
- * Which of two domains goes on when they meet: the one that people have used wins over the new one.
+ * Which of two domains goes on when one of them has a node of release 0.2.0 or earlier. Such a node does not say whether
+ * it has writes, and both domains have to judge alike. So both use its rule. `standing.ts` has the rule for all others.
  *
  * A process may stand still where the system cannot show it, for example on another machine. When it resumes, others
  * may have founded a domain meanwhile. They may be more, but its own domain has the older data. So a domain that has
@@ -16,6 +17,7 @@
 import { founderOf, lastResort } from './control.js';
 import type { Membership, Sighting } from './control.js';
 import type { DomainId, Incarnation, Millis } from '../ids.js';
+import { firstScore } from './standing.js';
 import { isQuorate } from './judging.js';
 
 /** The number in the heartbeats of a seasoned domain. */
@@ -56,7 +58,7 @@ export function readKeeping(strangers: readonly Incarnation[]): boolean {
 
 /** The strangers that a heartbeat names, without the numbers that tell of its domain. */
 export function onlyStrangers(strangers: readonly Incarnation[]): readonly Incarnation[] {
-  return strangers.filter((incarnation) => incarnation < keeping);
+  return strangers.filter((incarnation) => incarnation < firstScore);
 }
 
 /**

@@ -9,6 +9,7 @@ import type { Membership, Outputs } from './control.js';
 import { isOutdated } from './heirs.js';
 import { changeBytes } from './messages.js';
 import { codecOf, durableMark, isDurable } from './restart/marks.js';
+import { releaseOf } from './roster.js';
 import { membershipIn, sameSettings } from './state.js';
 import type { Change, DomainState, GroupSettings } from './state.js';
 import { isDivisible } from './side-marks.js';
@@ -32,7 +33,8 @@ export function reviewGroup(m: Membership, state: DomainState, name: string, out
 
 /** True if this node waits for a decree. */
 export function hasWishes({ leavingSince, wishes, barriers, complete }: Membership): boolean {
-  return leavingSince !== null || wishes.leaves.size > 0 || barriers.size > 0 || (complete && wishes.joins.size > 0);
+  const { leaves, joins, releases } = wishes;
+  return leavingSince !== null || leaves.size + barriers.size + releases.size > 0 || (complete && joins.size > 0);
 }
 
 /** The changes that this node asks for now. */
@@ -41,7 +43,10 @@ export function wishesOf(m: Membership): readonly Change[] {
 }
 
 /** Barriers come before joins: a group stands still until its barrier's decree, and thousands of joins may wait. */
-function* groupWishes({ id: node, wishes, barriers, complete }: Membership): Iterable<Change> {
+function* groupWishes({ id: node, wishes, barriers, complete, isLeaving, state }: Membership): Iterable<Change> {
+  // announces why this node leaves its groups: see `leavers.ts`
+  if (isLeaving && wishes.leaves.size > 0 && state?.roster?.voters) yield { kind: 'leave', node };
+  for (const holder of wishes.releases) yield releaseOf(holder);
   for (const group of wishes.leaves) yield { kind: 'group-leave', group, node };
   for (const [group, view] of barriers) yield { kind: 'group-barrier', group, node, view };
   if (complete) for (const [group, settings] of wishes.joins) yield { kind: 'group-join', group, node, settings };

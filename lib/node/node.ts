@@ -19,7 +19,6 @@ import { createPacketOutbox, finishAll, growDatagrams, shrinkDatagrams } from '.
 import { noteWaits } from '../looking/explain.js';
 import {
   createMembership,
-  force,
   leaveDomain,
   nextTick as membershipDue,
   multicastSent,
@@ -28,6 +27,7 @@ import {
   noteProbe,
   noteSight,
   noteStreaming,
+  noteWritten,
   prepareToLeave,
   tetherBroke,
   tick as tickMembership,
@@ -43,12 +43,14 @@ import type { NodeOptions } from '../state/options.js';
 import { carryOut } from './outputs.js';
 import { firstDue, serveGroups, wakeTimed } from './serving.js';
 import { type Node, log, trace } from '../state/node.js';
-import { forceGroups } from '../durable/resuming.js';
+import { forceNode } from './forcing.js';
 import { updateStatus } from '../group/replica.js';
-import { inherit, readVotes, votesToKeep } from '../membership/restart/votes.js';
+import { readVotes } from '../membership/restart/votes-form.js';
+import { inherit, votesToKeep } from '../membership/restart/votes.js';
 import { createCut } from '../state/cut.js';
 import { measureDistances } from './measuring.js';
 
+export { formerNodeOf } from './former.js';
 export { turnAway } from './inbound.js';
 export type { Node } from '../state/node.js';
 export { defaults } from '../state/options.js';
@@ -77,6 +79,8 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     arena: createArena(options.slabBytes),
     lastMessages: new Map(),
     lostStates: new Map(),
+    copies: new Map(options.former?.copies),
+    holdersToldAt: -Infinity,
     distances: createDistances(options.farFrom),
     links: new Map(),
     writing: new Set(),
@@ -142,8 +146,10 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
       noteDeath(node.membership, event.who, now, node.outputs);
       return carryOut(node);
     case 'force':
-      if (!forceGroups(node, event.nodes)) force(node.membership, event.nodes, now, node.outputs);
+      forceNode(node, event.nodes);
       return carryOut(node);
+    case 'written':
+      return noteWritten(node.membership, now);
     case 'inherited':
       inherit(
         node.membership,

@@ -29,6 +29,8 @@ import { Writer } from '../wire/bytes.js';
 import { Section } from '../wire/packet.js';
 import { isDivisible, isSide } from '../membership/side-marks.js';
 import { groupsTouchedBy } from '../membership/decree.js';
+import { isVoter, votersOf } from '../membership/roster.js';
+import { keepCopy } from './former.js';
 
 /** Carries out the outputs of the control plane. To be called whenever a part of that plane has run. */
 export function carryOut(node: Node): void {
@@ -136,8 +138,10 @@ function refuseGroup(node: Node, name: string): void {
 
 function endAll(node: Node, status: 'left' | 'excluded', why: string): void {
   // divisible groups outlast an exclusion, and the requests of a side outlast the side: see `sides/closing.ts`
-  for (const group of node.groups.values())
+  for (const group of node.groups.values()) {
+    if (status === 'excluded') keepCopy(node, group);
     if (status === 'left' || !isDivisible(group.settings)) endGroup(node, group, status, why);
+  }
   // what the waiting letters follow may be lost, and nobody would know
   for (const link of node.links.values()) link.letters.held.clear();
   if (node.options.founding === undefined) endAllAsks(node, why);
@@ -199,7 +203,10 @@ function traceDomain(node: Node, before: DomainState | null, state: DomainState,
   }
   const { rules } = state;
   const changes = last?.number === state.number ? last.changes : [];
-  const dead = changes.flatMap((change) => (change.kind === 'exclude' && change.dead ? [change.node] : []));
+  // a later exclusion of the same node only releases it as a holder
+  const exclusions = changes.filter((change) => change.kind === 'exclude');
+  const dead = [...left.keys()].filter((id) => exclusions.find((change) => change.node === id)?.dead);
+  const voters = votersOf(state);
   const folders = state.nodes.filter(hasFolder).map(({ id }) => id);
   trace(node, {
     e: 'view',
@@ -214,6 +221,7 @@ function traceDomain(node: Node, before: DomainState | null, state: DomainState,
     ...(dead.length > 0 ? { dead } : {}),
     ...(folders.length > 0 ? { folders } : {}),
     ...(rules.minimumWeight > 0 ? { w: weightOf(state.nodes), wmin: rules.minimumWeight } : {}),
+    ...(voters > 0 ? { voters, seated: state.nodes.filter(isVoter).length } : {}),
     dom: state.id,
   });
 }

@@ -4,6 +4,7 @@ import { groupDue, serveGroup } from '../group/group.js';
 import type { Group } from '../state/group.js';
 import { keepPast } from '../letters/past.js';
 import { reviewAsks } from '../requests/asking.js';
+import { forgetCopy } from './former.js';
 import { moveLetters, noteLostState } from './letters.js';
 import { carryOut } from './outputs.js';
 import type { Node } from '../state/node.js';
@@ -17,6 +18,7 @@ export function serveGroups(node: Node): Effect[] {
   const deliveries: Effect[] = [];
   for (const group of serveAll(node)) {
     noteLack(node, group);
+    if (node.copies.size > 0) forgetCopy(node, group);
     if (group.giving.size > 0) node.donors.add(group);
     else if (node.donors.size > 0) node.donors.delete(group);
     if (group.items.length > 0) {

@@ -6,7 +6,7 @@
  */
 import type { NodeEvent } from '../events.js';
 import type { Millis } from '../ids.js';
-import { sight } from '../membership/discovery.js';
+import { sight } from '../membership/meeting.js';
 import { controlMessage } from '../membership/membership.js';
 
 import { isInGroup, nodeByIncarnation } from '../membership/state.js';

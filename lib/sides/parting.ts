@@ -58,7 +58,7 @@ function firstState(before: DomainState, { ranks, isLast }: Parting): DomainStat
     const isSame = isLast && members.length === group.members.length;
     if (members.length > 0) groups.set(group.name, isSame ? group : { ...group, members, view: number });
   }
-  return { ...before, number, nodes, groups };
+  return { ...before, number, nodes, groups, roster: undefined };
 }
 
 /** Looks for a side, for members that are in no view. `founds`: founds one at once. */
@@ -77,6 +77,7 @@ function openSide(node: Node, founding: DomainId, parting: Parting | null, found
   const search = {
     founding,
     founds,
+    former: undefined,
     stays: new Map(cut.parted),
     discoveryMax: options.discovery,
     seed: options.seed + cut.cores,

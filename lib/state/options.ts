@@ -7,13 +7,21 @@ import type { WallTime } from '../ids.js';
 import { smallDomainMax } from '../limits.js';
 import { letIn } from '../membership/authorizing.js';
 import { versions } from '../membership/protocol.js';
-import type { MembershipOptions } from '../membership/options.js';
+import type { FormerLife, MembershipOptions } from '../membership/options.js';
+import type { MemoryCopy } from '../wire/flush-messages.js';
 
 /** What an onlooker says of itself, and its address. */
 export type Looker = Readonly<Record<'id' | 'name' | 'address' | 'metadata', string>>;
 
+/** What a node passes to its next life. */
+export interface FormerNode extends FormerLife {
+  /** The states that its actors still have, by group. */
+  readonly copies: ReadonlyMap<string, MemoryCopy>;
+}
+
 /** Names, times and limits of a node. */
 export interface NodeOptions extends MembershipOptions {
+  readonly former?: FormerNode | undefined;
   /** The domain's name. The node ignores domains of other names. */
   readonly domain: string;
   /** What the wall clock shows when the core's own time is zero; a fraction is allowed. A `clock` event sets it anew. */

@@ -102,6 +102,8 @@ const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, Shape>> } =
     h: 'string?',
     dead: 'strings?',
     folders: 'strings?',
+    voters: 'number?',
+    seated: 'number?',
     w: 'number?',
     wmin: 'number?',
     dom: 'string?',

@@ -1,7 +1,7 @@
 /**
  * The messages of the flush. `target` is the view that the members install, `base` the view that they come from.
  */
-import type { NodeId, Position, Rank, Seqno, ViewId, WallTime } from '../ids.js';
+import type { DecreeNumber, Incarnation, NodeId, Position, Rank, Seqno, ViewId, WallTime } from '../ids.js';
 import { membersMax } from '../limits.js';
 import { type Of, bool, list, nullable, struct, text, uint, union, type Codec, type Struct } from './schema.js';
 import {
@@ -74,6 +74,17 @@ export const installRecord: Codec<Struct<typeof installFields>> = {
 /** See {@link installRecord}. */
 export type InstallRecord = Of<typeof installRecord> & { readonly durable?: DurableInstall };
 
+/** A state that a member has kept in memory from an earlier life of its node: see `group/copies.ts`. */
+const memoryCopy = struct({
+  /** The founder of the domain in which the node had it; 0 if that history has lost against another. */
+  founder: uint<Incarnation>(),
+  /** The last state of that domain in which the node was, and the position of the copy. */
+  last: uint<DecreeNumber>(),
+  position: uint<Position>(),
+});
+/** See {@link memoryCopy}. */
+export type MemoryCopy = Of<typeof memoryCopy>;
+
 /** What one member tells a target's coordinator. */
 const reportFields = {
   target: viewId,
@@ -89,7 +100,8 @@ const reportFields = {
   /** True if the member has repeated its report often: it wants the answer by every way. */
   inVain: bool,
 };
-const report: Codec<Struct<typeof reportFields>> = {
+/** A report ends with the member's copy, if it has one. */
+const report: Codec<Struct<typeof reportFields> & { readonly copy?: MemoryCopy }> = {
   write: (w, value) => {
     reportFields.target.write(w, value.target);
     reportFields.installed.write(w, value.installed);
@@ -98,6 +110,7 @@ const report: Codec<Struct<typeof reportFields>> = {
     reportFields.hasState.write(w, value.hasState);
     reportFields.waitsFor.write(w, value.waitsFor);
     reportFields.inVain.write(w, value.inVain);
+    if (value.copy) memoryCopy.write(w, value.copy);
   },
   read: (r) => ({
     kind: 'report',
@@ -108,6 +121,7 @@ const report: Codec<Struct<typeof reportFields>> = {
     hasState: reportFields.hasState.read(r),
     waitsFor: reportFields.waitsFor.read(r),
     inVain: reportFields.inVain.read(r),
+    ...(r.left > 0 ? { copy: memoryCopy.read(r) } : undefined),
   }),
 };
 /** See {@link report}. */

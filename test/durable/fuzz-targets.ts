@@ -6,7 +6,7 @@ import { createSuffix, seekSuffix } from '../../lib/durable/suffix.js';
 import type { FoundLog } from '../../lib/events.js';
 import type { DomainId, NodeId } from '../../lib/ids.js';
 import { durableMark, folderMark } from '../../lib/membership/restart/marks.js';
-import { readVotes } from '../../lib/membership/restart/votes.js';
+import { readVotes } from '../../lib/membership/restart/votes-form.js';
 import { takeOne } from '../../lib/multicasts/deliveries.js';
 import { Malformed } from '../../lib/wire/bytes.js';
 import type { Target } from '../fuzz/fuzz.js';

@@ -456,6 +456,7 @@ function take(net: Network, actor: Actor, group: string, item: GroupItem, answer
     case 'durable':
     case 'settled':
     case 'failed':
+    case 'rest':
       return;
     case 'request':
       actor.requests.push({ number: item.request.number, previous: item.previous });

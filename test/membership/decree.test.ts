@@ -172,7 +172,7 @@ test('a group refuses members with other settings', (t) => {
 
 test('half of the nodes are a quorum only with the oldest', (t) => {
   const { nodes } = domainOf('a', 'b', 'c', 'd');
-  const is = (names: string) => isQuorum(nodes, (id) => names.includes(id.charAt(0)));
+  const is = (names: string) => isQuorum({ nodes }, (id) => names.includes(id.charAt(0)));
   t.true(is('abc') && is('bcd') && is('ab') && is('ad'));
   t.false(is('bc') || is('cd') || is('a') || is(''));
 });

@@ -141,8 +141,8 @@ function isWedged(w: World, { id }: DomainState): boolean {
   const latest = chain.get(Math.max(...chain.keys())) as DomainState;
   const members = [...w.processes.values()].map(({ membership }) => membership);
   const lives = (node: string) => members.some((m) => m.id === node);
-  if (!isQuorum(latest.nodes, lives)) return true;
+  if (!isQuorum(latest, lives)) return true;
   const previous = chain.get(latest.number - 1);
   const isKnown = members.some((m) => m.state?.id === id && m.state.number === latest.number);
-  return !isKnown && previous !== undefined && !isQuorum(previous.nodes, lives);
+  return !isKnown && previous !== undefined && !isQuorum(previous, lives);
 }

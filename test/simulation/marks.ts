@@ -322,8 +322,7 @@ function onTick(marks: Marks, world: World, process: Process, node: Node): void 
   const { state, suspects } = node.membership;
   if (state && state.rules.minimumWeight > 0 && !node.quorate) {
     const heard = state.nodes.filter(({ id }) => !suspects.has(id));
-    if (isQuorum(state.nodes, (id) => !suspects.has(id)) && !isHeavy(state, heard))
-      hit(marks, 'a quorum weighs too little');
+    if (isQuorum(state, (id) => !suspects.has(id)) && !isHeavy(state, heard)) hit(marks, 'a quorum weighs too little');
   }
   if (node.dropped.malformed > 0) hit(marks, 'a malformed packet is dropped');
   for (const { letters, way } of node.links.values()) {

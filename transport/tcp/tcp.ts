@@ -69,8 +69,10 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
       localAddress: isLocal ? bound.host : undefined,
     });
     let doubt = '';
+    let isOnlySeed = false;
     seeking.follow((endpoints) => {
       mesh.setSeeds(endpoints);
+      isOnlySeed = endpoints.length === 1 && endpoints.every((seed) => canonicalAddress(seed) === address);
       void doubtOf(place, address, endpoints).then((found) => {
         if (found !== '' && doubt === '') reporter.report('advertise', found);
         doubt ||= found;
@@ -91,6 +93,9 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
       address,
       isLocal,
       isProtected: keyring !== undefined,
+      get hasSeeds() {
+        return !isAlone && !isOnlySeed;
+      },
       datagramBytesMax,
       receiveBufferBytes: datagramBacklogBytesMax,
       description:

@@ -3,19 +3,16 @@
  * it again, each with the context that it had. Nobody else sees that: there are no events, replies or receipts.
  */
 import { deliveriesOf, readRecord, viewInfoOf, type LogRecord, type LoggedView } from '../../../lib/durable/records.js';
-import type { Delivery, TransferToken, ViewInfo } from '../../../lib/events.js';
+import type { TransferToken, ViewInfo } from '../../../lib/events.js';
 import { must } from '../../../lib/assert.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
-import { call, isPromise } from '../../host/calls.js';
 import type { Member } from '../../host/host.js';
 import type { Journal, OpenLog } from '../../host/journal.js';
 import { emitStatus } from '../../host/observables.js';
-import { decodePayload, isInternal, takeInternal } from '../../messages/payload.js';
 import { memberMaker } from '../../messages/references.js';
 import { DiskFailed } from '../../types/disk-failed.js';
-import { contextOf } from '../context.js';
+import { applyMessage, applyView } from '../replaying.js';
 import { abandonState, reportProgress, restoreChunk } from '../restore.js';
-import { stateWithout } from '../returned.js';
 import { viewOf } from '../views.js';
 import { stopNode } from './failing.js';
 import { beginRejoin } from '../joining.js';
@@ -182,33 +179,4 @@ function skippingFaults<Item extends { readonly position: number }>(
   } catch (error) {
     return note(error);
   }
-}
-
-function applyView(member: Member, info: ViewInfo): Promise<void> | undefined {
-  const { behavior, membership } = member;
-  const { view, state } = membership;
-  if (!behavior.onView || !view) return undefined;
-  const result = call(
-    member,
-    behavior.onView,
-    state,
-    view,
-    contextOf(member, info, view.coordinator, false, undefined),
-  );
-  return adopt(member, result, () => state);
-}
-
-function applyMessage(member: Member, item: Delivery): Promise<void> | undefined {
-  if (item.request?.repeated) return undefined;
-  if (isInternal(item)) return void takeInternal(member, item);
-  const { view, state } = member.membership;
-  const message = decodePayload(member, item);
-  const ctx = contextOf(member, item, must(view?.members[item.fromRank], 'the sender'), false, undefined);
-  return adopt(member, call(member, member.behavior.f, state, message, ctx), () => stateWithout(member, item, message));
-}
-
-function adopt(member: Member, result: unknown, otherwise: () => unknown): Promise<void> | undefined {
-  if (isPromise(result)) return result.then((state) => adopt(member, state, otherwise));
-  member.membership.state = result === undefined ? otherwise() : result;
-  return undefined;
 }

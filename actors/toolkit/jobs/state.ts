@@ -29,6 +29,10 @@ export class JobState implements Machine<Op, Notice> {
   count = 0;
   readonly #shelves = new Shelves();
 
+  get isWritten(): boolean {
+    return this.count > 0;
+  }
+
   apply(op: Op, session: string, turn: Turn<Notice>): unknown {
     switch (op[0]) {
       case 'add':

@@ -47,6 +47,10 @@ export class LimitState implements Machine<Op, never> {
     (one, other) => (one.resetAt - other.resetAt || one.number - other.number) < 0,
   );
 
+  get isWritten(): boolean {
+    return this.opened > 0;
+  }
+
   apply(op: Op, _session: string, { time }: { readonly time: number }): Count | Full | undefined {
     if (op[0] === 'take') return this.take(op, time);
     if (op[0] === 'clear') return void this.limits.get(op[1])?.forEach((counter) => this.#remove(counter));

@@ -29,6 +29,8 @@ export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   due?(): number | undefined;
   /** Takes back what belonged to sessions that have ended. */
   drop?(sessions: ReadonlySet<string>, turn: Turn<Notice>): void;
+  /** True if this replica has applied an operation whose effect outlasts its session. Locks have none. */
+  readonly isWritten?: boolean;
   /** The state as of this call. The machine goes on while the rows are read. */
   save(): Saved;
   /** Takes the `head` of a saved state. */

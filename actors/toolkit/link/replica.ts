@@ -68,6 +68,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
       snapshot,
       restore: (pages: AsyncIterable<unknown>) => restore(create(), pages),
       summary: ({ machine }) => machine.summary(env.now(), this.explained),
+      isEmpty: ({ machine }) => machine.isWritten !== true,
       whileWedged: 'queue',
       durable,
       whenCut: merge && 'both',

@@ -57,6 +57,13 @@ export class MapState implements Machine<Op, Change> {
   /** Only a map that evicts has this. */
   #byAge: ReturnType<typeof byAge> | undefined;
 
+  /** The version up to which the entries came from `initial` or with the state. */
+  #given = 0;
+
+  get isWritten(): boolean {
+    return this.version !== this.#given;
+  }
+
   apply(op: Op, session: string, turn: Turn<Change>): unknown {
     switch (op[0]) {
       case 'set':
@@ -131,6 +138,7 @@ export class MapState implements Machine<Op, Change> {
   }: Pick<MapState, 'version' | 'isSeeded' | 'bounds' | 'contests'>): void {
     this.contests = contests;
     this.version = version;
+    this.#given = version;
     this.isSeeded = isSeeded;
     this.#bound(bounds);
   }
@@ -190,7 +198,9 @@ export class MapState implements Machine<Op, Change> {
   #seed(pairs: Pairs, ttl: number, turn: Turn<Change>): Full | undefined {
     if (this.isSeeded) return undefined;
     const missing = pairs.filter(([key]) => !this.#find(key, turn));
+    const { isWritten } = this;
     const full = this.#writeAll(missing, ttl, turn);
+    if (!isWritten) this.#given = this.version;
     this.isSeeded = !full;
     return full;
   }

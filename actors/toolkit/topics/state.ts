@@ -56,6 +56,10 @@ export class TopicState implements Machine<Op, Post> {
   readonly #clients = new Patterns<string>();
   readonly #byUse = new Heap<History>(place, (one, other) => one.used < other.used);
 
+  get isWritten(): boolean {
+    return this.bytes > 0;
+  }
+
   apply(op: Op, session: string, turn: Turn<Post>): Backlog | undefined {
     if (op[0] === 'unsubscribe') return void this.#unsubscribe(session, op[1]);
     if (op[0] === 'subscribe') {

@@ -4,11 +4,23 @@ import type { DecreeNumber, DomainId, Millis } from '../../ids.js';
 import { answersPerHeartbeat, nodesMax } from '../../limits.js';
 import { numberFor } from '../admitting.js';
 import { accept, promise } from '../consensus.js';
-import { jittered, peerOf, replyTo, unicast, wake, type Membership, type Outputs, type Sender } from '../control.js';
+import {
+  jittered,
+  log,
+  peerOf,
+  replyTo,
+  unicast,
+  wake,
+  type Membership,
+  type Outputs,
+  type Sender,
+} from '../control.js';
+import { heartbeatOf } from '../heartbeat.js';
 import { isQuorate } from '../judging.js';
 import type { ControlMessageOf, RestartMessage } from '../messages.js';
+import { keepsRoster } from '../roster.js';
 import type { Caller } from './estate.js';
-import { giveUpFounding } from './giving-up.js';
+import { endFounding } from './giving-up.js';
 import { takeLegacy } from './legacy.js';
 import { callerOf, presenceOf, wayTo } from './presence.js';
 import { isOutside, knownDecrees, knownState } from './votes.js';
@@ -37,9 +49,12 @@ export function receiveRestart(m: Membership, from: Sender, message: RestartMess
 
 function onEnded(m: Membership, domain: DomainId, now: Millis, out: Outputs): void {
   const state = knownState(m);
-  if (m.estate === null || state?.id !== domain) return;
-  if (m.phase.kind === 'seeking') giveUpFounding(m, state, 'other nodes have founded the domain anew', out);
-  else m.estate.endedAt = now;
+  if (state?.id !== domain || isQuorate(m)) return;
+  if (isOutside(m) || (m.phase.kind === 'member' && keepsRoster(state))) {
+    const why = 'other nodes have founded the domain anew';
+    log(out, m.state === null ? 'info' : 'warn', why, { founding: state.id, number: state.number });
+    endFounding(m, state, why, false, out);
+  } else if (m.estate) m.estate.endedAt = now;
 }
 
 /** Tells a survivor without a quorum if it holds out for a founding that this member knows to have ended. */
@@ -67,7 +82,9 @@ function onCall(m: Membership, message: ControlMessageOf<'call'>, now: Millis, o
     return unicast(wayTo(who), { kind: 'ended', domain }, out);
   // a domain is about to come back, so this node founds no other
   if (m.phase.kind === 'seeking') m.domainHeardAt = now;
-  if (isQuorate(m) || fetchIfBehind(m, message, out) || state?.id !== domain) return;
+  // the caller has to know of this history before it brings its own back
+  if (m.phase.kind === 'member' && state?.id !== domain) return unicast(wayTo(who), heartbeatOf(m, now), out);
+  if (isQuorate(m) || fetchIfBehind(m, message, now, out) || state?.id !== domain) return;
   if (attempt !== null && number === state.number) {
     const { ballot, decree } = attempt;
     const isGranted =
@@ -81,18 +98,23 @@ function onCall(m: Membership, message: ControlMessageOf<'call'>, now: Millis, o
 function fetchIfBehind(
   m: Membership,
   { domain, number, who }: { domain: DomainId; number: DecreeNumber; who: Caller },
+  now: Millis,
   out: Outputs,
 ): boolean {
   const state = knownState(m);
-  const isBehind = state === null ? m.estate !== null : state.id === domain && state.number < number;
-  if (isBehind) unicast(wayTo(who), { kind: 'fetch', domain, who: callerOf(m), proof: 0 }, out);
-  return isBehind;
+  const isFree = () => ![...m.sightings].some(([id, { standing }]) => id !== domain && standing?.isWritten);
+  if (state === null ? m.estate === null || !isFree() : state.id !== domain || state.number >= number) return false;
+  // a node that knows less than another cannot tell that the founding has ended
+  if (m.estate) m.estate.since = now;
+  unicast(wayTo(who), { kind: 'fetch', domain, who: callerOf(m), proof: 0 }, out);
+  return true;
 }
 
 function onPresent(m: Membership, message: ControlMessageOf<'present'>, now: Millis, out: Outputs): void {
   const { estate } = m;
-  if (estate?.state?.id !== message.domain || !isOutside(m) || fetchIfBehind(m, message, out)) return;
-  if (message.number !== estate.state.number || estate.present.size > nodesMax) return;
+  const state = knownState(m);
+  if (!estate || state?.id !== message.domain || isQuorate(m) || fetchIfBehind(m, message, now, out)) return;
+  if (message.number !== state.number || estate.present.size > nodesMax) return;
   if (message.accepted !== null && message.accepted.decree.number !== message.number + 1) return;
   estate.present.set(wayTo(message.who).id, { ...message, at: now });
   m.instance.round = Math.max(m.instance.round, message.promised.round);

@@ -1,8 +1,8 @@
 /**
- * The estate: what a node with a folder has inherited from dead lives, and how far it is with bringing their domain back.
+ * The estate: what a node has inherited from dead lives, and how far it is with bringing their domain back.
  *
  * A folder is one acceptor. It speaks for all lives that have held it, and for those whose votes it has taken over
- * (rule P6). The acceptor itself is that of the control plane's instance, before and after the node is in the domain.
+ * (rule P6). A process without a folder is one too, for its own lives (J13). The acceptor itself is that of the control plane's instance, before and after the node is in the domain.
  */
 import type { Incarnation, Millis, NodeId } from '../../ids.js';
 import type { Acceptor, Ballot, Vote } from '../consensus.js';
@@ -24,8 +24,10 @@ export interface Presence {
   readonly accepted: Vote | null;
 }
 
-/** The part of the control plane that only nodes with a folder have. */
+/** The part of the control plane that takes part in roll calls. */
 export interface Estate {
+  /** True if a folder keeps the votes. */
+  isOnDisk: boolean;
   /** The dead lives for which this node votes, oldest first. */
   lives: readonly Incarnation[];
   /** The newest state that this node knows while it is in no domain, and the decrees that led to it. */
@@ -36,9 +38,13 @@ export interface Estate {
   /** This node's ballot. It has no decree during the first phase. */
   attempt: { readonly ballot: Ballot; readonly decree: Decree | null } | null;
   /** When this node began to wait, when it calls next, and when it next says in the log for whom it waits. */
-  readonly since: Millis;
+  since: Millis;
   callAt: Millis;
   tellAt: Millis;
+  /** True once the roll call has been in vain for a while. */
+  isWaiting: boolean;
+  /** Since when this node takes its founding to have ended; null if it does not. */
+  overSince: Millis | null;
   /** Since when a living process of the same directory is known to hold a state; null if none does. */
   heldElsewhereSince: Millis | null;
   /** True if votes are damaged, and nothing else tells which durable groups there have been. */
@@ -54,6 +60,7 @@ export interface Estate {
 /** The estate of a node that has inherited nothing yet. */
 export function createEstate(now: Millis): Estate {
   return {
+    isOnDisk: false,
     lives: [],
     state: null,
     decrees: [],
@@ -62,6 +69,8 @@ export function createEstate(now: Millis): Estate {
     since: now,
     callAt: now,
     tellAt: now,
+    isWaiting: false,
+    overSince: null,
     heldElsewhereSince: null,
     hasLostVotes: false,
     endedAt: -Infinity,

@@ -42,6 +42,11 @@ export function createLedger(): Ledger {
   return { rolls: new Map(), ended: [] };
 }
 
+/** True if a ledger knows nothing. */
+export function isBlank({ rolls, ended }: Ledger): boolean {
+  return rolls.size === 0 && ended.length === 0;
+}
+
 /** Notes the durable groups of the next state, and the members that they have lost. */
 export function followInLedger({ rolls }: Ledger, before: DomainState, state: DomainState): void {
   for (const [name, roll] of rolls) {

@@ -12,6 +12,36 @@ export const folderMark = `\t${laterMark}`;
 /** Ends the name of a durable group's codec. */
 export const durableMark = ', durable';
 
+/** What a node later than release 0.2.0 says of itself. */
+export interface Traits {
+  /** The number of voters that its deployment has; 0 if the node states none. */
+  readonly voters: number;
+  /** True if this life follows one in the same process, and so may have states in memory. */
+  readonly isReturning: boolean;
+}
+
+/** The traits as white space that goes before the other marks: a binary number between two line feeds. */
+export function traitsMark({ voters, isReturning }: Traits): string {
+  const digits = (2 * voters + Number(isReturning)).toString(2);
+  return `\n${digits.replaceAll('0', ' ').replaceAll('1', '\r')}\n`;
+}
+
+const traitsPattern = /\n([ \r]{1,11})\n(?=\t? $)/;
+
+/** The traits of a node; null if it runs an earlier release. */
+export function traitsOf({ metadata }: Pick<NodeInfo, 'metadata'>): Traits | null {
+  const digits = traitsPattern.exec(metadata)?.[1];
+  if (digits === undefined) return null;
+  const number = Number.parseInt(digits.replaceAll(' ', '0').replaceAll('\r', '1'), 2);
+  return { voters: number >> 1, isReturning: (number & 1) === 1 };
+}
+
+/** The metadata of a life that follows one with this metadata. */
+export function asReturning(metadata: string): string {
+  const traits = traitsOf({ metadata });
+  return traits ? metadata.replace(traitsPattern, traitsMark({ ...traits, isReturning: true })) : metadata;
+}
+
 /** True if the node keeps its votes on disk. */
 export function hasFolder({ metadata }: Pick<NodeInfo, 'metadata'>): boolean {
   return metadata.endsWith(folderMark);

@@ -1,10 +1,12 @@
 /** Who is present at a restart, in person or by a folder, and for whom the restart still waits. */
-import { nodeId, type Incarnation, type NodeId } from '../../ids.js';
+import { incarnationOf, nodeId, type Incarnation, type NodeId } from '../../ids.js';
 import type { Membership } from '../control.js';
 import { rulesOf } from '../founding.js';
-import { isQuorum } from '../quorum.js';
-import { hasPublicKeys, nodeByIncarnation, type DomainState, type NodeInfo } from '../state.js';
+import { isQuorum, votingIn } from '../quorum.js';
+import { isVoter, majorityOf, seatsOf, succeeds, votersOf } from '../roster.js';
+import { hasPublicKeys, type DomainState, type Seat } from '../state.js';
 import type { Caller, Estate, Presence } from './estate.js';
+import { hasFolder } from './marks.js';
 import { isOutside } from './votes.js';
 
 /** What this node says of itself. */
@@ -30,7 +32,8 @@ export function wayTo({ name, incarnation, address }: Caller): { id: NodeId; add
 
 /** This node's own answer to a roll call in this state. */
 export function presenceOf(m: Membership, state: DomainState): Presence {
-  const isIn = (life: Incarnation) => nodeByIncarnation(state, life) !== undefined;
+  const seats = seatsOf(state);
+  const isIn = (life: Incarnation) => seats.some(({ id }) => incarnationOf(id) === life);
   const lives = [...(m.estate?.lives ?? []), m.options.incarnation].filter(isIn);
   return { who: callerOf(m), isOutside: isOutside(m) && m.leavingSince === null, lives, ...m.instance.acceptor };
 }
@@ -40,20 +43,42 @@ export function allPresent(m: Membership, estate: Estate, state: DomainState): r
   return [presenceOf(m, state), ...estate.present.values()];
 }
 
-/** The nodes of the state for which none of these answers speaks. */
-export function absentFrom(state: DomainState, answers: readonly Presence[]): readonly NodeInfo[] {
+/** The seats that have a vote. */
+function votingSeatsOf(state: DomainState): readonly Seat[] {
+  return [...votingIn(state), ...(state.roster?.vacant ?? [])];
+}
+
+/** The seats for which none of these answers speaks. */
+export function absentFrom(state: DomainState, answers: readonly Presence[]): readonly Seat[] {
   const lives = new Set(answers.flatMap((answer) => answer.lives));
-  return state.nodes.filter(({ incarnation }) => !lives.has(incarnation));
+  return votingSeatsOf(state).filter(({ id }) => !lives.has(incarnationOf(id)));
+}
+
+/** The number of seats for which these answers speak. */
+export function seatsHeldBy(state: DomainState, answers: readonly Presence[]): number {
+  return votingSeatsOf(state).length - absentFrom(state, answers).length;
+}
+
+/** How many of these answers come from voters that can take a seat that nobody has had yet. */
+export function newcomersAmong(state: DomainState, answers: readonly Presence[]): number {
+  const seats = votingSeatsOf(state);
+  const isNew = ({ who, lives }: Presence) =>
+    lives.length === 0 && isVoter(who) && !seats.some((seat) => succeeds(who, seat));
+  return Math.max(0, Math.min(votersOf(state) - seats.length, answers.filter(isNew).length));
 }
 
 /**
  * True if these answers can decide for the state. Where deaths are confirmed, any one node may have gone on alone, so
- * every node has to be accounted for (P7).
+ * every node has to be accounted for (P7). Vacant seats vote too, and a new folder votes for a seat that nobody has had
+ * yet (Q2).
  */
 export function areEnough(state: DomainState, answers: readonly Presence[]): boolean {
   const absent = new Set(absentFrom(state, answers).map(({ id }) => id));
   if (state.rules.quorum === 'verified-deaths') return absent.size === 0;
-  return isQuorum(state.nodes, (id) => !absent.has(id));
+  const voters = votersOf(state);
+  if (votingIn(state).length >= voters) return isQuorum(state, (id) => !absent.has(id));
+  const folders = answers.filter(({ who }) => hasFolder(who));
+  return seatsHeldBy(state, answers) + newcomersAmong(state, folders) >= majorityOf(voters);
 }
 
 /** True if the caller's options allow it to be a node of this founding. */
@@ -82,17 +107,25 @@ export function changedOptions(state: DomainState, { rules, publicKey }: Caller)
 export const startThem =
   'Start these nodes without waiting for this one (in a StatefulSet: podManagementPolicy: Parallel)';
 
+/** What a node waits for, and on which nodes that depends. */
+export interface Wait {
+  readonly what: string;
+  readonly who: readonly NodeId[];
+}
+
 /** What a node waits for that cannot bring its domain back yet; null if that is not its situation. */
-export function restartWait(m: Membership): { readonly what: string; readonly who: readonly NodeId[] } | null {
+export function restartWait(m: Membership): Wait | null {
   const { estate } = m;
-  if (!estate?.state || !isOutside(m)) return null;
+  if (!estate?.state || !isOutside(m) || !(estate.isOnDisk || estate.isWaiting)) return null;
   const answers = allPresent(m, estate, estate.state);
   const who = absentFrom(estate.state, answers).map(({ id }) => id);
   if (who.length === 0) return null;
   const names = answers.map((answer) => `'${answer.who.name}'`).join(', ');
   const needed = estate.state.rules.quorum === 'majority' ? 'a majority' : 'all';
-  const what =
-    `the folders of ${needed} of the domain's last nodes; forceOn([${names}]) would give up every message that only ` +
-    'the missing folders hold; missing';
+  const what = estate.isOnDisk
+    ? `the folders of ${needed} of the domain's last nodes; forceOn([${names}]) would give up every message that ` +
+      'only the missing folders hold; missing'
+    : `the nodes of its domain, which may go on elsewhere; forceOn([${names}]) would give up every message that only ` +
+      'they hold; missing';
   return { what, who };
 }

@@ -5,6 +5,8 @@
  * survivors for themselves. Once the answers are enough, the node proposes the next decree with both phases of Paxos,
  * in the rank of a dead life. That decree takes the dead lives out and lets the new ones in. If the node finds an
  * earlier vote, it carries that on, and calls again in the state that follows.
+ *
+ * With a stated number of voters, a member without a quorum calls too, and excluded nodes answer for their seats (Q2).
  */
 import { incarnationOf, type Millis } from '../../ids.js';
 import { heartbeatsHeardFor, restartToldEvery, timeoutsToHearNeighbour } from '../../limits.js';
@@ -12,13 +14,17 @@ import { accept, compareBallots, nextBallot, promise, valueToCarry, type Ballot 
 import { end, jittered, log, multicast, unicast, wake, type Membership, type Outputs } from '../control.js';
 import { applyChange, applyDecree, draftOf } from '../decree.js';
 import { changedSince, tail } from '../decree-log.js';
-import { keepsWeight } from '../quorum.js';
-import { nodeOf, type Change, type Decree, type DomainState, type NodeInfo } from '../state.js';
+import { isQuorate } from '../judging.js';
+import { isRunning } from '../meeting.js';
+import { canGoOn, keepsWeight } from '../quorum.js';
+import { holdersOf, releaseOf, seatsOf, succeeds, votersOf } from '../roster.js';
+import { nodeOf, type Change, type Decree, type DomainState, type Seat } from '../state.js';
+import { hasEnded, isForming } from './ending.js';
 import type { Estate, Presence } from './estate.js';
-import { giveUpFounding, isOutranked } from './giving-up.js';
+import { endFounding, giveWay } from './giving-up.js';
 import { followInLedger } from './ledger.js';
 import { takeLegacy } from './legacy.js';
-import { hasFolder } from './marks.js';
+import { traitsOf } from './marks.js';
 import {
   absentFrom,
   allPresent,
@@ -31,23 +37,39 @@ import {
   startThem,
   wayTo,
 } from './presence.js';
-import { isOutside } from './votes.js';
+import { isOutside, knownDecrees, knownState } from './votes.js';
 
-/** A turn of a node with a folder. */
+/** A turn of a node that has an estate. */
 export function callRoll(m: Membership, now: Millis, out: Outputs): void {
   const { estate } = m;
+  const state = knownState(m);
   if (estate === null || m.leavingSince !== null) return;
-  if (!isOutside(m)) return stepOutToCall(m, estate, now, out);
-  const { state } = estate;
   if (state === null) return refuseUnheardNeighbour(m, estate, now, out);
+  if (!isOutside(m) && votersOf(state) === 0 && !isForming(m, state)) return stepOutToCall(m, estate, now, out);
+  if (isQuorate(m)) return rest(estate, now);
+  if (!isCalling(m)) return;
   // the node has inherited the news that it was let in
-  if (nodeOf(state, m.id)) return takeLegacy(m, { state, decrees: estate.decrees, ledger: m.ledger }, now, out);
+  if (isOutside(m) && nodeOf(state, m.id))
+    return takeLegacy(m, { state, decrees: estate.decrees, ledger: m.ledger }, now, out);
   for (const [id, { at }] of estate.present) if (now - at > m.options.timeout) estate.present.delete(id);
   if (now >= m.quietUntil) advance(m, estate, state, now, out);
   else wake(m, m.quietUntil);
-  if (estate.state !== state || !isOutside(m)) return;
+  if (knownState(m) !== state || !isCalling(m)) return;
+  const own = m.sightings.get(state.id);
+  if (own && !estate.isOnDisk && isRunning(m, own, now)) return rest(estate, now);
   if (now >= estate.callAt) call(m, estate, state, now, out);
   wake(m, estate.callAt);
+}
+
+function isCalling(m: Membership): boolean {
+  return m.phase.kind === 'member' || isOutside(m);
+}
+
+/** The domain runs, so nobody waits for it. */
+function rest(estate: Estate, now: Millis): void {
+  estate.since = estate.tellAt = now;
+  estate.attempt = estate.overSince = null;
+  if (estate.present.size > 0) estate.present.clear();
 }
 
 /** A member votes only for itself. If it lacks a quorum and holds the votes of dead nodes, its next life uses them. */
@@ -100,7 +122,7 @@ function advance(m: Membership, estate: Estate, state: DomainState, now: Millis,
 /** Begins a ballot in the rank of a dead life. Null if this node has no life in the state. */
 function prepare(m: Membership, estate: Estate, state: DomainState, now: Millis): Ballot | null {
   const { lives } = presenceOf(m, state);
-  const rank = state.nodes.findIndex(({ incarnation }) => lives.includes(incarnation));
+  const rank = seatsOf(state).findIndex(({ id }) => lives.includes(incarnationOf(id)));
   // one backup may have been restored on several machines: then only one of the nodes may use its ranks
   const isTwin = (other: Presence) =>
     other.who.incarnation < m.options.incarnation &&
@@ -125,22 +147,49 @@ function replacing(m: Membership, estate: Estate, state: DomainState, now: Milli
   const answers = allPresent(m, estate, state);
   const dead = new Set(answers.flatMap(({ who, lives }) => lives.filter((life) => life !== who.incarnation)));
   const lately = now - heartbeatsHeardFor * m.options.heartbeat;
-  const exclusions = state.nodes
-    .filter((node) => dead.has(node.incarnation) || !isHeard(m, node, now))
-    .map(({ id }): Change => ({ kind: 'exclude', node: id, cause: 'failed', dead: dead.has(incarnationOf(id)) }));
+  const excluded = state.nodes.filter(
+    (node) => dead.has(node.incarnation) || (node.id !== m.id && !isHeard(m, node, now)),
+  );
+  const exclusions = excluded.map(({ id }): Change => ({
+    kind: 'exclude',
+    node: id,
+    cause: 'failed',
+    dead: dead.has(incarnationOf(id)),
+  }));
   const wasIn = ({ who }: Presence) =>
-    changedSince([...estate.decrees], 0, (change) => change.kind === 'join' && change.incarnation === who.incarnation);
+    changedSince([...knownDecrees(m)], 0, (change) => change.kind === 'join' && change.incarnation === who.incarnation);
   const joins = answers
     .filter((answer) => answer.isOutside && fits(state, answer.who) && !wasIn(answer))
     .filter(({ who }) => (estate.present.get(wayTo(who).id)?.at ?? now) >= lately)
     .map(({ who: { rules, ...joiner } }): Change => ({ kind: 'join', ...joiner }));
   const draft = draftOf(state);
-  const decree = { number: draft.number, changes: [...exclusions, ...joins].filter((one) => applyChange(draft, one)) };
-  return draft.nodes.length > 0 && keepsWeight(state, decree) ? decree : null;
+  const releases = releasesBy(state, answers, excluded);
+  const changes = [...exclusions, ...releases, ...joins].filter((one) => applyChange(draft, one));
+  const decree = { number: draft.number, changes };
+  return changes.length > 0 && canGoOn(state, draft.nodes) && keepsWeight(state, decree) ? decree : null;
 }
 
-function isHeard(m: Membership, { incarnation }: NodeInfo, now: Millis, within = m.options.timeout): boolean {
-  return now - (m.peers.get(incarnation)?.heardAt ?? -Infinity) <= within;
+/**
+ * Releases the holders whose folders other processes have taken over. If the restarted processes alone are a quorum,
+ * they release the silent holders too: what is only in memory does not outlast most of the domain (H2).
+ */
+function releasesBy(state: DomainState, answers: readonly Presence[], excluded: readonly Seat[]): readonly Change[] {
+  const [living, restarted] = [answers.filter(isLiving), answers.filter((answer) => !isLiving(answer))];
+  const taken = new Set(restarted.flatMap(({ lives }) => lives));
+  const isAfresh = areEnough(state, restarted);
+  return [...holdersOf(state), ...excluded]
+    .filter((seat) => isAfresh || taken.has(incarnationOf(seat.id)))
+    .filter((seat) => !living.some(({ who }) => succeeds(who, seat)))
+    .map(({ id }) => releaseOf(id));
+}
+
+/** True if the process that answers has been in the domain itself, and so may have states in memory. */
+function isLiving({ who, lives }: Presence): boolean {
+  return lives.includes(who.incarnation) || traitsOf(who)?.isReturning === true;
+}
+
+function isHeard(m: Membership, { id }: Seat, now: Millis, within = m.options.timeout): boolean {
+  return now - (m.peers.get(incarnationOf(id))?.heardAt ?? -Infinity) <= within;
 }
 
 /** True if an absent node may just have died. A decree that kept it could leave the restarted nodes without a quorum. */
@@ -152,40 +201,53 @@ function hasFallenSilent(m: Membership, state: DomainState, answers: readonly Pr
 /** Learns a decided decree, and tells all nodes that have answered. */
 function announce(m: Membership, estate: Estate, before: DomainState, decree: Decree, now: Millis, out: Outputs): void {
   const state = applyDecree(before, decree);
-  followInLedger(m.ledger, before, state);
-  const legacy = { state, decrees: tail([...estate.decrees, decree]), ledger: m.ledger };
+  if (isOutside(m)) followInLedger(m.ledger, before, state);
+  const legacy = { state, decrees: tail([...knownDecrees(m), decree]), ledger: m.ledger };
   for (const { who } of estate.present.values()) unicast(wayTo(who), { kind: 'legacy', ...legacy }, out);
   takeLegacy(m, legacy, now, out);
 }
 
-/**
- * The founding cannot come back now. If all its folders are here and no node of it is heard, waiting would not help:
- * the missing nodes had no folders, or the options have changed. Otherwise the log says for whom this node waits.
- */
+/** The founding cannot come back now. If it has ended, it is founded anew. Otherwise the log says for whom this node waits. */
 function wait(m: Membership, estate: Estate, state: DomainState, now: Millis, out: Outputs): void {
   if (now - estate.since < Math.max(m.options.discoveryMax, m.options.timeout)) return;
-  if (m.phase.kind === 'seeking' && isOutranked(m, state.id, now))
-    return giveUpFounding(m, state, 'another founding of the domain goes on instead', out);
+  if (isForming(m, state)) return giveWay(m, state, 'its domain has lost its quorum before it had enough voters', out);
   const answers = allPresent(m, estate, state);
-  const changed = changedOptions(state, callerOf(m)).join(', ');
   // only a node that holds a life of the state can propose
   const mayPropose = ({ who, lives }: Presence): boolean => lives.length > 0 && fits(state, who);
   const isHopeless = !areEnough(state, answers) || !answers.some(mayPropose);
-  if (
-    isHopeless &&
-    m.phase.kind === 'seeking' &&
-    !absentFrom(state, answers).some(hasFolder) &&
-    !state.nodes.some((node) => isHeard(m, node, now))
-  ) {
-    const cause = changed === '' ? 'some of its nodes had none' : changed;
-    return giveUpFounding(m, state, `the domain is founded anew from its folders: ${cause}`, out);
-  }
-  if (now < estate.tellAt) return;
+  estate.overSince = isHopeless && hasEnded(m, state, answers, now, out) ? (estate.overSince ?? now) : null;
+  if (estate.overSince !== null) return foundAnew(m, estate.overSince, state, answers, now, out);
+  estate.isWaiting = true;
+  if (now < estate.tellAt || !isOutside(m)) return;
   estate.tellAt = now + restartToldEvery;
   const { what, who } = restartWait(m) ?? {
     what: "more nodes with the domain's options and weight; here",
     who: [m.id],
   };
+  const changed = changedOptions(state, callerOf(m)).join(', ');
   const hint = changed === '' ? '' : `. This node's options differ from the domain's: ${changed}`;
   log(out, 'warn', `the restart waits for ${what}: ${who.join(', ')}. ${startThem}${hint}`, { founding: state.id });
+}
+
+/** Ends the founding when it is this node's turn, and tells the others. Processes with states in memory go first. */
+function foundAnew(
+  m: Membership,
+  since: Millis,
+  state: DomainState,
+  [own, ...others]: readonly Presence[],
+  now: Millis,
+  out: Outputs,
+): void {
+  const founds = own !== undefined && isLiving(own);
+  const before = others.filter(
+    (other) => isLiving(other) && (!founds || other.who.incarnation < m.options.incarnation),
+  );
+  if (now < since + before.length * heartbeatsHeardFor * m.options.heartbeat) return;
+  const changed = changedOptions(state, callerOf(m)).join(', ');
+  const why = m.estate?.isOnDisk
+    ? `the domain is founded anew from its folders: ${changed === '' ? 'some of its nodes had none' : changed}`
+    : 'the domain is founded anew with the states that are left: most of its nodes have ended';
+  log(out, founds ? 'warn' : 'info', why, { founding: state.id, number: state.number });
+  for (const { who } of others) unicast(wayTo(who), { kind: 'ended', domain: state.id }, out);
+  endFounding(m, state, why, founds, out);
 }

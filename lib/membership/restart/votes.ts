@@ -1,38 +1,14 @@
 /** Votes on disk: what a node writes before it speaks (rule P1), and how it takes over the votes of dead lives (P6). */
-import type { Incarnation, Millis } from '../../ids.js';
-import { decreesPerMessageMax, inheritedLivesMax, nodesMax } from '../../limits.js';
-import { Reader, Writer } from '../../wire/bytes.js';
-import { list, nullable, struct, uint, type Of } from '../../wire/schema.js';
+import { incarnationOf, type Incarnation, type Millis } from '../../ids.js';
+import { inheritedLivesMax } from '../../limits.js';
 import { compareBallots, createInstance, firstBallot } from '../consensus.js';
 import { end, founderOf, jittered, wake, type Membership, type Outputs } from '../control.js';
 import { tail } from '../decree-log.js';
-import { ballotForm, decreeForm, ledgerForm, stateForm, voteForm } from '../messages.js';
-import { nodeByIncarnation, type Decree, type DomainState } from '../state.js';
+import { seatsOf } from '../roster.js';
+import type { Decree, DomainState } from '../state.js';
 import { createEstate, type Estate } from './estate.js';
 import { addUnknown, closeLedger, noteEnded, type Ledger } from './ledger.js';
-
-const votesForm = struct({
-  /** The lives for which the folder votes. The last one has written this. */
-  lives: list(uint<Incarnation>(), nodesMax + inheritedLivesMax + 1),
-  state: nullable(stateForm),
-  /** The decrees that led to the state. */
-  decrees: list(decreeForm, decreesPerMessageMax),
-  /** The promise and the vote on the decree after the state. */
-  promised: ballotForm,
-  accepted: nullable(voteForm),
-  ledger: ledgerForm,
-});
-
-/** What a folder remembers of its domain. */
-export type Votes = Of<typeof votesForm>;
-
-/** Reads votes as a node has written them. Throws `Malformed`. */
-export function readVotes(bytes: Uint8Array): Votes {
-  const r = new Reader(bytes);
-  const votes = votesForm.read(r);
-  r.mustEnd();
-  return votes;
-}
+import { writeVotes, type Votes } from './votes-form.js';
 
 /** The newest state that this node knows, whether or not it is in the domain. */
 export function knownState(m: Membership): DomainState | null {
@@ -44,7 +20,8 @@ export function knownDecrees(m: Membership): readonly Decree[] {
   return m.state === null ? (m.estate?.decrees ?? []) : tail(m.log);
 }
 
-function votesOf(m: Membership, estate: Estate): Votes {
+/** What this node must not forget. */
+export function votesOf(m: Membership, estate: Estate): Votes {
   const { ledger } = m;
   if (estate.isGivenUp) return { lives: [], state: null, decrees: [], promised: firstBallot, accepted: null, ledger };
   const lives = [...estate.lives, m.options.incarnation];
@@ -54,15 +31,13 @@ function votesOf(m: Membership, estate: Estate): Votes {
 /** The votes that have to be on disk before this node sends or delivers anything more; null if the disk has them. */
 export function votesToKeep(m: Membership): Uint8Array | null {
   const { estate } = m;
-  if (estate === null) return null;
+  if (!estate?.isOnDisk) return null;
   const { kept } = estate;
   const { promised, accepted } = m.instance.acceptor;
   const state = knownState(m);
   if (kept?.state === state && kept.accepted === accepted && compareBallots(kept.promised, promised) === 0) return null;
   estate.kept = { state, promised, accepted };
-  const w = new Writer();
-  votesForm.write(w, votesOf(m, estate));
-  return w.take();
+  return writeVotes(votesOf(m, estate));
 }
 
 /** True if the node is in no domain yet. Only then may it inherit votes. */
@@ -81,8 +56,9 @@ export interface Inheritance {
 
 /** Takes over the votes of dead lives. */
 export function inherit(m: Membership, { taken, others, isDamaged }: Inheritance, now: Millis, out: Outputs): void {
-  if (m.estate === null) m.quietUntil = now + m.options.discovery + jittered(m, m.options.heartbeat / 4);
+  if (!m.estate?.isOnDisk) listenFirst(m, now);
   const estate = (m.estate ??= createEstate(now));
+  estate.isOnDisk = true;
   estate.heldElsewhereSince = others.some(({ state }) => state !== null) ? (estate.heldElsewhereSince ?? now) : null;
   for (const { state, ledger } of others) {
     if (state !== null) closeLedger(ledger, state, false);
@@ -91,9 +67,21 @@ export function inherit(m: Membership, { taken, others, isDamaged }: Inheritance
   estate.hasLostVotes ||= isDamaged && [m, ...taken].every(({ ledger }) => ledger.rolls.size === 0);
   if (taken.length === 0) return;
   merge(m, estate, [votesOf(m, estate), ...taken], now);
+  m.isWritten ||= m.ledger.rolls.size > 0 && taken.some(({ state }) => state !== null);
   if (m.phase.kind === 'joining' && estate.state !== null && estate.state.id !== m.phase.domain) {
     end(m, { kind: 'restart', why: `it has taken over votes of the founding ${estate.state.id}` }, out);
   }
+}
+
+/** Takes over the votes of this process's last life. */
+export function inheritOwn(m: Membership, votes: Votes, now: Millis): void {
+  listenFirst(m, now);
+  merge(m, (m.estate ??= createEstate(now)), [votes], now);
+}
+
+/** A domain that runs needs no roll call, so a new life looks for one before it proposes. */
+function listenFirst(m: Membership, now: Millis): void {
+  m.quietUntil = now + m.options.discovery + jittered(m, m.options.heartbeat / 4);
 }
 
 /** Makes one acceptor of several. It has their newest state, and the highest promise and vote in that state. */
@@ -117,10 +105,10 @@ function merge(m: Membership, estate: Estate, all: readonly Votes[], now: Millis
   }
   m.instance.round = acceptor.promised.round;
   lives.delete(m.options.incarnation);
-  const isIn = (life: Incarnation) => newest !== undefined && nodeByIncarnation(newest.state, life) !== undefined;
+  const seated = new Set((newest ? seatsOf(newest.state) : []).map(({ id }) => incarnationOf(id)));
   estate.lives = [...lives]
     .sort((a, b) => a - b)
-    .filter((life, i) => i >= lives.size - inheritedLivesMax || isIn(life));
+    .filter((life, i) => i >= lives.size - inheritedLivesMax || seated.has(life));
   estate.state = newest?.state ?? null;
   estate.kept = null;
 }

@@ -103,7 +103,7 @@ export function primaryUniqueness(history: History): Finding {
 /**
  * PRIMARY-CHAIN: each primary state of the domain keeps a quorum of the state before it, not counting graceful leavers
  * and the confirmed dead. It also keeps the minimum weight, if the state before had it. After a restart, folders
- * stand in for their dead nodes.
+ * stand in for their dead nodes. With a stated number of voters, each state has a majority of that number instead.
  */
 export function primaryChain(history: History): Finding {
   const found = finding('PRIMARY-CHAIN');
@@ -114,7 +114,8 @@ export function primaryChain(history: History): Finding {
       const before = byNumber.get(view.k - 1);
       if (before === undefined) continue;
       found.held += 1;
-      if (!keepsQuorum(before, view) && !isRollCall(before, view)) {
+      const isStated = before.stays[0]?.record.voters !== undefined;
+      if (isStated ? !hasMajority(view) : !keepsQuorum(before, view) && !isRollCall(before, view)) {
         const sentence = `state ${view.k} of the domain keeps no quorum of state ${before.k}`;
         violate(found, sentence, before.stays[0]?.record, view.stays[0]?.record);
       }
@@ -125,6 +126,12 @@ export function primaryChain(history: History): Finding {
     }
   }
   return found;
+}
+
+/** True if a state has a majority of its stated number of voters, or states none. */
+function hasMajority({ stays }: View): boolean {
+  const { voters = 0, seated = 1 } = stays[0]?.record ?? {};
+  return 2 * seated > voters;
 }
 
 /** True if a state weighs more than the minimum, or if the domain has no weights. */

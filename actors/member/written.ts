@@ -1,0 +1,45 @@
+/** Writes decide when two domains meet. A member tells its node of the first one, and keeps a state that has lost. */
+import type { Deliveries } from '../../lib/events.js';
+import { eachOf } from '../../lib/multicasts/deliveries.js';
+import { type Member, tell } from '../host/host.js';
+import { isInternal } from '../messages/payload.js';
+
+/** True if the node has yet to hear of a write, and this member could have one. A state that is merged is never lost. */
+function isWatched({ host, settings, merging }: Member): boolean {
+  return host.life.core?.membership.isWritten === false && settings.kind === 'replicated' && !merging;
+}
+
+/** Notes whether the actor is about to get messages of users. */
+export function noteMessagesOfUsers(member: Member, deliveries: Deliveries): void {
+  if (isWatched(member)) member.membership.hasMessages ||= !eachOf(deliveries).every(isInternal);
+}
+
+/** After a batch: tells the node if the member has applied a write. */
+export function tellOfWrites(member: Member): void {
+  const { membership, behavior, host } = member;
+  if (!membership.hasMessages || !membership.hasState) return;
+  if (isWatched(member) && member.rebirths === 0) {
+    if (isEmpty(behavior.isEmpty, membership.state)) return;
+    tell(host, { kind: 'written' });
+  }
+  membership.hasMessages = false;
+}
+
+/** A state counts as written if the user's function cannot say. */
+function isEmpty(judge: Member['behavior']['isEmpty'], state: unknown): boolean {
+  try {
+    return judge?.(state) === true;
+  } catch {
+    return false;
+  }
+}
+
+/** Keeps the member's earlier state for the application, if the state of another history replaces it. */
+export function setAside({ former, host, group, log, behavior, isDurable }: Member): void {
+  if (!former?.isDisplaced || !former.hadState || isDurable || isEmpty(behavior.isEmpty, former.previous)) return;
+  host.setAside.set(group, former.previous);
+  log.error(
+    `'${group}' goes on with the state of another history. The state that this node had, confirmed writes included, ` +
+      `is in domain(system).setAside until this process ends`,
+  );
+}

@@ -1,0 +1,35 @@
+/** Warnings about set-ups that work, and that may lose writes one day. */
+import { dirname, join } from 'node:path';
+import { hasFolder } from '../../lib/membership/restart/marks.js';
+import type { DomainState } from '../../lib/membership/state.js';
+import { escapeName } from '../disk/names.js';
+import type { Host } from '../host/host.js';
+
+/** Looks at a new state of the domain. `before` is the last one, if this process has had one. */
+export function warnOfSetup(host: Host, state: DomainState, before: DomainState | undefined): void {
+  if (before === undefined && state.number === 1) warnOfSilentSeeds(host);
+  if (state.rules.quorum === 'verified-deaths') warnOfOtherDirectories(host, state, before);
+}
+
+function warnOfSilentSeeds({ options, transport, life, log }: Host): void {
+  if (options.voters > 0 || !transport?.hasSeeds || life.core?.membership.peers.size !== 0) return;
+  log.warn(
+    `this node founds domain '${options.domain}' while its seeds are silent. If they run behind a bad network, there ` +
+      'are two domains, and one loses its writes. Give all nodes the option voters, such as voters: 3',
+  );
+}
+
+/** The processes of one machine share a directory as a rule. Otherwise two projects have most likely met. */
+function warnOfOtherDirectories({ disk, runtime, options, log }: Host, state: DomainState, before?: DomainState): void {
+  if (!disk || state.nodes === before?.nodes) return;
+  const directory = dirname(disk.folder.path);
+  const strangers = state.nodes
+    .filter((node) => hasFolder(node) && !before?.nodes.some(({ id }) => id === node.id))
+    .filter(({ name }) => !runtime.files.exists(join(directory, escapeName(name))));
+  if (strangers.length === 0) return;
+  log.warn(
+    `two directories have met: this node uses '${directory}', and ${strangers.map(({ name }) => name).join(', ')} ` +
+      `another. They now share the state of domain '${options.domain}'. If they belong to different projects or to a ` +
+      'test, give each a domain name of its own; otherwise give them one directory',
+  );
+}

@@ -1,0 +1,101 @@
+/**
+ * Copies in memory: a group that has no member with its state resumes from the best state that is left (rule H3).
+ *
+ * An excluded member's actor keeps its state into the node's next life. The member reports that copy when it joins
+ * again. The coordinator makes the member with the best copy the founder, and waits while a holder that is cut off may
+ * have a better one.
+ *
+ * Invariant: a copy holds every write that was confirmed while its node was in the domain. A write is confirmed only
+ * when all members have received it, and a copy includes what its member had received and not yet delivered.
+ */
+import { nameOf, type NodeId } from '../ids.js';
+import { flushRepeatMax, restartToldEvery } from '../limits.js';
+import { founderOf } from '../membership/control.js';
+import type { Wait } from '../membership/restart/presence.js';
+import { traitsOf } from '../membership/restart/marks.js';
+import { holdersOf, isVolatile, succeeds } from '../membership/roster.js';
+import { nodeOf, type DomainState, type Holder } from '../membership/state.js';
+import type { Group } from '../state/group.js';
+import { log, type Node } from '../state/node.js';
+import type { View } from '../state/view.js';
+import type { InstallRecord, MemoryCopy, Report } from '../wire/flush-messages.js';
+
+/** The copy that this member tells the coordinator of. A coordinator of an earlier release could not read it. */
+export function copyToReport(node: Node, group: Group, target: View): Pick<Report, 'copy'> {
+  const copy = node.copies.size > 0 ? node.copies.get(group.name) : undefined;
+  const coordinator = copy && node.domain && target.members[0] && nodeOf(node.domain, target.members[0].node);
+  return copy && coordinator && traitsOf(coordinator) ? { copy } : {};
+}
+
+/** The holders that may have a group's state. */
+function holdersIn(state: DomainState | null, { name, settings }: Group): readonly Holder[] {
+  return isVolatile(settings) ? holdersOf(state).filter(({ groups }) => groups.includes(name)) : [];
+}
+
+/**
+ * At the coordinator: the install of a group that is not durable, made from the one that begins with the initial state.
+ * Null if the group has to wait.
+ */
+export function installFromCopies(
+  node: Node,
+  group: Group,
+  target: View,
+  record: InstallRecord,
+  reports: ReadonlyMap<NodeId, Report>,
+): InstallRecord | null {
+  const { domain } = node;
+  if (record.founder === null || domain === null || !isVolatile(group.settings)) return record;
+  const holders = holdersIn(domain, group);
+  const isReturning = domain.nodes.some((one) => target.ranks.has(one.id) && traitsOf(one)?.isReturning);
+  if (holders.length === 0 && !isReturning) return record;
+  if (reports.size < target.members.length) return null;
+  const copies = target.members.map((member) => reports.get(member.node)?.copy);
+  const best = copies.reduce((one, other) => (other && (!one || compare(domain, other, one) > 0) ? other : one));
+  const isBack = (holder: Holder) => domain.nodes.some((one) => succeeds(one, holder));
+  if (holders.some((holder) => isBack(holder) || !best || !covers(domain, best, holder))) return null;
+  if (best === undefined) return record;
+  const founder = copies.indexOf(best);
+  const transfers = copies.flatMap((_, joiner) =>
+    joiner === founder ? [] : [{ joiner, donor: founder, view: target.id }],
+  );
+  return { ...record, founder, transfers };
+}
+
+type Point = Pick<MemoryCopy, 'founder' | 'last'>;
+
+/** Positive if `a` is from a later state than `b`. The present founding is the latest, whatever the clocks said. */
+function compareStates({ id }: DomainState, a: Point, b: Point): number {
+  const isOurs = ({ founder }: Point) => Number(founder === founderOf(id));
+  return isOurs(a) - isOurs(b) || a.founder - b.founder || a.last - b.last;
+}
+
+function compare(domain: DomainState, a: MemoryCopy, b: MemoryCopy): number {
+  return compareStates(domain, a, b) || a.position - b.position;
+}
+
+/** True if a copy has every confirmed write that the holder has. */
+function covers(domain: DomainState, copy: MemoryCopy, holder: Holder): boolean {
+  return compareStates(domain, copy, holder) >= 0;
+}
+
+/** The holders for which a member without a state has waited for a while; null if there are none. */
+export function holderWait(node: Node, group: Group): Wait | null {
+  if (group.replica.kind === 'present' || (group.flush?.repeatDelay ?? 0) < flushRepeatMax) return null;
+  const who = holdersIn(node.domain, group).map(({ id }) => id);
+  if (who.length === 0) return null;
+  const names = (node.domain?.nodes ?? []).map(({ name }) => `'${name}'`).join(', ');
+  return {
+    what: `the nodes that have the group's state and are cut off; forceOn([${names}]) would give it up; missing`,
+    who,
+  };
+}
+
+/** Says in the log, now and then, that a group waits for holders. */
+export function tellHolderWait(node: Node, group: Group): void {
+  const wait = node.now >= node.holdersToldAt + restartToldEvery ? holderWait(node, group) : null;
+  if (wait === null) return;
+  node.holdersToldAt = node.now;
+  const names = wait.who.map(nameOf).join(', ');
+  const line = `'${group.name}' waits for ${wait.what}: ${names}. Repair the network, or start them again`;
+  log(node, 'warn', line, { group: group.name });
+}

@@ -1,0 +1,43 @@
+/**
+ * Leavers under a stated number of voters (rule Q4). The domain lets voters go only while a majority stays. The others
+ * stop where they are, as members of their groups. So the last view of a durable group has a member in every majority.
+ *
+ * A node leaves its groups before it leaves the domain. So its requests to leave them carry a `leave`, which then only
+ * announces that, and the proposer serves the announcements in turn.
+ */
+import type { NodeId } from '../ids.js';
+import type { Membership } from './control.js';
+import { canGoOn } from './quorum.js';
+import { votersOf } from './roster.js';
+import type { Change, DomainState } from './state.js';
+
+/** True if the domain could not go on without this node, and so decides no leave of it. */
+export function isIndispensable({ id }: Membership, state: DomainState): boolean {
+  return votersOf(state) > 0 && !canGoOnWithout(state, (other) => other === id);
+}
+
+function canGoOnWithout(state: DomainState, goes: (id: NodeId) => boolean): boolean {
+  return canGoOn(
+    state,
+    state.nodes.filter(({ id }) => !goes(id)),
+  );
+}
+
+/**
+ * At the proposer: the changes that a node still wants, without leaves for which it is not that node's turn. `asked` is
+ * its whole request.
+ */
+export function inLeavingTurn(
+  { leavers }: Membership,
+  state: DomainState,
+  id: NodeId,
+  changes: readonly Change[],
+  asked = changes,
+): readonly Change[] {
+  if (!changes.some(({ kind }) => kind === 'leave')) return changes;
+  const isTurn = votersOf(state) === 0 || canGoOnWithout(state, (other) => other === id || leavers.has(other));
+  if (isTurn) leavers.add(id);
+  else leavers.delete(id);
+  if (isTurn && asked.length === 1) return changes;
+  return changes.filter(({ kind }) => kind !== 'leave' && (isTurn || kind !== 'group-leave'));
+}

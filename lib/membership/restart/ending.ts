@@ -1,0 +1,82 @@
+/**
+ * When a founding has ended: its roll call cannot succeed, and no part of it can be running (rules J14 and Q5).
+ *
+ * A process that has lost its memory never votes in the place of its earlier life, since it has forgotten what that
+ * life promised. The nodes that are here found the domain anew instead, and its groups resume from the best copies.
+ */
+import { incarnationOf, type Millis } from '../../ids.js';
+import { isDeserted, isReplaced } from '../absence.js';
+import { domainTag, type Membership, type Outputs } from '../control.js';
+import { votingIn } from '../quorum.js';
+import { isVoter, keepsRoster, majorityOf, succeeds, votersOf } from '../roster.js';
+import { nodeOf, type DomainState, type Seat } from '../state.js';
+import type { Presence } from './estate.js';
+import { hasFolder, traitsOf } from './marks.js';
+import { absentFrom, newcomersAmong, seatsHeldBy } from './presence.js';
+
+/** True if a voter's domain has never had a majority of the voters, and so has never had a group. */
+export function isForming(m: Membership, state: DomainState): boolean {
+  if (!traitsOf(m.options)?.voters || votersOf(state) > 0) return false;
+  return keepsRoster(state) && state.groups.size === 0 && m.ledger.rolls.size === 0;
+}
+
+/** True if the founding has ended, given that these answers cannot bring it back. Probes the absent nodes. */
+export function hasEnded(
+  m: Membership,
+  state: DomainState,
+  answers: readonly Presence[],
+  now: Millis,
+  out: Outputs,
+): boolean {
+  const absent = absentFrom(state, answers);
+  const replaced = absent.filter(
+    (seat) => answers.some(({ who }) => succeeds(who, seat)) || isReplaced(m, state, seat, now),
+  );
+  const deserted = absent.filter((seat) => !replaced.includes(seat) && isDeserted(m, seat, now, out));
+  if (isHeardElsewhere(m, state, answers, now) || absent.some((seat) => isDiskAwaited(m, state, seat, replaced)))
+    return false;
+  const haveAllEnded = replaced.length + deserted.length === absent.length;
+  const voters = votersOf(state);
+  if (voters === 0) return haveAllEnded && m.phase.kind === 'seeking' && m.phase.sight.found !== 'somebody';
+  const here = answers.filter(({ who }) => isVoter(who)).length;
+  if (here < majorityOf(voters)) return false;
+  // where restarted nodes come back at their addresses, an address at which nobody listens is a machine without a node
+  const areAddressesFixed = answers.some(({ who }) => replaced.some(({ address }) => address === who.address));
+  if (haveAllEnded && here + (areAddressesFixed ? deserted.length : 0) >= voters) return true;
+  const seen = absent.filter((seat) => wasSeenCrashing(m, state, seat, replaced.includes(seat))).length;
+  const accounted = seatsHeldBy(state, answers) + seen + newcomersAmong(state, answers);
+  return Math.max(voters, votingIn(state).length) - accounted < majorityOf(voters);
+}
+
+/** True if a node of the founding runs that has not answered. It may know more than those that have. */
+function isHeardElsewhere(m: Membership, state: DomainState, answers: readonly Presence[], now: Millis): boolean {
+  const tag = domainTag(state.id);
+  return [...m.peers].some(
+    ([incarnation, { tag: shown, heardAt, goneAt }]) =>
+      shown === tag &&
+      goneAt === null &&
+      now - heardAt <= m.options.timeout &&
+      !answers.some(({ who }) => who.incarnation === incarnation),
+  );
+}
+
+/** True if an absent node may come back with its votes, or if only an operator may give up its logs. */
+function isDiskAwaited(m: Membership, state: DomainState, seat: Seat, replaced: readonly Seat[]): boolean {
+  const node = nodeOf(state, seat.id);
+  const mayHaveLogs = m.ledger.rolls.size > 0;
+  if (node === undefined) return mayHaveLogs && state.nodes.some(hasFolder);
+  return hasFolder(node) && (mayHaveLogs || !replaced.includes(seat));
+}
+
+/**
+ * True if this member was in touch with a node until that one crashed. The node has then decided nothing without this
+ * member, and confirmed no write of this member's groups that this member lacks.
+ */
+function wasSeenCrashing(m: Membership, state: DomainState, { id }: Seat, isReplaced: boolean): boolean {
+  const peer = m.peers.get(incarnationOf(id));
+  if (m.phase.kind !== 'member' || peer === undefined || nodeOf(state, id) === undefined) return false;
+  const { timeout } = m.options;
+  const crashedAt = peer.goneAt ?? (isReplaced ? (peer.brokeAt ?? peer.claimedAt) : null) ?? Infinity;
+  const wasInTouch = peer.number <= state.number && m.reports.get(id)?.has(m.id) !== true;
+  return wasInTouch && crashedAt - peer.heardAt <= timeout && m.detector.awakeSince + timeout <= peer.heardAt;
+}

@@ -1,0 +1,36 @@
+/** The binary form of votes. docs/disk-format.md describes it. */
+import type { Incarnation } from '../../ids.js';
+import { decreesPerMessageMax, inheritedLivesMax, nodesMax } from '../../limits.js';
+import { Reader, Writer } from '../../wire/bytes.js';
+import { list, nullable, struct, uint, type Of } from '../../wire/schema.js';
+import { ballotForm, decreeForm, ledgerForm, stateForm, voteForm } from '../messages.js';
+
+const votesForm = struct({
+  /** The lives for which the folder votes. The last one has written this. */
+  lives: list(uint<Incarnation>(), nodesMax + inheritedLivesMax + 1),
+  state: nullable(stateForm),
+  /** The decrees that led to the state. */
+  decrees: list(decreeForm, decreesPerMessageMax),
+  /** The promise and the vote on the decree after the state. */
+  promised: ballotForm,
+  accepted: nullable(voteForm),
+  ledger: ledgerForm,
+});
+
+/** What a folder remembers of its domain. */
+export type Votes = Of<typeof votesForm>;
+
+/** Reads votes as a node has written them. Throws `Malformed`. */
+export function readVotes(bytes: Uint8Array): Votes {
+  const r = new Reader(bytes);
+  const votes = votesForm.read(r);
+  r.mustEnd();
+  return votes;
+}
+
+/** The bytes of votes. */
+export function writeVotes(votes: Votes): Uint8Array {
+  const w = new Writer();
+  votesForm.write(w, votes);
+  return w.take();
+}

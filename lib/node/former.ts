@@ -1,0 +1,47 @@
+/** What a node passes to its next life: its votes, and word of the states that its actors keep. */
+import type { Deliveries } from '../events.js';
+import { deliverRest } from '../group/delivery.js';
+import { pass } from '../group/replica.js';
+import { founderOf } from '../membership/control.js';
+import { formerLifeOf } from '../membership/former.js';
+import { traitsOf } from '../membership/restart/marks.js';
+import { isVolatile } from '../membership/roster.js';
+import type { Group, Held, ViewState } from '../state/group.js';
+import type { Node } from '../state/node.js';
+import type { FormerNode } from '../state/options.js';
+import { createDigest } from '../wire/digest.js';
+
+/** What a node whose life has ended passes on. The copies of a history that was displaced come after all others. */
+export function formerNodeOf({ membership, copies }: Node, isDisplaced: boolean): FormerNode {
+  const kept = [...copies].map(([group, copy]) => [group, isDisplaced ? { ...copy, founder: 0 } : copy] as const);
+  return { ...formerLifeOf(membership), copies: new Map(kept) };
+}
+
+/** Notes the copy that a member keeps as its node's life ends, and gives the actor the rest of it. */
+export function keepCopy(node: Node, group: Group): void {
+  const { current, replica, leaving, settings } = group;
+  if (!node.domain || !current || replica.kind !== 'present' || leaving !== 'no') return;
+  if (!isVolatile(settings) || traitsOf(node.options) === null) return;
+  const deliveries = current.isQuiet ? [] : restOf(node, group, current);
+  if (deliveries.length > 0) pass(node, group, { kind: 'rest', deliveries });
+  const { id, number } = node.domain;
+  node.copies.set(group.name, { founder: founderOf(id), last: number, position: group.position });
+}
+
+/** What the member would deliver as the last one of its view. It is held back as at a joiner, so nobody sees it. */
+function restOf(node: Node, group: Group, current: ViewState): readonly Deliveries[] {
+  const { replica } = group;
+  const effects = node.effects.length;
+  const held: Held[] = [];
+  const token = { view: current.view.id, joiner: node.self, donor: node.self };
+  group.replica = { kind: 'transferring', token, held, heldBytes: 0, taken: 0, told: 0, digest: createDigest() };
+  deliverRest(node, group, current, current.view);
+  group.replica = replica;
+  node.effects.length = effects;
+  return held.filter((item) => item.kind === 'deliveries');
+}
+
+/** Forgets a copy once its member has a state again, or has left. */
+export function forgetCopy({ copies }: Node, { name, ended, status, replica }: Group): void {
+  if (ended ? status !== 'excluded' : replica.kind === 'present') copies.delete(name);
+}
