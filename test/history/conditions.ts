@@ -1,0 +1,136 @@
+/** What the test's own deeds say about each moment of a run: who runs, who hears whom, and who remembers anything. */
+import { type Fact, only, type Setup } from './facts.js';
+
+/** One process. A time is `Infinity` if the event never came. */
+export interface Life {
+  readonly process: string;
+  readonly machine: string;
+  readonly started: number;
+  /** When it began to stop, or ended without that. */
+  leaves: number;
+  ended: number;
+  hasCrashed: boolean;
+  /** When it first showed a write or had anything confirmed. */
+  learnt: number;
+}
+
+/** A time in which the test did nothing. */
+export interface Stretch {
+  readonly from: number;
+  readonly to: number;
+  /** By machine: the processes that run and are not frozen. */
+  readonly awake: ReadonlyMap<string, Life>;
+  readonly carries: (from: string, to: string) => boolean;
+}
+
+/** The conditions of a run. */
+export class Conditions {
+  readonly lives = new Map<string, Life>();
+  readonly stretches: Stretch[] = [];
+  readonly majority: number;
+  readonly #wipes: Fact<'wiped'>[];
+
+  /** `facts` are in the order of their times. */
+  constructor(
+    facts: readonly Fact[],
+    readonly setup: Setup,
+  ) {
+    this.majority = Math.floor(setup.machines.length / 2) + 1;
+    this.#wipes = only(facts, 'wiped');
+    const end = only(facts, 'finished')[0]?.at ?? facts.at(-1)?.at ?? 0;
+    const deeds = only(facts, 'started', 'stopping', 'ended', 'frozen', 'thawed', 'network', 'wiped', 'forced');
+    const awake = new Map<string, Life>();
+    let cuts = new Set<string>();
+    for (const [i, deed] of deeds.entries()) {
+      if (deed.kind === 'network') cuts = new Set(deed.cuts.map((cut) => cut.join('>')));
+      else if ('process' in deed) this.#follow(deed, awake);
+      const now = cuts;
+      const carries = (from: string, to: string): boolean => !now.has(`${from}>${to}`);
+      this.stretches.push({ from: deed.at, to: deeds[i + 1]?.at ?? end, awake: new Map(awake), carries });
+    }
+    for (const { process, at } of only(facts, 'shows', 'wrote', 'granted')) {
+      const life = this.lifeOf(process);
+      life.learnt = Math.min(life.learnt, at);
+    }
+  }
+
+  #follow(deed: Fact<'started' | 'stopping' | 'ended' | 'frozen' | 'thawed'>, awake: Map<string, Life>): void {
+    const { process, at } = deed;
+    if (deed.kind === 'started') {
+      const never = { leaves: Infinity, ended: Infinity, learnt: Infinity };
+      this.lives.set(process, { process, machine: deed.machine, started: at, hasCrashed: false, ...never });
+    }
+    const life = this.lifeOf(process);
+    if (deed.kind === 'started' || deed.kind === 'thawed') awake.set(life.machine, life);
+    else if (deed.kind !== 'stopping' && awake.get(life.machine) === life) awake.delete(life.machine);
+    if (deed.kind === 'stopping' || deed.kind === 'ended') life.leaves = Math.min(life.leaves, at);
+    if (deed.kind === 'ended') Object.assign(life, { ended: at, hasCrashed: deed.how === 'killed' });
+  }
+
+  lifeOf(process: string): Life {
+    const life = this.lives.get(process);
+    if (!life) throw new Error(`no 'started' fact names the process '${process}'`);
+    return life;
+  }
+
+  /** The stretches that touch this time. */
+  during(from: number, to: number): Stretch[] {
+    return this.stretches.filter((stretch) => stretch.from <= to && stretch.to >= from);
+  }
+
+  wasWiped(machine: string, from: number, to: number): boolean {
+    return this.#wipes.some((wipe) => wipe.machine === machine && wipe.at >= from && wipe.at <= to);
+  }
+
+  /** True if the machine's process, or its disk, knows at `at` that there has been a domain. */
+  remembers(machine: string, at: number): boolean {
+    return [...this.lives.values()].some(
+      (life) =>
+        life.machine === machine &&
+        life.learnt <= at &&
+        (life.ended > at || (this.setup.hasDisks && !this.wasWiped(machine, life.learnt, at))),
+    );
+  }
+
+  /** Each largest set of machines that is a majority, and whose processes run, stay, and all hear each other. */
+  majorities({ awake, carries, from }: Stretch): string[][] {
+    let sets: string[][] = [[]];
+    for (const [machine, life] of awake) {
+      if (life.leaves <= from) continue;
+      const fitting = sets.filter((set) => set.every((other) => carries(machine, other) && carries(other, machine)));
+      sets = [...sets, ...fitting.map((set) => [...set, machine].sort())];
+    }
+    const isPart = (set: string[]): boolean =>
+      sets.some((other) => other.length > set.length && set.every((machine) => other.includes(machine)));
+    return sets.filter((set) => set.length >= this.majority && !isPart(set));
+  }
+
+  /** The machines that `machine` could exchange anything with in this time, also through others or in one direction. */
+  partOf(machine: string, from: number, to: number): string[] {
+    const stretches = this.during(from, to);
+    const present = this.setup.machines.filter((each) => stretches.some(({ awake }) => awake.has(each)));
+    const part = new Set([machine]);
+    for (const one of part) {
+      for (const other of present)
+        if (stretches.some(({ carries }) => carries(one, other) || carries(other, one))) part.add(other);
+    }
+    return [...part].sort();
+  }
+
+  /**
+   * The first time at which a majority remembered nothing and could talk, while all who remembered were out of its
+   * reach. Such a majority cannot tell its situation from the first start of a deployment.
+   */
+  firstAmnesia(): number {
+    const found = this.stretches.find(({ from, to, awake, carries }) => {
+      const knowing = this.setup.machines.filter((machine) => this.remembers(machine, from));
+      const hearsOne = (machine: string): boolean =>
+        knowing.some((other) => awake.has(other) && carries(machine, other) && carries(other, machine));
+      const blank = [...awake].filter(([machine]) => !knowing.includes(machine) && !hearsOne(machine));
+      return (
+        to > from && knowing.length > 0 && this.majorities({ from, to, awake: new Map(blank), carries }).length > 0
+      );
+    });
+    return found?.from ?? Infinity;
+  }
+}
