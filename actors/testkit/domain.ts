@@ -233,6 +233,20 @@ export class TestDomain<Actors> {
    * does.
    */
   start(name: string): TestNode<Actors> {
+    return this.#start(name, name, false);
+  }
+
+  /**
+   * Starts a node on a machine of its own, which keeps its address and its disk. The test calls the node `machine`, and
+   * the domain calls it `nodeName`.
+   *
+   * @internal
+   */
+  startApart(machine: string, nodeName: string): TestNode<Actors> {
+    return this.#start(machine, nodeName, true);
+  }
+
+  #start(name: string, nodeName: string, isApart: boolean): TestNode<Actors> {
     if (this.#living.has(name)) throw new Misused(`a node '${name}' is running already`);
     const simulation = this.#simulation;
     let process = simulation.processes.find((candidate) => candidate.name === name);
@@ -240,6 +254,7 @@ export class TestDomain<Actors> {
       process = createProcess(name);
       simulation.add(process);
     }
+    process.isApart = isApart;
     begin(process);
     systems += 1;
     const files = this.#machines.mount(simulation, process);
@@ -249,7 +264,7 @@ export class TestDomain<Actors> {
         quorum: 'majority',
         ...this.#options.groups,
         domain: 'test',
-        name,
+        name: nodeName,
         transport: transportOf(simulation, process),
         logger: this.#logger(name),
         trace: (record) => void this.#trace.push(record.e === 'gauge' ? { ...record, rss: 0 } : record),

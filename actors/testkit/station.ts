@@ -29,6 +29,8 @@ export interface Process extends Station {
   paused: boolean;
   inbox: NodeEvent[];
   tethers: readonly string[];
+  /** True if it has a machine to itself, so that only the network tells it anything about the others. */
+  isApart: boolean;
   handlers: TransportHandlers | undefined;
   /** Timers that came due during a pause. */
   overdue: (() => void)[];
@@ -53,6 +55,7 @@ export function createProcess(name: string): Process {
     inbox: [],
     tethers: [],
     machineGone: false,
+    isApart: false,
     handlers: undefined,
     overdue: [],
     probes: new Map(),
@@ -111,7 +114,8 @@ export function transportOf(medium: Medium<Process>, process: Process): Transpor
     const lives = (): boolean => process.life === life;
     const transport: Transport = {
       address: process.address,
-      isLocal: true,
+      isLocal: !process.isApart,
+      isProtected: process.isApart,
       datagramBytesMax,
       receiveBufferBytes,
       description: `simulated ${process.address}`,
@@ -128,7 +132,7 @@ export function transportOf(medium: Medium<Process>, process: Process): Transpor
       tether(to) {
         if (lives()) process.tethers = to;
       },
-      look: () => look(medium, process),
+      look: () => (process.isApart ? 'silence' : look(medium, process)),
       probe: (to) =>
         new Promise((resolve) => {
           process.probes.set(to, [...(process.probes.get(to) ?? []), resolve]);
@@ -189,7 +193,8 @@ export function runtimeOf(
     incarnation,
     files,
     process: identityOf(process),
-    isDead: (identity) => !medium.processes.some((other) => other.node !== null && identityOf(other) === identity),
+    isDead: (identity) =>
+      !process.isApart && !medium.processes.some((other) => other.node !== null && identityOf(other) === identity),
   };
 }
 
