@@ -23,6 +23,7 @@ const usage = `npm run sim -- [options]
   --json             prints one JSON object at the end and nothing else
   --durable          plays whole nodes with disks instead; it has a --help of its own
   --cuts             the same for groups that go on at both sides of a cut
+  --history          the same for the promise that a domain has one history
   --help`;
 
 interface Options {
@@ -165,4 +166,5 @@ async function main(): Promise<boolean> {
 
 if (process.argv.includes('--durable')) await import('../durable/main.js');
 else if (process.argv.includes('--cuts')) await import('../cuts/main.js');
+else if (process.argv.includes('--history')) await import('../history/main.js');
 else process.exitCode = (await main()) ? 0 : 1;
