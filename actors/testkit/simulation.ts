@@ -10,7 +10,7 @@ import { nextTime, takeNext, createAgenda, type Agenda } from '../../transport/s
 import { resumeStreams, type Medium } from '../../transport/simulation/medium.js';
 import { cut, createNetwork, mend, type Network, type Rule } from '../../transport/simulation/network.js';
 import { chance, createRandom, fork, type Random } from '../../transport/simulation/random.js';
-import { post, type Process } from './station.js';
+import { addressOf, post, type Process } from './station.js';
 
 /**
  * The simulated network. Everything but `delay` can be changed at any time.
@@ -110,6 +110,15 @@ export class Simulation implements Medium<Process> {
     for (const [a, b] of this.#cuts.splice(0)) mend(this.network, a, b);
     this.#sides = [];
     resumeStreams(this);
+  }
+
+  /** Replaces all separation by cuts of these directions, between names. They also hold for processes that come later. */
+  cutOnly(directions: readonly (readonly [from: string, to: string])[]): void {
+    const cuts = directions.map(([from, to]) => [addressOf(from), addressOf(to)] as const);
+    // these come first, so that a stream which stays cut does not go on for a moment
+    for (const [from, to] of cuts) cut(this.network, from, to);
+    this.join();
+    this.#cuts = cuts;
   }
 
   /** Adds a process, on its side of the separation. */

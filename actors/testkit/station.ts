@@ -44,11 +44,16 @@ const receiveBufferBytes = 8 * 1024 * 1024;
 /** The wall clock at the start of a simulation: 2023-11-14T22:13:20Z. */
 const wallTime = 1_700_000_000_000;
 
+/** The address of the process with this name, in all its lives. */
+export function addressOf(name: string): string {
+  return `simulated:${name}`;
+}
+
 /** A process that does not run yet. */
 export function createProcess(name: string): Process {
   return {
     name,
-    address: `simulated:${name}`,
+    address: addressOf(name),
     node: null,
     life: 0,
     paused: false,

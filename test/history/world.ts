@@ -1,8 +1,6 @@
 /** The machines of one run, their network and their supervisors. Each deed to them is written down as a fact. */
 import { domain as domainOf, leaveDomain } from 'nact-groups';
 import { testDomain, type TestDomain, type TestDomainOptions, type TestNode } from 'nact-groups/testkit';
-import { resumeStreams } from '../../transport/simulation/medium.js';
-import { cut, mend } from '../../transport/simulation/network.js';
 import { fork, integer, type Random } from '../../transport/simulation/random.js';
 import { Caller, type Surroundings } from './caller.js';
 import { Conditions } from './conditions.js';
@@ -167,11 +165,7 @@ export class World {
   /** Replaces all cuts. They also hold for processes that start later. */
   setCuts(cuts: Cuts): void {
     if (cuts.length + this.cuts.length === 0) return;
-    const { simulation } = this.domain;
-    const addressOf = (machine: string): string => `simulated:${machine}`;
-    for (const [from, to] of cuts) cut(simulation.network, addressOf(from), addressOf(to));
-    for (const [from, to] of this.cuts) mend(simulation.network, addressOf(from), addressOf(to));
-    resumeStreams(simulation);
+    this.domain.simulation.cutOnly(cuts);
     this.cuts = cuts;
     this.tell('network', { cuts });
   }
