@@ -5,7 +5,7 @@ import { mayDie, mayLeave, mayStandStill } from './guard.js';
 import type { Said } from './ledger.js';
 import { isInView, type Life, type Log, hasOffered } from './life.js';
 import type { Deed, Part, Saying, Step } from './program.js';
-import { reach, reachMoment, spawnLog, startAgain, startNew, type Stage } from './stage.js';
+import { machinesOf, reach, reachMoment, spawnLog, startAgain, startNew, type Stage } from './stage.js';
 
 /** Limit for `leaveDomain`, in simulated milliseconds: its own limit of ten seconds, and time to close. */
 export const leaveWithin = 11_000;
@@ -55,6 +55,10 @@ function perform(stage: Stage, deed: Deed, life: Life | undefined): void {
       return goAway(stage, life);
     case 'say':
       return say(stage, life, deed.how);
+    case 'cut':
+      return cutOff(stage, life, deed.way);
+    case 'heal':
+      return heal(stage, deed.millis);
     case 'read':
       if (log) void read(log, (state) => state.length).catch(() => undefined);
       return;
@@ -67,6 +71,27 @@ function perform(stage: Stage, deed: Deed, life: Life | undefined): void {
       life.log ??= spawnLog(life.node.system);
       return;
   }
+}
+
+function setCuts(stage: Stage, cuts: Stage['cuts']): void {
+  stage.ledger.doubtDispatches();
+  stage.cuts = cuts;
+  stage.domain.simulation.cutOnly(cuts);
+}
+
+function cutOff(stage: Stage, { name }: Life, way: Extract<Deed, { do: 'cut' }>['way']): void {
+  const others = machinesOf(stage.program).filter((other) => other !== name);
+  const outgoing = way === 'in' ? [] : others.map((other) => [name, other] as const);
+  const incoming = way === 'out' ? [] : others.map((other) => [other, name] as const);
+  setCuts(stage, [...outgoing, ...incoming]);
+}
+
+/** Ends the cut, for good or for so many milliseconds. */
+export function heal(stage: Stage, millis?: number): void {
+  const { cuts, domain, alarms } = stage;
+  if (cuts.length === 0) return;
+  setCuts(stage, []);
+  if (millis !== undefined) alarms.add({ at: domain.now + millis, ring: () => setCuts(stage, cuts) });
 }
 
 function crash(stage: Stage, life: Life): void {
@@ -101,7 +126,7 @@ function goOn({ domain }: Stage, life: Life): void {
   if (life.phase === 'up') domain.resume(life.node);
 }
 
-/** Ends all pauses. */
+/** Ends all pauses, and each moment of contact. */
 export function endStalls({ alarms }: Stage): void {
   for (const alarm of alarms) alarm.ring();
   alarms.clear();

@@ -1,7 +1,7 @@
 /**
  * Steps that a program must not take because a domain then waits by design (docs/guarantees.md, "Who has to be left").
  * It must not lose its quorum at once. Where the system reports deaths, the only remaining processes must not pause
- * around a death.
+ * around a death. With `voters` every step is allowed: the domain has to go on once its machines are back.
  */
 import { hostOf } from '../../../actors/host/registry.js';
 import { isQuorumOf } from '../../simulation/chains.js';
@@ -17,7 +17,8 @@ const awakeMillis = 2500;
 const joiningMillis = 1500;
 
 /** True if the others can go on without this process, whatever is being decided. */
-export function mayDie(victim: Life, lives: readonly Life[], { quorum }: Program, now: number): boolean {
+export function mayDie(victim: Life, lives: readonly Life[], { quorum, voters }: Program, now: number): boolean {
+  if (voters !== undefined) return true;
   const rest = lives.filter((life) => life !== victim && (life.phase === 'up' || life.phase === 'leaving'));
   const staying = rest.filter(({ phase }) => phase === 'up');
   const states = [victim, ...rest].flatMap(({ node }) => hostOf(node.system).life.domain ?? []);
@@ -30,7 +31,8 @@ export function mayDie(victim: Life, lives: readonly Life[], { quorum }: Program
 }
 
 /** True if the others form a quorum after this process has left, even without any that have just died. */
-export function mayLeave(leaver: Life, lives: readonly Life[], { quorum }: Program): boolean {
+export function mayLeave(leaver: Life, lives: readonly Life[], { quorum, voters }: Program): boolean {
+  if (voters !== undefined) return true;
   const staying = lives.filter((life) => life !== leaver && life.phase === 'up');
   const nodes = hostOf(leaver.node.system).life.domain?.nodes ?? [];
   const gone = new Set(lives.filter(({ phase }) => phase === 'leaving').map(({ node }) => node.id));

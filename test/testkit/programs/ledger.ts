@@ -34,6 +34,7 @@ const calmMillis = 5000;
 export class Ledger {
   readonly #said: Said[] = [];
   readonly #lives: readonly Life[];
+  #isWaived = false;
 
   constructor(lives: readonly Life[]) {
     this.#lives = lives;
@@ -71,6 +72,16 @@ export class Ledger {
     for (const { keepers } of this.#said) keepers.delete(life);
   }
 
+  /** Notes that the domain may lose any message. */
+  waive(): void {
+    this.#isWaived = true;
+  }
+
+  /** Notes that any life may be excluded, so that what it has dispatched so far may fail. */
+  doubtDispatches(): void {
+    for (const said of this.#said) said.isRefused ||= said.how === 'dispatch';
+  }
+
   /** Notes that a life has left the group gracefully. The remaining members keep its messages. */
   bequeath(life: Life, heirs: readonly Life[], now: number): void {
     const steady = heirs.filter((heir) => isSteady(heir, now));
@@ -83,6 +94,7 @@ export class Ledger {
 
   /** The messages that are missing in the common state at the end, although they must be there. */
   lost(state: readonly string[], now: number): string[] {
+    if (this.#isWaived) return [];
     this.look(now);
     return this.#said
       .filter(({ id }) => !state.includes(id))

@@ -12,6 +12,7 @@ const usage = `npm run programs -- [options]
   --seed S           the first seed, default 1
   --program JSON     plays this program, as it was printed, and shows the nodes' log
   --tries N          how many programs are tried to find a smaller one that fails, default 150
+  --voters           plays programs for a stated number of machines, with cuts and any number of deaths
   --stop             ends at the first failure
   --help`;
 
@@ -20,6 +21,7 @@ const { values } = readCommandLine(usage, {
   seed: { type: 'string' },
   program: { type: 'string' },
   tries: { type: 'string', default: '150' },
+  voters: { type: 'boolean', default: false },
   stop: { type: 'boolean', default: false },
 });
 
@@ -33,7 +35,7 @@ async function playMany(first: number, count: number, tries: number): Promise<bo
   const progress = openProgress(count);
   const failed: number[] = [];
   for (let seed = first; seed < first + count; seed += 1) {
-    const failure = await tryProgram(programOf(seed));
+    const failure = await tryProgram(programOf(seed, values.voters));
     progress.to(seed - first + 1, `${failed.length} fail`);
     if (failure === undefined) continue;
     failed.push(seed);

@@ -8,9 +8,10 @@
  * - LEAVE: a `leaveDomain` ends within `leaveWithin`.
  */
 import { read } from 'nact-groups';
-import { doStep, endStalls } from './deeds.js';
+import { doStep, endStalls, heal } from './deeds.js';
 import type { Program } from './program.js';
-import { openStage, reach, startNew, type Stage } from './stage.js';
+import { isInView } from './life.js';
+import { isThere, openStage, reach, startNew, type Stage } from './stage.js';
 
 /** In simulated milliseconds, as all times here. */
 const convergeWithin = 20_000;
@@ -31,10 +32,13 @@ export async function play(program: Program): Promise<{
   const stage = await openStage(program);
   const { domain } = stage;
   startNew(stage, program.begin);
-  await reach(stage, () => domain.missing() === undefined, program.begin < program.minimumNodes ? 0 : beginWithin);
+  await reach(stage, () => domain.missing() === undefined, program.begin < fewestOf(program) ? 0 : beginWithin);
+  // all machines may be taken now, and then no later start would leave the other parts to these processes
+  if (program.voters !== undefined) stage.newcomers = stage.newcomers.slice(-1);
   for (const step of program.steps) {
     await doStep(stage, step);
     await domain.advance(0);
+    noteAmnesia(stage);
   }
   const problems = await conclude(stage);
   // free the memory; the trace was checked before
@@ -42,15 +46,32 @@ export async function play(program: Program): Promise<{
   return { problems, log: domain.log };
 }
 
+/**
+ * A majority of new processes that cannot reach the others takes itself for the first start of the deployment. So
+ * nothing is owed after that.
+ */
+function noteAmnesia({ program, lives, cuts, ledger }: Stage): void {
+  if (program.voters === undefined || (cuts.length === 0 && !lives.some((life) => life.isStill && isThere(life))))
+    return;
+  const blank = lives.filter((life) => life.phase === 'up' && !isInView(life));
+  if (blank.length >= fewestOf(program) && lives.some((life) => isThere(life) && isInView(life))) ledger.waive();
+}
+
+/** The number of processes that a domain needs to begin. */
+function fewestOf({ voters, minimumNodes }: Program): number {
+  return voters === undefined ? minimumNodes : Math.floor(voters / 2) + 1;
+}
+
 async function conclude(stage: Stage): Promise<Problem[]> {
   const { domain, leaving, program } = stage;
   endStalls(stage);
+  heal(stage);
   const bound = Math.max(domain.now, ...leaving.values());
   if (!(await reach(stage, () => leaving.size === 0, bound - domain.now))) {
     const who = [...leaving.keys()].map(({ label }) => label).join(', ');
     return [{ property: 'LEAVE', detail: `${who} cannot leave` }];
   }
-  const lacking = program.minimumNodes - domain.nodes.length;
+  const lacking = (program.voters ?? program.minimumNodes) - domain.nodes.length;
   if (domain.nodes.length > 0 && lacking > 0) startNew(stage, lacking);
   try {
     await domain.expectConverged(convergeWithin);

@@ -19,11 +19,18 @@ export type Moment = (typeof moments)[number];
 const sayings = ['dispatch', 'stable', 'uniform', 'barrier', 'ask', 'request'] as const;
 export type Saying = (typeof sayings)[number];
 
+/** The directions of a cut, as the process that is cut off sees them. */
+const ways = ['out', 'in', 'both'] as const;
+
 /** An action of a process, or something that happens to it. */
 export type Deed =
   | { readonly do: 'leave' | 'crash' | 'read' | 'flush' | 'leave group' | 'join group' }
   /** The event loop pauses for this many milliseconds. With `says` it dispatches a message as soon as it continues. */
   | { readonly do: 'stall'; readonly millis: number; readonly says: boolean }
+  /** Cuts off what it sends, what it receives, or both, instead of the earlier cut. Only with `voters`. */
+  | { readonly do: 'cut'; readonly way: (typeof ways)[number] }
+  /** Ends the cut, for good or for so many milliseconds. */
+  | { readonly do: 'heal'; readonly millis?: number | undefined }
   | { readonly do: 'say'; readonly how: Saying };
 
 /** New processes start at the same time, or the one that ended last starts again under its name. */
@@ -40,6 +47,8 @@ export interface Program {
   readonly begin: number;
   readonly quorum: 'majority' | 'verified-deaths';
   readonly minimumNodes: number;
+  /** The stated number of machines. Each runs one process at a time, and any number of them may end at once. */
+  readonly voters?: number;
   readonly steps: readonly Step[];
 }
 
@@ -83,3 +92,29 @@ export const programs: fc.Arbitrary<Program> = fc.record({
   minimumNodes: fc.constantFrom(1, 1, 1, 2),
   steps: fc.array(step, { minLength: 1, maxLength: 14, size: 'max' }),
 });
+
+const harm: fc.Arbitrary<Deed> = fc.oneof(
+  { weight: 3, arbitrary: fc.record({ do: fc.constant('cut' as const), way: fc.constantFrom(...ways) }) },
+  {
+    weight: 1,
+    arbitrary: fc.record({
+      do: fc.constant('heal' as const),
+      millis: fc.option(within([1, 5], [5, 200]), { nil: undefined, freq: 2 }),
+    }),
+  },
+);
+const harmStep: fc.Arbitrary<Step> = fc
+  .tuple(harm, fc.constantFrom(...parts), fc.oneof(when, within([1000, 12_000])))
+  .map(([what, who, at]) => ({ when: at, who, ...what }));
+
+/** Generates a program for a stated number of machines, with cuts. */
+export const deployments: fc.Arbitrary<Program> = fc.constantFrom(3, 3, 5, 2, 4).chain((voters) =>
+  fc.record({
+    seed: fc.integer({ min: 1, max: 1_000_000 }),
+    begin: fc.constantFrom(voters, voters, voters - 1, 0),
+    quorum: fc.constant('majority' as const),
+    minimumNodes: fc.constant(1),
+    voters: fc.constant(voters),
+    steps: fc.array(fc.oneof(step, step, harmStep), { minLength: 1, maxLength: 20, size: 'max' }),
+  }),
+);

@@ -1,7 +1,7 @@
 /** Generates the program of a seed, and shrinks one that fails. */
 import fc from 'fast-check';
 import { play, type Problem } from './play.js';
-import { programs, type Program, type Step } from './program.js';
+import { deployments, programs, type Program, type Step } from './program.js';
 
 /** A failing program with its problems. */
 export interface Failure {
@@ -12,8 +12,8 @@ export interface Failure {
 }
 
 /** The program of a seed. It stays the same as long as `program.ts` does not change. */
-export function programOf(seed: number): Program {
-  const [program] = fc.sample(fc.noBias(programs), { seed, numRuns: 1 });
+export function programOf(seed: number, hasVoters = false): Program {
+  const [program] = fc.sample(fc.noBias(hasVoters ? deployments : programs), { seed, numRuns: 1 });
   if (program === undefined) throw new Error('nothing was drawn');
   return program;
 }

@@ -1,7 +1,7 @@
 /** The stage of a program: a simulated domain, its processes, and its time. */
 import type { Ref } from 'nact';
 import { spawnReplicated, type Context } from 'nact-groups';
-import { testDomain, type TestDomain } from 'nact-groups/testkit';
+import { testDomain, type TestDomain, type TestDomainOptions } from 'nact-groups/testkit';
 import { Ledger } from './ledger.js';
 import { createLife, type Life, type Log } from './life.js';
 import { hasReached } from './moments.js';
@@ -21,6 +21,8 @@ export interface Stage {
   /** The processes that started last. */
   newcomers: readonly Life[];
   lastDeathAt: number;
+  /** The directions that carry nothing. */
+  cuts: readonly (readonly [from: string, to: string])[];
 }
 
 /** Most processes at a time. */
@@ -32,8 +34,9 @@ const clockGrain = 0.001;
 
 /** An empty domain. */
 export async function openStage(program: Program): Promise<Stage> {
-  const { seed, quorum, minimumNodes } = program;
-  const domain = await testDomain({ seed, nodes: [], groups: { quorum, minimumNodes }, spawn: spawnLog });
+  const { seed, quorum, minimumNodes, voters } = program;
+  const groups = (voters === undefined ? { quorum, minimumNodes } : { voters }) as TestDomainOptions<Log>['groups'];
+  const domain = await testDomain({ seed, nodes: [], groups, spawn: spawnLog });
   const lives: Life[] = [];
   return {
     program,
@@ -44,6 +47,7 @@ export async function openStage(program: Program): Promise<Stage> {
     alarms: new Set(),
     newcomers: [],
     lastDeathAt: -Infinity,
+    cuts: [],
   };
 }
 
@@ -62,8 +66,20 @@ export function isThere({ phase }: Life): boolean {
   return phase === 'up' || phase === 'leaving';
 }
 
-/** Starts new processes, as far as there is room. */
+/** The names of the machines; none without `voters`. */
+export function machinesOf({ voters = 0 }: Program): string[] {
+  return [...'abcdefghij'].slice(0, voters);
+}
+
+/** Starts new processes, as far as there is room. With `voters` there is room on the machines that have none. */
 export function startNew(stage: Stage, count: number): void {
+  if (stage.program.voters !== undefined) {
+    const free = machinesOf(stage.program).filter(
+      (name) => !stage.lives.some((life) => life.name === name && isThere(life)),
+    );
+    if (free.length > 0) stage.newcomers = free.slice(0, count).map((name) => begin(stage, name));
+    return;
+  }
   const room = livingMax - stage.lives.filter(isThere).length;
   if (room > 0) stage.newcomers = Array.from({ length: Math.min(room, count) }, () => begin(stage, newName(stage)));
 }
@@ -81,9 +97,10 @@ function newName({ lives }: Stage): string {
   return String.fromCharCode('a'.charCodeAt(0) + new Set(lives.map(({ name }) => name)).size);
 }
 
-function begin({ lives, domain }: Stage, name: string): Life {
+function begin({ lives, domain, program }: Stage, name: string): Life {
   const number = lives.filter((life) => life.name === name).length + 1;
-  const life = createLife(name, number, domain.start(name));
+  const node = program.voters === undefined ? domain.start(name) : domain.startApart(name, name);
+  const life = createLife(name, number, node);
   lives.push(life);
   return life;
 }
