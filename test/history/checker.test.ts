@@ -126,6 +126,13 @@ test('RESUMES: without a stated size, only the whole deployment owes writes, unl
   t.deepEqual(broken(unstated, kill(30, 'a1', 'b1'), start(40, 'a2', 'b2'), finish(1500)), []);
 });
 
+test('RESUMES: a wait is marked if a wipe took the only copy', (t) => {
+  const restarted = [write(15, 'y', 'c1'), kill(20, 'c1'), start(40, 'c2'), finish(1500)];
+  const marks = (...facts: (Fact | Fact[])[]) => judged(onDisk, facts).map(({ isAfterAmnesia }) => isAfterAmnesia);
+  t.deepEqual(marks(...restarted), [false]);
+  t.deepEqual(marks(...restarted, { kind: 'wiped', at: 30, machine: 'c' }), [true]);
+});
+
 test('MINORITY: one of three confirms nothing once it could notice that it is alone', (t) => {
   t.deepEqual(broken(plain, isolate(20, 'c'), write(30, 'y', 'c1')), []);
   t.deepEqual(broken(plain, isolate(20, 'c'), write(50, 'y', 'c1')), ['MINORITY']);

@@ -24,7 +24,8 @@ export interface Violation {
   readonly detail: string;
   /**
    * True if machines had lost all their memory, by a restart without a disk or by a wipe, and could not ask those that
-   * had not. They cannot know then whether to wait or to go on, so a design has to give up one of the two.
+   * had not, or if a wipe took a group's only copy. They cannot know then whether to wait or to go on, so a design
+   * has to give up one of the two.
    */
   readonly isAfterAmnesia: boolean;
 }
@@ -191,11 +192,16 @@ function dutyOf(group: Group, machines: string[], at: number, conditions: Condit
   const last = group.writes.findLast((wrote) => wrote.at <= at);
   const since = last?.asked ?? -Infinity;
   const isWhole = machines.length === setup.machines.length;
+  // a wiped disk looks like a wrong directory
+  const isWipedOut =
+    (group.members ?? setup.machines).some((machine) => conditions.wasWiped(machine, since, at)) &&
+    (!last || group.holders.left(last, at).length === 0);
+  const owed = isWipedOut ? 'amnesia' : 'owed';
   if (!setup.hasVoters) {
     const crashed = endedSince(conditions, since, at, (life) => life.hasCrashed);
-    return isWhole && crashed.size < majority ? 'owed' : 'excused';
+    return isWhole && crashed.size < majority ? owed : 'excused';
   }
-  if (isWhole) return 'owed';
+  if (isWhole) return owed;
   const isHere = ({ machine }: Life): boolean => machines.includes(machine);
   if (!machines.some((machine) => group.members?.includes(machine) ?? true)) return 'excused';
   // from here, a holder that has died looks like one that is cut off
@@ -205,7 +211,7 @@ function dutyOf(group: Group, machines: string[], at: number, conditions: Condit
   const forgetful = endedSince(conditions, since, at, isForgotten);
   if (forgetful.size >= majority) return 'excused';
   const knowing = machines.filter((machine) => !forgetful.has(machine) && conditions.remembers(machine, at));
-  return last && knowing.length < majority ? 'amnesia' : 'owed';
+  return last && knowing.length < majority ? 'amnesia' : owed;
 }
 
 /** The beginning of the first time longer than the bound in which none of these writes is confirmed. */

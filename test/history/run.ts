@@ -1,4 +1,5 @@
 /** Plays one seed, and judges it. */
+import { inspect } from 'node:util';
 import { createRandom, fork } from '../../transport/simulation/random.js';
 import { type Violation, violationsIn } from './checker.js';
 import { only } from './facts.js';
@@ -27,9 +28,7 @@ export async function play(
   const { domain, facts, plan } = world;
   const problems: Problem[] = [];
   const broke = (at: number, detail: string) => problems.push({ property: 'RUNS', at, detail, isAfterAmnesia: false });
-  await course(world).catch((error: unknown) =>
-    broke(domain.now, error instanceof Error ? `${error.stack}` : 'a throw'),
-  );
+  await course(world).catch((error: unknown) => broke(domain.now, inspect(error)));
   world.tell('finished', {});
   problems.push(...violationsIn(facts, plan));
   for (const { process, how, at } of only(facts, 'ended')) if (how === 'failed') broke(at, `${process} ends by itself`);

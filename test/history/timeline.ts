@@ -44,7 +44,10 @@ function textOf(fact: Fact): string {
     case 'granted':
     case 'released':
       return `${fact.process} ${fact.kind} '${fact.lock}' ${fact.fence}`;
-    default:
+    case 'started':
+    case 'stopping':
+    case 'frozen':
+    case 'thawed':
       return `${fact.process} ${fact.kind}`;
   }
 }
