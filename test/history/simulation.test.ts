@@ -1,0 +1,81 @@
+/** The short form of `npm run sim -- --history`, and two courses that chance finds only now and then. */
+import test, { type ExecutionContext } from 'ava';
+import { only } from './facts.js';
+import type { Choices } from './plan.js';
+import { play, type Played } from './run.js';
+import { timelineOf } from './timeline.js';
+import type { Cuts, World } from './world.js';
+
+/** Cuts links such as `'ab'` in both directions. */
+const links = (...pairs: string[]): Cuts =>
+  pairs.flatMap(([one = '', other = '']) => [[one, other] as const, [other, one] as const]);
+
+async function begin(world: World): Promise<void> {
+  for (const machine of world.plan.machines) {
+    world.start(machine);
+    await world.wait(2000);
+  }
+  await world.dwell();
+}
+
+async function heal(world: World): Promise<void> {
+  world.setCuts([]);
+  await world.dwell();
+}
+
+const courses: Record<string, (world: World) => Promise<void>> = {
+  async 'two excluded nodes meet, of which one has heard of its exclusion'(world) {
+    await begin(world);
+    for (const cuts of [links('ac', 'bc'), links('ab', 'ac')]) {
+      world.setCuts(cuts);
+      await world.wait(3000);
+    }
+    const { id } = world.domain.node('b');
+    world.setCuts(links('ac'));
+    await world.wait(3000, () => world.domain.node('b').id !== id);
+    world.setCuts(links('ab', 'ac'));
+    await world.wait(20_000);
+    await heal(world);
+  },
+  async 'a node restarts during an outage, and the ports come back one by one'(world) {
+    await begin(world);
+    await world.wait(10_000);
+    world.setCuts(links('ab', 'ac', 'bc'));
+    await world.wait(2000);
+    world.kill('c');
+    world.start('c');
+    await world.wait(3000);
+    world.setCuts(links('ab', 'ac'));
+    await world.wait(5000);
+    await heal(world);
+  },
+};
+
+function expectOneHistory(t: ExecutionContext, played: Played): void {
+  if (played.problems.length > 0) t.fail(timelineOf(played, false).join('\n'));
+  t.true(only(played.world.facts, 'wrote').length > 0);
+}
+
+for (const setup of ['minimum', 'voters'] as const) {
+  for (const [title, course] of Object.entries(courses)) {
+    test.serial(`one history with ${setup}: ${title}`, async (t) => {
+      expectOneHistory(t, await play(2, { setup, machines: 3, disks: false, fixedNames: true }, course));
+    });
+  }
+}
+
+for (const [seed, disks] of [
+  [3, true],
+  [4, false],
+] as const) {
+  test.serial(`one history with voters: the faults of seed ${seed}`, async (t) => {
+    expectOneHistory(t, await play(seed, { setup: 'voters', machines: 3, disks }));
+  });
+}
+
+test.serial('a seed of the simulation of one history gives the same facts each time', async (t) => {
+  const choices: Choices = { setup: 'minimum', machines: 2, disks: true, faults: ['restart-one'] };
+  const [one, other] = [await play(3, choices), await play(3, choices)];
+  t.deepEqual(one.world.facts, other.world.facts);
+  t.true(only(one.world.facts, 'ended').length > 0);
+});
