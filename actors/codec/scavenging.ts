@@ -84,15 +84,21 @@ function keepFreedMemory(): void {
 }
 
 /**
- * V8's own function. A flag exposes it to contexts that are created while the flag is set. Null if it does not exist.
+ * V8's own function; null if it cannot be had. A flag exposes it to contexts that are created while the flag is set. The
+ * flag belongs to the whole process, and only a new context shows whether it is set: if so, it stays as it is.
  */
 function collector(): typeof collect {
+  const exposed = (): Record<string, unknown> => runInNewContext('({ ...globalThis })') as Record<string, unknown>;
   try {
+    const before = exposed();
+    if (typeof before['gc'] === 'function') return before['gc'] as typeof collect;
     setFlagsFromString('--expose-gc');
-    return runInNewContext('gc') as typeof collect;
+    const { gc } = exposed();
+    // `--expose-gc-as` has set the flag before, and gives the function another name
+    if (typeof gc !== 'function') return null;
+    setFlagsFromString('--no-expose-gc');
+    return gc as typeof collect;
   } catch {
     return null;
-  } finally {
-    setFlagsFromString('--no-expose-gc');
   }
 }

@@ -92,17 +92,22 @@ export function isWellFormed(text: string): boolean {
   return (text as string & { isWellFormed(): boolean }).isWellFormed();
 }
 
-/**
- * Immer freezes a Map or Set by overriding these methods on it, as there is no other way. Methods are not part of the
- * value, and the receiver gets a value that is not frozen, as always.
- */
-const frozenMethods: readonly unknown[] = ['set', 'add', 'clear', 'delete'];
+/** A guard may override these on a collection that it does not freeze. */
+const mutators: readonly unknown[] = ['set', 'add', 'clear', 'delete'];
 
-/** Additional properties of a Map or Set, which would be lost. */
+/**
+ * Additional properties of a Map or Set, which would be lost.
+ *
+ * The functions of a frozen one do not count, whatever their names. `Object.freeze` does not protect the entries, so
+ * Immer and others also override each method that changes them. The receiver gets a value that is not frozen, as always.
+ */
 export function extraKeys(collection: object): (string | symbol)[] {
   const keys = Reflect.ownKeys(collection);
   if (keys.length === 0) return keys;
-  return keys.filter((key) => !frozenMethods.includes(key) || typeof Reflect.get(collection, key) !== 'function');
+  const isFrozen = Object.isFrozen(collection);
+  const isGuard = (key: string | symbol): boolean =>
+    (isFrozen || mutators.includes(key)) && typeof Reflect.get(collection, key) === 'function';
+  return keys.filter((key) => !isGuard(key));
 }
 
 /** For values without refs. */
