@@ -31,6 +31,7 @@ export function reasonOf(error: Error): string {
   const words: Readonly<Record<string, string>> = {
     ECONNREFUSED: 'nobody listens there',
     ECONNRESET: 'reset by the peer',
+    ECONNABORTED: 'reset by the peer, or given up by this system',
     EPIPE: 'reset by the peer',
     ETIMEDOUT: 'timed out',
     EHOSTUNREACH: 'host unreachable',
@@ -42,8 +43,13 @@ export function reasonOf(error: Error): string {
   return known === undefined ? error.message : `${known} (${code})`;
 }
 
+const reservedPorts =
+  "Windows may have reserved the port: see 'netsh interface ipv4 show excludedportrange tcp', or 'udp'";
+
 /** The error for a socket that could not be opened: what failed, why, and what to do about it. */
 export function failedTo(what: string, error: unknown, remedy: string): TransportError {
   const reason = error instanceof Error ? error.message : String(error);
-  return new TransportError(`${what}: ${reason}; ${remedy}`, { cause: error });
+  const isReserved = process.platform === 'win32' && codeOf(error) === 'EACCES';
+  const hint = isReserved ? ` (${reservedPorts})` : '';
+  return new TransportError(`${what}: ${reason}${hint}; ${remedy}`, { cause: error });
 }

@@ -50,9 +50,13 @@ export async function addressesOf(name: string): Promise<readonly Address[]> {
   // by definition, without asking a name server (RFC 6761, 6.3)
   if (plain === 'localhost') return [{ host: '127.0.0.1', family: 4 }];
   if (!plain.endsWith('.local')) {
-    const found = await fromServers(name);
     // other systems may have name servers for some names only, of which they alone know
-    if (found.length > 0 && process.platform === 'linux') return found;
+    const isLinux = process.platform === 'linux';
+    const found = await fromServers(name).catch((error: unknown) => {
+      if (isLinux || codeOf(error) === 'ETIMEOUT') throw error;
+      return [];
+    });
+    if (found.length > 0 && isLinux) return found;
   }
   return askSystem(name);
 }

@@ -30,7 +30,10 @@ const meanings: Readonly<Record<string, string>> = {
   EPERM: 'a packet filter of this machine forbids it',
   EACCES: 'a packet filter of this machine forbids it',
   ENETUNREACH: 'there is no route; the interface may be down',
-  EHOSTUNREACH: 'there is no route, or nobody has this address',
+  EHOSTUNREACH:
+    process.platform === 'darwin'
+      ? 'there is no route, nobody has this address, or this program lacks the permission Local Network'
+      : 'there is no route, or nobody has this address',
   EADDRNOTAVAIL: 'the address of this node is gone from its interface',
   EINVAL: 'the address of this node may be gone from its interface',
   ENODEV: 'the interface is gone',

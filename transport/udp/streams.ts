@@ -208,7 +208,7 @@ export class Streams {
       },
       ended: (why, code) => {
         // a connection that was refused never was one; a connection that was reset was one, if only for a moment
-        if (code === 'ECONNRESET' && !isSealed) out.isUp = true;
+        if ((code === 'ECONNRESET' || code === 'ECONNABORTED') && !isSealed) out.isUp = true;
         if (this.#outgoing.get(to) === out) this.#down(to, why, out.isUp);
       },
     });

@@ -1,4 +1,5 @@
 /** Opens the sockets of UDP multicast. An error says what to do. */
+import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import { createServer } from 'node:net';
@@ -17,6 +18,12 @@ const bufferBytesMin = 64 * 1024;
 
 /** How often to try for a port that is free for both UDP and TCP. A try rarely fails. */
 const portTriesMax = 32;
+
+/**
+ * The ports that nobody is assigned (RFC 6335). After a failure the next try takes one of them at random. Windows would hand out the
+ * following port, and reserves hundreds in a row for Hyper-V, WSL and Docker.
+ */
+const dynamicPorts = [49_152, 65_536] as const;
 
 /** Addresses are numeric already. Saying so saves each datagram a trip through the event loop. */
 const lookups = {
@@ -41,6 +48,11 @@ function bind(socket: Socket, address: string, port: number): Promise<void> {
   });
 }
 
+/** Windows says EACCES for a port that is reserved, or that another program has for itself alone. */
+function isPortTaken(error: unknown): boolean {
+  return ['EADDRINUSE', 'EACCES'].includes(codeOf(error));
+}
+
 /** Closes a socket. */
 export function closeSocket(socket: Socket): Promise<void> {
   return new Promise((resolve) => socket.close(() => resolve()));
@@ -56,14 +68,14 @@ export async function openPair(
     const unicast = open(family, false);
     const server = createServer({ noDelay: true });
     try {
-      await bind(unicast, address, wanted);
+      await bind(unicast, address, tries === 0 ? wanted : randomInt(...dynamicPorts));
       const { port } = unicast.address();
       await listen(server, address, port);
       return { unicast, server, port };
     } catch (error) {
       last = error;
       await closeSocket(unicast);
-      if (wanted !== 0 || codeOf(error) !== 'EADDRINUSE') break;
+      if (wanted !== 0 || !isPortTaken(error)) break;
     }
   }
   const [port, remedy] =
@@ -87,10 +99,9 @@ export async function openGroup({ host, port, family }: Endpoint, on: Interface)
   } catch (error) {
     await closeSocket(socket);
     const where = `${formatAddress(host, port)} on interface ${on.address} (${on.name})`;
-    const remedy =
-      codeOf(error) === 'EADDRINUSE' || codeOf(error) === 'EACCES'
-        ? 'choose another port: udpMulticast({ port })'
-        : 'choose another interface or multicast address: udpMulticast({ interface, address })';
+    const remedy = isPortTaken(error)
+      ? 'choose another port: udpMulticast({ port })'
+      : 'choose another interface or multicast address: udpMulticast({ interface, address })';
     throw failedTo(`cannot receive multicasts to ${where}`, error, remedy);
   }
 }
