@@ -4,7 +4,7 @@ import { DiskFailed } from '../types/disk-failed.js';
 import { codeOf, failure, guarded, ifPossible } from './failures.js';
 import { bytesAt, withFile, type FileSystem } from './file-system.js';
 import { checkDomain, decodeHead, headBytesMax, type Head } from './format.js';
-import { folderLock, isData, isEscaped, isVotes } from './names.js';
+import { folderLock, isData, isEscaped, isVotes, standInOf } from './names.js';
 
 /** A node's folder and the names in it. */
 export interface Listing {
@@ -33,6 +33,7 @@ export function nodeFolders(
 export function isNodeFolder(files: FileSystem, { path, names }: Listing): boolean {
   return (
     names.includes(folderLock) ||
+    names.includes(standInOf(folderLock)) ||
     names.some(isVotes) ||
     names.filter(isData).some((name) => {
       const start = ifPossible(() => startOf(files, join(path, name)));

@@ -5,7 +5,8 @@ const noRights = 'this process may not read and write it; give its user the righ
 const full = 'the disk is full; make room on it, and start the node again';
 const explanations = new Map([
   ['EACCES', noRights],
-  ['EPERM', noRights],
+  ['EPERM', process.platform === 'win32' ? `another program keeps it open, or ${noRights}` : noRights],
+  ['EBUSY', 'another program keeps it open; close that, or exclude the directory from the virus scanner'],
   ['ENOSPC', full],
   ['EDQUOT', full],
   ['EROFS', 'the file system is read-only; mount it for writing, or choose another directory'],

@@ -20,8 +20,11 @@ export interface FileSystem {
   syncDirectory(path: string): Promise<void>;
   /** Opens a file. `write` allows reading too, and `create` fails if the file exists. */
   open(path: string, mode: 'read' | 'write' | 'create'): OpenFile;
-  /** Moves a file in one step, and replaces the file at `to`. */
-  rename(from: string, to: string): void;
+  /**
+   * Moves a file in one step, and replaces the file at `to`. Windows replaces no file that is open: that one first moves
+   * to the path that `spare` gives, where a crash may leave it.
+   */
+  rename(from: string, to: string, spare?: () => string): void;
   remove(path: string): void;
   /** Locks a file, which it creates if need be. Blocks at most `patience` milliseconds; undefined if another holds it. */
   lock(path: string, patience?: number): Lock | undefined;

@@ -78,6 +78,11 @@ export class Writer implements LogWriter {
     return join(this.home.path, logName(this.identity.group, this.identity.life));
   }
 
+  /** Another name for a log of this life, under which it still counts. */
+  #sparePath(): string {
+    return freePath(this.home.files, this.home.path, (n) => logName(this.identity.group, this.identity.life, n + 1));
+  }
+
   #create(): void {
     const { files, path } = this.home;
     this.path = freePath(files, path, (n) => draftOf(logName(this.identity.group, this.identity.life, n)));
@@ -208,7 +213,7 @@ export class Writer implements LogWriter {
       if (this.#isDraft) this.#mark(file);
       await this.#flush(file);
       const path = this.#publicPath();
-      if (path !== this.path) this.home.files.rename(this.path, path);
+      if (path !== this.path) this.home.files.rename(this.path, path, () => this.#sparePath());
       this.path = path;
       this.#isDraft = false;
       await this.home.files.syncDirectory(this.home.path);

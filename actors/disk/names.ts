@@ -1,5 +1,5 @@
 /** The names of the folders and files in a directory. */
-import { createHash } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import type { FileSystem } from './file-system.js';
 
@@ -7,6 +7,11 @@ import type { FileSystem } from './file-system.js';
 export const folderLock = 'nact-groups.lock';
 /** The lock in the directory that a node holds while it takes over. No node's folder begins with a dot. */
 export const directoryLock = '.nact-groups.lock';
+
+/** The file that takes the place of a lock's own where the program `flock` is missing. */
+export function standInOf(lock: string): string {
+  return `${lock}.holder`;
+}
 
 const lengthMax = 120;
 const hashLength = 32;
@@ -60,6 +65,16 @@ export function draftOf(name: string): string {
 /** True for a result of `draftOf`. */
 export function isDraft(name: string): boolean {
   return name.endsWith('.draft') && isData(name.slice(0, -'.draft'.length));
+}
+
+/** True for a file that Windows was told to remove. It keeps the name until nobody has the file open. */
+export function isRemoved(name: string): boolean {
+  return /^[0-9a-f]{16}\.removed$/.test(name);
+}
+
+/** A new name for which `isRemoved` is true. */
+export function removedName(): string {
+  return `${randomBytes(8).toString('hex')}.removed`;
 }
 
 /** The path of the first of the names 1, 2, ... that the folder does not have. The caller holds the folder's lock. */

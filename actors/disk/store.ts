@@ -64,7 +64,10 @@ export interface LogWriter {
   append(head: Uint8Array, body?: Uint8Array): void;
   /** Resolves when all records so far are on disk. One sync serves all calls that came while the last one ran. */
   sync(): Promise<void>;
-  /** Syncs, and then puts this log in the place of its life's log, in one step and on disk. Appending may go on. */
+  /**
+   * Syncs, and then puts this log in the place of its life's log, on disk. A crash leaves the old log or this one, and on
+   * Windows perhaps both. Appending may go on.
+   */
   publish(): Promise<void>;
   /**
    * As {@link LogFile.read}, for at least the records that were on disk when the reading began. Once begun, it goes on

@@ -1,11 +1,13 @@
 /** The real file system. */
 import { randomInt } from 'node:crypto';
 import fs from 'node:fs';
-import { resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { ifPossible } from './failures.js';
+import { mayBeBusy, patiently } from './busy-files.js';
+import { codeOf, ifPossible } from './failures.js';
 import type { FileSystem, OpenFile } from './file-system.js';
+import { isRemoved, removedName } from './names.js';
 import { lock, seemsLocked } from './system-lock.js';
 
 const read = promisify(fs.read);
@@ -15,8 +17,11 @@ const fsync = promisify(fs.fsync);
 const { O_RDONLY, O_RDWR, O_CREAT, O_EXCL, O_NONBLOCK, R_OK, W_OK } = fs.constants;
 /** Without O_NONBLOCK, a named pipe in the place of a file would block for ever. */
 const flags = { read: O_RDONLY | O_NONBLOCK, write: O_RDWR, create: O_RDWR | O_CREAT | O_EXCL };
-/** Windows has no call for it. */
-const syncsDirectories = process.platform !== 'win32';
+const isWindows = process.platform === 'win32';
+/** Windows syncs only what is open for writing. */
+const directoryFlags = isWindows ? 'r+' : 'r';
+/** A directory is busy only while it is being removed, and foreign ones may be closed for good. */
+const listingMillisMax = 100;
 
 class SystemFile implements OpenFile {
   constructor(private fd: number) {}
@@ -73,31 +78,75 @@ class SystemFile implements OpenFile {
   }
 }
 
-/** The files of this machine. */
-export const systemFiles: FileSystem = {
-  resolve: (path) => resolve(path),
-  exists: (path) => fs.existsSync(path),
-  list: (directory) => fs.readdirSync(directory).sort(),
-  checkRights: (path) => fs.accessSync(path, R_OK | W_OK),
-  makeDirectory: (path) => fs.mkdirSync(path),
-  removeDirectory: (path) => fs.rmdirSync(path),
-  syncDirectoryNow(path) {
-    if (!syncsDirectories) return;
-    const fd = fs.openSync(path, 'r');
+/** Not each file system of Windows syncs a directory, and not for each user. */
+function throwUnlessUnsupported(error: unknown): void {
+  if (!isWindows || !['EPERM', 'EBUSY', 'EISDIR', 'EINVAL', 'ENOTSUP'].includes(codeOf(error))) throw error;
+}
+
+function syncDirectoryNow(path: string): void {
+  try {
+    const fd = fs.openSync(path, directoryFlags);
     try {
       fs.fsyncSync(fd);
     } finally {
       fs.closeSync(fd);
     }
-  },
-  async syncDirectory(path) {
-    if (!syncsDirectories) return;
-    const fd = fs.openSync(path, 'r');
+  } catch (error) {
+    throwUnlessUnsupported(error);
+  }
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  try {
+    const fd = fs.openSync(path, directoryFlags);
     await fsync(fd).finally(() => fs.closeSync(fd));
-  },
-  open: (path, mode) => new SystemFile(fs.openSync(path, flags[mode])),
-  rename: (from, to) => fs.renameSync(from, to),
-  remove: (path) => fs.unlinkSync(path),
+  } catch (error) {
+    throwUnlessUnsupported(error);
+  }
+}
+
+function move(from: string, to: string): void {
+  patiently(() => fs.renameSync(from, to));
+}
+
+function rename(from: string, to: string, spare?: () => string): void {
+  try {
+    return fs.renameSync(from, to);
+  } catch (error) {
+    if (!mayBeBusy(error)) throw error;
+  }
+  if (!spare || !fs.existsSync(to)) return move(from, to);
+  const aside = spare();
+  move(to, aside);
+  move(from, to);
+  remove(aside);
+}
+
+/**
+ * On Windows a removed file may keep its name while it is open, and nobody can open it or make another of that name. So
+ * there it first gets a name that means nothing.
+ */
+function remove(path: string): void {
+  if (!isWindows || isRemoved(basename(path))) return patiently(() => fs.unlinkSync(path));
+  const removed = join(dirname(path), removedName());
+  move(path, removed);
+  // otherwise the next holder of the folder removes it
+  ifPossible(() => remove(removed));
+}
+
+/** The files of this machine. */
+export const systemFiles: FileSystem = {
+  resolve: (path) => resolve(path),
+  exists: (path) => fs.existsSync(path),
+  list: (directory) => patiently(() => fs.readdirSync(directory), listingMillisMax).sort(),
+  checkRights: (path) => patiently(() => fs.accessSync(path, R_OK | W_OK)),
+  makeDirectory: (path) => patiently(() => fs.mkdirSync(path)),
+  removeDirectory: (path) => fs.rmdirSync(path),
+  syncDirectoryNow,
+  syncDirectory,
+  open: (path, mode) => new SystemFile(patiently(() => fs.openSync(path, flags[mode]))),
+  rename,
+  remove,
   lock,
   seemsLocked,
   sleep: (millis) => sleep(millis),

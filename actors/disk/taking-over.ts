@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { nodeFolders, unlessGone } from './directory.js';
 import { guarded, ifPossible } from './failures.js';
 import type { FileSystem, Lock } from './file-system.js';
-import { directoryLock, folderLock, freeName, isData, isDraft } from './names.js';
+import { directoryLock, folderLock, freeName, isData, isDraft, isRemoved } from './names.js';
 
 const patienceMillis = 500;
 
@@ -66,7 +66,10 @@ export class Heir {
 
 /** Removes the files that a dead node did not finish. The caller holds the folder's lock. */
 export function removeDrafts(files: FileSystem, folder: string): void {
-  for (const name of files.list(folder).filter(isDraft)) files.remove(join(folder, name));
+  for (const name of files.list(folder)) {
+    if (isDraft(name)) files.remove(join(folder, name));
+    else if (isRemoved(name)) ifPossible(() => files.remove(join(folder, name)));
+  }
 }
 
 /** Gives up a folder's lock, and removes the folder if it holds nothing else. Never throws. */

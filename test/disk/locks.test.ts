@@ -74,22 +74,6 @@ testWithNamespaces('a lock holds between containers', async (t) => {
   t.deepEqual(await inherited(dataOf(stage)), ['a']);
 });
 
-testWithNamespaces('a system without flock gets a clear error', async (t) => {
-  const script = 'mount --bind /dev/null "$(command -v flock)" && exec "$@"';
-  const { stderr } = await run('unshare', [
-    '--mount',
-    'sh',
-    '-c',
-    script,
-    'sh',
-    process.execPath,
-    holder,
-    dataOf(stageOf(t)),
-    'a',
-  ]);
-  t.regex(stderr, /DiskFailed: .*the program 'flock' is needed to lock it/);
-});
-
 test('of processes that inherit at once, one gets each vote, and all see it', async (t) => {
   const stage = stageOf(t);
   const dead = ['dead1', 'dead2', 'dead3', 'dead4'];
