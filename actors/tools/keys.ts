@@ -3,9 +3,11 @@
  * key comes from standard input: every user of the machine could read it among the arguments.
  */
 import { randomBytes } from 'node:crypto';
-import { chmod, chown, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { renameSync } from 'node:fs';
+import { chmod, chown, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { patiently } from '../disk/busy-files.js';
 import { keyBytes } from '../../transport/keyring.js';
 import { withUsed, without } from '../node/domain-keys.js';
 import { keyFrom, keyLinesIn, keysFrom, keysIn, readKeyFile } from '../host/keys.js';
@@ -82,7 +84,8 @@ async function replace(file: string, lines: readonly string[]): Promise<void> {
     await writeFile(next, `${lines.join('\n')}\n`, { mode: 0o600, flag: 'wx' });
     await chmod(next, 0o600);
     if (owner !== undefined) await chown(next, owner.uid, owner.gid);
-    await rename(next, file);
+    // Windows replaces no file that a node is just reading
+    patiently(() => renameSync(next, file));
   } catch (error) {
     await rm(next, { force: true });
     throw error;
