@@ -175,6 +175,7 @@ function explainIncomplete(m: Node['membership'], state: DomainState, self: Node
   if (nodes.length < minimumNodes) add(`more nodes: ${nodes.length} are in, ${minimumNodes} are needed`, [self]);
   const lacking = votersLacking(m, nodes);
   if (lacking > 0) add(`more nodes: a majority of the voters takes ${lacking} more`, [self]);
+  else if (state.roster?.voters) add('a moment, in case a voter that is missing has an earlier state', [self]);
   const weight = weightOf(nodes);
   if (weight <= rules.minimumWeight) {
     add(`more nodes: those that are in weigh ${weight}, more than ${rules.minimumWeight} is needed`, [self]);

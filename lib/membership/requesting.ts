@@ -85,9 +85,7 @@ export function leaveDomain(m: Membership, now: Millis, out: Outputs): void {
 /** Works out which changes this node wants, after a new state or a new want that touches these groups; null: all. */
 export function reconsider(m: Membership, touched: Iterable<string> | null, now: Millis, out: Outputs): void {
   if (m.state === null || m.phase.kind !== 'member') return;
-  const { nodes } = m.state;
-  const isComplete = nodes.length >= m.options.minimumNodes && isHeavy(m.state, nodes) && votersLacking(m, nodes) === 0;
-  m.complete ||= isComplete || m.state.groups.size > 0;
+  m.complete ||= m.state.groups.size > 0 || hasMinimum(m, m.state, now);
   const names =
     touched ??
     new Set([...m.wanted.keys(), ...m.state.groups.keys(), ...m.left.keys(), ...m.barriers.keys(), ...m.wishes.leaves]);
@@ -105,6 +103,18 @@ export function reconsider(m: Membership, touched: Iterable<string> | null, now:
   }
 }
 
+/**
+ * True if groups may form. A bare majority of voters without a history first listens for the others, since those may
+ * hold a history that the majority has forgotten (Q6).
+ */
+function hasMinimum(m: Membership, state: DomainState, now: Millis): boolean {
+  const { nodes } = state;
+  if (nodes.length < m.options.minimumNodes || !isHeavy(state, nodes) || votersLacking(m, nodes) > 0) return false;
+  if (m.isWritten || nodes.filter(isVoter).length >= (traitsOf(m.options)?.voters ?? 0)) return true;
+  const isOutranked = [...m.sightings.values()].some(({ strongerAt }) => now - strongerAt <= m.options.timeout);
+  return !isOutranked && now - m.movedAt >= m.options.discoveryMax;
+}
+
 /** How many more voters the domain needs before its first group forms. */
 export function votersLacking({ options }: Membership, nodes: readonly NodeInfo[]): number {
   const voters = traitsOf(options)?.voters ?? 0;
@@ -114,6 +124,7 @@ export function votersLacking({ options }: Membership, nodes: readonly NodeInfo[
 /** Tells the node that can propose it which changes this node wants. */
 export function request(m: Membership, now: Millis, out: Outputs): void {
   if (m.state === null || m.phase.kind !== 'member') return;
+  if (!m.complete) reconsider(m, [], now, out);
   if (m.isLeaving && isIndispensable(m, m.state) && isDone(m)) leaveDomain(m, now, out);
   if (m.leavingSince !== null && leaveAlone(m, m.state, m.leavingSince, now, out)) return;
   const proposer = believedProposer(m, m.state);
