@@ -133,7 +133,7 @@ export function yieldToStronger(m: Membership, now: Millis, out: Outputs): void 
   for (const [id, other] of m.sightings) {
     if (!hasLasted(other, patienceFor(m, state, id, other)) || other.strongerAt < now - m.options.timeout) continue;
     if (!goesOnInstead(m, state, id, other, now) || (id !== state.id && own && isRunning(m, own, now))) continue;
-    if (m.state === null && isOtherHistory(m, state, id, other)) return refuseDirectory(m, id === state.id, out);
+    if (m.state === null && isOtherHistory(m, state, id, other)) return refuseDirectory(m, state, id, out);
     const isJudged = other.standing !== null && standingOf(m, state, now) !== null;
     if (!isJudged && holdsOut(m, state.id, id, now)) continue;
     const size = other.standing?.nodes ?? other.size;
@@ -154,10 +154,10 @@ function tellLoss(m: Membership, state: DomainState, why: string, isJudged: bool
 
 const remedy = 'The option voters keeps a part of the machines from beginning a history of its own';
 
-function refuseDirectory(m: Membership, isSameFounding: boolean, out: Outputs): void {
-  const what = isSameFounding
-    ? 'the running nodes are behind this directory: one of the two is a copy, such as a backup'
-    : 'a domain of this name runs, and this directory holds another history, such as that of a second checkout';
+function refuseDirectory(m: Membership, state: DomainState, running: DomainId, out: Outputs): void {
+  let what = 'a domain of this name runs, and this directory holds another history, such as that of a second checkout';
+  if (running === state.id) what = 'the running nodes are behind this directory: one of the two is a copy, such as a backup';
+  else if (m.ledger.ended.includes(running)) what = 'the running nodes went on from a log that forceOn has given up';
   const why =
     `${what}. Nothing was changed. To run both, give this one another domain name and an empty directory. To join ` +
     "the running nodes, move this directory away. To go on with this directory's state, stop them first";

@@ -201,7 +201,7 @@ function onHeartbeat(
       answerOtherFounding(m, own, from, now, out);
     return false;
   }
-  if (!m.isWritten && readStanding(message.strangers)?.isWritten) m.isWritten = true;
+  if (!m.isWritten && readStanding(message.strangers)?.isWritten) takeWritten(m);
   const node = nodeByIncarnation(m.state, from.incarnation);
   if (node !== undefined) {
     peerOf(m, node, now).lag = message.lag;
@@ -254,8 +254,15 @@ export function noteProbe(m: Membership, address: string, found: Found, now: Mil
 /** A member of this node has applied a write. The others hear of that at once, since it decides when domains meet. */
 export function noteWritten(m: Membership, now: Millis): void {
   if (m.isWritten) return;
-  m.isWritten = m.news = true;
+  takeWritten(m);
+  m.news = true;
   wake(m, now);
+}
+
+/** The votes say whether the durable groups have writes. */
+function takeWritten(m: Membership): void {
+  m.isWritten = true;
+  if (m.estate && m.ledger.rolls.size > 0) m.estate.kept = null;
 }
 
 /** When `tick` is due. */

@@ -58,11 +58,14 @@ for (const restarts of [0, 1]) {
   });
 }
 
-test('a node whose votes are far ahead of the copy waits, says why, and goes on once the copy has stopped', async (t) => {
+test('a node whose votes are far ahead of the copy is refused, says why, and goes on once the copy has stopped', async (t) => {
   const shop = await runCopy(t, 3);
   shop.start('a');
-  await shop.until(() => shop.log.some((line) => /a warn .* If they run on a copy/.test(line)));
+  await shop.until(() => !isRunning(shop, 'a'));
+  t.regex(shop.log.join('\n'), /a error .* the running nodes are behind this directory.* stop them first/);
+  t.deepEqual(await linesOf(shop, 'b'), ['tea']);
   shop.crash('b');
+  shop.start('a');
   t.deepEqual(await linesOf(shop, 'a'), ['tea', 'rice', 'salt', 'oil']);
 });
 

@@ -2,7 +2,7 @@
 import type { Incarnation } from '../../ids.js';
 import { decreesPerMessageMax, inheritedLivesMax, nodesMax } from '../../limits.js';
 import { Reader, Writer } from '../../wire/bytes.js';
-import { list, nullable, struct, uint, type Of } from '../../wire/schema.js';
+import { bool, list, nullable, struct, uint, type Of } from '../../wire/schema.js';
 import { ballotForm, decreeForm, ledgerForm, stateForm, voteForm } from '../messages.js';
 
 const votesForm = struct({
@@ -18,19 +18,24 @@ const votesForm = struct({
 });
 
 /** What a folder remembers of its domain. */
-export type Votes = Of<typeof votesForm>;
+export type Votes = Of<typeof votesForm> & {
+  /** Set if the domain has durable groups, and nobody has written to them. One more byte at the end says so. */
+  readonly isUnwritten?: true;
+};
 
 /** Reads votes as a node has written them. Throws `Malformed`. */
 export function readVotes(bytes: Uint8Array): Votes {
   const r = new Reader(bytes);
   const votes = votesForm.read(r);
+  const isUnwritten = r.left > 0 && bool.read(r);
   r.mustEnd();
-  return votes;
+  return isUnwritten ? { ...votes, isUnwritten } : votes;
 }
 
 /** The bytes of votes. */
 export function writeVotes(votes: Votes): Uint8Array {
   const w = new Writer();
   votesForm.write(w, votes);
+  if (votes.isUnwritten) bool.write(w, true);
   return w.take();
 }

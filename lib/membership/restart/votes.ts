@@ -22,10 +22,10 @@ export function knownDecrees(m: Membership): readonly Decree[] {
 
 /** What this node must not forget. */
 export function votesOf(m: Membership, estate: Estate): Votes {
-  const { ledger } = m;
-  if (estate.isGivenUp) return { lives: [], state: null, decrees: [], promised: firstBallot, accepted: null, ledger };
+  const past = { ledger: m.ledger, ...(m.ledger.rolls.size > 0 && !m.isWritten && { isUnwritten: true as const }) };
+  if (estate.isGivenUp) return { lives: [], state: null, decrees: [], promised: firstBallot, accepted: null, ...past };
   const lives = [...estate.lives, m.options.incarnation];
-  return { lives, state: knownState(m), decrees: knownDecrees(m), ...m.instance.acceptor, ledger };
+  return { lives, state: knownState(m), decrees: knownDecrees(m), ...m.instance.acceptor, ...past };
 }
 
 /** The votes that have to be on disk before this node sends or delivers anything more; null if the disk has them. */
@@ -67,7 +67,7 @@ export function inherit(m: Membership, { taken, others, isDamaged }: Inheritance
   estate.hasLostVotes ||= isDamaged && [m, ...taken].every(({ ledger }) => ledger.rolls.size === 0);
   if (taken.length === 0) return;
   merge(m, estate, [votesOf(m, estate), ...taken], now);
-  m.isWritten ||= m.ledger.rolls.size > 0 && taken.some(({ state }) => state !== null);
+  m.isWritten ||= taken.some(({ ledger, isUnwritten }) => ledger.rolls.size > 0 && !isUnwritten);
   if (m.phase.kind === 'joining' && estate.state !== null && estate.state.id !== m.phase.domain) {
     end(m, { kind: 'restart', why: `it has taken over votes of the founding ${estate.state.id}` }, out);
   }
