@@ -117,6 +117,8 @@ export interface ClaimingNode {
  * What a node asks permission for: to join the domain (`join`), to join a group (`group`), or to send a request to a
  * group without being its member (`request`).
  *
+ * The command `nact-groups force` asks as a node that wants to join, with `force: true`.
+ *
  * @example
  * ```ts
  * const mayEnter = (request: AuthorizeRequest): boolean | string =>
@@ -125,7 +127,7 @@ export interface ClaimingNode {
  * ```
  */
 export type AuthorizeRequest =
-  | { readonly kind: 'join'; readonly node: ClaimingNode }
+  | { readonly kind: 'join'; readonly node: ClaimingNode; readonly force?: true }
   | { readonly kind: 'group' | 'request'; readonly node: ClaimingNode; readonly group: string };
 
 /**

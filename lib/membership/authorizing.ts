@@ -11,13 +11,13 @@ import type { NodeId } from '../ids.js';
 import { encodeUtf8 } from '../wire/utf8.js';
 import { reasonBytesMax } from '../limits.js';
 
-/** What a node wants, and what it claims to be. */
+/** What a node wants, and what it claims to be. `force`: it is an operator, who wants to force the domain on. */
 export type Claim = {
   readonly id: NodeId;
   readonly name: string;
   readonly address: string;
   readonly metadata: string;
-} & ({ readonly kind: 'join' } | { readonly kind: 'group'; readonly group: string });
+} & ({ readonly kind: 'join'; readonly force?: true } | { readonly kind: 'group'; readonly group: string });
 
 /** The reason to refuse a node, or null to let it in. Must not throw, and must always answer the same question alike. */
 export type Authorize = (claim: Claim) => string | null;

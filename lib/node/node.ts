@@ -85,6 +85,7 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     out,
     pieces: createPieces(),
     onlookers: new Map(),
+    order: null,
     dirty: new Set(),
     timed: new Set(),
     timedFrom: Infinity,

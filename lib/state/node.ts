@@ -69,6 +69,8 @@ export interface Node {
   readonly pieces: Pieces;
   /** The onlookers outside the domain that have asked this node. Insertion order is age. */
   readonly onlookers: Map<Incarnation, Onlooker>;
+  /** The last order that an operator has given from outside. */
+  order: TakenOrder | null;
   /** Groups with work for the end of the batch, and groups that wait for a time. */
   readonly dirty: Set<Group>;
   readonly timed: Set<Group>;
@@ -102,6 +104,16 @@ export interface Onlooker {
   readonly number: number;
   /** The node does not answer the onlooker before this time. */
   answerFrom: Millis;
+}
+
+/** An order of an operator that has reached this node: see node/obeying.ts. */
+export interface TakenOrder {
+  readonly operator: string;
+  /** The time of the standing that the order quotes, and the time at which it came. */
+  readonly at: Millis;
+  readonly takenAt: Millis;
+  /** Why it has failed; empty if it has not. */
+  refusal: string;
 }
 
 /** Adds a record to the trace, if the options ask for a trace. */
