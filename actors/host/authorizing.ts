@@ -22,7 +22,7 @@ export function authorizeFor(host: Host): Authorize {
     if (claims === null) return 'its metadata and groups are malformed';
     if (host.options.authorize === undefined && claims.groups === undefined) unlimited = claim.metadata;
     const node = { name, id, address, ...claims };
-    if (claim.kind === 'join') return decide(host, { kind: 'join', node });
+    if (claim.kind === 'join') return decide(host, { kind: 'join', node, ...(claim.force && { force: true }) });
     const { group } = claim;
     if (claims.groups?.includes(group) === false) return `it said that it enters only ${claims.groups.join(', ')}`;
     return decide(host, { kind: 'group', node, group });
@@ -74,6 +74,7 @@ function decide(host: Host, request: AuthorizeRequest): string | null {
   if (verdict === true) return null;
   const why = typeof verdict === 'string' && verdict !== '' ? verdict : 'authorize said no';
   const what = request.kind === 'join' ? 'the domain' : `group '${request.group}'`;
-  host.notes.note('warn', `authorize ${request.kind}`, `${request.node.id} is not let into ${what}: ${why}`, fields);
+  const denied = 'force' in request ? 'may not force the domain on' : `is not let into ${what}`;
+  host.notes.note('warn', `authorize ${request.kind}`, `${request.node.id} ${denied}: ${why}`, fields);
   return why;
 }

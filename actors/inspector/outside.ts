@@ -6,28 +6,12 @@
 import { type NodeId, incarnationOf } from '../../lib/ids.js';
 import type { Hearing } from '../../lib/looking/inspect.js';
 import { shownKeptFor } from '../../lib/limits.js';
-import { versions } from '../../lib/membership/protocol.js';
-import {
-  type Onlooker,
-  addressesOf,
-  ask,
-  createOnlooker,
-  overhearPacket,
-  shownBy,
-  summariesBy,
-} from '../../lib/looking/onlooker.js';
-import type { Transport } from '../../transport/transport.js';
-import { type HeldKeys, holdKeys } from '../host/keys.js';
-import { resolveOptions } from '../host/options.js';
-import { systemRuntime } from '../host/runtime.js';
+import { type Onlooker, shownBy, summariesBy } from '../../lib/looking/onlooker.js';
 import { readSummaries } from '../host/summaries.js';
-import { openTransport } from '../node/transport-opening.js';
 import type { GroupsOptions } from '../types/options.js';
 import type { MemberWaits } from './format.js';
+import { openLookout } from './lookout.js';
 import type { Told, Vantage } from './vantage.js';
-
-/** Time between two checks whether a question is due, in milliseconds. */
-const tickMillis = 50;
 
 /** A domain that is observed from outside. */
 export interface Outside {
@@ -43,56 +27,16 @@ export interface Outside {
  * Starts to observe a domain. Uses only the options for its address and its protection. Throws {@link InvalidOption}.
  */
 export function lookFromOutside(given: GroupsOptions): Outside {
-  const options = resolveOptions(given);
-  const { domain, name, metadata, logger } = options;
-  const runtime = systemRuntime();
-  const onlooker = createOnlooker(
-    { domain, name, metadata, incarnation: runtime.incarnation(), versions },
-    runtime.now(),
-  );
-  let transport: Transport | undefined;
-  let keys: HeldKeys | undefined;
-  let phase: Vantage['phase'] = 'opening';
   let told: Told | undefined;
-  let timer: NodeJS.Timeout | undefined;
-
-  function take(bytes: Uint8Array, from: string): void {
-    told?.packet(bytes);
-    if (!overhearPacket(onlooker, bytes, from, runtime.now()) || onlooker.state === null) return;
-    transport?.setNodes(addressesOf(onlooker));
-    told?.state(onlooker.state);
-  }
-
-  function tick(): void {
-    for (const { to, bytes } of ask(onlooker, runtime.now())) {
-      if (to === null) transport?.multicast(bytes);
-      else transport?.unicast(to, bytes);
-    }
-  }
-
-  async function open(): Promise<void> {
-    if (options.keys !== undefined) keys = await holdKeys(options.keys, (why) => void logger.warn(why));
-    transport = await openTransport(options, keys?.ring, {
-      datagram: take,
-      stream: take,
-      streamDown: () => undefined,
-      error: (error) => void logger.warn(`transport: ${error.message}`),
-      tooLarge: () => undefined,
-      moved: (why) => void logger.warn(`${why}: the domain cannot be observed any more`),
-    });
-    if (phase === 'left') return transport.close();
-    phase = 'running';
-    timer = setInterval(tick, tickMillis);
-    tick();
-  }
-
-  const opened = open();
-  opened.catch(() => (phase = 'refused'));
+  const { onlooker, phase, now, opened, close } = openLookout(given, {
+    packet: (bytes) => told?.packet(bytes),
+    state: (state) => told?.state(state),
+  });
   return {
     vantage: vantageOn(onlooker, {
-      id: `${name} (outside)`,
-      phase: () => (onlooker.refusal === null ? phase : 'refused'),
-      now: () => runtime.now(),
+      id: `${onlooker.options.name} (outside)`,
+      phase: () => (onlooker.refusal === null ? phase() : 'refused'),
+      now,
       look(to) {
         told = to;
         if (onlooker.state !== null) to.state(onlooker.state);
@@ -101,12 +45,7 @@ export function lookFromOutside(given: GroupsOptions): Outside {
     }),
     opened,
     isHeard: () => onlooker.nodes.size > 0,
-    async close() {
-      phase = 'left';
-      clearInterval(timer);
-      keys?.close();
-      await transport?.close();
-    },
+    close,
   };
 }
 

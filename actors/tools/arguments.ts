@@ -51,6 +51,19 @@ export function propertiesIn(text: string): ReturnType<typeof propertyNames> {
   }
 }
 
+/** A JSON object of strings. */
+export function metadataIn(text: string): Record<string, string> {
+  try {
+    const value: unknown = JSON.parse(text);
+    const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
+    if (isObject && Object.values(value).every((each) => typeof each === 'string'))
+      return value as Record<string, string>;
+  } catch {
+    // the error below shows the form
+  }
+  throw new InvalidArgumentError('Must be a JSON object of strings, such as {"role":"operator"}.');
+}
+
 /** An address with a port. */
 export function endpoint(text: string): { address: string; port: number } {
   const found = /^(?:(\d{1,3}(?:\.\d{1,3}){3})|\[([\da-f:]+)\]):(\d{1,5})$/i.exec(text);

@@ -1,19 +1,20 @@
 #!/usr/bin/env node
 /**
- * The command line: `nact-groups demo | member | watch | bench | keys | check | disk | completion`. Exit status: 0 for success, 1 if the
+ * The command line: `nact-groups demo | member | watch | force | bench | keys | check | disk | completion`. Exit status: 0 for success, 1 if the
  * command failed, 2 if its arguments are wrong.
  *
  * Commands that run a node load its code themselves: loading takes longer than all the work of the other commands.
  */
 import { readFileSync } from 'node:fs';
 import { Argument, Command, CommanderError, Option } from 'commander';
-import { propertiesIn, refuseSurplus, requireOptions, wholeNumber } from './arguments.js';
+import { metadataIn, propertiesIn, refuseSurplus, requireOptions, wholeNumber } from './arguments.js';
 import { addBenchmarks, runBench } from './bench.js';
 import { runCheck } from './check.js';
 import { completionScript, shells } from './completion.js';
 import type { runDemo } from './demo.js';
 import { addDisk } from './disk-command.js';
 import { errorText } from './error-text.js';
+import type { runForce } from './force.js';
 import { addKeyCommands } from './key-commands.js';
 import type { runMember } from './member.js';
 import { addMemberFlags, addNatsFlags, addNodeFlags, directoryPath } from './node-flags.js';
@@ -39,6 +40,7 @@ function program(done: Done): Command {
   addDemo(cli, done);
   addMember(cli, done);
   addWatch(cli, done);
+  addForce(cli, done);
   const bench = addBench(cli, done);
   const keys = addKeyCommands(cli, done);
   addCheck(cli, done);
@@ -163,6 +165,42 @@ function addWatch(cli: Command, done: Done): void {
     .action(async (traces: string[], options: Parameters<typeof runWatch>[1], command: Command) => {
       refuseMisplacedFlags(options, command);
       done(await (await import('./watch.js')).runWatch(traces, options));
+    });
+}
+
+const forceHelp = `
+Use it when nodes or disks are lost for good, and the others wait for them. The command shows who goes on and what is given up,
+and asks before it acts. Be certain that the missing nodes do not run: otherwise there are two domains, and one loses its state.
+It refuses while the domain has a quorum, unless a durable group waits for a log.
+
+Exit status: 0 if the domain goes on (with --dry-run: if there is something to force), 1 if not, 2 for wrong arguments.`;
+
+function addForce(cli: Command, done: Done): void {
+  const force = cli
+    .command('force')
+    .description('let a domain go on without the nodes or disks that it waits for; shows first what is given up')
+    .argument('[node...]', 'names of the nodes that are to go on; the command refuses if it finds others')
+    .option('--domain <NAME>', 'domain to force on (required)')
+    .addOption(new Option('--dry-run', 'only show what would be given up').conflicts('yes'))
+    .option('--yes', 'do not ask')
+    .addOption(
+      new Option('--wait <SECONDS>', 'how long to wait for an answer, and then for the domain to go on')
+        .argParser(wholeNumber(1, 3600))
+        .default(20),
+    )
+    .addOption(
+      new Option('--metadata <JSON>', "what the nodes' authorize gets as the metadata of this command")
+        .env('NACT_GROUPS_METADATA')
+        .argParser(metadataIn),
+    );
+  addNodeFlags(force)
+    .option('--json', 'print one JSON object a line')
+    .addHelpText('after', forceHelp)
+    .action(async (nodes: string[], options: Parameters<typeof runForce>[1], command: Command) => {
+      requireOptions(command, 'domain');
+      refuseMisplacedFlags(options, command);
+      await (await import('./force.js')).runForce(nodes, options);
+      done(0);
     });
 }
 

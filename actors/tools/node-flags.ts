@@ -16,7 +16,7 @@ export interface NodeFlags extends TransportFlags {
   readonly minimumWeight?: number;
 }
 
-/** Adds the flags that `member` and `watch` share. */
+/** Adds the flags that `member`, `watch` and `force` share. */
 export function addNodeFlags(command: Command): Command {
   command
     .option('--name <NAME>', 'name of this node (default: host name and process id)')

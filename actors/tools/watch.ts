@@ -10,9 +10,9 @@ import { openInspector } from '../inspector/inspector.js';
 import { lookFromOutside, type Outside } from '../inspector/outside.js';
 import { listenAt } from '../inspector/server.js';
 import type { Vantage } from '../inspector/vantage.js';
-import { keySource } from '../host/keys.js';
 import { Watching, type Spectator } from '../inspector/watching.js';
-import { nodeOptions, type NodeFlags } from './node-flags.js';
+import type { NodeFlags } from './node-flags.js';
+import { outsideOptions } from './outside-options.js';
 import { readTexts } from './trace-files.js';
 import { screenOutput, lineOutput, type Output } from './watch-output.js';
 
@@ -47,7 +47,7 @@ export async function runWatch(traces: readonly string[], options: WatchCommand)
     // log lines would overwrite the tables
     const logger = isScreen ? { logger: loggerTo(output.say) } : {};
     return await watchDomain(
-      lookFromOutside({ ...nodeOptions({ ...reaching(options), domain }), ...logger }),
+      lookFromOutside({ ...outsideOptions({ ...options, domain }), ...logger }),
       output,
       ended.promise,
       options,
@@ -55,16 +55,6 @@ export async function runWatch(traces: readonly string[], options: WatchCommand)
   } finally {
     output.close();
   }
-}
-
-/**
- * The address to listen on over TCP. No node was told an address of this process. So, unless the user gives one, it
- * listens on all interfaces, to reach nodes on other machines. Without a key there are no such nodes.
- */
-function reaching(options: WatchCommand): WatchCommand {
-  const { transport, listen, keyFile, insecure = false } = options;
-  const isProtected = keyFile !== undefined || insecure || keySource(undefined, process.env) !== undefined;
-  return transport === 'tcp' && listen === undefined && isProtected ? { ...options, listen: '0.0.0.0:0' } : options;
 }
 
 /** Shows the domain until the end, and always closes the connection. */

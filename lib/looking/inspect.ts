@@ -264,6 +264,8 @@ function describeSection(kind: number, r: Reader): string {
       return 'group-key';
     case Section.question:
       return 'question';
+    case Section.instruction:
+      return 'instruction';
     case Section.shown:
       return 'shown';
     case Section.side:

@@ -13,6 +13,7 @@ import { controlMessage, domainTag } from '../membership/membership.js';
 import type { ControlMessage } from '../membership/messages.js';
 import { type Versions, speaks } from '../membership/protocol.js';
 import type { DomainState, LeaveCause } from '../membership/state.js';
+import { type Order, type Standing, instruction } from './orders.js';
 import { type Shown, answer, question } from './showing.js';
 import { Malformed, Reader, Writer } from '../wire/bytes.js';
 import {
@@ -36,6 +37,8 @@ export interface OnlookerOptions {
   readonly incarnation: Incarnation;
   readonly metadata: string;
   readonly versions: Versions;
+  /** True for an operator, who asks for the nodes' standings: see `orders.ts`. */
+  readonly isOperator?: boolean;
 }
 
 /** What the onlooker has heard of a node. */
@@ -51,6 +54,12 @@ export interface HeardNode {
   shownAt: Millis;
   /** What the node's members have last said of their states, and when. */
   summaries?: { readonly text: string; readonly at: Millis };
+  /** What the node has last told an operator, and when. */
+  standing?: { readonly said: Standing; readonly at: Millis };
+  /** Why it has last refused to answer. */
+  refusal?: string;
+  /** True if it speaks as a node does. Other onlookers are heard too. */
+  isNode?: true;
 }
 
 /** What an onlooker knows. */
@@ -68,6 +77,8 @@ export interface Onlooker {
   /** The version of the protocol in which the domain last spoke. */
   version: number;
   askAt: Millis;
+  /** An operator's order, and the node to which it goes with each question. */
+  order: (Order & { readonly to: Incarnation }) | null;
 }
 
 /** An onlooker that has heard nothing yet. */
@@ -82,6 +93,7 @@ export function createOnlooker(options: OnlookerOptions, now: Millis): Onlooker 
     refusal: null,
     version: options.versions.least,
     askAt: now,
+    order: null,
   };
 }
 
@@ -93,23 +105,30 @@ export interface Asked {
 
 /**
  * The questions that are due: one to all nodes, and one to each node that wants to know whether the onlooker is where
- * it says.
+ * it says, or for which there is an order.
  */
 export function ask(onlooker: Onlooker, now: Millis): readonly Asked[] {
   forgetPieces(onlooker.pieces, now);
   if (now < onlooker.askAt) return [];
   onlooker.askAt = now + lookEvery;
-  const alone = [...onlooker.nodes].filter(([, { proof }]) => proof !== 0);
+  const alone = [...onlooker.nodes].filter(([to, { proof }]) => proof !== 0 || to === onlooker.order?.to);
   return [
     { to: null, bytes: questionOf(onlooker, 0, 0) },
     ...alone.map(([to, { address, proof }]) => ({ to: address, bytes: questionOf(onlooker, to, proof) })),
   ];
 }
 
-function questionOf({ options, state, tag, version }: Onlooker, destination: Incarnation, proof: number): Uint8Array {
+/** An operator's instruction comes before the question. So only a node that ignores it answers the question. */
+function questionOf(onlooker: Onlooker, destination: Incarnation, proof: number): Uint8Array {
+  const { options, state, tag, version, order } = onlooker;
   const { name, metadata, incarnation } = options;
   const w = new Writer();
   writeHeader(w, { version, domain: tag, source: incarnation, destination, founding: 0, number: 0 });
+  if (options.isOperator) {
+    const start = beginSection(w, Section.instruction);
+    instruction.write(w, { name, metadata, proof, order: order?.to === destination ? order : null });
+    endSection(w, start);
+  }
   const at = beginSection(w, Section.question);
   const founding = state === null ? 0 : domainTag(state.id);
   question.write(w, { name, metadata, founding, number: state?.number ?? 0, proof });
@@ -176,6 +195,7 @@ function hearSection(
 /** Follows decrees as they are announced. An onlooker that has missed one gets the state when it asks next. */
 function hearControl(onlooker: Onlooker, node: HeardNode, message: ControlMessage): void {
   const { state } = onlooker;
+  node.isNode = true;
   if (message.kind === 'heartbeat') node.lag = message.lag;
   if (message.kind !== 'decided' || message.domain !== state?.id) return;
   const { decree } = message;
@@ -201,7 +221,13 @@ function take(onlooker: Onlooker, node: HeardNode, said: ReturnType<typeof answe
     return;
   }
   if (said.kind === 'refused') {
-    onlooker.refusal = said.why;
+    onlooker.refusal = node.refusal = said.why;
+    return;
+  }
+  if (said.kind === 'standing') {
+    // a later answer without the outcome of the order must not hide it
+    const outcome = said.outcome ?? node.standing?.said.outcome ?? null;
+    if (said.at >= (node.standing?.said.at ?? 0)) node.standing = { said: { ...said, outcome }, at: now };
     return;
   }
   if (said.kind === 'summaries') {
@@ -250,6 +276,7 @@ export function summariesBy(onlooker: Onlooker, now: Millis): readonly string[] 
 }
 
 /** The addresses of the nodes of the domain. */
-export function addressesOf({ state }: Onlooker): readonly string[] {
-  return (state?.nodes ?? []).map(({ address }) => address);
+export function addressesOf({ state, nodes }: Onlooker): readonly string[] {
+  const told = [...nodes.values()].flatMap(({ standing }) => standing?.said.addresses ?? []);
+  return [...new Set([...(state?.nodes ?? []).map(({ address }) => address), ...told])];
 }

@@ -29,6 +29,7 @@ import { lagOf } from '../membership/detector.js';
 import { domainTag, lackOf } from '../membership/membership.js';
 import { idForm, stateForm } from '../membership/messages.js';
 import type { DomainState } from '../membership/state.js';
+import { standing } from './orders.js';
 import { departures } from './inspect.js';
 import type { Node, Onlooker } from '../state/node.js';
 import { addSection, toNode } from '../links/outbox.js';
@@ -75,8 +76,10 @@ export const answer = union({
     departed: list(departure, departuresShownMax),
     members: list(member, membersShownMax),
   }),
-  /** What the members say of their states. It comes last, since an older onlooker stops reading here. */
+  /** What the members say of their states. It is sent last, since an older onlooker stops reading here. */
   summaries: struct({ text: text(summariesBytesMax) }),
+  /** The answer to an operator: see `orders.ts`. */
+  standing,
 });
 
 /** What a node shows of itself. */
@@ -89,24 +92,28 @@ export function show(node: Node, { source }: PacketHeader, from: string, r: Read
   const { state } = node.membership;
   if (state === null) return;
   const { now } = node;
-  const { challenge, authorize } = node.options;
-  let onlooker = node.onlookers.get(source);
-  if (onlooker?.address !== from) onlooker = { address: from, number: challenge?.() ?? 0, answerFrom: now };
-  note(node.onlookers, source, onlooker);
-  if (asked.proof !== onlooker.number) {
-    reply(node, source, from, { kind: 'prove', number: onlooker.number });
-    return;
-  }
-  if (now < onlooker.answerFrom) return;
+  const onlooker = provenOnlooker(node, source, from, asked.proof);
+  if (onlooker === null || now < onlooker.answerFrom) return;
   onlooker.answerFrom = now + showEvery;
   const { name, metadata } = asked;
   const looker = { id: nodeId(name, source), name, address: from, metadata };
-  const denial = authorize({ kind: 'join', ...looker });
+  const denial = node.options.authorize({ kind: 'join', ...looker });
   const isKnown = asked.founding === domainTag(state.id) && asked.number >= state.number;
   if (denial !== null) reply(node, source, from, { kind: 'refused', why: reasonOf(denial) });
   else reply(node, source, from, shownOf(node, isKnown ? null : state));
   const summaries = denial === null ? (node.options.summaries?.(looker) ?? '') : '';
   if (summaries !== '') reply(node, source, from, { kind: 'summaries', text: summaries });
+}
+
+/** What the node remembers of an onlooker. Null if the onlooker has yet to prove its address; it is then asked to. */
+export function provenOnlooker(node: Node, source: Incarnation, from: string, proof: number): Onlooker | null {
+  let onlooker = node.onlookers.get(source);
+  if (onlooker?.address !== from)
+    onlooker = { address: from, number: node.options.challenge?.() ?? 0, answerFrom: node.now };
+  note(node.onlookers, source, onlooker);
+  if (proof === onlooker.number) return onlooker;
+  reply(node, source, from, { kind: 'prove', number: onlooker.number });
+  return null;
 }
 
 function note(onlookers: Map<Incarnation, Onlooker>, source: Incarnation, onlooker: Onlooker): void {
@@ -119,7 +126,8 @@ function note(onlookers: Map<Incarnation, Onlooker>, source: Incarnation, onlook
   }
 }
 
-function reply({ out }: Node, to: Incarnation, address: string, said: Of<typeof answer>): void {
+/** Sends an answer to an onlooker. */
+export function reply({ out }: Node, to: Incarnation, address: string, said: Of<typeof answer>): void {
   const w = new Writer();
   answer.write(w, said);
   addSection(out, toNode(out, to, address), Section.shown, w.take());

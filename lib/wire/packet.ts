@@ -35,6 +35,8 @@ export const Section = {
   side: 13,
   /** Measures a round trip: see `links/distances.ts`. */
   echo: 14,
+  /** A question or an order of an operator outside the domain: see `looking/orders.ts`. The answer is `shown`. */
+  instruction: 15,
 } as const;
 
 /** Who speaks, to whom, in which state. */

@@ -1,0 +1,104 @@
+/**
+ * `nact-groups force`: lets a domain go on without what it waits for. It works from outside, as `watch` does: it asks
+ * all nodes how things stand, shows what would be given up, and then gives one node the order.
+ */
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { lookEvery } from '../../lib/limits.js';
+import { giveOrder, hearsNode, planOf, progressOf } from '../../lib/looking/operator.js';
+import { type Standing, orderHoldsFor } from '../../lib/looking/orders.js';
+import { type Lookout, openLookout } from '../inspector/lookout.js';
+import { lossesIn, planText, standingText, waitsIn } from './force-text.js';
+import type { NodeFlags } from './node-flags.js';
+import { outsideOptions } from './outside-options.js';
+
+/** Options of the command. */
+export interface ForceCommand extends NodeFlags {
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+  /** In seconds. */
+  readonly wait: number;
+  readonly metadata?: Readonly<Record<string, string>>;
+  readonly json?: boolean;
+}
+
+/** After the first node, the others get this long to answer, in milliseconds: three rounds of questions. */
+const gatherMillis = 3 * lookEvery;
+/** Time between two looks at the answers, in milliseconds. */
+const lookMillis = 25;
+
+/** Forces the domain on with the nodes `named`, or with those that wait. Throws if the domain does not go on. */
+export async function runForce(named: readonly string[], options: ForceCommand): Promise<void> {
+  const { domain, metadata, json = false, dryRun = false, yes = false } = options;
+  const say = (text: string, event: object): void =>
+    void process.stdout.write(`${json ? JSON.stringify(event) : text}\n`);
+  const lookout = openLookout({ ...outsideOptions(options), metadata }, { isOperator: true });
+  try {
+    await lookout.opened;
+    const target = await findTarget(lookout, named, options.wait * 1000);
+    const { id, place, nodes, missing, lost } = target;
+    const plan = { node: id, place, nodes, missing, lost, waits: waitsIn(target), givenUp: lossesIn(target) };
+    say(planText(target), { event: 'plan', domain, ...plan });
+    if (dryRun) return;
+    if (!yes) {
+      await confirm(domain);
+      // a quorum may have come back elsewhere while the operator was reading
+      choose(lookout, nodes);
+    }
+    const after = await order(lookout, target, options.wait * 1000);
+    say(`Domain '${domain}' goes on with ${after.nodes.join(', ')}.`, { event: 'forced', domain, nodes: after.nodes });
+  } finally {
+    await lookout.close();
+  }
+}
+
+/** Waits until a condition holds, or until the time is over. */
+async function until({ now }: Lookout, millis: number, holds: () => boolean): Promise<void> {
+  const end = now() + millis;
+  while (!holds() && now() < end) await sleep(lookMillis);
+}
+
+async function findTarget(lookout: Lookout, named: readonly string[], millis: number): Promise<Standing> {
+  await until(lookout, millis, () => hearsNode(lookout.onlooker));
+  if (hearsNode(lookout.onlooker)) await sleep(gatherMillis);
+  return choose(lookout, named);
+}
+
+function choose({ onlooker, now }: Lookout, named: readonly string[]): Standing {
+  const plan = planOf(onlooker, named, now());
+  if (!plan.ok) throw new Error(`domain '${onlooker.options.domain}' is not forced on: ${plan.why}`);
+  return plan.target;
+}
+
+/** Has the operator type the domain's name. Throws at anything else. */
+async function confirm(domain: string): Promise<void> {
+  process.stderr.write(`To give this up, type the name of the domain (${domain}): `);
+  const lines = createInterface({ input: process.stdin, terminal: false });
+  const answer = await new Promise<string | undefined>((resolve) => {
+    lines.once('line', resolve).once('close', resolve);
+  });
+  lines.close();
+  // an open pipe would keep the process alive
+  process.stdin.destroy();
+  if (answer === undefined || !process.stdin.isTTY) process.stderr.write('\n');
+  if (answer?.trim() === domain) return;
+  const why = answer === undefined ? 'nobody has answered; in a script, add --yes' : `'${answer}' is not its name`;
+  throw new Error(`domain '${domain}' is not forced on: ${why}`);
+}
+
+/** Gives the order, and waits until the domain goes on. Throws if it does not. */
+async function order(lookout: Lookout, target: Standing, millis: number): Promise<Standing> {
+  const { onlooker, now } = lookout;
+  const notForced = `domain '${onlooker.options.domain}' is not forced on`;
+  if (!giveOrder(onlooker, target, now())) throw new Error(`${notForced}: ${target.id} does not answer any more`);
+  const look = () => progressOf(onlooker, target, now());
+  // the command does not give up while its order may still take effect
+  await until(lookout, Math.max(millis, orderHoldsFor), () => ['going', 'refused'].includes(look().kind));
+  const progress = look();
+  if (progress.kind === 'refused') throw new Error(`${notForced}: ${target.id} refuses: ${progress.why}`);
+  if (progress.kind === 'taken')
+    throw new Error(`the order was taken, but not all nodes go on yet: ${standingText(progress.standing)}`);
+  if (progress.kind === 'unanswered')
+    throw new Error(`${target.id} has not answered the order, and may have taken it: look again with --dry-run`);
+  return progress.standing;
+}

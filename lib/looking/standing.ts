@@ -1,0 +1,96 @@
+/** How things stand at a node, for an operator: whether it waits, who would go on, and what would be given up. */
+import type { NodeId } from '../ids.js';
+import { membersShownMax, nodesMax, waitsShownMax } from '../limits.js';
+import { reasonOf } from '../membership/authorizing.js';
+import { isQuorate } from '../membership/judging.js';
+import { absentFrom, allPresent, restartWait } from '../membership/restart/presence.js';
+import { isOutside } from '../membership/restart/votes.js';
+import type { DomainState } from '../membership/state.js';
+import type { Node } from '../state/node.js';
+import { tagOf } from '../wire/packet.js';
+import { busyGroups, explain } from './explain.js';
+import type { Standing } from './orders.js';
+
+/** What a `force` would do now. `basis`: whatever else decides what it gives up. */
+interface Stakes extends Pick<Standing, 'place' | 'nodes' | 'missing' | 'lost'> {
+  readonly basis: unknown;
+}
+
+/** The node's standing, without the outcome of an order. */
+export function standingOf(node: Node): Standing {
+  const stakes = stakesOf(node);
+  const { place, nodes, missing, lost } = stakes;
+  return {
+    id: node.self,
+    place,
+    nodes: nodes.slice(0, nodesMax),
+    missing: missing.slice(0, nodesMax),
+    lost: lost.slice(0, membersShownMax),
+    waits: waitsOf(node),
+    addresses: (node.membership.state?.nodes ?? []).map(({ address }) => address),
+    at: Math.floor(node.now),
+    digest: tagOf(JSON.stringify(stakes)),
+    outcome: null,
+  };
+}
+
+function stakesOf(node: Node): Stakes {
+  const m = node.membership;
+  const { state } = m;
+  if (m.phase.kind !== 'member' || state === null) return stakesOutside(node);
+  if (!isQuorate(m)) {
+    const nodes = state.nodes.filter(({ id }) => !m.suspects.has(id)).map(({ name }) => name);
+    const missing = state.nodes.filter(({ id }) => m.suspects.has(id)).map(({ id }) => id);
+    return { place: 'wedged', nodes, missing, lost: groupsOnlyAt(state, missing), basis: [state.id, state.number] };
+  }
+  const obstacles = [...node.groups.values()].flatMap(({ name, keeping }) =>
+    keeping?.obstacle ? [{ name, missing: keeping.obstacle.missing, position: keeping.obstacle.position }] : [],
+  );
+  return {
+    place: obstacles.length > 0 ? 'logs' : m.complete ? 'going' : 'incomplete',
+    nodes: state.nodes.map(({ name }) => name),
+    missing: [...new Set(obstacles.flatMap(({ missing }) => missing))],
+    lost: [],
+    basis: [state.id, obstacles],
+  };
+}
+
+function stakesOutside({ membership: m }: Node): Stakes {
+  const { estate } = m;
+  if (!estate?.state || !isOutside(m))
+    return { place: 'outside', nodes: [m.options.name], missing: [], lost: [], basis: null };
+  const answers = allPresent(m, estate, estate.state);
+  return {
+    place: 'outside',
+    nodes: [...new Set(answers.map(({ who }) => who.name))].sort(),
+    missing: absentFrom(estate.state, answers).map(({ id }) => id),
+    lost: [],
+    basis: [estate.state.id, estate.state.number],
+  };
+}
+
+function groupsOnlyAt({ groups }: DomainState, nodes: readonly NodeId[]): string[] {
+  return [...groups.values()]
+    .filter(({ members }) => members.length > 0 && members.every(({ node }) => nodes.includes(node)))
+    .map(({ name }) => name);
+}
+
+/** What the node's groups wait for. Groups that wait for the same share an entry. */
+function waitsOf(node: Node): Standing['waits'] {
+  const waits = new Map<string, { what: string; who: readonly NodeId[]; millis: number; groups: string[] }>();
+  const add = (what: string, who: readonly NodeId[], millis: number, groups: string[]): void => {
+    const key = JSON.stringify([what, who]);
+    const wait = waits.get(key) ?? { what: reasonOf(what), who: who.slice(0, nodesMax), millis: 0, groups: [] };
+    wait.millis = Math.max(wait.millis, Math.round(millis));
+    wait.groups.push(...groups);
+    waits.set(key, wait);
+  };
+  // a program may spawn no group before its node is in a domain
+  const restart = restartWait(node.membership);
+  if (restart) add(restart.what, restart.who, 0, []);
+  // a group that waits for a log comes first, since its entry says what is given up
+  const busy = busyGroups(node).toSorted((a, b) => Number(!a.keeping?.obstacle) - Number(!b.keeping?.obstacle));
+  for (const { name } of busy.slice(0, membersShownMax))
+    for (const { what, who, millis } of explain(node, name)) add(what, who, millis, [name]);
+  return [...waits.values()].slice(0, waitsShownMax);
+}

@@ -1,0 +1,60 @@
+/**
+ * An operator forces the domain on: by a call in this process, or by an order from outside (`looking/orders.ts`).
+ *
+ * The network may repeat an order or hold it back, and somebody may record it and send it again. So a node takes an
+ * order only if it quotes a standing of this life that is recent, still true, and later than the last order.
+ */
+import { forceGroups } from '../durable/resuming.js';
+import { nodeId } from '../ids.js';
+import { showEvery } from '../limits.js';
+import { type Order, type Standing, instruction, orderHoldsFor } from '../looking/orders.js';
+import { provenOnlooker, reply } from '../looking/showing.js';
+import { standingOf } from '../looking/standing.js';
+import { reasonOf } from '../membership/authorizing.js';
+import { force } from '../membership/membership.js';
+import { type Node, type TakenOrder, log } from '../state/node.js';
+import type { Looker } from '../state/options.js';
+import type { Reader } from '../wire/bytes.js';
+import type { PacketHeader } from '../wire/packet.js';
+import { carryOut } from './outputs.js';
+
+/** Has these nodes go on without what they wait for. A refusal comes as an effect. */
+export function forceNode(node: Node, nodes: readonly string[]): void {
+  if (!forceGroups(node, nodes)) force(node.membership, nodes, node.now, node.outputs);
+  carryOut(node);
+}
+
+/** Carries out an operator's order, or says how things stand: that not more often than `showEvery` allows. */
+export function obey(node: Node, { source, destination }: PacketHeader, from: string, r: Reader): void {
+  const { name, metadata, proof, order } = instruction.read(r);
+  r.mustEnd();
+  const onlooker = provenOnlooker(node, source, from, proof);
+  // an order to all would hold for the node's next life too
+  const isOrder = order !== null && destination !== 0;
+  if (onlooker === null || (node.now < onlooker.answerFrom && !isOrder)) return;
+  onlooker.answerFrom = node.now + showEvery;
+  const operator = { id: nodeId(name, source), name, address: from, metadata };
+  const denial = node.options.authorize({ kind: 'join', force: true, ...operator });
+  if (denial !== null) return reply(node, source, from, { kind: 'refused', why: reasonOf(denial) });
+  const standing = standingOf(node);
+  const outcome = isOrder ? { refusal: reasonOf(take(node, operator, order, standing)) } : null;
+  reply(node, source, from, { kind: 'standing', ...standing, outcome });
+}
+
+/** Takes an order, unless it was taken before. Returns why it has failed, or nothing. */
+function take(node: Node, { id, address }: Looker, order: Order, standing: Standing): string {
+  const last = node.order;
+  if (last?.operator === id && last.at === order.at) return last.refusal;
+  if (order.at > standing.at || standing.at - order.at > orderHoldsFor) return 'the order came too late';
+  if (last && order.at <= last.takenAt) return 'another order came first';
+  // an order that fails is used up too: it must not succeed after the operator was told that it has failed
+  const taken: TakenOrder = { operator: id, at: order.at, takenAt: standing.at, refusal: '' };
+  node.order = taken;
+  if (order.digest !== standing.digest) taken.refusal = 'things have changed since they were shown';
+  else {
+    const nodes = standing.nodes.join(' ');
+    log(node, 'warn', 'an operator orders from outside to force the domain on', { operator: id, address, nodes });
+    forceNode(node, standing.nodes);
+  }
+  return taken.refusal;
+}
