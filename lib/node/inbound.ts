@@ -11,6 +11,7 @@ import { receiveNak } from '../group/repair.js';
 import { linkTo } from '../letters/sending.js';
 import { receiveLetter } from './letters.js';
 import { takeEcho } from './measuring.js';
+import { obey } from './obeying.js';
 import { nextLinkMessage, takeLinkAck } from '../links/link.js';
 import { controlMessage, heard, isLasting, isWelcome, receive as receiveControl } from '../membership/membership.js';
 import { speaks } from '../membership/protocol.js';
@@ -73,6 +74,7 @@ function receiveSection(node: Node, header: PacketHeader, from: string, kind: nu
     return;
   }
   if (kind === Section.question) return show(node, header, from, r);
+  if (kind === Section.instruction) return obey(node, header, from, r);
   if (kind === Section.control) {
     // one welcome goes to all for several joiners, and holds the whole state
     if (header.destination === 0 && node.membership.phase.kind !== 'joining' && isWelcome(r)) return;

@@ -19,7 +19,6 @@ import { createPacketOutbox, finishAll, growDatagrams, shrinkDatagrams } from '.
 import { noteWaits } from '../looking/explain.js';
 import {
   createMembership,
-  force,
   leaveDomain,
   nextTick as membershipDue,
   multicastSent,
@@ -43,7 +42,7 @@ import type { NodeOptions } from '../state/options.js';
 import { carryOut } from './outputs.js';
 import { firstDue, serveGroups, wakeTimed } from './serving.js';
 import { type Node, log, trace } from '../state/node.js';
-import { forceGroups } from '../durable/resuming.js';
+import { forceNode } from './obeying.js';
 import { updateStatus } from '../group/replica.js';
 import { inherit, readVotes, votesToKeep } from '../membership/restart/votes.js';
 import { createCut } from '../state/cut.js';
@@ -143,8 +142,7 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
       noteDeath(node.membership, event.who, now, node.outputs);
       return carryOut(node);
     case 'force':
-      if (!forceGroups(node, event.nodes)) force(node.membership, event.nodes, now, node.outputs);
-      return carryOut(node);
+      return forceNode(node, event.nodes);
     case 'inherited':
       inherit(
         node.membership,

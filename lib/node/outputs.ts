@@ -68,6 +68,7 @@ function carryOutOne(node: Node, output: MembershipOutput): void {
       node.lastEffects.push(output);
       return;
     case 'force-refused':
+      if (node.order) node.order.refusal ||= output.why;
       node.lastEffects.push(output);
       return;
     case 'restart':
