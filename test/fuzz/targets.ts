@@ -23,6 +23,7 @@ import { answer, question } from '../../lib/looking/showing.js';
 import { check } from '../../lib/trace/check.js';
 import { parseTrace } from '../../lib/trace/parse.js';
 import { formatReport } from '../../lib/trace/report.js';
+import { orders } from './orders.js';
 import { Malformed, Reader, Writer } from '../../lib/wire/bytes.js';
 import { Section, tagOf } from '../../lib/wire/packet.js';
 import { takeApart } from '../../lib/wire/parts.js';
@@ -537,6 +538,7 @@ export const targets: readonly Target[] = [
   traces,
   lines,
   summaries,
+  orders,
   diskFiles,
   natsPieces,
   ...durableTargets,

@@ -22,7 +22,7 @@ function file(t: ExecutionContext, name: string, text: string): string {
 }
 
 test.serial('help: every command explains itself with status 0', async (t) => {
-  for (const command of [[], ['demo'], ['member'], ['check']]) {
+  for (const command of [[], ['demo'], ['member'], ['force'], ['check']]) {
     const { code, stdout } = await runCli(...command, '--help');
     t.is(code, 0);
     t.regex(stdout, /Usage: nact-groups/);
