@@ -30,8 +30,8 @@ export interface Loss {
 /** Hosts that can hear each other, and a bridge that can be told to lose. */
 export interface Network {
   readonly hosts: readonly Host[];
-  /** From now on exactly this is lost. */
-  lose(losses: readonly Loss[]): void;
+  /** From now on exactly this is lost. The next call throws if nothing was, unless the links `mayBeIdle`. */
+  lose(losses: readonly Loss[], options?: { readonly mayBeIdle: boolean }): void;
   /** Takes a host's link down, or up again, as an unplugged cable does. */
   plug(host: Host, isIn: boolean): void;
   /** Has a host's own kernel refuse to send (EPERM), or no more. */
@@ -118,10 +118,10 @@ export function openNetwork(stage: Stage, names: readonly string[]): Network {
   let losing = false;
   return {
     hosts,
-    lose(losses) {
+    lose(losses, options) {
       if (losing && count(bridge) === 0) throw new Error('the bridge was to lose packets, and lost none');
       // who has met a path that eats fragments sends none for a while
-      losing = losses.some(({ what }) => what !== traffic.fragments);
+      losing = !options?.mayBeIdle && losses.some(({ what }) => what !== traffic.fragments);
       const rules = losses.map(({ what, from, to }) => {
         const ends = [...(from ? [`iifname "${from.port}"`] : []), ...(to ? [`oifname "${to.port}"`] : [])];
         return `${[...ends, what].join(' ')} counter drop`;

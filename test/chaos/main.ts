@@ -1,6 +1,9 @@
 /**
- * `npm run chaos -- [--only NAME]... [--minutes M] [--short] [--times N] [--write] [--json]`: what goes wrong with real processes on
+ * `npm run chaos -- [--only NAME]... [--minutes M] [--short] [--times N] [--seed S] [--no-voters] [--write] [--json]`: what goes wrong with real processes on
  * real networks, and what comes of it, as a table, or as one JSON object; `--write` puts a summary into docs/verification.md.
+ *
+ * The scenarios `history-*` treat the library as a black box: see `black-box/run.ts`. `--seed` gives their first seed, and
+ * `--no-voters` sets their machines up with `minimumNodes` alone, which does not keep the promise that they check.
  *
  * Exit status: 0 if nothing was violated, 1 if something was, 2 for a command line that makes no sense.
  */
@@ -9,6 +12,8 @@ import path from 'node:path';
 import { openProgress } from '../../actors/tools/progress.js';
 import { named, readCommandLine, understood } from '../harness/command-line.js';
 import { openStage, root } from '../harness/stage.js';
+import { courses } from './black-box/courses.js';
+import { playSeeds, tallyTable, type Tally } from './black-box/series.js';
 import { corosyncVersion, killCorosync } from './corosync.js';
 import { whyNoHosts } from './hosts.js';
 import { writePage } from './page.js';
@@ -21,8 +26,8 @@ const page = path.join(root, 'docs/verification.md');
 const minutesDefault = 60;
 const played = 0.85;
 
-const usage = `npm run chaos -- [--only NAME]... [--minutes M] [--short] [--times N] [--write] [--json]
-${scenarios.map(({ name, did }) => `  ${name.padEnd(22)}${did}`).join('\n')}`;
+const usage = `npm run chaos -- [--only NAME]... [--minutes M] [--short] [--times N] [--seed S] [--no-voters] [--write] [--json]
+${[...scenarios, ...courses].map(({ name, did }) => `  ${name.padEnd(24)}${did}`).join('\n')}`;
 
 function tableOf(rows: readonly Row[]): string {
   const lines = rows.map(({ scenario, times, silence, view, violations, memory }) =>
@@ -90,37 +95,48 @@ async function main(): Promise<number> {
     short: { type: 'boolean' },
     minutes: { type: 'string', default: String(minutesDefault) },
     times: { type: 'string', default: 'Infinity' },
+    seed: { type: 'string', default: String(Date.now() % 1_000_000) },
+    'no-voters': { type: 'boolean' },
     write: { type: 'boolean' },
     json: { type: 'boolean' },
     help: { type: 'boolean' },
   });
-  const { chosen, minutes, timesMax } = understood(usage, () => {
+  const { chosen, minutes, timesMax, seed } = understood(usage, () => {
     const found = {
-      chosen: named(scenarios, options.only),
+      chosen: named([...scenarios, ...courses], options.only),
+      seed: Number(options.seed),
       minutes: Number(options.minutes),
       timesMax: Number(options.times),
     };
     if (options.write && options.only) throw new Error('--write takes the whole table: leave --only out');
     if (!(found.minutes >= 0)) throw new Error(`--minutes: ${options.minutes} is not a number`);
     if (!(found.timesMax >= 1)) throw new Error(`--times: ${options.times} is not a number of at least 1`);
+    if (!/^\d+$/.test(options.seed)) throw new Error(`--seed: ${options.seed} is not a whole number`);
     return found;
   });
   const why = whyNoHosts();
-  const shares = scenarios.reduce((sum, { share = 1 }) => sum + share, 0);
-  const lengthOf = ({ share = 1 }: Scenario): Length =>
+  const shares = scenarios.reduce((sum, { share = 1 }) => sum + share, courses.length);
+  const lengthOf = ({ share = 1 }: Pick<Scenario, 'name' | 'share'>): Length =>
     options.short
       ? { ...short, timesMax }
       : { isLong: true, millis: (minutes * 60_000 * played * share) / shares, timesMax };
   const rows: Row[] = [];
+  const tallies: Tally[] = [];
   let failed = 0;
   const progress = openProgress(chosen.length);
   const tell = (line: string): void => progress.say(line, options.json ? process.stderr : process.stdout);
   for (const [i, scenario] of chosen.entries()) {
     progress.to(i, scenario.name);
-    const whyNot = (scenario.onHosts ? why : null) ?? scenario.whyNot?.() ?? null;
+    const whyNot = 'members' in scenario ? ((scenario.onHosts ? why : null) ?? scenario.whyNot?.() ?? null) : why;
     if (whyNot !== null) {
       tell(`- ${scenario.name}: not played: ${whyNot}`);
       failed += 1;
+      continue;
+    }
+    if (!('members' in scenario)) {
+      const tally = await playSeeds(scenario, { seed, hasVoters: !options['no-voters'] }, lengthOf(scenario), tell);
+      tallies.push(tally);
+      if (tally.violations.length > 0) failed += 1;
       continue;
     }
     const row = await playOne(scenario, lengthOf(scenario), tell);
@@ -130,11 +146,12 @@ async function main(): Promise<number> {
   const peer = options.only ? null : await playCorosync(Math.min(timesMax, options.short ? 1 : 5), why, tell);
   progress.close();
   const table = [tableOf(rows), ...(peer === null ? [] : [peer])].join('\n');
+  const tables = [...(rows.length > 0 ? [table] : []), ...(tallies.length > 0 ? [tallyTable(tallies)] : [])];
   const machine = `${cpus().length} cores (${cpus()[0]?.model.trim() ?? 'unknown'}), ${(totalmem() / 2 ** 30).toFixed(0)} GiB, Node.js ${process.version}, Linux.`;
   if (options.json) {
     const told = rows.map(({ scenario: { name, did }, ...row }) => ({ name, did, ...row }));
-    console.log(JSON.stringify({ machine, rows: told }));
-  } else console.log(`\n${table}\n\n${machine}`);
+    console.log(JSON.stringify({ machine, rows: told, histories: tallies }));
+  } else console.log(`\n${[...tables, machine].join('\n\n')}`);
   if (options.write) writePage(page, rows, machine);
   return failed === 0 ? 0 : 1;
 }

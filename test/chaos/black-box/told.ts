@@ -1,0 +1,31 @@
+/** What passes between a run and the program on each of its machines. */
+import type { Fields } from '../../history/facts.js';
+
+/** How a process is set up. It gets this as JSON, in its only argument. */
+export interface Settings {
+  /** The name of the process in the facts. */
+  readonly process: string;
+  readonly seed: number;
+  readonly listen: string;
+  readonly seeds: readonly string[];
+  /** The rest of the options of `groups`. */
+  readonly options: {
+    readonly domain: string;
+    readonly key: { readonly file: string };
+    readonly name?: string;
+    readonly directory?: string;
+    readonly voters?: number;
+    readonly minimumNodes?: number;
+  };
+}
+
+/** The kinds of lines that a process prints. Each line also has its kind as `event`, and its `time`. */
+export interface Told extends Pick<Fields, 'shows' | 'wrote' | 'read' | 'granted' | 'released' | 'frozen' | 'thawed'> {
+  /** An increment that began at `asked` has returned this count. */
+  counted: { process: string; count: number; asked: number };
+  /** The node has a new id. The run aims its faults by this, and the checker does not see it. */
+  reborn: { process: string };
+}
+
+/** The name of the map, and of its group in the facts. */
+export const group = 'map';
