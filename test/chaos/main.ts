@@ -152,7 +152,7 @@ async function main(): Promise<number> {
     const told = rows.map(({ scenario: { name, did }, ...row }) => ({ name, did, ...row }));
     console.log(JSON.stringify({ machine, rows: told, histories: tallies }));
   } else console.log(`\n${[...tables, machine].join('\n\n')}`);
-  if (options.write) writePage(page, rows, machine);
+  if (options.write) writePage(page, rows, tallies, machine);
   return failed === 0 ? 0 : 1;
 }
 

@@ -2,10 +2,12 @@
  * The program on each machine. It uses the package as an application does: it writes to a map, counts, and holds a
  * lock. It prints only what these calls tell it, and ends when its node does.
  */
+import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { start } from 'nact';
 import { domain, groups, leaveDomain, tcp } from 'nact-groups';
 import { lock, sharedMap } from 'nact-groups/toolkit';
+import winston from 'winston';
 import { between, chance, createRandom, fork, pick, type Random } from '../../../transport/simulation/random.js';
 import { monotonic } from '../../harness/waiting.js';
 import { changeOf } from '../../history/facts.js';
@@ -15,8 +17,15 @@ import { group, type Settings, type Told } from './told.js';
 const stallMin = 600;
 const briefly = { timeout: 2000 };
 
-const { process: me, seed, listen, seeds, options } = JSON.parse(process.argv[2] ?? '') as Settings;
-const system = start(groups({ ...options, transport: tcp({ listen, seeds }) }));
+const { process: me, seed, began, listen, seeds, options } = JSON.parse(process.argv[2] ?? '') as Settings;
+const now = (): number => monotonic() - began;
+/** The id of the node when it was told to halt in its next life. */
+let haltsAfter: string | undefined;
+const logger = winston.createLogger({
+  format: winston.format.printf(logLine),
+  transports: [new winston.transports.Stream({ stream: process.stderr })],
+});
+const system = start(groups({ ...options, logger, transport: tcp({ listen, seeds }) }));
 const durable = options.directory !== undefined;
 const map = sharedMap<number>(system, group, { durable });
 const counts = sharedMap<number>(system, 'counts', { durable });
@@ -25,23 +34,36 @@ const chances = createRandom(seed);
 let shown: ReadonlySet<string> = new Set();
 let writes = 0;
 
-function tell<Kind extends keyof Told>(event: Kind, fields: Omit<Told[Kind], 'process'>, time = monotonic()): void {
+function tell<Kind extends keyof Told>(event: Kind, fields: Omit<Told[Kind], 'process'>, time = now()): void {
   process.stdout.write(`${JSON.stringify({ event, time, process: me, ...fields })}\n`);
+}
+
+/**
+ * A line of the log, on the clock of the facts. A node logs when it begins a new life, before it sends anything. That
+ * moment is too short for a cut from outside, so the process can wait there.
+ */
+function logLine({ level, message, ...fields }: winston.Logform.TransformableInfo): string {
+  if (haltsAfter !== undefined && domain(system).self !== haltsAfter) {
+    haltsAfter = undefined;
+    tell('halts', {});
+    process.kill(process.pid, 'SIGSTOP');
+  }
+  return `${(now() / 1000).toFixed(3)} ${me} ${level} ${String(message)} ${JSON.stringify(fields)}`;
 }
 
 /** Makes one call after the other. A call that fails has promised nothing. */
 async function repeat(call: (asked: number, random: Random) => Promise<void>): Promise<never> {
   const random = fork(chances);
   for (;;) {
-    await call(monotonic(), random).catch((error: unknown) => console.error(`a call fails: ${String(error)}`));
+    await call(now(), random).catch((error: unknown) => logger.info(`a call fails: ${String(error)}`));
     await sleep(between(random, 20, 200));
   }
 }
 
 function show(): void {
-  const now = new Set(map.keys());
-  const change = changeOf(shown, now);
-  shown = now;
+  const keys = new Set(map.keys());
+  const change = changeOf(shown, keys);
+  shown = keys;
   if (change) tell('shows', { group, ...change });
 }
 
@@ -68,16 +90,14 @@ async function useLock(asked: number, random: Random): Promise<void> {
   await release();
 }
 
-let [lookedAt, self] = [monotonic(), domain(system).self];
+let lookedAt = now();
 setInterval(() => {
-  const now = monotonic();
-  if (now - lookedAt > stallMin) {
+  if (now() - lookedAt > stallMin) {
     tell('frozen', {}, lookedAt);
-    tell('thawed', {}, now);
+    tell('thawed', {});
   }
-  if (domain(system).self !== self) tell('reborn', {});
-  [lookedAt, self] = [now, domain(system).self];
-}, 10);
+  lookedAt = now();
+}, 50);
 
 let isStopping = false;
 process.once('SIGTERM', () => {
@@ -85,9 +105,14 @@ process.once('SIGTERM', () => {
   void leaveDomain(system).then(() => process.exit(0));
 });
 const fail = (): void => void (isStopping || process.exit(1));
-domain(system).views.subscribe({ error: fail, complete: fail });
-// the run has gone
-process.stdin.resume().on('end', () => process.exit(1));
+domain(system).views.subscribe({
+  next: ({ nodes }) => tell('oldest', { address: nodes[0]?.address ?? '' }),
+  error: fail,
+  complete: fail,
+});
+createInterface({ input: process.stdin })
+  .on('line', (line) => (haltsAfter = line === 'halt' ? domain(system).self : undefined))
+  .on('close', () => process.exit(1));
 
 map.changes.subscribe({ next: show, error: () => undefined });
 map.ready().then(show, () => undefined);

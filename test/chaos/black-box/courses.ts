@@ -47,23 +47,14 @@ async function restart(d: Deployment, machines: readonly string[]): Promise<void
   d.start(...machines);
 }
 
-/** Cuts all machines off but one, one after the other, so that the domain may shrink. Returns those that were cut off. */
+/** Cuts all machines off but the oldest, one after the other, so that the domain may shrink. Returns those that were cut off. */
 async function shrink(d: Deployment): Promise<string[]> {
-  const out = others(d, d.running.slice(0, 1));
+  const out = others(d, [d.oldest ?? 'a']);
   for (let count = 1; count <= out.length; count++) {
     isolate(d, out.slice(0, count));
     await d.wait(between(d.random, 2000, 4000));
   }
   return out;
-}
-
-/** Mends all links until one of these nodes has learnt that it is out, and then cuts as before. */
-async function touch(d: Deployment, machines: readonly string[]): Promise<void> {
-  const { cuts, now } = d;
-  const millis = pick(d.random, [contactMax, contactMax, between(d.random, 50, 1500)]);
-  d.setCuts([]);
-  await d.wait(millis, () => machines.some((machine) => d.has(machine, 'reborn', now)));
-  d.setCuts(cuts);
 }
 
 const movingCut: Course = {
@@ -104,8 +95,9 @@ const contact: Course = {
   did: 'machines that were cut off one by one touch the last for a moment, and then hear only each other',
   async play(d) {
     const out = await shrink(d);
-    await touch(d, out);
-    await touch(d, out);
+    const [last = ''] = others(d, out);
+    for (const machine of out.slice(-d.majority))
+      await d.touch(machine, last, chance(d.random, 0.8) ? contactMax : between(d.random, 50, 1500));
     cutAround(d, out);
     await d.dwell();
     await linger(d);
@@ -148,12 +140,15 @@ const outage: Course = {
   name: 'history-outage',
   did: 'the switch fails, a minority restarts meanwhile, and the ports come back one by one',
   async play(d) {
-    const down = anyOrder(d);
+    // an old domain may behave differently from a young one
+    await d.wait(pick(d.random, [0, 12_000, 12_000]));
+    const restarted = anyMinority(d);
+    const down = chance(d.random, 0.7) ? [...others(d, restarted), ...restarted] : anyOrder(d);
     isolate(d, down);
     await d.wait(between(d.random, 500, 3000));
-    await restart(d, anyMinority(d));
+    await restart(d, restarted);
     await d.wait(between(d.random, 4000, 13_000));
-    for (down.pop(); down.length > 0; await d.wait(between(d.random, 500, 3000))) {
+    for (down.pop(); down.length > 0; await linger(d)) {
       down.pop();
       isolate(d, down);
     }
@@ -176,9 +171,11 @@ const stops: Course = {
   did: 'all stop in good order, at once or one by one; a majority starts again, and later the rest',
   async play(d) {
     for (const isAtOnce of shuffled(d.random, [true, false])) {
-      if (isAtOnce) await d.stop(...anyOrder(d));
-      else for (const machine of anyOrder(d)) await d.stop(machine);
-      d.start(...anyOrder(d).slice(0, d.majority));
+      const order = anyOrder(d);
+      if (isAtOnce) await d.stop(...order);
+      else for (const machine of order) await d.stop(machine);
+      // those that stopped first know least
+      d.start(...order.slice(0, d.majority));
       await d.dwell();
       d.start(...anyOrder(d));
       await d.dwell();

@@ -21,6 +21,8 @@ import type { Settings } from './told.js';
 const program = fileURLToPath(new URL('./caller.js', import.meta.url));
 /** A supervisor kills a process that has not stopped after so many milliseconds. */
 const stopWithin = 15_000;
+/** A process that has halted goes on within so many milliseconds after the contact. */
+const wakeMillis = 50;
 /** Time between two looks at a condition, in milliseconds. */
 const lookMillis = 5;
 
@@ -48,6 +50,7 @@ export class Deployment {
   readonly #lives: Life[] = [];
   /** By machine. */
   readonly #running = new Map<string, Life>();
+  readonly #waking = new Map<string, NodeJS.Timeout>();
   readonly #network: Network;
   readonly #domain = freshDomain();
   readonly #keyFile: string;
@@ -78,6 +81,13 @@ export class Deployment {
     return [...this.#running.keys()];
   }
 
+  /** The machine with the oldest node, as the process that has run longest has seen it last. */
+  get oldest(): string | undefined {
+    const [first] = this.#running.values();
+    const address = String(first?.process.events.findLast(({ event }) => event === 'oldest')?.['address']);
+    return this.#network.hosts.find((host) => address.includes(`${host.address}:`))?.name;
+  }
+
   #do<Kind extends keyof Fields>(kind: Kind, fields: Fields[Kind], at = this.now): void {
     this.#deeds.push({ kind, at, ...fields } as Fact);
   }
@@ -96,7 +106,15 @@ export class Deployment {
       ...(hasFixedNames && { name: machine }),
       ...(hasDisks && { directory: path.join(this.stage.folder, `disk-${machine}`) }),
     };
-    return { process, seed: draw(this.#seeds), listen: addressOf(machine), seeds: machines.map(addressOf), options };
+    const { began } = this;
+    return {
+      process,
+      began,
+      seed: draw(this.#seeds),
+      listen: addressOf(machine),
+      seeds: machines.map(addressOf),
+      options,
+    };
   }
 
   /** Starts a process on each of these machines that has none. */
@@ -118,7 +136,7 @@ export class Deployment {
   #ended(machine: string, { process, end }: Life): void {
     this.#running.delete(machine);
     // a process may say something between the signal and its death
-    const last = Number(process.events.at(-1)?.['time'] ?? 0) - this.began;
+    const last = Number(process.events.at(-1)?.['time'] ?? 0);
     this.#do(
       'ended',
       { process: process.name, how: end?.how ?? 'failed' },
@@ -161,6 +179,22 @@ export class Deployment {
     this.cuts = cuts;
   }
 
+  /** Mends the links between two machines until the first's node learns that it is out, for so long at most. */
+  async touch(machine: string, other: string, millis: number): Promise<void> {
+    const { cuts, now } = this;
+    const child = this.#running.get(machine)?.process.child;
+    clearInterval(this.#waking.get(machine));
+    child?.stdin?.write('halt\n');
+    this.setCuts(cuts.filter((link) => !link.includes(machine) || !link.includes(other)));
+    await this.wait(millis, () => this.has(machine, 'halts', now));
+    child?.stdin?.write('go on\n');
+    this.setCuts(cuts);
+    // the process may halt until it has read that line, and says so before it halts
+    const wake = setInterval(() => child?.kill('SIGCONT'), wakeMillis);
+    this.#waking.set(machine, wake);
+    this.stage.defer(() => clearInterval(wake));
+  }
+
   /** Lets so many milliseconds pass, or fewer if the condition comes true. */
   async wait(millis: number, isOver = (): boolean => false): Promise<void> {
     const end = this.now + millis;
@@ -168,9 +202,9 @@ export class Deployment {
   }
 
   /** True if the machine's process has printed a line of this kind, about something that began after that time. */
-  has(machine: string, kind: 'wrote' | 'granted' | 'reborn', since: number): boolean {
+  has(machine: string, kind: 'wrote' | 'granted' | 'halts', since: number): boolean {
     const last = this.#running.get(machine)?.process.events.findLast(({ event }) => event === kind);
-    return last !== undefined && Number(last['asked'] ?? last['time']) - this.began > since;
+    return last !== undefined && Number(last['asked'] ?? last['time']) > since;
   }
 
   /** If a majority runs and can talk, waits until its processes have written, or until the checker's bound is over. */
@@ -189,14 +223,9 @@ export class Deployment {
     this.#do('finished', {}, end);
     await this.kill(...this.running);
     const told = this.#lives.flatMap(({ process }) =>
-      process.events.map(({ event, time, asked, ...fields }) => ({
-        ...fields,
-        ...(asked !== undefined && { asked: Number(asked) - this.began }),
-        kind: event,
-        at: Number(time) - this.began,
-      })),
+      process.events.map(({ event, time, ...fields }) => ({ ...fields, kind: event, at: Number(time) })),
     );
-    const facts = told.filter(({ kind }) => kind !== 'counted' && kind !== 'reborn') as Fact[];
+    const facts = told.filter(({ kind }) => !['counted', 'oldest', 'halts'].includes(kind)) as Fact[];
     return {
       facts: inOrder([...this.#deeds, ...facts]).filter(({ at }) => at <= end),
       counts: told.filter(({ kind, at }) => kind === 'counted' && at <= end) as unknown as Count[],

@@ -39,7 +39,10 @@ interface Problem {
   readonly isAfterAmnesia?: boolean;
 }
 
-/** Plays a course. Without `hasVoters` the nodes get only `minimumNodes`. The stage's folder gets the facts. */
+/**
+ * Plays a course, and puts its facts into the stage's folder. Without `hasVoters` the nodes get only `minimumNodes`, and
+ * are held to the same promise.
+ */
 export async function playCourse(stage: Stage, course: Course, seed: number, hasVoters = true): Promise<Verdict> {
   const random = createRandom(seed);
   const hasDisks = seed % 2 === 1;
@@ -61,7 +64,7 @@ export async function playCourse(stage: Stage, course: Course, seed: number, has
   const miscount = miscountIn(counts, conditions);
   if (miscount)
     problems.push({ property: 'ONE-COUNT', ...miscount, isAfterAmnesia: miscount.at >= conditions.firstAmnesia() });
-  problems.push(...violationsIn(facts, layout), ...failuresIn(facts));
+  problems.push(...violationsIn(facts, { ...layout, hasVoters: true }), ...failuresIn(facts));
   const lines = [{ kind: 'began', date: new Date(Date.now() - d.now), seed, layout }, ...facts];
   writeFileSync(path.join(stage.folder, 'facts.txt'), lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
   return {

@@ -6,6 +6,8 @@ export interface Settings {
   /** The name of the process in the facts. */
   readonly process: string;
   readonly seed: number;
+  /** When the run began, by the machine's monotonic clock. All times count from there. */
+  readonly began: number;
   readonly listen: string;
   readonly seeds: readonly string[];
   /** The rest of the options of `groups`. */
@@ -23,8 +25,12 @@ export interface Settings {
 export interface Told extends Pick<Fields, 'shows' | 'wrote' | 'read' | 'granted' | 'released' | 'frozen' | 'thawed'> {
   /** An increment that began at `asked` has returned this count. */
   counted: { process: string; count: number; asked: number };
-  /** The node has a new id. The run aims its faults by this, and the checker does not see it. */
-  reborn: { process: string };
+  // The run aims its faults by the rest. The checker does not see it
+
+  /** The address of the oldest node of the domain. */
+  oldest: { process: string; address: string };
+  /** The node has begun a new life while a line 'halt' on its input held, and its process now stops itself. */
+  halts: { process: string };
 }
 
 /** The name of the map, and of its group in the facts. */
