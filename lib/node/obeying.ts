@@ -1,28 +1,21 @@
 /**
- * An operator forces the domain on: by a call in this process, or by an order from outside (`looking/orders.ts`).
+ * An operator forces the domain on by an order from outside (`looking/orders.ts`).
  *
  * The network may repeat an order or hold it back, and somebody may record it and send it again. So a node takes an
  * order only if it quotes a standing of this life that is recent, still true, and later than the last order.
  */
-import { forceGroups } from '../durable/resuming.js';
 import { nodeId } from '../ids.js';
 import { showEvery } from '../limits.js';
 import { type Order, type Standing, instruction, orderHoldsFor } from '../looking/orders.js';
 import { provenOnlooker, reply } from '../looking/showing.js';
 import { standingOf } from '../looking/standing.js';
 import { reasonOf } from '../membership/authorizing.js';
-import { force } from '../membership/membership.js';
 import { type Node, type TakenOrder, log } from '../state/node.js';
 import type { Looker } from '../state/options.js';
 import type { Reader } from '../wire/bytes.js';
 import type { PacketHeader } from '../wire/packet.js';
+import { forceNode } from './forcing.js';
 import { carryOut } from './outputs.js';
-
-/** Has these nodes go on without what they wait for. A refusal comes as an effect. */
-export function forceNode(node: Node, nodes: readonly string[]): void {
-  if (!forceGroups(node, nodes)) force(node.membership, nodes, node.now, node.outputs);
-  carryOut(node);
-}
 
 /** Carries out an operator's order, or says how things stand: that not more often than `showEvery` allows. */
 export function obey(node: Node, { source, destination }: PacketHeader, from: string, r: Reader): void {
@@ -55,6 +48,7 @@ function take(node: Node, { id, address }: Looker, order: Order, standing: Stand
     const nodes = standing.nodes.join(' ');
     log(node, 'warn', 'an operator orders from outside to force the domain on', { operator: id, address, nodes });
     forceNode(node, standing.nodes);
+    carryOut(node);
   }
   return taken.refusal;
 }
