@@ -171,7 +171,7 @@ function addWatch(cli: Command, done: Done): void {
 const forceHelp = `
 Use it when nodes or disks are lost for good, and the others wait for them. The command shows who goes on and what is given up,
 and asks before it acts. Be certain that the missing nodes do not run: otherwise there are two domains, and one loses its state.
-It refuses while the domain has a quorum, unless a durable group waits for a log.
+It refuses while the domain has a quorum, unless it waits for more nodes, or a group waits for a state.
 
 Exit status: 0 if the domain goes on (with --dry-run: if there is something to force), 1 if not, 2 for wrong arguments.`;
 

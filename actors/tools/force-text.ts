@@ -1,5 +1,5 @@
-/** What `nact-groups force` says of a node's standing, for people. */
-import type { Standing } from '../../lib/looking/orders.js';
+/** What `nact-groups force` says of a node's situation, for people. */
+import type { Situation } from '../../lib/looking/orders.js';
 
 /** A line names this many groups, and counts the rest. */
 const groupsNamedMax = 8;
@@ -8,9 +8,10 @@ const places = {
   going: 'goes on',
   incomplete: 'waits for more nodes',
   logs: 'has a durable group that waits for a log',
+  holders: 'has a group that waits for nodes that are cut off',
   wedged: 'has no quorum',
   outside: 'is in no domain',
-} as const satisfies Record<Standing['place'], string>;
+} as const satisfies Record<Situation['place'], string>;
 
 function groupsIn(names: readonly string[]): string {
   const more = names.length - groupsNamedMax;
@@ -19,7 +20,7 @@ function groupsIn(names: readonly string[]): string {
 }
 
 /** What a node waits for, a line for each thing. The command stands in the place of the library's call. */
-export function waitsIn({ waits }: Standing): string[] {
+export function waitsIn({ waits }: Situation): string[] {
   return waits.map(({ what, who, millis, groups }) => {
     const seconds = Math.floor(millis / 1000);
     const cause = `${what.replace(/forceOn\(\[.*?\]\)/, 'force')}: ${who.join(', ')}`;
@@ -28,9 +29,15 @@ export function waitsIn({ waits }: Standing): string[] {
 }
 
 /** What a `force` at this node gives up, a line for each thing. */
-export function lossesIn({ place, nodes, missing, lost }: Standing): string[] {
+export function lossesIn({ place, nodes, missing, lost }: Situation): string[] {
   const gone = missing.length > 0 ? missing.join(', ') : 'the missing nodes';
   if (place === 'logs') return [`every write that only the logs of ${gone} hold, confirmed or not`];
+  if (place === 'holders')
+    return [`every write that only ${gone} hold, confirmed or not: ${groupsIn(lost)} may begin empty`];
+  if (place === 'incomplete')
+    return [
+      'the wait for enough nodes: if others run or have a state, there are two domains, and one loses its writes',
+    ];
   if (place !== 'wedged') return [`every write that only ${gone} hold, in memory or on disk, confirmed or not`];
   return [
     `the nodes ${gone}, and every write that they have confirmed since they were last heard`,
@@ -45,14 +52,14 @@ function listed(title: string, lines: readonly string[]): string[] {
 }
 
 /** Where a node stands and what it waits for. */
-export function standingText(standing: Standing): string {
-  return [`${standing.id} ${places[standing.place]}.`, ...listed('It waits for:', waitsIn(standing))].join('\n');
+export function situationText(situation: Situation): string {
+  return [`${situation.id} ${places[situation.place]}.`, ...listed('It waits for:', waitsIn(situation))].join('\n');
 }
 
 /** All that an operator has to know before the order. */
-export function planText(target: Standing): string {
+export function planText(target: Situation): string {
   return [
-    standingText(target),
+    situationText(target),
     `These nodes go on: ${target.nodes.join(', ')}`,
     ...listed('You give up:', lossesIn(target)),
     'Be certain that what is missing is gone for good. If a directory of it turns up, move it away before a node starts there.',

@@ -6,9 +6,9 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { lookEvery } from '../../lib/limits.js';
 import { giveOrder, hearsNode, planOf, progressOf } from '../../lib/looking/operator.js';
-import { type Standing, orderHoldsFor } from '../../lib/looking/orders.js';
+import { type Situation, orderHoldsFor } from '../../lib/looking/orders.js';
 import { type Lookout, openLookout } from '../inspector/lookout.js';
-import { lossesIn, planText, standingText, waitsIn } from './force-text.js';
+import { lossesIn, planText, situationText, waitsIn } from './force-text.js';
 import type { NodeFlags } from './node-flags.js';
 import { outsideOptions } from './outside-options.js';
 
@@ -58,13 +58,13 @@ async function until({ now }: Lookout, millis: number, holds: () => boolean): Pr
   while (!holds() && now() < end) await sleep(lookMillis);
 }
 
-async function findTarget(lookout: Lookout, named: readonly string[], millis: number): Promise<Standing> {
+async function findTarget(lookout: Lookout, named: readonly string[], millis: number): Promise<Situation> {
   await until(lookout, millis, () => hearsNode(lookout.onlooker));
   if (hearsNode(lookout.onlooker)) await sleep(gatherMillis);
   return choose(lookout, named);
 }
 
-function choose({ onlooker, now }: Lookout, named: readonly string[]): Standing {
+function choose({ onlooker, now }: Lookout, named: readonly string[]): Situation {
   const plan = planOf(onlooker, named, now());
   if (!plan.ok) throw new Error(`domain '${onlooker.options.domain}' is not forced on: ${plan.why}`);
   return plan.target;
@@ -87,7 +87,7 @@ async function confirm(domain: string): Promise<void> {
 }
 
 /** Gives the order, and waits until the domain goes on. Throws if it does not. */
-async function order(lookout: Lookout, target: Standing, millis: number): Promise<Standing> {
+async function order(lookout: Lookout, target: Situation, millis: number): Promise<Situation> {
   const { onlooker, now } = lookout;
   const notForced = `domain '${onlooker.options.domain}' is not forced on`;
   if (!giveOrder(onlooker, target, now())) throw new Error(`${notForced}: ${target.id} does not answer any more`);
@@ -97,8 +97,8 @@ async function order(lookout: Lookout, target: Standing, millis: number): Promis
   const progress = look();
   if (progress.kind === 'refused') throw new Error(`${notForced}: ${target.id} refuses: ${progress.why}`);
   if (progress.kind === 'taken')
-    throw new Error(`the order was taken, but not all nodes go on yet: ${standingText(progress.standing)}`);
+    throw new Error(`the order was taken, but not all nodes go on yet: ${situationText(progress.situation)}`);
   if (progress.kind === 'unanswered')
     throw new Error(`${target.id} has not answered the order, and may have taken it: look again with --dry-run`);
-  return progress.standing;
+  return progress.situation;
 }

@@ -13,7 +13,7 @@ import { controlMessage, domainTag } from '../membership/membership.js';
 import type { ControlMessage } from '../membership/messages.js';
 import { type Versions, speaks } from '../membership/protocol.js';
 import type { DomainState, LeaveCause } from '../membership/state.js';
-import { type Order, type Standing, instruction } from './orders.js';
+import { type Order, type Situation, instruction } from './orders.js';
 import { type Shown, answer, question } from './showing.js';
 import { Malformed, Reader, Writer } from '../wire/bytes.js';
 import {
@@ -37,7 +37,7 @@ export interface OnlookerOptions {
   readonly incarnation: Incarnation;
   readonly metadata: string;
   readonly versions: Versions;
-  /** True for an operator, who asks for the nodes' standings: see `orders.ts`. */
+  /** True for an operator, who asks for the nodes' situations: see `orders.ts`. */
   readonly isOperator?: boolean;
 }
 
@@ -55,7 +55,7 @@ export interface HeardNode {
   /** What the node's members have last said of their states, and when. */
   summaries?: { readonly text: string; readonly at: Millis };
   /** What the node has last told an operator, and when. */
-  standing?: { readonly said: Standing; readonly at: Millis };
+  situation?: { readonly said: Situation; readonly at: Millis };
   /** Why it has last refused to answer. */
   refusal?: string;
   /** True if it speaks as a node does. Other onlookers are heard too. */
@@ -224,10 +224,10 @@ function take(onlooker: Onlooker, node: HeardNode, said: ReturnType<typeof answe
     onlooker.refusal = node.refusal = said.why;
     return;
   }
-  if (said.kind === 'standing') {
+  if (said.kind === 'situation') {
     // a later answer without the outcome of the order must not hide it
-    const outcome = said.outcome ?? node.standing?.said.outcome ?? null;
-    if (said.at >= (node.standing?.said.at ?? 0)) node.standing = { said: { ...said, outcome }, at: now };
+    const outcome = said.outcome ?? node.situation?.said.outcome ?? null;
+    if (said.at >= (node.situation?.said.at ?? 0)) node.situation = { said: { ...said, outcome }, at: now };
     return;
   }
   if (said.kind === 'summaries') {
@@ -277,6 +277,6 @@ export function summariesBy(onlooker: Onlooker, now: Millis): readonly string[] 
 
 /** The addresses of the nodes of the domain. */
 export function addressesOf({ state, nodes }: Onlooker): readonly string[] {
-  const told = [...nodes.values()].flatMap(({ standing }) => standing?.said.addresses ?? []);
+  const told = [...nodes.values()].flatMap(({ situation }) => situation?.said.addresses ?? []);
   return [...new Set([...(state?.nodes ?? []).map(({ address }) => address), ...told])];
 }

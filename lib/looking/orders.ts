@@ -1,8 +1,8 @@
 /**
  * What an operator and a node say to each other. An operator is an onlooker who may force the domain on.
  *
- * The operator asks all nodes for their *standing*: whether they wait, and what a `force` would give up. An *order* goes
- * to one life of one node, and quotes a standing of that node. So it holds only for what the operator has seen, only
+ * The operator asks all nodes for their *situation*: whether they wait, and what a `force` would give up. An *order* goes
+ * to one life of one node, and quotes a situation of that node. So it holds only for what the operator has seen, only
  * for a short time, and only once. See `node/obeying.ts` for the node's side, and `operator.ts` for the operator's.
  */
 import {
@@ -17,15 +17,15 @@ import {
 import { idForm } from '../membership/messages.js';
 import { type Of, list, nullable, oneOf, struct, text, uint } from '../wire/schema.js';
 
-/** An order holds for this long after the standing that it quotes, in milliseconds: several rounds of questions. */
+/** An order holds for this long after the situation that it quotes, in milliseconds: several rounds of questions. */
 export const orderHoldsFor = 3000;
 
 const order = struct({ at: uint(), digest: uint(0xffff_ffff) });
 
-/** An order to force the domain on. It repeats `at` and `digest` of a standing. */
+/** An order to force the domain on. It repeats `at` and `digest` of a situation. */
 export type Order = Of<typeof order>;
 
-/** An operator's message. `proof` is as in an onlooker's question. Without `order` it only asks for the standing. */
+/** An operator's message. `proof` is as in an onlooker's question. Without `order` it only asks for the situation. */
 export const instruction = struct({
   name: text(nameBytesMax),
   metadata: text(metadataBytesMax),
@@ -36,21 +36,22 @@ export const instruction = struct({
 const groupNames = list(text(groupNameBytesMax), membersShownMax);
 
 /** A node's answer to an operator. */
-export const standing = struct({
+export const situation = struct({
   id: idForm,
   /**
    * - `going`: in a domain that has a quorum.
    * - `incomplete`: the same, but the domain waits for more nodes before groups may form.
    * - `logs`: in a domain that has a quorum, with a durable group that waits for a log.
+   * - `holders`: the same, with a group that waits for cut-off nodes that have its state.
    * - `wedged`: in a domain without a quorum.
    * - `outside`: in no domain.
    */
-  place: oneOf('going', 'incomplete', 'logs', 'wedged', 'outside'),
+  place: oneOf('going', 'incomplete', 'logs', 'holders', 'wedged', 'outside'),
   /** The names of the nodes that would go on. */
   nodes: list(text(nameBytesMax), nodesMax),
   /** The nodes, folders or logs that would be given up. */
   missing: list(idForm, nodesMax),
-  /** The groups that have members only on missing nodes. */
+  /** The groups whose state only the missing nodes have. */
   lost: groupNames,
   /** What `explain` says. `groups`: those that wait so; none if the node itself does. */
   waits: list(
@@ -68,4 +69,4 @@ export const standing = struct({
 });
 
 /** How things stand at a node. */
-export type Standing = Of<typeof standing>;
+export type Situation = Of<typeof situation>;

@@ -29,7 +29,7 @@ import { lagOf } from '../membership/detector.js';
 import { domainTag, lackOf } from '../membership/membership.js';
 import { idForm, stateForm } from '../membership/messages.js';
 import type { DomainState } from '../membership/state.js';
-import { standing } from './orders.js';
+import { situation } from './orders.js';
 import { departures } from './inspect.js';
 import type { Node, Onlooker } from '../state/node.js';
 import { addSection, toNode } from '../links/outbox.js';
@@ -79,7 +79,7 @@ export const answer = union({
   /** What the members say of their states. It is sent last, since an older onlooker stops reading here. */
   summaries: struct({ text: text(summariesBytesMax) }),
   /** The answer to an operator: see `orders.ts`. */
-  standing,
+  situation,
 });
 
 /** What a node shows of itself. */

@@ -2,13 +2,13 @@
  * An operator forces the domain on by an order from outside (`looking/orders.ts`).
  *
  * The network may repeat an order or hold it back, and somebody may record it and send it again. So a node takes an
- * order only if it quotes a standing of this life that is recent, still true, and later than the last order.
+ * order only if it quotes a situation of this life that is recent, still true, and later than the last order.
  */
 import { nodeId } from '../ids.js';
 import { showEvery } from '../limits.js';
-import { type Order, type Standing, instruction, orderHoldsFor } from '../looking/orders.js';
+import { type Order, type Situation, instruction, orderHoldsFor } from '../looking/orders.js';
 import { provenOnlooker, reply } from '../looking/showing.js';
-import { standingOf } from '../looking/standing.js';
+import { situationOf } from '../looking/situation.js';
 import { reasonOf } from '../membership/authorizing.js';
 import { type Node, type TakenOrder, log } from '../state/node.js';
 import type { Looker } from '../state/options.js';
@@ -29,25 +29,25 @@ export function obey(node: Node, { source, destination }: PacketHeader, from: st
   const operator = { id: nodeId(name, source), name, address: from, metadata };
   const denial = node.options.authorize({ kind: 'join', force: true, ...operator });
   if (denial !== null) return reply(node, source, from, { kind: 'refused', why: reasonOf(denial) });
-  const standing = standingOf(node);
-  const outcome = isOrder ? { refusal: reasonOf(take(node, operator, order, standing)) } : null;
-  reply(node, source, from, { kind: 'standing', ...standing, outcome });
+  const situation = situationOf(node);
+  const outcome = isOrder ? { refusal: reasonOf(take(node, operator, order, situation)) } : null;
+  reply(node, source, from, { kind: 'situation', ...situation, outcome });
 }
 
 /** Takes an order, unless it was taken before. Returns why it has failed, or nothing. */
-function take(node: Node, { id, address }: Looker, order: Order, standing: Standing): string {
+function take(node: Node, { id, address }: Looker, order: Order, situation: Situation): string {
   const last = node.order;
   if (last?.operator === id && last.at === order.at) return last.refusal;
-  if (order.at > standing.at || standing.at - order.at > orderHoldsFor) return 'the order came too late';
+  if (order.at > situation.at || situation.at - order.at > orderHoldsFor) return 'the order came too late';
   if (last && order.at <= last.takenAt) return 'another order came first';
   // an order that fails is used up too: it must not succeed after the operator was told that it has failed
-  const taken: TakenOrder = { operator: id, at: order.at, takenAt: standing.at, refusal: '' };
+  const taken: TakenOrder = { operator: id, at: order.at, takenAt: situation.at, refusal: '' };
   node.order = taken;
-  if (order.digest !== standing.digest) taken.refusal = 'things have changed since they were shown';
+  if (order.digest !== situation.digest) taken.refusal = 'things have changed since they were shown';
   else {
-    const nodes = standing.nodes.join(' ');
+    const nodes = situation.nodes.join(' ');
     log(node, 'warn', 'an operator orders from outside to force the domain on', { operator: id, address, nodes });
-    forceNode(node, standing.nodes);
+    forceNode(node, situation.nodes);
     carryOut(node);
   }
   return taken.refusal;

@@ -114,7 +114,7 @@ export interface Onlooker {
 /** An order of an operator that has reached this node: see node/obeying.ts. */
 export interface TakenOrder {
   readonly operator: string;
-  /** The time of the standing that the order quotes, and the time at which it came. */
+  /** The time of the situation that the order quotes, and the time at which it came. */
   readonly at: Millis;
   readonly takenAt: Millis;
   /** Why it has failed; empty if it has not. */

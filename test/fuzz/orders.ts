@@ -5,7 +5,7 @@ import { createOnlooker, overhearPacket } from '../../lib/looking/onlooker.js';
 import { planOf } from '../../lib/looking/operator.js';
 import { instruction } from '../../lib/looking/orders.js';
 import { answer } from '../../lib/looking/showing.js';
-import { standingOf } from '../../lib/looking/standing.js';
+import { situationOf } from '../../lib/looking/situation.js';
 import { versions } from '../../lib/membership/protocol.js';
 import { Writer } from '../../lib/wire/bytes.js';
 import { Section, beginSection, endSection, tagOf, writeHeader } from '../../lib/wire/packet.js';
@@ -37,12 +37,12 @@ export const orders: Target = {
   bytesMax: 1024,
   words: [],
   seeds() {
-    const standing = standingOf(at(grouped(['a']), 'a').node);
-    const { id } = standing;
+    const situation = situationOf(at(grouped(['a']), 'a').node);
+    const { id } = situation;
     const waits = [{ what: 'a quorum', who: [id], millis: 1000, groups: ['g'] }];
     return [
-      bytesOf(instruction, { name: 'op', metadata: '{}', proof: 0, order: standing }),
-      bytesOf(answer, { ...standing, kind: 'standing', place: 'logs', missing: [id], lost: ['g'], waits }),
+      bytesOf(instruction, { name: 'op', metadata: '{}', proof: 0, order: situation }),
+      bytesOf(answer, { ...situation, kind: 'situation', place: 'logs', missing: [id], lost: ['g'], waits }),
     ];
   },
   run(input) {

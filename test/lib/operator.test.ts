@@ -3,7 +3,7 @@ import test from 'ava';
 import { incarnationOf, nameOf } from '../../lib/ids.js';
 import { type Onlooker, ask, createOnlooker, overhearPacket } from '../../lib/looking/onlooker.js';
 import { giveOrder, planOf, progressOf } from '../../lib/looking/operator.js';
-import { type Standing, instruction, orderHoldsFor } from '../../lib/looking/orders.js';
+import { type Situation, instruction, orderHoldsFor } from '../../lib/looking/orders.js';
 import { versions } from '../../lib/membership/protocol.js';
 import { Writer } from '../../lib/wire/bytes.js';
 import { Section, beginSection, endSection, tagOf, writeHeader } from '../../lib/wire/packet.js';
@@ -32,7 +32,7 @@ function talk(net: Network, operator: Onlooker, millis: number): void {
   }
 }
 
-function planned(net: Network, operator: Onlooker, ...named: string[]): Standing {
+function planned(net: Network, operator: Onlooker, ...named: string[]): Situation {
   talk(net, operator, 1200);
   const plan = planOf(operator, named, net.now);
   if (!plan.ok) throw new Error(plan.why);
@@ -40,7 +40,7 @@ function planned(net: Network, operator: Onlooker, ...named: string[]): Standing
 }
 
 /** The packet of an order, which is not sent yet. */
-function orderOf(net: Network, operator: Onlooker, target: Standing): Uint8Array {
+function orderOf(net: Network, operator: Onlooker, target: Situation): Uint8Array {
   giveOrder(operator, target, net.now);
   const packet = ask(operator, net.now).find(({ to }) => to === `at-${nameOf(target.id)}`);
   operator.order = null;
@@ -64,7 +64,7 @@ function survivor(options: Parameters<typeof grouped>[1] = {}): Network {
   return net;
 }
 
-function refusalOf(net: Network, operator: Onlooker, target: Standing): string {
+function refusalOf(net: Network, operator: Onlooker, target: Situation): string {
   const progress = progressOf(operator, target, net.now);
   return progress.kind === 'refused' ? progress.why : progress.kind;
 }
@@ -96,7 +96,7 @@ test('a domain with a quorum refuses an operator, even at a node that is cut off
   const operator = operatorOf(net);
   t.throws(() => planned(net, operator), { message: /has a quorum at a#\d+, b#\d+, and goes on/ });
 
-  const said = operator.nodes.get(at(net, 'a').node.options.incarnation)?.standing?.said as Standing;
+  const said = operator.nodes.get(at(net, 'a').node.options.incarnation)?.situation?.said as Situation;
   inject(net, at(net, 'a'), orderOf(net, operator, said), address);
   t.regex(refusalOf(net, operator, said), /goes on by itself/);
   t.false(isForced(net, 'a'));

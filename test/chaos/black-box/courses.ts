@@ -183,6 +183,20 @@ const stops: Course = {
   },
 };
 
+/** It waits only for writes, so it is short enough for `npm test`. */
+export const cutAndKill: Course = {
+  name: 'history-cut-and-kill',
+  did: 'the oldest is cut off while the others write; after its return they are killed at once, and restarted',
+  async play(d) {
+    const oldest = [d.oldest ?? 'a'];
+    cutAround(d, oldest);
+    await d.dwell();
+    d.setCuts([]);
+    await d.dwell();
+    await restart(d, others(d, oldest));
+  },
+};
+
 const warm = [movingCut, oneWay, contact, restartInCut, outage, kills, stops];
 
 const storm: Course = {
@@ -197,4 +211,4 @@ const storm: Course = {
 };
 
 /** All courses, in the order of the table. */
-export const courses: readonly Course[] = [bootInCut, ...warm, storm];
+export const courses: readonly Course[] = [bootInCut, ...warm, cutAndKill, storm];

@@ -1,4 +1,5 @@
 /** How things stand at a node, for an operator: whether it waits, who would go on, and what would be given up. */
+import { holderWait } from '../group/copies.js';
 import type { NodeId } from '../ids.js';
 import { membersShownMax, nodesMax, waitsShownMax } from '../limits.js';
 import { reasonOf } from '../membership/authorizing.js';
@@ -9,15 +10,15 @@ import type { DomainState } from '../membership/state.js';
 import type { Node } from '../state/node.js';
 import { tagOf } from '../wire/packet.js';
 import { busyGroups, explain } from './explain.js';
-import type { Standing } from './orders.js';
+import type { Situation } from './orders.js';
 
 /** What a `force` would do now. `basis`: whatever else decides what it gives up. */
-interface Stakes extends Pick<Standing, 'place' | 'nodes' | 'missing' | 'lost'> {
+interface Stakes extends Pick<Situation, 'place' | 'nodes' | 'missing' | 'lost'> {
   readonly basis: unknown;
 }
 
-/** The node's standing, without the outcome of an order. */
-export function standingOf(node: Node): Standing {
+/** The node's situation, without the outcome of an order. */
+export function situationOf(node: Node): Situation {
   const stakes = stakesOf(node);
   const { place, nodes, missing, lost } = stakes;
   return {
@@ -46,11 +47,16 @@ function stakesOf(node: Node): Stakes {
   const obstacles = [...node.groups.values()].flatMap(({ name, keeping }) =>
     keeping?.obstacle ? [{ name, missing: keeping.obstacle.missing, position: keeping.obstacle.position }] : [],
   );
+  const held = [...node.groups.values()].map((group) => ({
+    name: group.name,
+    missing: holderWait(node, group)?.who ?? [],
+  }));
+  const lost = held.filter(({ missing }) => missing.length > 0);
   return {
-    place: obstacles.length > 0 ? 'logs' : m.complete ? 'going' : 'incomplete',
+    place: lost.length > 0 ? 'holders' : obstacles.length > 0 ? 'logs' : m.complete ? 'going' : 'incomplete',
     nodes: state.nodes.map(({ name }) => name),
-    missing: [...new Set(obstacles.flatMap(({ missing }) => missing))],
-    lost: [],
+    missing: [...new Set([...lost, ...obstacles].flatMap(({ missing }) => missing))],
+    lost: lost.map(({ name }) => name),
     basis: [state.id, obstacles],
   };
 }
@@ -76,7 +82,7 @@ function groupsOnlyAt({ groups }: DomainState, nodes: readonly NodeId[]): string
 }
 
 /** What the node's groups wait for. Groups that wait for the same share an entry. */
-function waitsOf(node: Node): Standing['waits'] {
+function waitsOf(node: Node): Situation['waits'] {
   const waits = new Map<string, { what: string; who: readonly NodeId[]; millis: number; groups: string[] }>();
   const add = (what: string, who: readonly NodeId[], millis: number, groups: string[]): void => {
     const key = JSON.stringify([what, who]);
