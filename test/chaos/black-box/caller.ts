@@ -25,6 +25,7 @@ const logger = winston.createLogger({
   format: winston.format.printf(logLine),
   transports: [new winston.transports.Stream({ stream: process.stderr })],
 });
+tell('loaded', {});
 const system = start(groups({ ...options, logger, transport: tcp({ listen, seeds }) }));
 const durable = options.directory !== undefined;
 const map = sharedMap<number>(system, group, { durable });
@@ -48,7 +49,7 @@ function logLine({ level, message, ...fields }: winston.Logform.TransformableInf
     tell('halts', {});
     process.kill(process.pid, 'SIGSTOP');
   }
-  return `${(now() / 1000).toFixed(3)} ${me} ${level} ${String(message)} ${JSON.stringify(fields)}`;
+  return `${(now() / 1000).toFixed(3)} ${me} ${level} ${String(message)} ${JSON.stringify({ ...fields, domain: undefined, node: undefined })}`;
 }
 
 /** Makes one call after the other. A call that fails has promised nothing. */

@@ -44,7 +44,7 @@ function isolate(d: Deployment, machines: readonly string[]): void {
 async function restart(d: Deployment, machines: readonly string[]): Promise<void> {
   await d.kill(...machines);
   await d.wait(pick(d.random, [0, 100, 1500]));
-  d.start(...machines);
+  await d.start(...machines);
 }
 
 /** Cuts all machines off but the oldest, one after the other, so that the domain may shrink. Returns those that were cut off. */
@@ -111,9 +111,9 @@ const bootInCut: Course = {
   async play(d) {
     const early = anyMinority(d);
     cutAround(d, early);
-    d.start(...early);
+    await d.start(...early);
     await d.wait(between(d.random, 4000, 13_000));
-    d.start(...others(d, early));
+    await d.start(...others(d, early));
     await d.dwell();
     await linger(d);
     cutAround(d, anyMinority(d));
@@ -175,9 +175,9 @@ const stops: Course = {
       if (isAtOnce) await d.stop(...order);
       else for (const machine of order) await d.stop(machine);
       // those that stopped first know least
-      d.start(...order.slice(0, d.majority));
+      await d.start(...order.slice(0, d.majority));
       await d.dwell();
-      d.start(...anyOrder(d));
+      await d.start(...anyOrder(d));
       await d.dwell();
     }
   },

@@ -117,20 +117,23 @@ export class Deployment {
     };
   }
 
-  /** Starts a process on each of these machines that has none. */
-  start(...machines: readonly string[]): void {
-    for (const machine of machines.filter((each) => !this.#running.has(each))) {
-      const name = `${machine}${this.#lives.filter((life) => life.process.name.startsWith(machine)).length + 1}`;
-      const named = ['unshare', '--uts', 'sh', '-c', 'hostname "$0" && exec "$@"', `host-${machine}`];
-      const node = [process.execPath, program, JSON.stringify(this.#settings(machine, name))];
-      const [command = '', ...args] = [...this.#host(machine).prefix, ...named, ...node];
-      this.#do('started', { process: name, machine });
-      const life: Life = { process: startEventProcess(this.stage, name, command, args) };
-      this.#lives.push(life);
-      this.#running.set(machine, life);
-      // unlike 'exit', this comes after the last line
-      life.process.child.once('close', () => this.#ended(machine, life));
-    }
+  /** Starts a process on each of these machines that has none. Resolves when they have loaded their program. */
+  async start(...machines: readonly string[]): Promise<void> {
+    await Promise.all(machines.filter((each) => !this.#running.has(each)).map((machine) => this.#start(machine)));
+  }
+
+  async #start(machine: string): Promise<void> {
+    const name = `${machine}${this.#lives.filter((life) => life.process.name.startsWith(machine)).length + 1}`;
+    const named = ['unshare', '--uts', 'sh', '-c', 'hostname "$0" && exec "$@"', `host-${machine}`];
+    const node = [process.execPath, program, JSON.stringify(this.#settings(machine, name))];
+    const [command = '', ...args] = [...this.#host(machine).prefix, ...named, ...node];
+    const life: Life = { process: startEventProcess(this.stage, name, command, args) };
+    this.#lives.push(life);
+    this.#running.set(machine, life);
+    // unlike 'exit', this comes after the last line
+    life.process.child.once('close', () => this.#ended(machine, life));
+    const { time } = await life.process.event(({ event }) => event === 'loaded', 'start');
+    this.#do('started', { process: name, machine }, Number(time));
   }
 
   #ended(machine: string, { process, end }: Life): void {
@@ -225,7 +228,7 @@ export class Deployment {
     const told = this.#lives.flatMap(({ process }) =>
       process.events.map(({ event, time, ...fields }) => ({ ...fields, kind: event, at: Number(time) })),
     );
-    const facts = told.filter(({ kind }) => !['counted', 'oldest', 'halts'].includes(kind)) as Fact[];
+    const facts = told.filter(({ kind }) => !['counted', 'loaded', 'oldest', 'halts'].includes(kind)) as Fact[];
     return {
       facts: inOrder([...this.#deeds, ...facts]).filter(({ at }) => at <= end),
       counts: told.filter(({ kind, at }) => kind === 'counted' && at <= end) as unknown as Count[],

@@ -14,7 +14,7 @@ import { group } from './told.js';
 
 /** The detector's longest timeout by default, and a little more. */
 const notice = 3500;
-/** Covers the start of a process, a call that times out, a search for the domain and several timeouts of the detector. */
+/** Covers a call that times out, a search for the domain and several timeouts of the detector. */
 const bound = 15_000;
 
 /** So many seeds in a row play three and five machines, each with and without disks. */
@@ -83,7 +83,7 @@ export async function playCourse(stage: Stage, course: Course, seed: number, has
 async function repair(d: Deployment): Promise<Problem[]> {
   const { machines } = d.layout;
   d.setCuts([]);
-  d.start(...machines);
+  await d.start(...machines);
   const since = d.now;
   const silent = (): string[] => machines.filter((machine) => !d.has(machine, 'wrote', since));
   const isGranted = (): boolean => machines.some((machine) => d.has(machine, 'granted', since - notice));

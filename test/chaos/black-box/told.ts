@@ -27,6 +27,8 @@ export interface Told extends Pick<Fields, 'shows' | 'wrote' | 'read' | 'granted
   counted: { process: string; count: number; asked: number };
   // The run aims its faults by the rest. The checker does not see it
 
+  /** The program is loaded, which takes seconds on a busy machine, and starts its node now. */
+  loaded: { process: string };
   /** The address of the oldest node of the domain. */
   oldest: { process: string; address: string };
   /** The node has begun a new life while a line 'halt' on its input held, and its process now stops itself. */
