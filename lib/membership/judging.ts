@@ -6,8 +6,8 @@
  *
  * - The proposer suspects the node itself.
  * - Most nodes that the proposer hears suspect the node.
- * - Two nodes have not heard each other for long, while the proposer hears both. Then the younger goes. Otherwise the
- *   groups of the two would never agree again.
+ * - One node has reported another for a timeout, while the proposer hears both: their link is broken. Then one of
+ *   the two goes. Otherwise their groups would never agree again.
  *
  * A proposer that seems to have stopped hearing the others excludes only nodes that have surely crashed.
  */
@@ -180,7 +180,13 @@ function sayWhetherQuorate(m: Membership, state: DomainState, now: Millis, out: 
 }
 
 /** Takes in a node's report of its suspects. True if the report names a node that the last one did not. */
-export function takeReport(m: Membership, reporter: NodeInfo, suspected: readonly Incarnation[], now: Millis): boolean {
+export function takeReport(
+  m: Membership,
+  reporter: NodeInfo,
+  suspected: readonly Incarnation[],
+  now: Millis,
+  out: Outputs,
+): boolean {
   const before = m.reports.get(reporter.id);
   if (m.state === null || suspected.length === 0) {
     m.reports.delete(reporter.id);
@@ -199,9 +205,25 @@ export function takeReport(m: Membership, reporter: NodeInfo, suspected: readonl
     if (report.get(node.id) === now) news.push(node);
   }
   m.reports.set(reporter.id, report);
+  nameBrokenLinks(m, m.state, reporter, now, out);
   signalsOf(m, reporter).reportedAt = now;
   for (const node of news) if (node.id !== m.id && !m.suspects.has(node.id)) lookAt(m, m.state, node, now);
   return news.length > 0;
+}
+
+/** At the proposer: logs, once, that a node has reported others for half a timeout whom this one has heard meanwhile. */
+function nameBrokenLinks(m: Membership, state: DomainState, reporter: NodeInfo, now: Millis, out: Outputs): void {
+  if (believedProposer(m, state).id !== m.id) return;
+  const { reportedAt } = signalsOf(m, reporter);
+  const { timeout } = m.options;
+  const unheard = state.nodes.filter((node) => {
+    const since = m.reports.get(reporter.id)?.get(node.id) ?? Infinity;
+    if (now < since + timeout / 2 || reportedAt >= since + timeout / 2) return false;
+    return node.id === m.id || (!m.suspects.has(node.id) && signalsOf(m, node).heardAt > since);
+  });
+  if (unheard.length === 0) return;
+  const names = unheard.map(({ id }) => id).join(', ');
+  log(out, 'warn', `a link is broken: ${reporter.id} does not hear ${names}`, { address: reporter.address });
 }
 
 /** True if a suspicion that this node does not share may only mean that two far nodes are still connecting (E12). */
@@ -311,11 +333,11 @@ function reportersOf(m: Membership, reporters: readonly NodeInfo[], who: NodeId)
 }
 
 /**
- * The nodes that have to go, until no two of the given nodes are left that have not heard each other for long. The node
- * in most such pairs goes first.
+ * The nodes that have to go, until none of the given nodes has reported another for a timeout. The node in most such
+ * pairs goes first. By then all nodes have reported one that has failed, so the pairs that are left are broken links.
  */
 function losers(m: Membership, nodes: readonly NodeInfo[], now: Millis): readonly NodeInfo[] {
-  const long = now - 3 * m.options.timeout;
+  const long = now - m.options.timeout;
   const deaf = (a: NodeInfo, b: NodeInfo) => (m.reports.get(a.id)?.get(b.id) ?? Infinity) <= long;
   const lost: NodeInfo[] = [];
   for (;;) {
@@ -325,9 +347,12 @@ function losers(m: Membership, nodes: readonly NodeInfo[], now: Millis): readonl
     for (const node of left) {
       if (node.id === m.id) continue;
       const feuds = left.filter((other) => deaf(node, other) || deaf(other, node)).length;
-      // at a tie the younger goes, which comes later in the list
-      if (feuds > 0 && feuds >= most) {
-        most = feuds;
+      // at a tie the fault is likelier at a node whose multicasts do not come here either, and else at one that is deaf
+      const isMute = unheardSince(signalsOf(m, node)) < long;
+      const blame = 4 * feuds + 2 * Number(isMute) + Number(left.some((other) => deaf(node, other)));
+      // if that does not tell, the younger goes, which comes later in the list
+      if (feuds > 0 && blame >= most) {
+        most = blame;
         loser = node;
       }
     }

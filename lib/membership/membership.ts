@@ -195,7 +195,7 @@ function onHeartbeat(
     if (node === m.state.nodes[0] && isLarge(m.state) && message.suspected.length === 0) beatAlong(m, now);
     m.strangers.set(node.id, message.strangers);
   } else beatBack(m, from, message.number, now, out);
-  return node !== undefined && takeReport(m, node, message.suspected, now);
+  return node !== undefined && takeReport(m, node, message.suspected, now, out);
 }
 
 /**

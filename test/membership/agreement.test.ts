@@ -289,9 +289,9 @@ test('the domain excludes the younger of two nodes that do not hear each other, 
   const w = domainOf(5);
   w.rule = ({ from }, to) => (['b', 'd'].includes(from.name) && ['b', 'd'].includes(to.name) ? 'drop' : 'pass');
   const d = w.get('d');
-  w.run(3000);
+  w.run(1800);
   t.is(w.get('a').membership.state?.nodes.length, 5);
-  w.until('d goes', () => kinds(d).includes('excluded'), 3000);
+  w.until('d goes', () => kinds(d).includes('excluded'), 500);
   w.run(500);
   t.true(w.settled(['a', 'b', 'c', 'e']));
 });
@@ -299,7 +299,9 @@ test('the domain excludes the younger of two nodes that do not hear each other, 
 test('the domain excludes a node that most others do not hear, but not one that a single node misses', (t) => {
   const w = domainOf(5);
   w.rule = ({ from }, to) => (from.name === 'e' && to.name === 'd' ? 'drop' : 'pass');
-  w.run(2500);
+  w.run(1800);
+  w.rule = () => 'pass';
+  w.run(30_000);
   t.is(w.get('a').membership.state?.nodes.length, 5);
   w.rule = ({ from }, to) => (from.name === 'e' && to.name !== 'a' ? 'drop' : 'pass');
   const e = w.get('e');
@@ -310,7 +312,7 @@ test('a node that alone does not hear the oldest does not take over', (t) => {
   const w = domainOf(3);
   w.rule = ({ from }, to) => (from.name === 'a' && to.name === 'b' ? 'drop' : 'pass');
   const b = w.get('b');
-  w.run(2500);
+  w.run(1800);
   t.is(w.get('a').membership.state?.nodes.length, 3);
   w.rule = ({ from, message }, to) =>
     from.name === 'a' && to.name === 'b' && message.kind === 'heartbeat' ? 'drop' : 'pass';
