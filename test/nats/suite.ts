@@ -9,6 +9,7 @@ import { introduced, ringOf, under } from '../transport/keyed.js';
 import './access.js';
 import './carrying.js';
 import './commands.js';
+import './frozen.js';
 import './streams.js';
 import './window.js';
 import { startNats } from './server.js';

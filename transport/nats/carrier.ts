@@ -5,12 +5,14 @@ import type { Keyring } from '../keyring.js';
 import type { Reporter } from '../reporter.js';
 import { isUnderKey } from '../sealing/frame.js';
 import { SealedDatagrams } from '../sealing/sealed-datagrams.js';
+import { Audience, cloggedBytes, type AudienceActions } from './audience.js';
 import type { Client } from './client.js';
 import { payloadBytesMin, type NatsSettings } from './nats-options.js';
 import { Cutter, Joiner } from './pieces.js';
 import type { Interest, Session } from './session.js';
 import { PacketKind, writeSignal, type Signal, type Signalling } from './signals.js';
-import { addressOf, domainSubject, drawId, idOf } from './subjects.js';
+import { addressOf, domainSubject, drawId, idLength, idOf } from './subjects.js';
+import { startTicks } from './ticks.js';
 import { Uplink } from './uplink.js';
 
 /** What a carrier needs. */
@@ -47,6 +49,8 @@ export class Carrier implements Signalling {
   readonly #cutter = new Cutter(this.id);
   readonly #joiner = new Joiner();
   readonly #counts = { dropped: 0, 'not authentic': 0, 'seen before': 0, 'not proven yet': 0 };
+  readonly #audience = new Audience(this.#audienceActions());
+  #timer: NodeJS.Timeout | undefined;
   #events: CarrierEvents | undefined;
   #number = 0;
 
@@ -64,14 +68,34 @@ export class Carrier implements Signalling {
   async open(events: CarrierEvents): Promise<Session> {
     const session = await this.#uplink.open((why) => events.lost(why));
     this.#events = events;
+    this.#timer = startTicks(() => this.#audience.tick());
     this.#sealed?.greet();
     return session;
   }
 
   /** Sends a datagram to an id or to {@link all}, unless too much waits for the server. Keeps none of its bytes. */
   datagram(id: string, bytes: Uint8Array): void {
-    if ((this.#uplink.session?.backlog ?? 0) > datagramBacklogBytesMax) this.#counts.dropped += 1;
-    else this.#carry(id, Buffer.concat([Uint8Array.of(PacketKind.datagram), bytes]));
+    const isFull = (this.#uplink.session?.backlog ?? 0) > datagramBacklogBytesMax;
+    if (isFull || this.#audience.isClogged(id)) {
+      this.#counts.dropped += 1;
+      return;
+    }
+    const receivers = (id === all ? this.#audience.receivers : undefined) ?? [id];
+    const packet = Buffer.concat([Uint8Array.of(PacketKind.datagram), bytes]);
+    if (id !== all) this.#carry(id, packet);
+    else {
+      const parts = this.#sealed?.sealMulticast(packet) ?? [packet];
+      for (const each of receivers) this.#publish(each, parts);
+    }
+    for (const each of receivers) {
+      if (each === all) this.#audience.countCommon(bytes.length);
+      else this.#audience.count(each, bytes.length);
+    }
+  }
+
+  /** Takes note of the addresses of the domain's nodes. */
+  setNodes(addresses: readonly string[]): void {
+    this.#audience.members = addresses.flatMap((address) => idOf(address) ?? []).filter((id) => id !== this.id);
   }
 
   nextNumber(): number {
@@ -105,6 +129,7 @@ export class Carrier implements Signalling {
   /** Says farewell, and closes the connection. */
   close(): Promise<void> {
     this.#events = undefined;
+    clearInterval(this.#timer);
     this.#carry(all, Uint8Array.of(PacketKind.farewell));
     return this.#uplink.close();
   }
@@ -112,9 +137,31 @@ export class Carrier implements Signalling {
   #interest(): Interest {
     const [common, own] = [`${this.subject}.${all}`, `${this.subject}.${this.id}`];
     const take = (bytes: Uint8Array): void => this.#take(bytes);
-    const bounce = (_: Uint8Array, subject: string): void =>
-      this.#events?.bounced(Number(subject.slice(own.length + 1)));
-    return { publications: [common, own], subscriptions: { [common]: take, [own]: take, [`${own}.*`]: bounce } };
+    const takeCommon = (bytes: Uint8Array): void => {
+      take(bytes);
+      this.#audience.countCommon(bytes.length);
+    };
+    const bounce = (_: Uint8Array, subject: string): void => {
+      const number = Number(subject.slice(own.length + 1));
+      this.#audience.bounced(number);
+      this.#events?.bounced(number);
+    };
+    return { publications: [common, own], subscriptions: { [common]: takeCommon, [own]: take, [`${own}.*`]: bounce } };
+  }
+
+  #audienceActions(): AudienceActions {
+    return {
+      probe: (id) => {
+        const number = this.nextNumber();
+        this.ask(addressOf(id), { kind: PacketKind.probe, number, offset: 0 });
+        return number;
+      },
+      announce: (id) => this.#carry(all, Buffer.concat([Uint8Array.of(PacketKind.clogged), Buffer.from(id, 'hex')])),
+      report: (id) => {
+        const what = `the node at ${addressOf(id)} has not answered ${cloggedBytes / 2 ** 20} MiB of messages`;
+        this.#options.reporter.report('nats-clogged', `${what}: it gets no more until it does`);
+      },
+    };
   }
 
   #carry(id: string, packet: Uint8Array, reply?: string): void {
@@ -141,14 +188,23 @@ export class Carrier implements Signalling {
     const { id, frame } = joined;
     if (this.#sealed === undefined) {
       if (isUnderKey(frame)) this.#refuse(id, 'it is under a key, and this node has none');
-      else this.#events.packet(new Uint8Array(frame), addressOf(id));
+      else this.#hear(new Uint8Array(frame), addressOf(id));
       return;
     }
     const opened = this.#sealed.open(frame);
-    if (opened.kind === 'datagram') this.#events.packet(opened.bytes, opened.from);
+    if (opened.kind === 'datagram') this.#hear(opened.bytes, opened.from);
     if (opened.kind !== 'refused') return;
     if (opened.why === 'not authentic') this.#refuse(id, 'it is under no key of this domain');
     else this.#counts[opened.why] += 1;
+  }
+
+  #hear(packet: Uint8Array, from: string): void {
+    const id = idOf(from);
+    if (id !== undefined && packet[0] === PacketKind.farewell) this.#audience.forget(id);
+    else if (id !== undefined) this.#audience.heard(id);
+    if (packet[0] !== PacketKind.clogged) return this.#events?.packet(packet, from);
+    const named = idOf(addressOf(Buffer.from(packet.subarray(1, 1 + idLength / 2)).toString('hex')));
+    if (named !== undefined && named !== this.id) this.#audience.told(named);
   }
 
   #refuse(id: string, why: string): void {

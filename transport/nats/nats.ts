@@ -77,7 +77,10 @@ async function open(options: CarrierOptions, handlers: TransportHandlers): Promi
       `${isProtected ? 'encrypted ' : ''}on ${carrier.subject}.>, as ${carrier.address}`,
     ...sending(parts),
     streamBacklog: (to) => parts.streams.backlog(to),
-    setNodes: (addresses) => void (parts.probes.nodes = addresses),
+    setNodes(addresses) {
+      parts.probes.nodes = addresses;
+      carrier.setNodes(addresses);
+    },
     statistics: () => carrier.statistics(),
     close: () => (parts.closed ??= close()),
   };

@@ -1,7 +1,7 @@
 /**
  * What nodes say to each other over NATS. Under a key all of it is sealed.
  *
- * packet = datagram (1) · bytes | farewell (1) | signal
+ * packet = datagram (1) · bytes | farewell (1) | clogged (1) · a node's id (8) | signal
  * signal = kind (1) · number (6) · offset (6) · the receiver's id (16) · bytes
  *
  * A signal names its receiver, so that nobody can pass it on to another node.
@@ -26,6 +26,8 @@ export const PacketKind = {
   broken: 7,
   /** The writer ends a stream that has lost nothing. */
   end: 8,
+  /** To all: the named node does not read (`audience.ts`). Earlier releases ignore it. */
+  clogged: 9,
 } as const;
 
 /** A word about a stream or a probe. */
