@@ -12,8 +12,14 @@ export interface Device {
   readonly freeBytes: number;
   readonly failsToSync: boolean;
   readonly syncDelay: readonly [number, number];
-  /** Calls `run` at once, or when the syncs are no longer held. */
-  whenReleased(run: () => void): void;
+  /** Calls `run` at once, or when the call is no longer held. */
+  whenReleased(call: Call, run: () => void): void;
+}
+
+/** A call that does not block its process. `path` is that under which the file was opened. */
+export interface Call {
+  readonly kind: 'sync' | 'read' | 'write';
+  readonly path: string;
 }
 
 /** Calls `run` after so many simulated milliseconds. */
@@ -68,11 +74,15 @@ export class Mount implements FileSystem {
     this.#changing().change([path, entry]);
   }
 
-  async #syncTime(): Promise<void> {
+  async #syncTime(path: string): Promise<void> {
     this.#looking();
     const [least, most] = this.device.syncDelay;
     await this.sleep(least + ((most - least) * integer(this.device.random, 0, 1000)) / 1000);
-    await new Promise<void>((resolve) => this.device.whenReleased(() => this.after(0, resolve)));
+    await this.#turnOf({ kind: 'sync', path });
+  }
+
+  #turnOf(call: Call): Promise<void> {
+    return new Promise((resolve) => this.device.whenReleased(call, () => this.after(0, resolve)));
   }
 
   resolve(path: string): string {
@@ -110,7 +120,7 @@ export class Mount implements FileSystem {
   }
 
   async syncDirectory(path: string): Promise<void> {
-    await this.#syncTime();
+    await this.#syncTime(path);
     this.syncDirectoryNow(path);
   }
 
@@ -128,16 +138,16 @@ export class Mount implements FileSystem {
       size: () => to('read').size,
       resize: (size) => to('write').resize(size),
       readNow: (into, offset) => to('read').read(into, offset),
-      read: (into, offset) => this.sleep(0).then(() => file.readNow(into, offset)),
+      read: (into, offset) => this.#turnOf({ kind: 'read', path }).then(() => file.readNow(into, offset)),
       writeNow: (bytes, offset) => {
         if (!to('write').write(bytes, offset, this.device.freeBytes)) throw systemError('ENOSPC', path);
       },
-      write: (bytes, offset) => this.sleep(0).then(() => file.writeNow(bytes, offset)),
+      write: (bytes, offset) => this.#turnOf({ kind: 'write', path }).then(() => file.writeNow(bytes, offset)),
       syncNow: () => {
         to('write').sync(() => !this.device.failsToSync || chance(this.device.random, 0.5));
         if (this.device.failsToSync) throw systemError('EIO', 'the sync failed');
       },
-      sync: () => this.#syncTime().then(() => file.syncNow()),
+      sync: () => this.#syncTime(path).then(() => file.syncNow()),
       close: () => void (isOpen = false),
     };
     return file;

@@ -2,7 +2,7 @@
 import { normalize, sep } from 'node:path';
 import type { Random } from '../../transport/simulation/random.js';
 import { Contents, Tree } from './disk-contents.js';
-import { Mount, type After, type Device } from './disk-mount.js';
+import { Mount, type After, type Call, type Device } from './disk-mount.js';
 import { Misused, show } from './errors.js';
 
 /**
@@ -41,6 +41,12 @@ export interface TestDisk {
   wipe(path?: string): void;
 }
 
+/** Which calls have to wait, and those that do. */
+interface Hold {
+  readonly fits: (call: Call) => boolean;
+  readonly waiting: [Call, () => void][];
+}
+
 /** A disk whose chance comes from a seed. */
 export class SimulatedDisk implements TestDisk, Device {
   capacity = Infinity;
@@ -49,8 +55,7 @@ export class SimulatedDisk implements TestDisk, Device {
   tree = new Tree();
   readonly locks = new Map<Contents, Mount>();
   readonly #mounts: Mount[] = [];
-  /** For each hold, the syncs that wait for its end. */
-  readonly #holds = new Set<(() => void)[]>();
+  readonly #holds = new Set<Hold>();
 
   constructor(readonly random: Random) {}
 
@@ -79,17 +84,22 @@ export class SimulatedDisk implements TestDisk, Device {
   }
 
   holdSyncs(): () => void {
-    const waiting: (() => void)[] = [];
-    this.#holds.add(waiting);
+    return this.hold(({ kind }) => kind === 'sync');
+  }
+
+  /** Lets the calls that fit wait until the result is called. */
+  hold(fits: (call: Call) => boolean): () => void {
+    const hold: Hold = { fits, waiting: [] };
+    this.#holds.add(hold);
     return () => {
-      this.#holds.delete(waiting);
-      for (const run of waiting.splice(0)) this.whenReleased(run);
+      this.#holds.delete(hold);
+      for (const [call, run] of hold.waiting.splice(0)) this.whenReleased(call, run);
     };
   }
 
-  whenReleased(run: () => void): void {
-    const [waiting] = this.#holds;
-    if (waiting) waiting.push(run);
+  whenReleased(call: Call, run: () => void): void {
+    const hold = [...this.#holds].find(({ fits }) => fits(call));
+    if (hold) hold.waiting.push([call, run]);
     else run();
   }
 
