@@ -128,6 +128,12 @@ export interface FoundLog {
   readonly served: readonly ServedRequests[];
 }
 
+/**
+ * What a member tells the others when one of them holds up the group: its own disk stalls, its own disk has just been
+ * quick, or it keeps the state in place of the oldest.
+ */
+export type Notice = 'disk-stalls' | 'disk-works' | 'relief';
+
 /** What only the member of a durable group gets. */
 export type DurableItem =
   /** Look at the group's logs, and begin one for this life. A `logs` event is the answer. */
@@ -150,6 +156,8 @@ export type DurableItem =
 
 /** What a member's actor gets, strictly in this order. */
 export type GroupItem =
+  /** Another member's notice. The runner takes it at once, not in the actor's turn. */
+  | { readonly kind: 'notice'; readonly notice: Notice; readonly from: NodeId }
   /**
    * A new view. For each token in `snapshots`, the actor has to give its state as of this point. At a joiner, the first
    * view comes after the state.
@@ -385,6 +393,8 @@ export type NodeEvent =
       readonly position: Position;
       readonly bytes: number;
     }
+  /** Tells the other members of a group. It may get lost. */
+  | { readonly kind: 'notice'; readonly group: string; readonly notice: Notice }
   /** The wall clock was set. `wall` is what it shows when the core's time is zero. */
   | { readonly kind: 'clock'; readonly wall: WallTime }
   /** The joiner's actor has taken in a chunk of the state. */

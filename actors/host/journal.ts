@@ -7,14 +7,18 @@
 import { advance, createCursor, type Cursor } from '../../lib/durable/cursor.js';
 import { fieldsOf, type LogRecord } from '../../lib/durable/records.js';
 import type { FoundLog, NodeEvent } from '../../lib/events.js';
-import type { DomainId } from '../../lib/ids.js';
+import type { DomainId, NodeId } from '../../lib/ids.js';
 import type { SnapshotDecoder } from '../codec/snapshot.js';
 import type { Folder, LogFile, LogWriter } from '../disk/store.js';
+import type { DiskWatch } from './disk-watch.js';
 import type { Life } from './life.js';
 
 /** What a node with the option `directory` holds of its disk. */
 export interface Disk {
   readonly folder: Folder;
+  readonly watch: DiskWatch;
+  /** For each node whose disk has stalled lately: how often, and when first and last. */
+  readonly stalls: Map<NodeId, { count: number; readonly since: number; at: number }>;
   /** The votes that the node wrote last. Its next life inherits them. */
   votes: Uint8Array | undefined;
   /** The latest journal of each group. The next one waits until it is closed. */
@@ -45,8 +49,21 @@ export interface OpenLog {
   readonly cursor: Cursor;
 }
 
+/** What a member remembers about stalls of disks: see `member/durable/stalls.ts`. */
+interface Stall {
+  /** When it last told the others that its disk stalls. */
+  toldAt: number;
+  /** When another member first said during this stall that its own disk is quick. */
+  answeredAt: number;
+  /** True while it tries its disk for another member. */
+  isTrying: boolean;
+  /** How many stays in a row have ended with a stall before the state was on disk. */
+  joinsInVain: number;
+}
+
 /** Whom a journal tells of its disk. */
 export interface JournalListener {
+  now(): number;
   synced(progress: Pick<NodeEvent & { kind: 'synced' }, 'view' | 'position' | 'bytes'>): void;
   /** The last position that the actor's function has taken in this stay. */
   applied(): number;
@@ -81,6 +98,7 @@ export class Journal {
   durable = 0;
   /** Positions at which the function threw, and which the log does not name yet. */
   readonly thrown: number[] = [];
+  readonly stall: Stall;
   isSurveying = false;
   isOver = false;
   #isDraftWhole = false;
@@ -88,6 +106,10 @@ export class Journal {
   #isSyncing = false;
   #hasFailed = false;
   #bytes = 0;
+  /** Since when records wait for the next sync, and for the one that runs. */
+  #dirtySince = Infinity;
+  #syncingSince = Infinity;
+  #afterNextSync: (() => void) | undefined;
   #jobs = 0;
   /** Everything that still uses the files. */
   #work: Promise<unknown>;
@@ -101,6 +123,13 @@ export class Journal {
     earlier: Journal | undefined,
   ) {
     this.#work = earlier?.close() ?? Promise.resolve();
+    const joinsInVain = earlier?.stall.joinsInVain ?? 0;
+    this.stall = { toldAt: -Infinity, answeredAt: -Infinity, isTrying: false, joinsInVain };
+  }
+
+  /** Since when a record has waited for the log that counts; Infinity if none waits. */
+  get awaitedSince(): number {
+    return this.current ? this.#syncingSince : Infinity;
   }
 
   /** True while the files are about to change without another record. */
@@ -152,11 +181,22 @@ export class Journal {
     this.#syncSoon();
   }
 
+  /** Syncs even if nothing waits, and calls `run` if that succeeds. Replaces an earlier `run` whose sync has not begun. */
+  afterNextSync(run: () => void): void {
+    this.#afterNextSync = run;
+    this.#syncSoon();
+  }
+
   fail(error: unknown): void {
     const { isOver } = this;
+    this.abandon();
+    if (!isOver) this.listener.failed(error);
+  }
+
+  /** Begins no more syncs, and closes the files when their calls have ended. */
+  abandon(): void {
     this.#hasFailed = true;
     void this.close();
-    if (!isOver) this.listener.failed(error);
   }
 
   /** Syncs what was written and closes the files. Never rejects. */
@@ -176,6 +216,7 @@ export class Journal {
   }
 
   #syncSoon(): void {
+    if (this.#dirtySince === Infinity && this.current) this.#dirtySince = this.listener.now();
     this.#isDirty = true;
     if (this.#isSyncing) return;
     this.#isSyncing = true;
@@ -198,9 +239,15 @@ export class Journal {
       const progress = { view: log.cursor.view.id, position: log.cursor.position, bytes: this.#bytes };
       this.#bytes = 0;
       this.#isDirty = false;
+      const after = this.#afterNextSync;
+      this.#afterNextSync = undefined;
+      this.#syncingSince = this.#dirtySince;
+      this.#dirtySince = Infinity;
       if (log === this.current) await log.writer.sync();
       else await this.#replaceBy(log);
+      this.#syncingSince = Infinity;
       if (!this.isOver) this.listener.synced(progress);
+      after?.();
     }
     this.#isSyncing = false;
   }

@@ -22,6 +22,7 @@ import { noteAccepted } from '../queues/receipts.js';
 import { forget, handOver, takeBack } from './custody.js';
 import { apply, attempt } from './items.js';
 import { answerReads } from './reads.js';
+import { takeNotice } from './pace.js';
 import { applyRun, isRun } from './runs.js';
 import { Slice, sliceMillis } from './slice.js';
 import { continueSnapshot, endSnapshot } from './transfer.js';
@@ -41,6 +42,7 @@ export function enqueue(member: Member, items: readonly GroupItem[]): void {
     if (item.kind === 'snapshot-continue') continueSnapshot(member, item.token);
     else if (item.kind === 'snapshot-end') endSnapshot(member, item.token);
     else if (item.kind === 'request') takeRequest(member, item);
+    else if (item.kind === 'notice') takeNotice(member, item);
     else {
       if (item.kind === 'deliveries') {
         noteMessages(item.mine ? 2 * item.count : item.count);

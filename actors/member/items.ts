@@ -221,6 +221,7 @@ export function apply(
     case 'irreplaceable':
     case 'resume':
     case 'incoming':
+    case 'notice':
     case 'snapshot-continue':
     case 'snapshot-end':
     case 'request':

@@ -3,39 +3,76 @@
  * keep up. With `limits.behindMax`, such a member leaves after that time and comes back with the group's state, which
  * costs less than applying what it has missed.
  *
- * The oldest member stays in any case. If all members were behind at once and left, the state would be lost.
+ * If all members were behind at once and left, the state would be lost. So the oldest member leaves only when the second
+ * oldest offers *relief*. That one has applied everything, and from then on stays as if it were the oldest.
  */
-import { isBehind, isDispensable } from '../../lib/looking/inspect.js';
-import type { Member } from '../host/host.js';
-import { beginRejoin } from './joining.js';
+import { assertNever } from '../../lib/assert.js';
+import type { GroupItem } from '../../lib/events.js';
+import { canRelieve, isBehind, isDispensable } from '../../lib/looking/inspect.js';
 import { coreOf } from '../../lib/state/node.js';
+import { tell, type Member } from '../host/host.js';
+import type { Membership } from '../host/membership.js';
+import { noteQuickDisk, tryOwnDisk } from './durable/stalls.js';
+import { beginRejoin } from './joining.js';
 
 /** How often the member is checked within `behindMax`. */
 const looks = 8;
 
 /** Checks a member regularly until it is gone. */
 export function watchPace(member: Member): void {
-  const { host, group, log } = member;
+  const { host, group } = member;
   const { behindMax } = host.options;
   if (behindMax === undefined) return;
   const { runtime } = host;
-  let since: number | undefined;
+  const [own, oldest] = [lasting(behindMax), lasting(behindMax)];
+  /** The membership in which this member has offered relief. */
+  let relieving: Membership | undefined;
   const look = (): void => {
     if (member.phase === 'gone') return;
     runtime.after(behindMax / looks, look, 'background');
-    const core = host.life.core && coreOf(host.life.core, group);
-    if (member.phase !== 'member' || !member.membership.hasState || core === undefined || !isBehind(core, group)) {
-      since = undefined;
-      return;
-    }
+    const core = isSettled(member) && host.life.core ? coreOf(host.life.core, group) : undefined;
     const now = runtime.now();
-    since ??= now;
-    if (now - since < behindMax || !isDispensable(core, group)) return;
-    since = undefined;
-    log.warn(
-      `the actor of '${group}' has been behind for ${behindMax} ms (limits.behindMax): it fetches the state anew`,
-    );
-    beginRejoin(member);
+    const isSlow = own(core !== undefined && isBehind(core, group), now);
+    const isOldestSlow = oldest(core !== undefined && canRelieve(core, group), now);
+    if (isOldestSlow && member.mailbox.isEmpty) {
+      relieving = member.membership;
+      tell(host, { kind: 'notice', group, notice: 'relief' });
+    } else if (isSlow && core && isDispensable(core, group) && relieving !== member.membership) stepOut(member);
   };
   runtime.after(behindMax / looks, look, 'background');
+}
+
+/** Takes in what another member says about one that holds up the group. */
+export function takeNotice(member: Member, { notice, from }: GroupItem & { kind: 'notice' }): void {
+  switch (notice) {
+    case 'disk-stalls':
+      return tryOwnDisk(member, from);
+    case 'disk-works':
+      return noteQuickDisk(member);
+    case 'relief':
+      if (member.host.options.behindMax !== undefined && isSettled(member)) stepOut(member);
+      return;
+    default:
+      return assertNever(notice);
+  }
+}
+
+function isSettled({ phase, membership, rebirths }: Member): boolean {
+  return phase === 'member' && membership.hasState && !membership.discarding && rebirths === 0;
+}
+
+/** A function that says whether a condition has held at all its calls for so long. */
+function lasting(millis: number): (holds: boolean, now: number) => boolean {
+  let since = Infinity;
+  return (holds, now) => {
+    since = holds ? Math.min(since, now) : Infinity;
+    return now - since >= millis;
+  };
+}
+
+function stepOut(member: Member): void {
+  const { host, group, log } = member;
+  const millis = host.options.behindMax;
+  log.warn(`the actor of '${group}' has been behind for ${millis} ms (limits.behindMax): it fetches the state anew`);
+  beginRejoin(member);
 }

@@ -5,6 +5,7 @@ import { step, type Node } from '../../lib/node/node.js';
 import { openFolder } from '../disk/folder.js';
 import { wake, type Host } from '../host/host.js';
 import type { Disk } from '../host/journal.js';
+import { watchDisk } from '../member/durable/stalls.js';
 
 const votesRemedy =
   'If the restart waits for the node that wrote them, call forceOn. Once all durable groups run again, delete the file';
@@ -12,8 +13,9 @@ const votesRemedy =
 /** Opens the node's folder in the directory. Throws {@link DiskFailed}. */
 export async function openDisk(host: Host, directory: string): Promise<void> {
   const { domain, name } = host.options;
-  const folder = await openFolder(host.runtime.files, { directory, domain, name });
-  host.disk = { folder, votes: undefined, journals: new Map(), looks: [] };
+  const watch = watchDisk(host);
+  const folder = await openFolder(watch.files, { directory, domain, name });
+  host.disk = { folder, watch, stalls: new Map(), votes: undefined, journals: new Map(), looks: [] };
   if (host.phase !== 'opening') await folder.close();
 }
 

@@ -57,9 +57,9 @@ export interface LimitOptions {
   /** Senders wait while an actor has more bytes than this delivered but not yet applied. Default 16 MiB. */
   readonly backlogBytesMax?: number | undefined;
   /**
-   * A member whose actor makes senders wait for this long leaves its group and comes back with the group's state. In
-   * milliseconds, at least 10. The oldest member never does this: it keeps the state for the others. Default: senders
-   * wait for as long as it takes.
+   * A member whose actor or disk makes senders wait for this long leaves its group and comes back with the group's
+   * state. In milliseconds, at least 10. If all members are slow, one of them stays and keeps the state. Default: senders
+   * wait for as long as it takes, unless a disk hangs.
    */
   readonly behindMax?: number | undefined;
 }

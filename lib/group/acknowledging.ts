@@ -94,7 +94,8 @@ export function askForSyncs(node: Node, group: Group, keeping: Keeping, state: V
   sendRow(node, group, state, behind);
 }
 
-function rowOf(node: Node, group: Group, state: ViewState, lagging: readonly Rank[], flags: number): Uint8Array {
+/** This member's row. The bytes are valid until the next call. */
+export function rowOf(node: Node, group: Group, state: ViewState, lagging: readonly Rank[], flags: number): Uint8Array {
   scratch.clear();
   scratch.varint(group.id);
   scratch.varint(state.view.id);

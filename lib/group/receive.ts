@@ -13,6 +13,7 @@ import { type Chunk, checkRecords, slice } from '../multicasts/record.js';
 import { scan } from './arriving.js';
 import { deliverReady } from './delivery.js';
 import { gatheringOf, noteGathered, receiveFloor } from './gathering.js';
+import { takeNotice } from './notices.js';
 import { floorFlag, gatheredFlag, inVainFlag, mustBeSent, notePaused, noteWindow, raise, readSynced } from './rows.js';
 import type { Group, ViewState } from '../state/group.js';
 import { takeIn } from '../multicasts/stream.js';
@@ -155,5 +156,6 @@ export function receiveRow(node: Node, group: Group, source: NodeId, view: ViewI
   else state.rowAsked ||= isAsked;
   if (lagging > 0 && group.keeping) group.keeping.rowsAskedAt = node.now;
   if (isAsked && (flags & inVainFlag) !== 0) state.askedInVain.add(observer);
+  takeNotice(node, group, state, observer, flags);
   node.dirty.add(group);
 }

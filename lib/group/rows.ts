@@ -28,6 +28,7 @@ export const gatheredFlag = 8;
 export const urgentFlag = 16;
 /** Set in the flags of a row that holds what all members have received. */
 export const floorFlag = 32;
+// the two highest bits of a row's flags belong to `notices.ts`
 
 /**
  * True if this member's actor is so far behind that senders must wait. While its state comes, a joiner has another
@@ -35,6 +36,8 @@ export const floorFlag = 32;
  */
 export function isPaused(node: Node, group: Group): boolean {
   const { replica } = group;
+  // a member that has given up its log waits for no disk, and has to send what is left before it can go
+  if (group.keeping && (group.leaving === 'aborting' || group.leaving === 'aborted')) return false;
   if (replica.kind === 'transferring' && replica.heldBytes > heldBytesMax) return true;
   if (group.keeping && group.keeping.unsyncedBytes > node.options.backlogBytesMax) return true;
   return group.backlog.bytes > node.options.backlogBytesMax;

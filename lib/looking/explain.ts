@@ -3,7 +3,7 @@
  * for how long, as this node sees it. The only thing that this changes is the node's memory of how long.
  */
 import { isLacking } from '../group/gathering.js';
-import type { Millis, NodeId, Rank } from '../ids.js';
+import { incarnationOf, type Millis, type NodeId, type Rank } from '../ids.js';
 import { behindSince, noteBacklog } from '../multicasts/backlog.js';
 import type { Group, ViewState } from '../state/group.js';
 import { nakTriesOverDatagrams, waitsNotedEvery, waitsNotedMax } from '../limits.js';
@@ -29,6 +29,11 @@ export interface Waiting {
    */
   readonly millis: Millis;
 }
+
+const creditWait = 'credit: the actors of these are behind';
+const rowsWait = 'acknowledgements';
+/** The least time between two lines about slow members. */
+const slowNamedEvery: Millis = 60_000;
 
 interface Wait {
   readonly what: string;
@@ -71,12 +76,33 @@ export function noteWaits(node: Node, now: Millis): void {
     if (news !== null) log(node, 'warn', news, { group: name, bytes: backlog.bytes });
     const before = waits.noted.get(name);
     if (i % turns === waits.turn % turns) {
-      const keys = waitsOf(node, name).flatMap((wait) => wait.keys);
-      noted.set(name, new Map(keys.map((key) => [key, before?.get(key) ?? now])));
+      const all = waitsOf(node, name);
+      noted.set(name, new Map(all.flatMap(({ keys }) => keys).map((key) => [key, before?.get(key) ?? now])));
+      if (before) nameSlowMembers(node, name, all, before);
     } else if (before) noted.set(name, before);
   }
   waits.noted = noted;
   waits.noteAt = now + waitsNotedEvery;
+}
+
+/**
+ * Now and then logs the members for which senders have waited at two notes in a row: for their actors, or for the
+ * acknowledgements of a process that says that it runs late.
+ */
+function nameSlowMembers(node: Node, group: string, waits: readonly Wait[], before: ReadonlyMap<string, Millis>): void {
+  const { membership, now, options } = node;
+  if (now < node.waits.nameAt) return;
+  const awaited = (what: string) => waits.find((wait) => wait.what === what)?.who ?? [];
+  const isLate = (id: NodeId) =>
+    (membership.peers.get(incarnationOf(id))?.lag ?? 0) >= options.heartbeat && !membership.suspects.has(id);
+  const wasAwaited = (id: NodeId, mark: string) => [...before.keys()].some((key) => key.startsWith(`${id} ${mark}`));
+  const slow = [
+    ...awaited(creditWait).flatMap((id) => (wasAwaited(id, creditWait) ? `the function of ${id}` : [])),
+    ...awaited(rowsWait).flatMap((id) => (isLate(id) && wasAwaited(id, 'record') ? `the process of ${id}` : [])),
+  ];
+  if (slow.length === 0) return;
+  node.waits.nameAt = now + slowNamedEvery;
+  log(node, 'warn', `senders to '${group}' wait for a slow member: ${slow.join(', ')}`, { group });
 }
 
 /** The groups in which something is under way. There may be thousands of others, of which there is nothing to tell. */
@@ -220,7 +246,7 @@ function explainView(group: Group, add: Add): void {
   if (!current) return;
   const nodes = current.view.members.map(({ node }) => node);
   add(
-    'credit: the actors of these are behind',
+    creditWait,
     nodes.filter((_, rank) => current.paused[rank] === 1),
   );
   const { stability } = current;
@@ -230,7 +256,7 @@ function explainView(group: Group, add: Add): void {
     const sender = nodes.findIndex((_, of) => isLacking(current, observer, of, stability.received(current.rank, of)));
     if (sender >= 0) behind.set(id, `record ${sender} ${stability.received(observer, sender)}`);
   }
-  add('acknowledgements', [...behind.keys()], (id) => behind.get(id) ?? '');
+  add(rowsWait, [...behind.keys()], (id) => behind.get(id) ?? '');
   explainOrder(current, nodes, add);
 }
 

@@ -119,6 +119,12 @@ export function isDispensable(node: Node, name: string): boolean {
   return group !== undefined && group.current !== null && group.current.rank > 0 && group.giving.size === 0;
 }
 
+/** True if this member is the second oldest and keeps up, while senders wait for the oldest. */
+export function canRelieve(node: Node, name: string): boolean {
+  const state = node.groups.get(name)?.current;
+  return state?.rank === 1 && state.paused[0] === 1 && !isBehind(node, name);
+}
+
 /** What a wedged member waits for; null if the member is not wedged, or has no view yet. */
 export function wedgedFor(node: Node, name: string): string | null {
   const group = node.groups.get(name);

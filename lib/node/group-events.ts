@@ -4,6 +4,7 @@ import type { NodeEvent, FoundLog } from '../events.js';
 import { sendDirect } from '../group/direct.js';
 import { createGroup, takeMulticast } from '../group/group.js';
 import { leaveGroup } from '../group/leaving.js';
+import { sendNotice } from '../group/notices.js';
 import { updateStatus } from '../group/replica.js';
 import { beginSettling } from '../group/settled.js';
 import type { Group } from '../state/group.js';
@@ -50,7 +51,8 @@ type GroupEvent = NodeEvent & {
     | 'snapshot'
     | 'state-taken'
     | 'logs'
-    | 'synced';
+    | 'synced'
+    | 'notice';
 };
 
 /** Takes in an event of a member's user or actor. */
@@ -82,6 +84,8 @@ export function stepGroup(node: Node, group: Group, event: GroupEvent): void {
       return takeLogs(node, group, event.logs);
     case 'synced':
       return takeSynced(node, group, event);
+    case 'notice':
+      return sendNotice(node, group, event.notice);
     default:
       return assertNever(event);
   }

@@ -91,7 +91,7 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     donors: new Set(),
     moved: new Set(),
     queueing: new Set(),
-    waits: { noted: new Map(), noteAt: now, turn: 0 },
+    waits: { noted: new Map(), noteAt: now, nameAt: now, turn: 0 },
     bequeathing: new Map(),
     leavingDomain: 'no',
     effects: [],
@@ -168,6 +168,7 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
     case 'snapshot':
     case 'logs':
     case 'synced':
+    case 'notice':
     case 'state-taken': {
       const group = node.groups.get(event.group);
       if (group && !group.ended) stepGroup(node, group, event);

@@ -80,7 +80,12 @@ export interface Node {
   readonly moved: Set<Group>;
   readonly queueing: Set<Group>;
   /** What this node waits for, and since when: see looking/explain.ts. `noted` is by group, then by thing. */
-  readonly waits: { noted: ReadonlyMap<string, ReadonlyMap<string, Millis>>; noteAt: Millis; turn: number };
+  readonly waits: {
+    noted: ReadonlyMap<string, ReadonlyMap<string, Millis>>;
+    noteAt: Millis;
+    nameAt: Millis;
+    turn: number;
+  };
   /** Groups that this node is about to leave as their last member, and since when it has waited for heirs. */
   readonly bequeathing: Map<Group, Millis>;
   leavingDomain: 'no' | 'groups' | 'asked';

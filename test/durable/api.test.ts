@@ -100,10 +100,11 @@ test('receipts, flushes and requests wait for the slowest disk, and delivery doe
   ];
   let ended = 0;
   for (const wait of waits) void wait.then(() => (ended += 1));
-  await shop.advance(3000);
+  // a disk that hangs for longer than the timeout is left out
+  await shop.advance(900);
   t.deepEqual(await linesOf(shop, 'c'), ['tea', 'rice']);
   t.is(ended, 0);
-  t.regex(explain(actors).waiting.join('\n'), /the disks of these members: c#\d+, for \d s/);
+  t.regex(explain(actors).waiting.join('\n'), /the disks of these members: c#\d+/);
   release();
   await shop.until(Promise.all(waits));
 });

@@ -450,6 +450,7 @@ function take(net: Network, actor: Actor, group: string, item: GroupItem, answer
     case 'direct':
     case 'homecoming':
     case 'survey':
+    case 'notice':
     case 'irreplaceable':
     case 'resume':
     case 'incoming':

@@ -318,6 +318,8 @@ function handle(replica: Replica, item: Taken, around: Surroundings): void {
       replica.accepted = Math.max(replica.accepted, item.accepted);
       replica.stable = Math.max(replica.stable, item.stable);
       return;
+    case 'notice':
+      return;
     case 'homecoming':
     case 'survey':
     case 'irreplaceable':

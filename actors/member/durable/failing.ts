@@ -1,4 +1,5 @@
 /** What a member does when its disk fails. It never goes on with a log after a failed write or sync. */
+import type { NodeId } from '../../../lib/ids.js';
 import { tell, type Member } from '../../host/host.js';
 import { failRest } from '../../queues/receipts.js';
 import { beginRejoin } from '../joining.js';
@@ -6,13 +7,18 @@ import { beginLeave, finish } from '../leave.js';
 
 /** Leaves the group, so that the others can confirm again, and fetches the state anew. A lone member stops its node. */
 export function giveUpLog(member: Member, failure: unknown): void {
-  const { host, group, log } = member;
+  const { group, log } = member;
   const error = failure instanceof Error ? failure : new Error(String(failure));
-  const others = host.domain.value?.groups.get(group)?.members.filter(({ node }) => node !== host.life.id) ?? [];
-  if (others.length === 0) return stopNode(member, error);
+  if (othersOf(member).length === 0) return stopNode(member, error);
   log.error(`this member of '${group}' gives up its log, and the others go on: ${error.message}`);
   if (member.phase === 'leaving') beginLeave(member, error.message);
   else beginRejoin(member);
+}
+
+/** The nodes of the group's other members. */
+export function othersOf({ host, group }: Member): NodeId[] {
+  const members = host.domain.value?.groups.get(group)?.members ?? [];
+  return members.map(({ node }) => node).filter((node) => node !== host.life.id);
 }
 
 /** Ends the member with this error, and makes its node leave the domain. The logs stay as they are. */

@@ -40,6 +40,7 @@ function openJournal(member: Member, { folder, journals }: Disk, schedule: (memb
     group,
     life,
     {
+      now: () => host.runtime.now(),
       synced({ view, position, bytes }) {
         if (host.life !== life) return;
         host.inbox.push({ kind: 'synced', group, view, position, bytes });

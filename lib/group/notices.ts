@@ -1,0 +1,37 @@
+/**
+ * Notices: what members tell each other about one that holds up the group. The core only carries them. Their runners
+ * decide who steps out (`actors/member/pace.ts`, `actors/member/durable/stalls.ts`).
+ *
+ * A notice travels in the flags of a row, since rows flow while multicasts and letters wait. So it may get lost, and it
+ * counts only in its own view. Earlier releases ignore these flags.
+ */
+import type { Notice } from '../events.js';
+import type { Rank } from '../ids.js';
+import { must } from '../assert.js';
+import { addSection } from '../links/outbox.js';
+import type { Group, ViewState } from '../state/group.js';
+import type { Node } from '../state/node.js';
+import { Section } from '../wire/packet.js';
+import { rowOf } from './acknowledging.js';
+import { stir } from './flush.js';
+import { pass } from './replica.js';
+
+/** The two highest bits of a row's flags hold the place in this list. */
+const notices = [undefined, 'disk-stalls', 'disk-works', 'relief'] as const;
+const noticeShift = 6;
+
+/** Sends a notice to all members. Only a member whose disk has the present view speaks for that disk. */
+export function sendNotice(node: Node, group: Group, notice: Notice): void {
+  stir(node, group);
+  const state = group.current;
+  if (!state || state.size === 1 || (notice === 'disk-works' && !group.keeping?.synced[state.rank])) return;
+  const row = rowOf(node, group, state, [], notices.indexOf(notice) << noticeShift);
+  addSection(node.out, node.out.all, Section.row, row);
+}
+
+/** Hands the notice in the flags of a row to the runner. Relief counts only from the second oldest, at the oldest. */
+export function takeNotice(node: Node, group: Group, state: ViewState, sender: Rank, flags: number): void {
+  const notice = notices[flags >>> noticeShift];
+  if (notice === undefined || (notice === 'relief' ? sender !== 1 || state.rank !== 0 : !group.keeping)) return;
+  pass(node, group, { kind: 'notice', notice, from: must(state.view.members[sender], 'sender').node });
+}
