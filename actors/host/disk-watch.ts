@@ -4,6 +4,7 @@
  * Calls queue for a few threads. So only the oldest open call is timed, from the moment at which it became the oldest: a
  * disk that works through a long queue does not hang.
  */
+import { isPromise } from 'node:util/types';
 import type { FileSystem, OpenFile } from '../disk/file-system.js';
 import type { Runtime } from './runtime.js';
 
@@ -67,7 +68,7 @@ export class DiskWatch {
     const result = call();
     const millis = this.runtime.now() - since;
     if (millis >= blockedMillisMin) this.listener.blocked(millis);
-    if (!(result instanceof Promise)) return result;
+    if (!isPromise(result)) return result;
     const open = { since, bytes };
     const end = (): void => {
       const wasOldest = this.oldest === open;

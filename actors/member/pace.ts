@@ -72,7 +72,7 @@ function lasting(millis: number): (holds: boolean, now: number) => boolean {
 
 function stepOut(member: Member): void {
   const { host, group, log } = member;
-  const millis = host.options.behindMax;
+  const millis = String(host.options.behindMax);
   log.warn(`the actor of '${group}' has been behind for ${millis} ms (limits.behindMax): it fetches the state anew`);
   beginRejoin(member);
 }

@@ -13,7 +13,6 @@ import type { Group, ViewState } from '../state/group.js';
 import type { Node } from '../state/node.js';
 import { Section } from '../wire/packet.js';
 import { rowOf } from './acknowledging.js';
-import { stir } from './flush.js';
 import { pass } from './replica.js';
 
 /** The two highest bits of a row's flags hold the place in this list. */
@@ -22,7 +21,6 @@ const noticeShift = 6;
 
 /** Sends a notice to all members. Only a member whose disk has the present view speaks for that disk. */
 export function sendNotice(node: Node, group: Group, notice: Notice): void {
-  stir(node, group);
   const state = group.current;
   if (!state || state.size === 1 || (notice === 'disk-works' && !group.keeping?.synced[state.rank])) return;
   const row = rowOf(node, group, state, [], notices.indexOf(notice) << noticeShift);

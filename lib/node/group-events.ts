@@ -2,6 +2,7 @@
 import { assertNever } from '../assert.js';
 import type { NodeEvent, FoundLog } from '../events.js';
 import { sendDirect } from '../group/direct.js';
+import { stir } from '../group/flush.js';
 import { createGroup, takeMulticast } from '../group/group.js';
 import { leaveGroup } from '../group/leaving.js';
 import { sendNotice } from '../group/notices.js';
@@ -85,6 +86,7 @@ export function stepGroup(node: Node, group: Group, event: GroupEvent): void {
     case 'synced':
       return takeSynced(node, group, event);
     case 'notice':
+      stir(node, group);
       return sendNotice(node, group, event.notice);
     default:
       return assertNever(event);

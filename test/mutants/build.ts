@@ -23,6 +23,7 @@ export function prepare(mutant: Mutant | undefined): string {
     'toolkit',
     'durable',
     'cuts',
+    'stalls',
   ];
   for (const part of ['lib', 'transport', 'actors', ...tests.map((name) => `test/${name}`)]) {
     cpSync(path.join(dist, part), path.join(folder, part), { recursive: true, filter: isCode });

@@ -11,11 +11,12 @@ async function openCounters(slow: ReadonlySet<string>, behindMax?: number) {
     groups: { limits: { backlogBytesMax: 10, behindMax } },
     spawn(system, name) {
       const pause = () => new Promise<void>((resolve) => hostOf(system).runtime.after(100, resolve));
-      const count = (sum: number, n: number) => (slow.has(name) ? pause().then(() => sum + n) : sum + n);
+      const count = (sum: number, _: string) => (slow.has(name) ? pause().then(() => sum + 1) : sum + 1);
       return spawnReplicated(system, count, 'count', { initialState: 0 });
     },
   });
-  const send = (name: string) => Array.from({ length: 40 }, () => multicast(shop.node(name).actors, 1).stable);
+  const send = (name: string, bytes = 0) =>
+    Array.from({ length: 40 }, () => multicast(shop.node(name).actors, 'x'.repeat(bytes)));
   return { shop, send };
 }
 
@@ -51,7 +52,7 @@ test('with behindMax the others go on without an oldest member that is slow', as
   const { shop, send } = await openCounters(slow, 300);
   send('c');
   await shop.advance(50);
-  await t.notThrowsAsync(shop.until(Promise.all(send('c')), 600));
+  await t.notThrowsAsync(shop.until(Promise.all(send('c').map(({ stable }) => stable)), 600));
   slow.clear();
   await shop.expectConverged();
   t.is(await shop.until(read(shop.node('a').actors, (sum) => sum)), 80);
@@ -64,13 +65,10 @@ test('a member that has offered relief keeps the state, however slow it gets', a
   const seen: string[] = [];
   status(shop.node('b').actors).subscribe((now) => seen.push(now));
   send('c');
-  await shop.advance(250);
-  // the oldest gets the offer only when the others are slow too, and cannot ask to leave before they would
-  shop.pause('a');
-  await shop.advance(150);
+  await shop.advance(50);
+  // the oldest has to send these before it is out, and they make the others wait for each other
   slow.add('b').add('c');
-  shop.resume('a');
-  send('c');
+  send('a', 100_000);
   await shop.advance(2000);
   slow.clear();
   await shop.expectConverged();

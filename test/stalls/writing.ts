@@ -38,7 +38,7 @@ export function openShop({
 export interface Writes {
   readonly confirmed: Written;
   /** The nodes that went without a confirmation for more than so long. */
-  stalledFor(millis: number): string[];
+  readonly stalledFor: (millis: number) => string[];
   /** The longest time that a confirmed write took. */
   readonly slowest: number;
 }
