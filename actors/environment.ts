@@ -1,5 +1,6 @@
 /** What code on top of groups needs from its node: clocks, timers, the codec, the log, and word of the end. */
 import type { Ref } from 'nact';
+import { isOnlyDelayed } from '../lib/membership/outliving.js';
 import { defaultCodec } from './codec/codec.js';
 import type { Host } from './host/host.js';
 import { inside, type NactParent, outside } from './host/nact-internals.js';
@@ -33,6 +34,11 @@ export interface Environment {
   readonly error: (kind: string, message: string) => void;
   /** True if this node is in a domain of which it hears no quorum. */
   readonly isCutOff: () => boolean;
+  /**
+   * True if all nodes are on this machine, and at worst a process that stands still, or did so just now, holds this one up.
+   * Such a wait ends by itself, so calls should wait instead of failing.
+   */
+  readonly isOnlyDelayed: () => boolean;
   /** True if the actor or one above it has stopped, or if the node leaves its domain or has left it. */
   readonly isStopped: () => boolean;
   /** Calls `run` just before `isStopped` becomes true, while members can still send. The result cancels the call. */
@@ -73,6 +79,7 @@ function create(host: Host, ref: Ref<never>): Environment {
     warn: (kind, message) => host.notes.note('warn', kind, message, {}),
     error: (kind, message) => host.notes.note('error', kind, message, {}),
     isCutOff: () => host.domain.value !== undefined && host.life.core?.quorate === false,
+    isOnlyDelayed: () => host.life.core !== undefined && isOnlyDelayed(host.life.core.membership, host.runtime.now()),
     isStopped: () =>
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),
     onStop: (run) => onStop(host, line, run),

@@ -8,6 +8,7 @@ import './host/nact-types.js';
 export { domain, leaveDomain, ready } from './domain.js';
 export type { Domain } from './domain.js';
 export { explain, flush, leave, multicast, read } from './members.js';
+export { isWritable } from './writable.js';
 export { deliveries, events, status, views } from './streams.js';
 export type { DomainKeys } from './node/domain-keys.js';
 export { ask } from './messages/asking.js';
@@ -21,6 +22,7 @@ export {
   CannotForce,
   DomainRefused,
   DuplicateMember,
+  FlushFailed,
   GroupFull,
   GroupRefused,
   GroupWedged,

@@ -10,6 +10,7 @@ import { checkKeys } from './host/options.js';
 import { memberOf } from './host/registry.js';
 import { summaryOf } from './host/summaries.js';
 import { lend } from './member/custody.js';
+import { beginFlush } from './member/flushes.js';
 import { beginLeave } from './member/leave.js';
 import { answerReads } from './member/reads.js';
 import { outsideOf } from './messages/references.js';
@@ -25,7 +26,6 @@ import type { MulticastOptions, Receipt } from './types/multicasts.js';
 import type { ReadContext, ReadOptions } from './types/reading.js';
 import { coreOf } from '../lib/state/node.js';
 import { grown } from '../lib/lists.js';
-import { withEntry } from '../lib/lazy-map.js';
 
 /**
  * Sends a message to the whole group, including the member on this node. If the ref comes from {@link groupRef}, the
@@ -149,8 +149,9 @@ function readContext({ host, group, stream, membership }: Member): ReadContext {
  * Resolves when everything that this member has sent and delivered so far is stable: every member that goes on has it,
  * whichever nodes die. In a durable group it is on all disks, too. Await it before you act on the world outside.
  *
- * Rejects with {@link NotAMember} if the member leaves or is excluded first, and with {@link WouldDeadlock} inside the
- * group's own function.
+ * Rejects with {@link FlushFailed} if some of that is lost or may be, and no earlier flush has said so: a dispatch was
+ * dropped, a multicast failed, or the state gave way to another. Rejects with {@link NotAMember} if the member leaves or
+ * is excluded first, and with {@link WouldDeadlock} inside the group's own function.
  *
  * @example
  * ```ts
@@ -165,17 +166,14 @@ export function flush(ref: GroupRef<never>): Promise<void> {
   const done = unwatched();
   const refused = guard(host, group, 'a flush', done.reject) ?? member.gone;
   if (refused) return Promise.reject(refused);
-  flushesBegun += 1;
-  member.flushes = withEntry(member.flushes, flushesBegun, done);
-  const event = { kind: 'flush', group, token: flushesBegun } as const;
+  const token = beginFlush(member, done);
+  if (token === undefined) return done.promise;
+  const event = { kind: 'flush', group, token } as const;
   // a member that is not in its group yet holds events back: the flush keeps its place behind them
   if (member.phase === 'waiting' || member.phase === 'rejoining' || member.merging?.isHolding) member.held.push(event);
   else tell(host, event);
   return done.promise;
 }
-
-/** The token of the last flush. Tokens are unique in the process. */
-let flushesBegun = 0;
 
 /**
  * Leaves the group gracefully. Resolves when this member has left and its actor has stopped. nact's `stop` of the

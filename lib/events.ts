@@ -83,6 +83,8 @@ export interface Ask {
   readonly number: number;
   readonly replies: Wanted;
   readonly until: Millis;
+  /** If set, the request has so long again after a process of this machine has held up its node. */
+  readonly renewal?: Millis | undefined;
 }
 
 /** A request, as it is delivered. */
@@ -181,7 +183,13 @@ export type GroupItem =
   | { readonly kind: 'snapshot-continue'; readonly token: TransferToken }
   /** The joiner has the whole state, or does not need it any more: the donor may forget about this transfer. */
   | { readonly kind: 'snapshot-end'; readonly token: TransferToken }
-  | { readonly kind: 'status'; readonly status: GroupStatus; readonly why: string }
+  /** `unsettled`, after an exclusion: the other members whose last messages were not stable. */
+  | {
+      readonly kind: 'status';
+      readonly status: GroupStatus;
+      readonly why: string;
+      readonly unsettled?: readonly NodeId[];
+    }
   /**
    * This member's multicasts up to `accepted` were sent. Those up to `stable` are stable, with everything that they
    * depend on.
@@ -331,6 +339,7 @@ export type NodeEvent =
       readonly payload: Uint8Array;
       readonly replies: Wanted;
       readonly until: Millis;
+      readonly renewal?: Millis | undefined;
     }
   /** A member does not let a request in. `again`: the client may send it again later. */
   | {

@@ -289,8 +289,8 @@ export interface Member {
   rebirths: number;
   readonly behavior: Behavior;
   readonly queueLengthMax: number;
-  /** Whether to refuse or queue multicasts while the member is cut off from most of its domain. */
-  readonly whileWedged: 'refuse' | 'queue';
+  /** Whether to refuse or queue multicasts while the member is cut off from most of its domain; undefined if the user has not chosen. */
+  readonly whileWedged: 'refuse' | 'queue' | undefined;
   readonly actor: NactActor;
   readonly ref: NactRef;
   /** All actors above this one in nact's tree when it was spawned. */

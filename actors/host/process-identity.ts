@@ -1,28 +1,35 @@
 /**
  * Identifies this process among all past and future processes of its machine, so that another process can ask the system whether it is
- * dead. Works only on Linux. An identity consists of the id of the boot, the id of the PID namespace, the process id and the start time.
+ * dead. With /proc, an identity consists of the id of the boot, the id of the PID namespace, the process id and the start time.
  *
  * A process is dead if no process has its id, if the process with its id started at another time, or if it is a zombie. If the system
  * cannot say for certain, the process does not count as dead: it may be on another machine, in another container, or hidden.
+ *
+ * Without /proc, as on macOS and Windows, an identity is the bare process id. If another process has taken that id, the death goes
+ * unnoticed. If none has it, the process may still live in another container. So the core also waits until nobody listens at the node's
+ * address (`lib/membership/deaths.ts`).
  */
 import { readFileSync, readlinkSync } from 'node:fs';
+import { bareIdMark } from '../../lib/membership/deaths.js';
 
-/** The identity of this process; '' if the system does not give it. */
+/** The identity of this process. */
 export function ownProcess(): string {
   try {
     const stat = statOf(process.pid);
-    return stat === undefined ? '' : `${whereabouts()} ${process.pid} ${stat.started}`;
+    if (stat !== undefined) return `${whereabouts()} ${process.pid} ${stat.started}`;
   } catch {
-    return '';
+    // the bare id has to do
   }
+  return `${bareIdMark}${process.pid}`;
 }
 
-/** True if the process with this identity is certainly dead. */
-export function isDead(identity: string): boolean {
+/** True if the process with this identity is dead, as the process with the identity `own` sees it. */
+export function isDead(identity: string, own: string): boolean {
   try {
     const [boot = '', space = '', pid, started, ...rest] = identity.split(' ');
     const number = Number(pid);
     if (!Number.isSafeInteger(number) || number < 1 || rest.length > 0) return false;
+    if (identity.startsWith(bareIdMark) || own.startsWith(bareIdMark)) return isNobody(number);
     const stat = statOf(number);
     if (stat && stat.started === started && stat.state !== 'Z' && stat.state !== 'X') return false;
     // /proc may hide the processes of other users

@@ -47,6 +47,7 @@ const newIncarnation = createIncarnations(
 
 /** The clocks, timers and random numbers of the system. */
 export function systemRuntime(): Runtime {
+  const own = ownProcess();
   return {
     now: () => performance.now(),
     // exact to some tens of nanoseconds
@@ -60,8 +61,8 @@ export function systemRuntime(): Runtime {
     cancel: (timer) => clearTimeout(timer as NodeJS.Timeout | undefined),
     random: (limit) => randomInt(limit),
     incarnation: newIncarnation,
-    process: ownProcess(),
-    isDead,
+    process: own,
+    isDead: (identity) => isDead(identity, own),
     files: systemFiles,
   };
 }

@@ -25,6 +25,7 @@ import {
   renumber,
 } from '../queues/receipts.js';
 import { endRequest } from '../queues/requests.js';
+import { noteDrop, noteLoss } from './flushes.js';
 import { stopHolding } from './merging/offering.js';
 import type { Merging } from '../host/merging.js';
 
@@ -51,11 +52,13 @@ export function noteEnd(member: Member, end: Parameters<typeof failed>[1]): void
 }
 
 function failed(
-  { outbox, log, group }: Member,
+  member: Member,
   { first, last, maybeDelivered, why }: { first: number; last: number; maybeDelivered: number; why: string },
 ): void {
   if (last < first) return;
+  const { outbox, log, group } = member;
   noteFailed(outbox, first, last, maybeDelivered, why);
+  noteLoss(member, `multicasts ${first} to ${last} failed: ${why}`, outbox);
   log.warn(`multicasts ${first} to ${last} of '${group}' failed: ${why}`);
 }
 
@@ -90,7 +93,12 @@ export function carryOver(member: Member, former: Outbox, node: NodeId): NodeEve
   member.held = [];
   if (member.merging && isCurrent)
     return holdAll(member, member.merging, former, neverSent(member, before + 1, former.last, node, former));
-  const left = member.behavior.restore && isCurrent ? [] : neverSent(member, before + 1, former.last, node, former);
+  const isRestored = member.behavior.restore !== undefined && isCurrent;
+  if (isCurrent && former.accepted > former.stable)
+    noteLoss(member, 'multicasts were under way when its node began anew', former);
+  if (isRestored && former.waiting.countBetween(before + 1, former.last) > 0)
+    noteLoss(member, "its node began anew, and 'restore' gets the messages that were not sent", former);
+  const left = isRestored ? [] : neverSent(member, before + 1, former.last, node, former);
   return moveAll(member, former, left);
 }
 
@@ -120,7 +128,8 @@ export function giveUp(member: Member, why: string): void {
  * former life and not sent are sent now. A multicast with a receipt is not sent again: its caller knows that it failed,
  * and decides.
  */
-export function sendDispatched({ actor, former, log, group, outbox, waiters }: Member): void {
+export function sendDispatched(member: Member): void {
+  const { actor, former, log, group, outbox, waiters } = member;
   const messages = former?.dispatched ?? [];
   if (messages.length === 0) return;
   log.info(`'${group}' is founded without a call of 'restore': ${messages.length} earlier messages are sent now`);
@@ -129,6 +138,7 @@ export function sendDispatched({ actor, former, log, group, outbox, waiters }: M
       actor.dispatch(message);
     } catch (error) {
       log.error(`a message to '${group}' is dropped: ${String(error)}`);
+      noteDrop(member, `a dispatch was dropped: ${String(error)}`);
     }
   }
   // these reads came after the messages, so they wait for them
@@ -155,6 +165,7 @@ function neverSent(member: Member, from: number, to: number, node: NodeId, forme
       const why = `it cannot be sent in another life: ${String(error)}`;
       log.error(`multicast ${number} of '${group}' is dropped: ${why}`);
       failUnsent(former, number, why);
+      noteLoss(member, `multicast ${number} was dropped: ${why}`, former);
     }
   }
   return events;

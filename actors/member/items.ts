@@ -21,6 +21,7 @@ import { endDigestsOf, takeDigest } from './comparing/digests.js';
 import { endVerdictsOf, noteLeftOut, noteViewThrown, takeVerdicts, tellVerdicts } from './comparing/omissions.js';
 import { account, deliver, direct } from './deliveries.js';
 import { textOf } from './fault-log.js';
+import { noteAway, noteBack, noteUnsettled, settleFlush } from './flushes.js';
 import { found, rememberFormer } from './founding.js';
 import { endMembership, joinAgain, renewMembership, comeHome } from './joining.js';
 import { beginLeave, finish } from './leave.js';
@@ -152,6 +153,7 @@ export function apply(
           return apply(member, item);
         });
       }
+      if (!member.membership.viewInfo) noteBack(member, item.view);
       if (structures) openTable(structures, item.view.id);
       if (member.merging) noteView(member, item.view);
       endDigestsOf(member, item.view);
@@ -186,6 +188,7 @@ export function apply(
       if (item.first) clearOmissions(comparing, item.token.view);
       return takeState(member, item);
     case 'status':
+      if (item.unsettled) noteUnsettled(member, item.unsettled);
       takeStatus(member, item.status, item.why);
       return undefined;
     case 'progress':
@@ -197,8 +200,7 @@ export function apply(
       }
       return undefined;
     case 'settled':
-      member.flushes.get(item.token)?.resolve();
-      member.flushes.delete(item.token);
+      settleFlush(member, item.token);
       return undefined;
     case 'failed':
       noteEnd(member, item);
@@ -236,6 +238,7 @@ function takeRebirth(member: Member, undelivered: Undelivered): void {
   if (!member.merging) rememberFormer(member, undelivered);
   for (const outbox of member.merging?.outboxes.splice(0, 1) ?? []) failRest(outbox, why);
   member.rebirths -= 1;
+  noteAway(member);
   // ends also the flushes that began since: they are about deliveries of the life that is over
   endMembership(member, why);
   renewMembership(member);

@@ -9,6 +9,7 @@ import { type NactActor, slim } from '../host/nact-internals.js';
 import { memberOf } from '../host/registry.js';
 import { send } from '../messages/sending.js';
 import { GroupFull, GroupWedged } from '../types/errors.js';
+import { noteDrop } from './flushes.js';
 import { drain } from './group-actor.js';
 import { beginLeave } from './leave.js';
 import { resetMember } from './supervision.js';
@@ -38,13 +39,13 @@ function reset(this: NactActor): void {
 
 /**
  * nact's `dispatch`. It returns nothing, so the caller cannot learn that a message was dropped because the queue is
- * full or the member is wedged. The log reports it instead.
+ * full, or because the member is wedged and refuses. The log and the next `flush` report it instead.
  */
 function dispatch(this: NactActor, message: unknown, sender: unknown): void {
   const member = memberOf(this.reference);
   if (isRepeating(member)) return;
   try {
-    const number = send(member, message, member.order, false);
+    const number = send(member, message, member.order, false, true);
     if (sender !== undefined && !(sender instanceof Nobody))
       member.outbox.senders = withEntry(member.outbox.senders, number, sender);
   } catch (error) {
@@ -55,6 +56,7 @@ function dispatch(this: NactActor, message: unknown, sender: unknown): void {
 
 function noteDropped(member: Member, { message }: Error): void {
   member.dropped += 1;
+  noteDrop(member, `a dispatch was dropped: ${message}`);
   // logs only when the count has doubled, so that a program that sends too much does not fill its log
   if ((member.dropped & (member.dropped - 1)) !== 0) return;
   const why = `${member.dropped} dispatched so far dropped: ${message}`;

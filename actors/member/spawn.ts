@@ -270,7 +270,7 @@ function createMember(
     rebirths: 0,
     behavior,
     queueLengthMax,
-    whileWedged: props.whileWedged ?? 'refuse',
+    whileWedged: props.whileWedged,
     actor,
     ref,
     ancestors: ancestorsOf(actor),

@@ -75,7 +75,7 @@ function askAsMember(member: Member, message: unknown, options: AskOptions): Ask
   return begin({ host, group, codec }, options, viewMember, (asking, replies, timeout) => {
     const { order = member.order, uniform = false } = options;
     const until = host.runtime.now() + timeout;
-    sendAsk(member, message, order, uniform, { replies, until }, asking.span?.context);
+    sendAsk(member, message, order, uniform, { replies, until, renewal: renewalOf(options) }, asking.span?.context);
     const number = openRequest(host.life.requests, asking);
     asking.span?.sent(`${host.life.id}:${number}`);
     if (!isSending(member) || !host.life.core) asking.watch(number, true);
@@ -90,10 +90,15 @@ function askFromOutside(outside: Outside, message: unknown, options: AskOptions)
     checkOptions(options);
     const payload = payloadFor(outside, message, asking.span?.context);
     asking.bytes = payload.length;
-    const number = sendRequest(outside, asking, payload, replies, timeout);
+    const number = sendRequest(outside, asking, payload, replies, { timeout, renewal: renewalOf(options) });
     asking.span?.sent(`${host.life.id}:${number}`);
     if (!host.life.core) asking.watch(number, false);
   });
+}
+
+/** The default timeout begins anew after a process of this machine has stood still. One that the caller gives holds. */
+function renewalOf({ timeout }: AskOptions): number | undefined {
+  return timeout === undefined ? timeoutDefault : undefined;
 }
 
 /** Checks the options of an `ask` and calls `send`. */

@@ -49,7 +49,7 @@ class OutsideRef extends GroupsRef {
     host: Host,
     group: string,
     readonly codec?: Codec,
-    readonly timeout = timeoutDefault,
+    readonly timeout?: number,
   ) {
     super('groups-group', host, group, group);
   }
@@ -95,7 +95,13 @@ export function outsideOf(ref: object): Outside | undefined {
   const { system, group, codec, timeout } = ref;
   const host = hosts.get(system.name);
   if (!host) throw new NotInDomain(`system '${system.name}' has left its domain: '${group}' cannot be reached`);
-  return { host, group, codec: codecOf(codec, host.refs), timeout };
+  return {
+    host,
+    group,
+    codec: codecOf(codec, host.refs),
+    timeout: timeout ?? timeoutDefault,
+    renewal: timeout === undefined ? timeoutDefault : undefined,
+  };
 }
 
 /** Extends the system's `find` to members, groups, and actors of other nodes. */

@@ -44,6 +44,8 @@ export interface Target {
 export interface Outside extends Target {
   /** How long `dispatch` and `multicast` try to deliver a message, in milliseconds. */
   readonly timeout: number;
+  /** How long they try after a process of this machine has stood still; undefined if the user has set the timeout. */
+  readonly renewal: number | undefined;
 }
 
 /** Checks that there is room for one more open request of this many bytes. Throws {@link GroupFull}. */
@@ -83,7 +85,7 @@ export function sendRequest(
   pending: Pending,
   payload: Uint8Array,
   replies: Wanted,
-  timeout: number,
+  { timeout, renewal }: Pick<Outside, 'timeout' | 'renewal'>,
 ): number {
   const { host, group } = outside;
   if (host.phase !== 'opening' && host.phase !== 'running') {
@@ -92,7 +94,7 @@ export function sendRequest(
   checkRoom(outside, payload.length);
   const number = openRequest(host.life.requests, pending);
   pending.codec = outside.codec.name;
-  pending.event = { kind: 'request', group, number, payload, replies, until: host.runtime.now() + timeout };
+  pending.event = { kind: 'request', group, number, payload, replies, until: host.runtime.now() + timeout, renewal };
   tell(host, pending.event);
   return number;
 }
@@ -159,7 +161,7 @@ export function multicastFromOutside(outside: Outside, message: unknown, options
     checkOptions(options);
     const payload = payloadFor(outside, message, span?.context);
     const receipt = new RequestReceipt(outside, payload.length);
-    receipt.number = sendRequest(outside, receipt, payload, 0, outside.timeout);
+    receipt.number = sendRequest(outside, receipt, payload, 0, outside);
     span?.sent(receipt.id);
     return receipt;
   });
@@ -197,7 +199,7 @@ function dispatchIn(outside: Outside, message: unknown, span: Sending | undefine
     },
   };
   try {
-    const number = sendRequest(outside, pending, payload, 0, outside.timeout);
+    const number = sendRequest(outside, pending, payload, 0, outside);
     span?.sent(`${outside.host.life.id}:${number}`);
   } catch (error) {
     if (!(error instanceof GroupFull) && !(error instanceof NotInDomain)) throw error;

@@ -4,6 +4,7 @@
 import type { Ask, NodeEvent, RequestId } from '../../lib/events.js';
 import type { Order } from '../../lib/membership/state.js';
 import { wedgedFor } from '../../lib/looking/inspect.js';
+import { isOnlyDelayed } from '../../lib/membership/outliving.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, NotEncodable, OrderTooWeak } from '../types/errors.js';
 import { guardOf } from '../host/calls.js';
 import { type Host, type Member, isSending } from '../host/host.js';
@@ -21,16 +22,16 @@ import { wakeToSend } from '../host/waking.js';
 const orders: readonly Order[] = ['fifo', 'causal', 'total', 'barrier'];
 
 /**
- * Multicasts a message and returns its number.
+ * Multicasts a message and returns its number. `isDispatch`: the caller would not learn of a refusal.
  *
  * Throws {@link GroupFull}, {@link GroupWedged}, {@link MessageTooLarge}, {@link NotEncodable}, {@link NotAMember},
  * {@link OrderTooWeak}.
  */
-export function send(member: Member, message: unknown, order: Order, uniform: boolean): number {
+export function send(member: Member, message: unknown, order: Order, uniform: boolean, isDispatch = false): number {
   const span = member.host.tracing?.begin(member.group, 'send');
-  if (span === undefined) return commit(member, message, order, uniform);
+  if (span === undefined) return commit(member, message, order, uniform, isDispatch);
   try {
-    const number = commit(member, message, order, uniform, { context: span.context });
+    const number = commit(member, message, order, uniform, isDispatch, { context: span.context });
     span.sent(`${member.outbox.node}:${number}`);
     span.end();
     return number;
@@ -51,13 +52,20 @@ interface Extras {
   readonly context?: Uint8Array | undefined;
 }
 
-function commit(member: Member, message: unknown, order: Order, uniform: boolean, extras?: Extras): number {
-  checkReady(member, order);
+function commit(
+  member: Member,
+  message: unknown,
+  order: Order,
+  uniform: boolean,
+  isDispatch: boolean,
+  extras?: Extras,
+): number {
+  checkReady(member, order, isDispatch);
   let number = extras === undefined && isBytes(message) ? handBytes(member, message, order, uniform) : undefined;
   if (number === undefined) {
     const payload = encoded(member, message, order, extras?.context);
     // a getter of the message, or a user's codec, may have sent others meanwhile
-    checkReady(member, order);
+    checkReady(member, order, isDispatch);
     number = extras?.ask
       ? hand(member, payload, order, uniform, { ask: { number: member.host.life.requests.last + 1, ...extras.ask } })
       : handPlain(member, payload, order, uniform);
@@ -97,7 +105,7 @@ export function sendAsk(
   ask: Question,
   context?: Uint8Array,
 ): number {
-  return commit(member, message, order, uniform, { ask, context });
+  return commit(member, message, order, uniform, false, { ask, context });
 }
 
 /**
@@ -133,20 +141,22 @@ export function sendMarker(member: Member): number {
 }
 
 /** Throws if the member cannot send a multicast of this order now. */
-function checkReady(member: Member, order: Order): void {
+function checkReady(member: Member, order: Order, isDispatch = false): void {
   const { outbox, group, phase, host } = member;
   if (phase === 'gone') throw member.gone ?? new NotAMember(group, 'it has left');
   if (phase === 'leaving') throw new NotAMember(group, member.fault ?? host.diskFailure?.message ?? 'it is leaving');
-  refuseWedged(member);
+  refuseWedged(member, isDispatch);
   if (order !== member.order && member.settings.kind === 'replicated') checkFloor(member, order);
   if (outbox.last - outbox.accepted >= member.queueLengthMax) throw full(member);
 }
 
-/** Throws {@link GroupWedged} if the group is wedged and could not deliver the message, unless the user lets multicasts wait. */
-function refuseWedged({ host, group, whileWedged }: Member): void {
+/** Throws {@link GroupWedged} if the group is wedged and could not deliver the message, unless the message may wait. */
+function refuseWedged({ host, group, whileWedged }: Member, isDispatch: boolean): void {
   const { core } = host.life;
   // ask the core: the member's own status lags behind until its actor has handled the change
-  const why = whileWedged === 'refuse' && core?.quorate === false ? wedgedFor(core, group) : null;
+  if (core?.quorate !== false || whileWedged === 'queue') return;
+  if (whileWedged === undefined && (isDispatch || isOnlyDelayed(core.membership, host.runtime.now()))) return;
+  const why = wedgedFor(core, group);
   if (why !== null) throw new GroupWedged(group, why);
 }
 

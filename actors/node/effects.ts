@@ -15,6 +15,7 @@ import { endForcing } from './forcing.js';
 import { noteEncrypted } from './input.js';
 import { endHost } from './leave-domain.js';
 import { conclude, restart, stopForDisk } from './lives.js';
+import { followsRefusal } from './starting.js';
 import { keepVotes } from './folder.js';
 import { isWritten } from '../host/logging.js';
 
@@ -92,6 +93,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         endForcing(host, undefined);
         break;
       case 'refused':
+        if (followsRefusal(host, effect.why)) return restart(host, "it takes on the domain's quorum 'majority'");
         host.log.error(`${host.life.id} is not let into domain '${host.options.domain}': ${effect.why}`);
         endHost(host, new DomainRefused(host.options.domain, effect.why));
         return;

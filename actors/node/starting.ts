@@ -1,6 +1,8 @@
 /** Begins a node's life: creates the core with the options from the user and the transport. */
 import { nodeId } from '../../lib/ids.js';
 import type { Forced } from '../../lib/membership/control.js';
+import { bareIdMark } from '../../lib/membership/deaths.js';
+import { withTimes } from '../../lib/membership/timing.js';
 import { createNode, defaults } from '../../lib/node/node.js';
 import { KeyPair } from '../../transport/sealing/key-agreement.js';
 import { Rekeying, rekeyingBytes } from '../../transport/sealing/rekeying.js';
@@ -69,7 +71,7 @@ export function startCore(host: Host): void {
       founds: life.forced === 'found',
       weight: options.weight,
       process: runtime.process,
-      metadata: options.metadata,
+      metadata: withTimes(options.metadata, options),
       publicKey: rekeying?.keyPair.publicKey ?? '',
       versions: defaults.versions,
       authorize: authorizeFor(host),
@@ -103,10 +105,22 @@ export function startCore(host: Host): void {
  * The quorum rule from the options. By default it is `verified-deaths` if all nodes are processes of this machine,
  * because then the operating system can tell which of them are dead.
  */
-function quorumOf({ options, runtime }: Host, transport: Transport): 'majority' | 'verified-deaths' {
+function quorumOf(host: Host, transport: Transport): 'majority' | 'verified-deaths' {
+  const { options, runtime } = host;
   const { quorum, heartbeat, timeout } = options;
-  const isFit = transport.isLoopback && runtime.process !== '' && noticesStalls(heartbeat, timeout);
+  const isFit = transport.isLoopback && !amongEarlier.has(host) && noticesStalls(heartbeat, timeout);
   return quorum ?? (isFit ? 'verified-deaths' : 'majority');
+}
+
+/** The nodes that have found a domain with the default quorum of earlier releases. */
+const amongEarlier = new WeakSet<Host>();
+
+/** Without /proc, earlier releases default to `majority`. True if a domain refuses this node for that, and its next life follows suit. */
+export function followsRefusal(host: Host, why: string): boolean {
+  const isDefault = host.options.quorum === undefined && host.life.core?.options.quorum === 'verified-deaths';
+  if (!isDefault || !host.runtime.process.startsWith(bareIdMark) || !why.includes("quorum is 'majority'")) return false;
+  amongEarlier.add(host);
+  return true;
 }
 
 /** Encrypts messages and states with group keys on their way to the transport. */

@@ -130,8 +130,11 @@ export interface CommonProps<State, Msg> {
    * What happens to multicasts, asks and linearizable reads while this member is `wedged`, that is, cut off from most
    * of its domain.
    *
-   * - `refuse`: they throw {@link GroupWedged}, so the sender knows at once. This is the default.
+   * - `refuse`: they throw {@link GroupWedged}, so the sender knows at once. A `dispatch` is dropped.
    * - `queue`: they wait until enough nodes are back. If this node is excluded first, they fail.
+   *
+   * By default they wait while a process of this machine merely stands still, as at a breakpoint, and throw otherwise. A
+   * `dispatch` cannot tell its caller, so by default it always waits, up to `queueLengthMax`.
    */
   readonly whileWedged?: 'refuse' | 'queue' | undefined;
   /** Default: the library's own codec, based on cbor-x. */

@@ -11,6 +11,7 @@ import { leaveGroup as leaveGroupByDecree } from '../membership/requesting.js';
 import { endAsksOf } from '../requests/answers.js';
 import { heartbeatsToHearOfHeirs, timeoutsToHandOver } from '../limits.js';
 import type { Group } from '../state/group.js';
+import { unsettledSenders } from './settled.js';
 import { openWindow } from './window.js';
 import { hasHandedOver } from '../durable/confirming.js';
 import { restartWait } from '../membership/restart/presence.js';
@@ -92,7 +93,8 @@ export function endGroup(node: Node, group: Group, status: 'left' | 'excluded', 
       }
     }
   }
-  pass(node, group, { kind: 'status', status, why });
+  const unsettled = status === 'excluded' ? unsettledSenders(group) : [];
+  pass(node, group, { kind: 'status', status, why, ...(unsettled.length > 0 && { unsettled }) });
   if (node.options.trace) {
     if (status === 'left') trace(node, { e: 'left', g: group.name });
     else trace(node, { e: 'excluded', g: group.name, v: String(current?.view.id ?? 0), why });

@@ -2,6 +2,7 @@
  * A user's `flush`: waits until everything that this member has sent and received so far is stable. All members that go
  * on then have it, whichever nodes die. Programs await a flush before they act on the world outside the group.
  */
+import type { NodeId } from '../ids.js';
 import type { Node } from '../state/node.js';
 import { pass } from './replica.js';
 import type { Group, Settling } from '../state/group.js';
@@ -23,6 +24,13 @@ export function endSettling(node: Node, group: Group): void {
   if (done.length === 0) return;
   group.settling = group.settling.filter((each) => !done.includes(each));
   for (const { token } of done) pass(node, group, { kind: 'settled', token });
+}
+
+/** The other members of which this one has received something that is not stable. */
+export function unsettledSenders({ current }: Group): NodeId[] {
+  if (!current) return [];
+  const isUnsettled = (rank: number) => current.stability.stable(rank) < (current.streams[rank]?.received ?? 0);
+  return current.view.members.filter((_, rank) => rank !== current.rank && isUnsettled(rank)).map(({ node }) => node);
 }
 
 function isSettled({ current, stableMessage }: Group, { message, view, row }: Settling): boolean {

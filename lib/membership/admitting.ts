@@ -16,6 +16,7 @@ import { type ControlMessageOf, messageBytes } from './messages.js';
 import { versionFault } from './protocol.js';
 import { hasPublicKeys, nodeByIncarnation } from './state.js';
 import type { DomainState } from './state.js';
+import { timesFault } from './timing.js';
 
 /** A node outside the domain wants to join. */
 export function onOffer(m: Membership, message: ControlMessageOf<'offer'>, now: Millis, out: Outputs): void {
@@ -123,7 +124,7 @@ export function numberFor({ challenges }: Membership, draw: () => number, { inca
 function whyNot(
   m: Membership,
   state: DomainState,
-  { name, address, rules, least, version, publicKey }: ControlMessageOf<'offer'>,
+  { name, address, rules, least, version, publicKey, metadata }: ControlMessageOf<'offer'>,
   firstAt: Millis,
 ): string | null {
   const fault = versionFault(state, { least, most: version });
@@ -133,12 +134,8 @@ function whyNot(
   if (rules.quorum !== quorum || rules.minimumWeight !== minimumWeight) {
     return `the domain's quorum is '${quorum}', its minimum weight ${minimumWeight}: all nodes have to say the same`;
   }
-  if (rules.heartbeat !== state.rules.heartbeat || rules.timeout !== state.rules.timeout) {
-    return (
-      `the domain's detector has a heartbeat of ${state.rules.heartbeat} ms and a timeout of ${state.rules.timeout} ms, ` +
-      `this node ${rules.heartbeat} ms and ${rules.timeout} ms: with the quorum 'verified-deaths' all nodes have to have the same`
-    );
-  }
+  const mismatch = timesFault(state, { metadata }, rules);
+  if (mismatch !== null) return mismatch;
   if (hasPublicKeys(state) !== (publicKey !== '')) {
     return hasPublicKeys(state)
       ? 'the domain draws a new group key whenever a node goes, and this node takes no part in that: give it the option rekey: true'

@@ -23,6 +23,7 @@ import { isQuorum, keepsQuorum, keepsWeight } from './quorum.js';
 import { hasPublicKeys } from './state.js';
 import type { Change, Decree, DomainState, NodeInfo } from './state.js';
 import { inTurns, requestedChanges } from './requested.js';
+import { mayMix } from './timing.js';
 import { listsBy } from '../lists.js';
 
 /** The proposer waits for the requests of so many newcomers. */
@@ -228,6 +229,7 @@ function joins(m: Membership, state: DomainState, now: Millis): readonly Change[
   return [...m.offers.values()]
     .filter((offer) => mayJoin(m, state, offer, now))
     .slice(0, room)
+    .filter((_, i, all) => mayMix(state, all.slice(0, i + 1)))
     .map(({ name, incarnation, address, weight, process, metadata, publicKey, version }) => {
       return { kind: 'join', name, incarnation, address, weight, process, metadata, publicKey, version };
     });

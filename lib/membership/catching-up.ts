@@ -16,6 +16,7 @@ import { believedProposer } from './judging.js';
 import { learn } from './learning.js';
 import { answersPerHeartbeat, datagramsInVain } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
+import { isOldExclusion } from './outliving.js';
 import { nodeByIncarnation, isLarge } from './state.js';
 import type { Decree, DomainState } from './state.js';
 import { laterMark } from './restart/marks.js';
@@ -186,6 +187,7 @@ export function correct(m: Membership, from: Sender, wanted: DecreeNumber, now: 
 /** Takes in those of the decided decrees that come next. */
 export function onDecrees(m: Membership, decrees: readonly Decree[], now: Millis, out: Outputs): void {
   for (const decree of decrees) {
+    if (isOldExclusion(m, decree, now)) return;
     if (m.phase.kind === 'member' && m.state !== null && decree.number === m.state.number + 1)
       learn(m, decree, now, out);
   }

@@ -192,7 +192,8 @@ export interface Want {
  * The control plane of one node. Only its own functions use its fields, except where a field's comment says otherwise.
  */
 export interface Membership {
-  readonly options: MembershipOptions;
+  /** `heartbeat` is the shortest of the state's nodes: see `timing.ts`. */
+  options: MembershipOptions;
   readonly id: NodeId;
   phase: Phase;
   /** The domain as this node knows it. For a departing node, the first state without it. */

@@ -7,13 +7,18 @@
  *
  * - A proposer decides a decree, or has prepared a ballot, once a majority has answered *and so has every node that the
  *   proposer does not suspect*. It also does once all nodes have answered except those whose deaths count.
- * - A death counts at a node that heard the dead one shortly before, in no later state than its own (or in the next
- *   state, if it has voted for that). The node must also have been awake for long enough by then. Then any suspicion
+ * - A death counts at a node that last heard the dead one in no later state than its own (or in the next state, if it
+ *   has voted for that). The node must have been awake for long enough by then, *and ever since*. Then any suspicion
  *   against it is older than that, and it would have heard of anything that was decided without it.
  *
- * The rules rest on one assumption: of two running processes of the machine, each hears the other within the detector's
- * timeout. So a node that another one suspects stood still, or is dead. Among many nodes, the timeout begins only
- * when a node is no longer excused from heartbeats (`excuses.ts`).
+ * The rules rest on one assumption: of two running processes of the machine, each hears the other within the shortest
+ * timeout of their nodes. So a node that another one suspects stood still, or is dead. It has noticed that, since all
+ * wait for it at least for its own timeout (`timing.ts`). Among many nodes, the timeout begins only when a node is no
+ * longer excused from heartbeats (`excuses.ts`).
+ *
+ * The dead one may have stood still for any time before it died. That time gave it no suspicion: a process that resumes
+ * first reads its packets, and hears all who run (`detector.ts`). But a long silence may also mean that the assumption
+ * is broken. So the death does not count if the machine showed meanwhile that nobody stood still (`standstill.ts`).
  *
  * Then two proposers never decide differently about one decree. Say p decided in a lower ballot, with the answers of
  * the nodes A, and q in a higher one, with the answers of the nodes B. If A and B share a node, q learns the value of
@@ -23,20 +28,26 @@
  * - If both decided because all who did not answer were dead, neither p nor q was dead to the other. So both are in A
  *   and in B.
  * - If A is a majority without q, and q decided because all who did not answer were dead, then p suspected q when p
- *   decided. So q stood still just then. But p's death counts at q: after p decided, q heard p in that state, and had
- *   been awake for so long that p would have heard q. That is a contradiction.
+ *   decided. Let t be the last time at which q heard p in that state: p decided after t. But p's death counts at q. So
+ *   q was awake for so long before t that p had heard q and given up any suspicion. From then until p's death q was
+ *   awake, so p came to no new one. That is a contradiction.
  * - The same holds with p and q exchanged.
  *
  * `quorum: 'majority'` needs no such assumption. `npm run explore -- --verified-deaths` tries the rules in every order
- * of events.
+ * of events. `outliving.ts` says what becomes of a node at which deaths do not count.
  */
 import type { Millis, NodeId } from '../ids.js';
 import { domainTag, log, wake } from './control.js';
 import type { Membership, Outputs } from './control.js';
+import { hasStalled } from './detector.js';
 import type { Peer } from './others.js';
 import { isQuorum } from './quorum.js';
+import { isExplained, lookSoon } from './standstill.js';
 import { nodeOf } from './state.js';
 import type { DomainState, NodeInfo } from './state.js';
+
+/** Begins the identity of a process that has only its id to go by. In another container that id means another process. */
+export const bareIdMark = 'pid only ';
 
 /** True if the nodes that answered can decide for the whole state. */
 export function canDecide(m: Membership, state: DomainState, hasAnswered: (id: NodeId) => boolean): boolean {
@@ -61,6 +72,7 @@ export function askForDeaths(m: Membership, now: Millis, out: Outputs): void {
     return;
   }
   const { heartbeat, timeout } = m.options;
+  let pause = Infinity;
   for (const { id, incarnation, process } of m.state.nodes) {
     const peer = m.peers.get(incarnation);
     if (id === m.id || peer === undefined || process === '' || m.confirmed.has(id)) continue;
@@ -68,12 +80,13 @@ export function askForDeaths(m: Membership, now: Millis, out: Outputs): void {
     // after one crash there may be more, of nodes that are excused from heartbeats
     const isExcused = peer.excusedUntil === Infinity && m.suspects.size === 0;
     if ((isExcused || silence < 2.5 * heartbeat) && !m.suspects.has(id) && peer.goneAt === null) continue;
-    // a death that the system confirms later would not count, and the detector needs no help
-    if (silence > 2 * timeout && m.suspects.has(id)) continue;
-    m.confirmAt = now + heartbeat / 4;
-    wake(m, m.confirmAt);
+    pause = Math.min(pause, silence > 2 * timeout ? heartbeat : heartbeat / 4);
+    if (silence >= timeout / 2 && peer.death === undefined) lookSoon(m, now, out);
     out.push({ kind: 'confirm', who: id, process });
   }
+  if (pause === Infinity) return;
+  m.confirmAt = now + pause;
+  wake(m, m.confirmAt);
 }
 
 /**
@@ -92,8 +105,12 @@ export function noteDeath(m: Membership, id: NodeId, now: Millis, out: Outputs):
   const node = m.state === null || m.phase.kind !== 'member' ? undefined : nodeOf(m.state, id);
   const peer = node && m.peers.get(node.incarnation);
   if (m.state === null || peer === undefined || id === m.id || m.confirmed.has(id)) return;
-  if (m.state.rules.quorum !== 'verified-deaths') return;
+  // the answer may be from after a stall that the detector has not seen yet: this node asks again
+  if (m.state.rules.quorum !== 'verified-deaths' || hasStalled(m.detector, now)) return;
+  const isBare = [m.options.process, node?.process].some((process) => process?.startsWith(bareIdMark));
+  if (isBare && peer.goneAt === null) return seekWitness(m, peer, now);
   peer.goneAt ??= now;
+  peer.death ??= { at: now, isExplained: isExplained(m, peer, now) };
   wake(m, now);
   const why = whyNot(m, m.state, peer, now);
   if (why === null) m.confirmed.add(id);
@@ -101,6 +118,16 @@ export function noteDeath(m: Membership, id: NodeId, now: Millis, out: Outputs):
     peer.isDeathLogged = true;
     log(out, 'warn', 'a death is confirmed that does not count', { peer: id, why });
   }
+}
+
+/** A process id that nobody has here proves a death only once nobody listens at the node's address either. */
+function seekWitness(m: Membership, peer: Peer, now: Millis): void {
+  // on one machine every living node can be connected to (E4)
+  peer.reached = true;
+  if (peer.probes > 0) return;
+  peer.probes = 1;
+  peer.probeAt = now;
+  wake(m, now);
 }
 
 /** Why a death does not count, or null if it does. */
@@ -116,7 +143,7 @@ function whyNot(m: Membership, state: DomainState, peer: Peer, now: Millis): str
   // that died unheard has decided nothing either
   const isNewHere = now <= m.offeredAt + timeout && m.detector.awakeSince === -Infinity;
   if (isNewHere && peer.heardAt === -Infinity) return null;
-  if (now - peer.heardAt > timeout) return 'it had not been heard for longer than the timeout';
+  if (!isExplained(m, peer, now)) return 'it had not been heard for longer than the timeout';
   const sameAt = peer.number <= state.number ? peer.heardAt : peer.sameAt;
   const isAwake = sameAt >= m.detector.awakeSince + 1.5 * timeout;
   return isAwake ? null : 'this process had stood still, or others did not hear it';

@@ -22,6 +22,7 @@
  * before it goes on itself (see `judging.ts`).
  */
 import type { Millis } from '../ids.js';
+import type { Found } from './found.js';
 import { linkRoundTrips, queueRoundTrips, stallRoundTrips } from '../limits.js';
 
 /** How patient a detector is. */
@@ -60,6 +61,9 @@ export interface Detector {
    * packets. Otherwise null.
    */
   resumedAt: Millis | null;
+  /** When the process may look at its machine again, and what it saw there last (`standstill.ts`). */
+  lookAt: Millis;
+  lastLook: { readonly found: Found; readonly at: Millis } | null;
 }
 
 /** What the detector knows of one node. */
@@ -86,6 +90,12 @@ export interface Signals {
   roundTrip: Millis | null;
   /** How long after `watchedAt` a probe first reached the node; 0 if none has. */
   reachedAfter: Millis;
+  /** Until when the node is known to have stood still since it was last heard (`standstill.ts`). */
+  stillAt?: Millis;
+  /** When the system first confirmed the node's death, and whether its silence until then was explained. */
+  death?: { readonly at: Millis; readonly isExplained: boolean };
+  /** The node's own heartbeat and timeout, if it states them (`timing.ts`). */
+  times?: Pick<Patience, 'heartbeat' | 'timeout'> | undefined;
 }
 
 /** The detector suspects a node after this many timeouts without a packet to all. */
@@ -104,6 +114,8 @@ export function createDetector(patience: Patience, now: Millis): Detector {
     farthest: 0,
     awakeSince: -Infinity,
     resumedAt: null,
+    lookAt: -Infinity,
+    lastLook: null,
   };
 }
 
@@ -123,6 +135,11 @@ export function awake(detector: Detector, now: Millis): boolean {
     if (late + 2 * patience.heartbeat > patience.timeout) detector.resumedAt = now;
   }
   return stalled;
+}
+
+/** True if this process has stood still since it last noted that it runs. */
+export function hasStalled({ awakeAt, patience }: Detector, now: Millis): boolean {
+  return now - awakeAt > stallOf(patience);
 }
 
 /** The worst recent delay of this process; 0 if the delay is too short to matter. */
@@ -200,7 +217,9 @@ function patienceWith(detector: Detector, signals: Signals): Millis {
   const since = silentSince(signals);
   const stall = stallRoundTrips * roundTripOf(detector, signals);
   const usual = Math.max(patience.timeout + stall, 2 * faded(patience, signals.silence, since));
-  return Math.min(patience.timeoutMax, usual + signals.lag + lagOf(detector, Math.max(since, detector.lag.at)));
+  const span = Math.min(patience.timeoutMax, usual + signals.lag + lagOf(detector, Math.max(since, detector.lag.at)));
+  // where deaths are confirmed, a node must notice each stall for which it is suspected
+  return patience.judgesMute ? span : Math.max(span, signals.times?.timeout ?? 0);
 }
 
 function worse(patience: Patience, before: Worst, millis: Millis, at: Millis): Worst {

@@ -13,6 +13,7 @@ import type { DomainId, Millis } from '../ids.js';
 import { log, wake } from './control.js';
 import type { Membership, Outputs, Phase } from './control.js';
 import { enter } from './learning.js';
+import { noteStandstill } from './standstill.js';
 import type { DomainState, Rules } from './state.js';
 
 /** Founds a domain of its own. */
@@ -52,6 +53,7 @@ export function isSomebodyThere({ options }: Membership, { sight }: Phase & { ki
  * the earlier packets.
  */
 export function noteSight(m: Membership, found: Found, now: Millis, out: Outputs): void {
+  noteStandstill(m, found, now);
   if (m.phase.kind === 'member' && found === 'somebody') m.soughtAt = now;
   if (m.phase.kind !== 'seeking') return;
   const { sight } = m.phase;

@@ -18,6 +18,7 @@ import { seasonedFrom } from './strength.js';
 import { nodeOf, isLarge } from './state.js';
 import type { Decree, DomainState, NodeInfo } from './state.js';
 import { keepsLedger } from './restart/marks.js';
+import { followTimes } from './timing.js';
 import { tether } from './tether.js';
 import { followInLedger } from './restart/ledger.js';
 
@@ -103,6 +104,7 @@ function moveTo(m: Membership, state: DomainState, watched: readonly NodeInfo[],
     // this node sends the state to a newcomer that does not show in time that it knows the state
     if (peer.tag === 0) schedulePush(m, peer, now);
   }
+  followTimes(m, state);
   wake(m, now);
 }
 

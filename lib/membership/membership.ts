@@ -23,6 +23,7 @@ import { awake, hear, muteFrom, silentSince } from './detector.js';
 import { forgetSightings, onHello, onInvitation, sight, yieldToStronger } from './discovery.js';
 import { noteWanted } from './excuses.js';
 import { keepForcing, onForce } from './forcing.js';
+import { outlive } from './outliving.js';
 import { beat, beatAlong, beatBack } from './heartbeat.js';
 import { join, noteContact, onChallenge, onExpired, onRefusal, onWelcome } from './joining.js';
 import { doubtOneself, judge, takeReport, unsuspect } from './judging.js';
@@ -219,6 +220,7 @@ export function tick(m: Membership, now: Millis, out: Outputs, behind = false): 
   askForDeaths(m, now, out);
   yieldToStronger(m, now, out);
   keepForcing(m, now, out);
+  outlive(m, now, out);
   request(m, now, out);
   propose(m, now, out);
   catchUp(m, now, out);

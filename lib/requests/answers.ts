@@ -34,12 +34,13 @@ export function openAsk(
   payload: Uint8Array | null,
   message: MessageNumber,
 ): Asking {
-  const { number, replies, until } = ask;
+  const { number, replies, until, renewal } = ask;
   const asking: Asking = {
     number,
     group,
     replies,
     until,
+    renewal,
     payload,
     message,
     contact: null,

@@ -11,6 +11,7 @@
 import type { NodeEvent } from '../events.js';
 import { departuresMax, requestsMax } from '../limits.js';
 import { postLetter } from '../letters/sending.js';
+import { isOnlyDelayed } from '../membership/outliving.js';
 import type { Decree, GroupMember } from '../membership/state.js';
 import type { Node } from '../state/node.js';
 import { tagOf } from '../wire/packet.js';
@@ -147,11 +148,13 @@ function isMember(node: Node, group: string, member: GroupMember): boolean {
 /** Ends the requests whose time is up. */
 export function tickAsks(node: Node): void {
   const { asks } = node;
+  if (!node.quorate && isOnlyDelayed(node.membership, node.now)) asks.delayedAt = node.now;
   if (node.now < asks.due) return;
   asks.due = Infinity;
   for (const ask of asks.open.values()) {
-    if (ask.until <= node.now) endAsk(node, ask, 'timeout', 'its time is up');
-    else asks.due = Math.min(asks.due, ask.until);
+    const until = Math.max(ask.until, (asks.delayedAt ?? -Infinity) + (ask.renewal ?? -Infinity));
+    if (until <= node.now) endAsk(node, ask, 'timeout', 'its time is up');
+    else asks.due = Math.min(asks.due, until);
   }
   asks.resend = true;
 }

@@ -9,6 +9,7 @@ export interface Asking {
   readonly group: string;
   readonly replies: Wanted;
   readonly until: Millis;
+  readonly renewal?: Millis | undefined;
   /** The bytes that a contact has to multicast; null if this node's own member has asked, by the multicast `message`. */
   readonly payload: Uint8Array | null;
   readonly message: MessageNumber;
@@ -50,6 +51,8 @@ export interface Asks {
   last: number;
   /** When this node next has to look at its requests. */
   due: Millis;
+  /** When a process that stands still last held this node up. */
+  delayedAt?: Millis;
   /** True if members may have gone, so that some requests wait for them in vain. */
   review: boolean;
   /** True if some requests wait for a contact, and may get one. */

@@ -43,8 +43,7 @@ test('a node with the old options and no votes does not hold up a restart from a
   Object.assign(options.detector, { timeout: 1000 });
   shop.start('b');
   t.is(await shop.until(read(shop.node('a').actors[0]!, (sum) => sum)), 1);
-  await shop.advance(5000);
-  t.regex(shop.log.join('\n'), /b error .* not let into .* 3000 ms, this node 100 ms and 1000 ms/);
+  t.is(await shop.until(read(shop.node('b').actors[0]!, (sum) => sum)), 1);
 });
 
 test('a broken disk stops a node with an error about one of its groups, not about each', async (t) => {

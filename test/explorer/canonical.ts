@@ -57,6 +57,9 @@ const ignored: ReadonlySet<string> = new Set([
     'awakeAt',
     'judgeFrom',
     'confirmAt',
+    'stillAt',
+    'delayedAt',
+    'lastLook',
     'silence',
     'lag',
     'reportedAt',
@@ -157,6 +160,7 @@ function spellFields(value: Fields, now: number, depth: number): string {
 function spellField(key: string, owner: Fields, now: number, depth: number): string {
   const value = owner[key];
   if (times.has(key)) return spellTime(value as number | null, now);
+  if (key === 'death') return String((value as { isExplained: boolean }).isExplained);
   if (key === 'awakeSince') return value === -Infinity ? 'always' : 'not always';
   if (key === 'ask' && value !== null) return String((value as { to: number }).to);
   if (key === 'nakTries') return String((value as number) % turns);

@@ -168,6 +168,10 @@ function carryOut(process: Process, effect: Effect, inbox: NodeEvent[], outcome:
     case 'restart':
       process.over = true;
       return;
+    case 'look':
+      // a living node that is suspected stands still
+      inbox.push({ kind: 'looked', found: 'somebody' });
+      return;
     case 'refused':
     case 'group-refused':
       outcome.failure = { property: 'REFUSED', detail: `${process.node.self}: ${effect.why}` };
@@ -179,7 +183,6 @@ function carryOut(process: Process, effect: Effect, inbox: NodeEvent[], outcome:
     case 'log':
     case 'tether':
     case 'probe':
-    case 'look':
     case 'domain':
     case 'joined':
     case 'answer':

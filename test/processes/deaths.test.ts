@@ -1,6 +1,6 @@
 /**
  * Which processes may go on when most are gone. Deaths that the operating system confirms do not count against the
- * quorum, but frozen processes do. A process that was frozen itself goes on only if an operator says so.
+ * quorum, but frozen processes do. A process that was frozen itself founds the domain anew with what it has.
  */
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
@@ -68,13 +68,14 @@ for (const names of [
   });
 }
 
-test.serial('a process that was frozen and excluded begins anew, though the others have died since', async (t) => {
+test.serial('a process that was frozen and excluded goes on with its state once the others are dead', async (t) => {
   const [a, b, c] = await startThree(t);
   t.true((await a.run('set k 1'))['ok']);
   const before = (await c.run('stat'))['view'];
   const mark = c.events.length;
+  const { length } = a.events;
   c.child.kill('SIGSTOP');
-  await a.view(['a', 'b']);
+  await a.view(['a', 'b'], length);
   t.true((await a.run('set k 2'))['ok']);
   for (const each of [a, b]) each.child.kill('SIGKILL');
   await Promise.all([a.exited, b.exited]);
@@ -83,8 +84,8 @@ test.serial('a process that was frozen and excluded begins anew, though the othe
   await statusOf(c, 'active', mark);
   await c.view(['c'], mark);
   t.not((await c.run('stat'))['view'], before);
-  t.is((await c.run('get k'))['value'], null, 'what it had is of before');
-  t.true(c.log.some((line) => /error nobody has a state of 'g' any more/.test(line)));
+  t.is((await c.run('get k'))['value'], '1', 'only the dead had the second write');
+  t.true(c.log.some((line) => /warn 'g' goes on with the state of c#/.test(line)));
 });
 
 test.serial(
@@ -137,4 +138,30 @@ test.serial('the younger of two processes waits when the older is killed, with q
   const other = startMember(stage, 'c', domain, ['--quorum', 'verified-deaths']);
   await other.exited;
   t.regex(other.log.join('\n'), /quorum is 'majority'/);
+});
+
+const withoutProc = { execArgv: ['--import', new URL('../harness/without-proc.js', import.meta.url).href] };
+
+test.serial('without /proc, a stopped process that seems to have no id is waited for until it is killed', async (t) => {
+  const stage = stageOf(t);
+  const domain = freshDomain();
+  const start = (name: string) => startMember(stage, name, domain, [], withoutProc);
+  const [a, b] = (await startInOrder(['a', 'b'], start)) as [MemberProcess, MemberProcess];
+  const mark = b.events.length;
+  a.child.kill('SIGSTOP');
+  await statusOf(b, 'wedged', mark);
+  const late = b.run('set k 1');
+  a.child.kill('SIGKILL');
+  t.true((await late)['ok']);
+  await b.view(['b'], mark);
+  t.notRegex(b.log.join('\n'), /starts anew/);
+});
+
+test.serial("without /proc, a process takes on the quorum 'majority' of a running domain", async (t) => {
+  const stage = stageOf(t);
+  const domain = freshDomain();
+  await startMember(stage, 'a', domain, ['--quorum', 'majority']).view(['a']);
+  const b = startMember(stage, 'b', domain, [], withoutProc);
+  await b.view(['a', 'b']);
+  t.true((await b.run('set k 1'))['ok']);
 });

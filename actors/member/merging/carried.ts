@@ -12,6 +12,7 @@ import { encode } from '../../codec/encoder.js';
 import { noRefs } from '../../codec/wire-format.js';
 import { traceAt } from './tracing.js';
 import { contains } from './contents.js';
+import { noteLoss } from '../flushes.js';
 
 /** Keeps the member's state, whose membership has ended. Never rejects: the log says if the state cannot be kept. */
 export async function carryState(member: Member, merging: Merging): Promise<void> {
@@ -51,11 +52,9 @@ async function chunksOf(
 }
 
 /** Says in the log and in the trace that this member gives up the state of a side (X9). */
-export function reportLoss(
-  { log, group, host }: Member,
-  { id, members }: Pick<Carried, 'id' | 'members'>,
-  why: string,
-): void {
+export function reportLoss(member: Member, { id, members }: Pick<Carried, 'id' | 'members'>, why: string): void {
+  const { log, group, host } = member;
+  if (members.includes(host.options.name)) noteLoss(member, `the state of its side is not merged: ${why}`);
   log.error(`the state that '${group}' had at the side of ${members.join(', ')} is not merged: ${why}`);
   recordMerging(host, { e: 'unmerged', g: group, c: id, why });
 }

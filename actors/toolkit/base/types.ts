@@ -29,7 +29,10 @@ export interface WaitOptions {
 export interface ToolOptions {
   /** With false, this process holds no state and goes through a process that does. Default true. */
   readonly replica?: boolean | undefined;
-  /** While this process is cut off from the majority, calls fail with `GroupWedged` (`refuse`, the default) or wait. */
+  /**
+   * While this process is cut off from the majority, calls fail with `GroupWedged` (`refuse`) or wait (`queue`). By default
+   * they wait only while a process of this machine stands still.
+   */
   readonly whileWedged?: 'refuse' | 'queue' | undefined;
 }
 

@@ -2,13 +2,16 @@
 import { ignore, type Settler } from '../base/waiting.js';
 import type { Operation } from './machine.js';
 
+/** While the process is cut off, a call fails or waits. A `patient` one waits only for a process that stands still. */
+export type Mode = 'refuse' | 'patient' | 'queue';
+
 /** One operation and whoever waits for its result. */
 export interface Call {
   readonly op: Operation | null;
   /** The encoded operation has no more bytes than this. */
   readonly bytes: number;
-  /** While the process is cut off, the call fails or waits. A `session` call waits, and ends with its session. */
-  readonly mode: 'refuse' | 'queue' | 'session';
+  /** A `session` call waits during a cut, and ends with its session. */
+  readonly mode: Mode | 'session';
   settler: Settler<unknown> | undefined;
   stage: 'queued' | 'sent' | 'withdrawn';
 }
@@ -97,8 +100,8 @@ export class Calls {
   }
 
   /** Fails the calls that may not wait while the process is cut off. */
-  refuse(unsent: Error, uncertain: Error): void {
-    const isRefused = ({ mode }: Call) => mode === 'refuse';
+  refuse(unsent: Error, uncertain: Error, mayWait: (mode: Call['mode']) => boolean): void {
+    const isRefused = ({ mode }: Call) => !mayWait(mode);
     reject(this.takeQueued(isRefused), unsent);
     reject(this.#unanswered.filter(isRefused), uncertain);
   }

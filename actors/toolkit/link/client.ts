@@ -20,7 +20,7 @@ import type { Machine } from './machine.js';
 import type { Encoded } from './operations.js';
 import type { Letter, Message } from './sessions.js';
 
-/** Calls fail if no replica has answered for this long, in milliseconds. */
+/** Calls fail if no replica has answered a greeting for this long, in milliseconds. */
 const patienceMillis = 10_000;
 /** The pause before another attempt to begin a session, in milliseconds. */
 const pauseMillis = 500;
@@ -31,6 +31,8 @@ const confirmMillis = 20;
 export class ClientLink<M extends Machine> extends Link<M> {
   protected readonly member: GroupRef<never>;
   readonly #target: GroupRef<Message>;
+  /** The same group, for greetings. */
+  readonly #door: GroupRef<Message>;
   readonly #inbox: Ref<Letter>;
   #replicas: readonly string[] = [];
   #domainView = 0;
@@ -47,7 +49,9 @@ export class ClientLink<M extends Machine> extends Link<M> {
   ) {
     super(env, group);
     const { system } = env;
-    this.#target = groupRef(system, group, { timeout: patienceMillis });
+    // the default timeout waits for a process that stands still
+    this.#target = groupRef(system, group);
+    this.#door = groupRef(system, group, { timeout: patienceMillis });
     this.member = spawnMember(system, ignore, `${group}+clients`);
     this.#inbox = spawnStateless(
       system,
@@ -109,7 +113,7 @@ export class ClientLink<M extends Machine> extends Link<M> {
       this.env.after(pauseMillis, again);
     };
     this.attempt(() => {
-      multicast(this.#target, ['hello', session, this.#inbox, this.#domainView, this.durable]).delivered.then(
+      multicast(this.#door, ['hello', session, this.#inbox, this.#domainView, this.durable]).delivered.then(
         welcomed,
         failed,
       );

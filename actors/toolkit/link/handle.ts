@@ -6,6 +6,7 @@ import { checkChoice, checkName, invalid } from '../base/checks.js';
 import { ToolFull } from '../base/errors.js';
 import type { Tool, ToolOptions, ToolStatus, WaitOptions } from '../base/types.js';
 import { checkWait, ignore, limited, none, type Settler } from '../base/waiting.js';
+import type { Mode } from './calls.js';
 import type { Link } from './link.js';
 import type { Listener } from './listener.js';
 import type { Full, Machine } from './machine.js';
@@ -38,7 +39,7 @@ export class Handle<M extends Machine> implements Tool {
   readonly link: Link<M>;
   /** Such as `map 'carts'`. */
   readonly title: string;
-  readonly mode: 'refuse' | 'queue';
+  readonly mode: Mode;
   protected readonly hasReplica: boolean;
   /** Set if the last user of the link leaves its group. */
   readonly #owned: Opened<M> | undefined;
@@ -55,14 +56,14 @@ export class Handle<M extends Machine> implements Tool {
     options: ToolOptions,
     durable = false,
   ) {
-    const { replica = true, whileWedged = 'refuse' } = options;
+    const { replica = true, whileWedged } = options;
     checkChoice('replica', replica);
     checkChoice('durable', durable);
-    checkChoice('whileWedged', whileWedged, ['refuse', 'queue']);
+    if (whileWedged !== undefined) checkChoice('whileWedged', whileWedged, ['refuse', 'queue']);
     this.env = checkedEnvironment(noun, parent, name);
     this.title = `${noun} '${name}'`;
     this.hasReplica = replica;
-    this.mode = whileWedged;
+    this.mode = whileWedged ?? 'patient';
     const groupName = group ?? groupFor(noun, name);
     if (this.env.isStopped()) throw new NotAMember(groupName, `the parent of ${this.title} has stopped`);
     const opened = openLink(this.env, groupName, replica ? create : undefined, durable, sides);

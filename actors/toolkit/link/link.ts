@@ -102,9 +102,13 @@ export abstract class Link<M extends Machine = Machine> {
   /** Throws if a user's call cannot be taken now. */
   admit(mode: Call['mode']): void {
     if (this.over) throw this.over;
-    if (this.cutOff && mode === 'refuse') throw this.cutOff;
+    if (this.cutOff && !this.mayWait(mode)) throw this.cutOff;
     if (this.calls.isFull) throw new GroupFull(this.group, this.calls.queued, this.calls.queuedBytes);
   }
+
+  /** True if a call may go on waiting while this process is cut off. */
+  readonly mayWait = (mode: Call['mode']): boolean =>
+    mode === 'patient' ? this.env.isOnlyDelayed() : mode !== 'refuse';
 
   /** An upper bound for the bytes of an operation whose texts and values have this size. Throws `MessageTooLarge`. */
   measure(op: Operation | null, size: number): number {
@@ -319,8 +323,14 @@ export abstract class Link<M extends Machine = Machine> {
   }
 
   #refuseWaiting(why: Error): void {
-    this.calls.refuse(why, new MulticastFailed(this.session ?? this.group, true, 'this process is cut off'));
+    this.calls.refuse(
+      why,
+      new MulticastFailed(this.session ?? this.group, true, 'this process is cut off'),
+      this.mayWait,
+    );
     for (const listener of [...this.listeners]) listener.refused?.(why);
+    // the wait for a process that stands still may turn into a lasting one
+    if (this.cutOff && !this.over) this.#cancelGrace = this.env.after(graceMillis, () => this.#refuseWaiting(why));
   }
 
   #end(why: Error): void {

@@ -9,6 +9,7 @@ import {
   type DomainView,
   type Environment,
   flush,
+  FlushFailed,
   type GroupRef,
   multicast,
   spawnReplicated,
@@ -36,8 +37,8 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   #origin: string | undefined;
   #isOldest = false;
   #notes: Note[] = [];
-  /** Notes that wait for the disks, oldest first. */
-  readonly #unsynced = new Set<Note[]>();
+  /** Notes that wait for the disks, oldest first, and what lets them out. */
+  readonly #unsynced = new Map<Note[], () => void>();
   readonly #addressees = new Map<string, Ref<Letter>>();
   #isReleasing = false;
   #tickAt = Infinity;
@@ -123,7 +124,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   protected stepped(_state: Shared<M>): void {}
 
   protected override close(why: string): void {
-    const notes = [...this.#unsynced, this.#notes.splice(0)].flat();
+    const notes = [...this.#unsynced.keys(), this.#notes.splice(0)].flat();
     this.#unsynced.clear();
     this.#isOldest = false;
     this.#addressees.clear();
@@ -160,9 +161,22 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
       this.receive(session, notes);
     };
     if (!this.durable) return letOut();
-    this.#unsynced.add(notes);
-    // a flush fails only with the session, whose end fails the calls
-    flush(this.member).then(() => this.#unsynced.delete(notes) && letOut(), ignore);
+    this.#unsynced.set(notes, letOut);
+    this.#sync(notes);
+  }
+
+  /** Lets these notes out, and all earlier ones, once their steps are on the disks. */
+  #sync(notes: Note[]): void {
+    const synced = () => {
+      for (const [earlier, letOut] of this.#unsynced) {
+        if (!this.#unsynced.has(notes)) return;
+        this.#unsynced.delete(earlier);
+        letOut();
+      }
+    };
+    // a loss belongs to an earlier session. Otherwise a flush fails only with the session, whose end fails the calls
+    const failed = (error: unknown) => error instanceof FlushFailed && this.#unsynced.has(notes) && this.#sync(notes);
+    flush(this.member).then(synced, failed);
   }
 
   /** The group's time moves only with messages, so the oldest replica sends one when something comes due. */

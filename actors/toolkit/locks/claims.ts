@@ -5,6 +5,7 @@
  */
 import { LateSignal } from '../base/late-signal.js';
 import type { Settler } from '../base/waiting.js';
+import type { Mode } from '../link/calls.js';
 import type { Kind } from '../link/handle.js';
 import type { Link } from '../link/link.js';
 import type { Listener } from '../link/listener.js';
@@ -19,7 +20,7 @@ export interface Wish {
   readonly name: string;
   readonly permits: number;
   readonly isTry: boolean;
-  readonly mode: 'refuse' | 'queue';
+  readonly mode: Mode;
   readonly settler: Settler<Use | undefined>;
 }
 
@@ -126,16 +127,16 @@ class Claims implements Listener {
     this.#granted.clear();
   }
 
-  refused(why: Error): void {
+  refused(why: Error, mayWait = this.link.mayWait): void {
     for (const [ticket, { mode, settler }] of this.#waiting) {
-      if (mode === 'queue' && !this.link.over) continue;
+      if (mayWait(mode) && !this.link.over) continue;
       this.withdraw(ticket);
       settler.reject(why);
     }
   }
 
   failed(why: Error): void {
-    this.refused(why);
+    this.refused(why, (mode) => mode === 'queue');
   }
 
   #send({ name, permits, isTry }: Wish, ticket: number): void {

@@ -194,6 +194,32 @@ export class MulticastFailed extends Error {
 }
 
 /**
+ * Something that a `flush` covers is lost, or may be. Read the state, and send again what it lacks. The next flush covers only what comes
+ * after this one.
+ *
+ * @example
+ * ```ts
+ * dispatch(stock, change);
+ * await flush(stock).catch(async (error: unknown) => {
+ *   if (!(error instanceof FlushFailed)) throw error;
+ *   console.log(error.why, await read(stock, (state) => state.tea));
+ * });
+ * ```
+ */
+export class FlushFailed extends Error {
+  override readonly name = 'FlushFailed';
+  constructor(
+    readonly group: string,
+    /** What was lost first. */
+    readonly why: string,
+  ) {
+    super(
+      `group '${group}' may lack something that this member has sent or seen: ${why}; read the state, and send again what it lacks`,
+    );
+  }
+}
+
+/**
  * The function of a group's actor awaits something that cannot happen before the function returns. Send without awaiting, or await
  * outside of the function.
  *

@@ -4,6 +4,7 @@ import type { Membership } from '../control.js';
 import { rulesOf } from '../founding.js';
 import { isQuorum } from '../quorum.js';
 import { hasPublicKeys, nodeByIncarnation, type DomainState, type NodeInfo } from '../state.js';
+import { timesToCompare } from '../timing.js';
 import type { Caller, Estate, Presence } from './estate.js';
 import { isOutside } from './votes.js';
 
@@ -69,11 +70,13 @@ const optionOfRule = [
 ] as const;
 
 /** The options in which the caller differs from a founding, each with both values. */
-export function changedOptions(state: DomainState, { rules, publicKey }: Caller): string[] {
+export function changedOptions(state: DomainState, caller: Caller): string[] {
+  const { rules, publicKey } = caller;
+  const known = { ...state.rules, ...timesToCompare(state, caller, rules) };
   // only one kind of quorum keeps the detector's times
   const compared = rules.quorum === state.rules.quorum ? optionOfRule : optionOfRule.slice(0, 2);
   return [
-    ...compared.map(([rule, option]) => [option, state.rules[rule], rules[rule]] as const),
+    ...compared.map(([rule, option]) => [option, known[rule], rules[rule]] as const),
     ['rekey', hasPublicKeys(state), publicKey !== ''] as const,
   ].flatMap(([option, was, is]) => (was === is ? [] : [`${option} was ${was} and is ${is}`]));
 }

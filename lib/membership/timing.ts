@@ -1,0 +1,90 @@
+/**
+ * Nodes with different heartbeats and timeouts in one domain, as during a rolling restart.
+ *
+ * Each node states its times, and the domain's state keeps them. Two rules make any mix work:
+ *
+ * - All nodes use the shortest heartbeat of their state. So each is heard as often as any other expects.
+ * - Where deaths are confirmed, a node waits for another at least for *that one's* timeout. So no node is suspected for
+ *   a stall that is too short for itself to notice (`deaths.ts`).
+ *
+ * A node of an earlier release does neither, and has the founder's times. Where deaths are confirmed, it can only be in
+ * a domain whose nodes all have those.
+ *
+ * The times precede the node's metadata as white space, which JSON allows and earlier releases pass on unchanged: two
+ * binary numbers of line feeds (0) and carriage returns (1), each followed by a space.
+ */
+import type { Millis } from '../ids.js';
+import { metadataBytesMax } from '../limits.js';
+import { utf8Length } from '../wire/utf8.js';
+import type { Membership } from './control.js';
+import type { DomainState, NodeInfo } from './state.js';
+
+/** The times of a failure detector. */
+export interface Times {
+  readonly heartbeat: Millis;
+  readonly timeout: Millis;
+}
+
+type Claimant = Pick<NodeInfo, 'metadata'>;
+
+/** Adds a node's times to its metadata. If there is no room for them, the node counts as one of an earlier release. */
+export function withTimes(metadata: string, { heartbeat, timeout }: Times): string {
+  const spell = (millis: Millis) => Math.round(millis).toString(2).replaceAll('0', '\n').replaceAll('1', '\r');
+  const text = `${spell(heartbeat)} ${spell(timeout)} ${metadata}`;
+  return metadata !== '' && utf8Length(text) <= metadataBytesMax ? text : metadata;
+}
+
+/** The times that a node states; undefined if it states none. */
+export function timesOf({ metadata }: Claimant): Times | undefined {
+  const [, heartbeat, timeout] = /^(\r[\r\n]{0,30}) (\r[\r\n]{0,30}) /.exec(metadata) ?? [];
+  if (heartbeat === undefined || timeout === undefined) return undefined;
+  const read = (digits: string) => Number.parseInt(digits.replaceAll('\n', '0').replaceAll('\r', '1'), 2);
+  return { heartbeat: read(heartbeat), timeout: read(timeout) };
+}
+
+/** Follows a state whose nodes have changed. */
+export function followTimes(m: Membership, state: DomainState): void {
+  let { heartbeat } = m.detector.patience;
+  for (const node of state.nodes) {
+    const peer = node.id === m.id ? undefined : m.peers.get(node.incarnation);
+    if (peer === undefined) continue;
+    const times = (peer.times ??= timesOf(node));
+    if (times !== undefined) heartbeat = Math.min(heartbeat, times.heartbeat);
+  }
+  if (heartbeat !== m.options.heartbeat) m.options = { ...m.options, heartbeat };
+}
+
+/** True if these joiners can be in the domain together. Those that state no times must have the founder's. */
+export function mayMix({ rules, nodes }: DomainState, joiners: readonly Claimant[]): boolean {
+  if (rules.quorum !== 'verified-deaths') return true;
+  const stated = [...nodes, ...joiners].map(timesOf);
+  return !stated.includes(undefined) || stated.every((times) => times === undefined || areSame(times, rules));
+}
+
+/** Why a joiner with these times cannot be in the domain, or null if it can. */
+export function timesFault(state: DomainState, joiner: Claimant, own: Times): string | null {
+  const { rules, nodes } = state;
+  if (mayMix(state, [joiner]) && (timesOf(joiner) !== undefined || areSame(own, rules))) return null;
+  const other = nodes.map(timesOf).find((times) => times !== undefined && !areSame(times, own)) ?? rules;
+  return (
+    `the domain's detector has a heartbeat of ${other.heartbeat} ms and a timeout of ${other.timeout} ms, ` +
+    `this node ${own.heartbeat} ms and ${own.timeout} ms: with the quorum 'verified-deaths' all nodes have to have the same ` +
+    `as the founder (${rules.heartbeat} ms and ${rules.timeout} ms) while one runs an earlier release; upgrade all first`
+  );
+}
+
+/**
+ * The domain's times, for a node that restarts from disk with its `own`. They are the same if the node may bring the
+ * founding back: a rolling restart may have replaced the founder's.
+ */
+export function timesToCompare(state: DomainState, caller: Claimant, own: Times): Times {
+  if (state.rules.quorum !== 'verified-deaths') return state.rules;
+  const known = state.nodes.map((node) => timesOf(node) ?? state.rules);
+  const isKnown = [state.rules, ...known].some((times) => areSame(times, own));
+  if (isKnown && timesFault(state, caller, own) === null) return own;
+  return known.find((times) => !areSame(times, own)) ?? state.rules;
+}
+
+function areSame(a: Times, b: Times): boolean {
+  return a.heartbeat === b.heartbeat && a.timeout === b.timeout;
+}

@@ -1,0 +1,95 @@
+/** Nodes with different heartbeats and timeouts are safe together, so a rolling restart can change both. */
+import test, { type ExecutionContext } from 'ava';
+import { DomainRefused, type GroupsOptions, multicast, read, spawnReplicated } from '../../actors/index.js';
+import { testDomain } from '../../actors/testkit/index.js';
+
+const quick = { heartbeat: 100, timeout: 1000 };
+const slow = { heartbeat: 2000, timeout: 20_000 };
+
+async function cluster(
+  t: ExecutionContext,
+  nodes: number,
+  groups: { -readonly [K in keyof GroupsOptions]?: GroupsOptions[K] },
+) {
+  const durable = groups.directory !== undefined;
+  const domain = await testDomain({
+    nodes,
+    groups,
+    spawn: (system) =>
+      spawnReplicated(system, (sum: number, n: number) => sum + n, 'sum', { initialState: 0, durable }),
+  });
+  t.teardown(() => domain.losePower());
+  const write = (name: string) => domain.until(multicast(domain.node(name).actors, 1)[durable ? 'durable' : 'stable']);
+  const sumAt = (name: string) => domain.until(read(domain.node(name).actors, (sum) => sum));
+  return { domain, groups, write, sumAt };
+}
+
+for (const quorum of ['verified-deaths', 'majority'] as const) {
+  for (const [from, to] of [
+    [quick, slow],
+    [slow, quick],
+  ] as const) {
+    test(`a rolling restart changes the timeout from ${from.timeout} to ${to.timeout} ms: ${quorum}`, async (t) => {
+      const { domain, groups, write, sumAt } = await cluster(t, 3, { quorum, detector: from });
+      groups.detector = to;
+      for (const name of ['a', 'b', 'c']) {
+        await domain.leave(name);
+        await domain.join(name);
+        await write(name);
+        await domain.advance(8000);
+      }
+      t.is(await sumAt('a'), 3);
+      t.notRegex(domain.log.join('\n'), /suspected/);
+      const since = domain.now;
+      domain.pause('c');
+      await write('a');
+      t.true(Math.abs(domain.now - since - to.timeout) < 2 * to.heartbeat, 'the new timeout holds');
+    });
+  }
+}
+
+test('no node is excluded for a stall that is too short for itself to notice', async (t) => {
+  const { domain, groups, write, sumAt } = await cluster(t, 1, { quorum: 'verified-deaths', detector: quick });
+  groups.detector = slow;
+  await domain.join('b');
+  await write('b');
+  domain.pause('b');
+  await domain.advance(5000);
+  t.notRegex(domain.log.join('\n'), /suspected/);
+  domain.crash('a');
+  domain.resume('b');
+  await write('b');
+  t.is(await sumAt('b'), 2);
+  domain.check();
+});
+
+test('after a rolling change of the times, a restart from disk brings the same founding back', async (t) => {
+  const options = { quorum: 'verified-deaths', directory: 'data', detector: quick } as const;
+  const { domain, groups, write, sumAt } = await cluster(t, 2, { ...options });
+  groups.detector = { heartbeat: 200, timeout: 3000 };
+  for (const name of ['a', 'b']) {
+    await domain.leave(name);
+    await domain.join(name);
+    await write(name);
+  }
+  domain.losePower();
+  for (const name of ['a', 'b']) domain.start(name);
+  t.is(await sumAt('b'), 2);
+  t.notRegex(domain.log.join('\n'), /founded anew/);
+});
+
+test('a node that states no times, as those of earlier releases, cannot be beside one with other times', async (t) => {
+  // such long metadata leaves no room for the times
+  const metadata = { text: 'x'.repeat(495) };
+  const refusal = { instanceOf: DomainRefused, message: /timeout of \d+ ms, this node .* upgrade all first/ };
+  const { domain, groups } = await cluster(t, 1, { quorum: 'verified-deaths', detector: quick, metadata });
+  Object.assign(groups, { detector: slow, metadata: {} });
+  await t.throwsAsync(domain.join('b'), refusal);
+  Object.assign(groups, { detector: quick });
+  await domain.join('c');
+  await domain.leave('a');
+  Object.assign(groups, { detector: slow });
+  await domain.join('d');
+  Object.assign(groups, { detector: quick, metadata });
+  await t.throwsAsync(domain.join('e'), refusal);
+});
