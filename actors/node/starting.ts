@@ -3,7 +3,9 @@ import { nodeId } from '../../lib/ids.js';
 import type { Forced } from '../../lib/membership/control.js';
 import { bareIdMark } from '../../lib/membership/deaths.js';
 import { withTimes } from '../../lib/membership/timing.js';
+import { asReturning } from '../../lib/membership/restart/marks.js';
 import { createNode, defaults } from '../../lib/node/node.js';
+import type { FormerNode } from '../../lib/state/options.js';
 import { KeyPair } from '../../transport/sealing/key-agreement.js';
 import { Rekeying, rekeyingBytes } from '../../transport/sealing/rekeying.js';
 import type { Transport } from '../../transport/transport.js';
@@ -51,8 +53,8 @@ export function newLife(
   };
 }
 
-/** Creates the core of the current life. The transport must be open. */
-export function startCore(host: Host): void {
+/** Creates the core of the current life, with what the last one has passed on. The transport must be open. */
+export function startCore(host: Host, former?: FormerNode): void {
   const { options, life, transport, runtime } = host;
   if (!transport) return;
   const rekeying = (life.rekeying = options.rekey ? rekeyOver(host, transport) : undefined);
@@ -71,7 +73,8 @@ export function startCore(host: Host): void {
       founds: life.forced === 'found',
       weight: options.weight,
       process: runtime.process,
-      metadata: withTimes(options.metadata, options),
+      metadata: withTimes(former ? asReturning(options.metadata) : options.metadata, options),
+      former,
       publicKey: rekeying?.keyPair.publicKey ?? '',
       versions: defaults.versions,
       authorize: authorizeFor(host),

@@ -110,5 +110,5 @@ export function isOnlyDelayed(m: Membership, now: Millis): boolean {
   const living = state.nodes.filter((node) => !dead.includes(node));
   if (!missing.every((node) => dead.includes(node) || isAwaited(node))) return false;
   if (dead.every(({ id }) => m.confirmed.has(id))) return dead.length === 0 || isHeavy(state, living);
-  return isQuorum(state.nodes, (id) => living.some((node) => node.id === id)) || mayOutlive(m, state, dead);
+  return isQuorum(state, (id) => living.some((node) => node.id === id)) || mayOutlive(m, state, dead);
 }

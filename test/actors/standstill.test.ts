@@ -189,3 +189,18 @@ test('a process that stood still waits for the directory of the dead one, which 
   await domain.expectConverged();
   t.true(isWritable(domain.node('b').system));
 });
+
+for (const millis of [0, 100, 200, 300, 310, 320, 340, 400]) {
+  test(`the younger keeps its state if the older is killed ${millis} ms after it has resumed`, async (t) => {
+    const { domain, sumAt, write } = await machine(t);
+    await write('a', 7);
+    domain.pause('b');
+    await domain.advance(3000);
+    domain.resume('b');
+    await domain.advance(millis);
+    domain.crash('a');
+    domain.start('a');
+    await domain.until(() => domain.nodes.every(({ system }) => isWritable(system)));
+    t.deepEqual([await sumAt('a'), await sumAt('b')], [7, 7]);
+  });
+}

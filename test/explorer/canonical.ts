@@ -58,6 +58,7 @@ const ignored: ReadonlySet<string> = new Set([
     'judgeFrom',
     'confirmAt',
     'stillAt',
+    'soughtAt',
     'delayedAt',
     'lastLook',
     'silence',
