@@ -92,6 +92,8 @@ export interface Signals {
   reachedAfter: Millis;
   /** Until when the node is known to have stood still since it was last heard (`standstill.ts`). */
   stillAt?: Millis;
+  /** The `heardAt` that an unexplained silence has followed. */
+  lostAfter?: Millis;
   /** When the system first confirmed the node's death, and whether its silence until then was explained. */
   death?: { readonly at: Millis; readonly isExplained: boolean };
   /** The node's own heartbeat and timeout, if it states them (`timing.ts`). */

@@ -25,14 +25,17 @@ export function lookSoon(m: Membership, now: Millis, out: Outputs): void {
 export function noteStandstill(m: Membership, found: Found, now: Millis): void {
   if (m.phase.kind !== 'member' || m.state?.rules.quorum !== 'verified-deaths') return;
   m.detector.lastLook = { found, at: now };
-  if (found === 'nobody') return;
   for (const { incarnation } of m.state.nodes) {
     const peer = m.peers.get(incarnation);
-    if (peer !== undefined && isExplained(m, peer, now)) peer.stillAt = now;
+    if (peer === undefined) continue;
+    // a later stall of this process must not explain it
+    if (!isExplained(m, peer, now)) peer.lostAfter = peer.heardAt;
+    else if (found !== 'nobody') peer.stillAt = now;
   }
 }
 
 /** True if the node was heard within the timeout, or if one of the two processes stood still since it was. */
 export function isExplained({ detector, options }: Membership, peer: Peer, now: Millis): boolean {
+  if (peer.lostAfter === peer.heardAt) return false;
   return now - Math.max(peer.heardAt, peer.stillAt ?? -Infinity, detector.awakeSince) <= options.timeout;
 }

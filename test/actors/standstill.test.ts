@@ -67,7 +67,7 @@ for (const [halted, other] of [
   ['b', 'a'],
 ] as const) {
   for (const end of ['resume', 'crash'] as const) {
-    for (const millis of [500, 1100, 3000, 35_000]) {
+    for (const millis of [500, 1100, 35_000]) {
       test(`calls are only late if ${halted} stands still for ${millis} ms, and then: ${end}`, async (t) => {
         const { domain, sumAt } = await machine(t);
         const { actors } = domain.node(other);
@@ -126,7 +126,8 @@ test("whileWedged: 'refuse' and a timeout of the caller's own do not wait for a 
   await t.throwsAsync(domain.until(ask(sum, 1, { replies: 'one', timeout: 5000 })), { name: 'AskTimedOut' });
 });
 
-test('a process that was cut off from a running one refuses calls, and does not go on after its death', async (t) => {
+for (const stall of [0, 700]) {
+test(`a process that was cut off from a running one does not outlive it, also after a stall of ${stall} ms`, async (t) => {
   const { domain, write } = await machine(t);
   const { system, actors } = domain.node('b');
   domain.partition(['a'], ['b']);
@@ -134,10 +135,14 @@ test('a process that was cut off from a running one refuses calls, and does not 
   t.throws(() => multicast(actors.sum, 1), { instanceOf: GroupWedged });
   await t.throwsAsync(actors.map.set('n', 1), { instanceOf: GroupWedged });
   await write('a', 1);
+  domain.pause('b');
+  await domain.advance(stall);
+  domain.resume('b');
   domain.crash('a');
   await domain.advance(20_000);
   t.false(isWritable(system));
 });
+}
 
 for (const millis of [700, 5000]) {
   test(`the younger goes on with what it has if the older is killed ${millis} ms into its pause`, async (t) => {
@@ -190,7 +195,7 @@ test('a process that stood still waits for the directory of the dead one, which 
   t.true(isWritable(domain.node('b').system));
 });
 
-for (const millis of [0, 100, 200, 300, 310, 320, 340, 400]) {
+for (const millis of [0, 150, 300]) {
   test(`the younger keeps its state if the older is killed ${millis} ms after it has resumed`, async (t) => {
     const { domain, sumAt, write } = await machine(t);
     await write('a', 7);

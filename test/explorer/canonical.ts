@@ -58,6 +58,7 @@ const ignored: ReadonlySet<string> = new Set([
     'judgeFrom',
     'confirmAt',
     'stillAt',
+    'lostAfter',
     'soughtAt',
     'delayedAt',
     'lastLook',
