@@ -24,7 +24,9 @@ export function found(member: Member, resumes: boolean): Promise<void> | undefin
     // on one machine a node that has outlived all others forces itself on
     const isOutliving = former.forced && member.host.life.core?.options.quorum === 'verified-deaths';
     const why = former.forced
-      ? isOutliving ? 'the domain goes on without the missing nodes' : 'an operator has forced the domain on'
+      ? isOutliving
+        ? 'the domain goes on without the missing nodes'
+        : 'an operator has forced the domain on'
       : former.wasAlone
         ? 'nobody else was a member when it was excluded'
         : 'it is the latest that a running node has';

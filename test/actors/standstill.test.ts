@@ -127,21 +127,21 @@ test("whileWedged: 'refuse' and a timeout of the caller's own do not wait for a 
 });
 
 for (const stall of [0, 700]) {
-test(`a process that was cut off from a running one does not outlive it, also after a stall of ${stall} ms`, async (t) => {
-  const { domain, write } = await machine(t);
-  const { system, actors } = domain.node('b');
-  domain.partition(['a'], ['b']);
-  await domain.advance(2000);
-  t.throws(() => multicast(actors.sum, 1), { instanceOf: GroupWedged });
-  await t.throwsAsync(actors.map.set('n', 1), { instanceOf: GroupWedged });
-  await write('a', 1);
-  domain.pause('b');
-  await domain.advance(stall);
-  domain.resume('b');
-  domain.crash('a');
-  await domain.advance(20_000);
-  t.false(isWritable(system));
-});
+  test(`a process that was cut off from a running one does not outlive it, also after a stall of ${stall} ms`, async (t) => {
+    const { domain, write } = await machine(t);
+    const { system, actors } = domain.node('b');
+    domain.partition(['a'], ['b']);
+    await domain.advance(2000);
+    t.throws(() => multicast(actors.sum, 1), { instanceOf: GroupWedged });
+    await t.throwsAsync(actors.map.set('n', 1), { instanceOf: GroupWedged });
+    await write('a', 1);
+    domain.pause('b');
+    await domain.advance(stall);
+    domain.resume('b');
+    domain.crash('a');
+    await domain.advance(20_000);
+    t.false(isWritable(system));
+  });
 }
 
 for (const millis of [700, 5000]) {

@@ -227,7 +227,9 @@ test('each line has the fields that docs/operating.md lists, and a view is alway
     await Promise.all(systems.map(leaveDomain));
   });
   const fussy = (_: number, message: string) => (message === 'bad' ? thrower(_, message) : 0);
-  const members = systems.map((system) => spawnReplicated(system, fussy, 'g', { initialState: 0, whileWedged: 'refuse' }));
+  const members = systems.map((system) =>
+    spawnReplicated(system, fussy, 'g', { initialState: 0, whileWedged: 'refuse' }),
+  );
   const [a, , c] = members as [GroupRef<string>, GroupRef<string>, GroupRef<string>];
   const logged = (what: string) =>
     eventually(
