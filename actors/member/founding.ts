@@ -7,6 +7,7 @@ import { isPromise } from '../host/calls.js';
 import type { Member } from '../host/host.js';
 import type { Membership } from '../host/membership.js';
 import type { Undelivered } from '../queues/mailbox.js';
+import { noteBegunAnew } from './flushes.js';
 import { applyMessage } from './replaying.js';
 import { initialState } from './initial-state.js';
 import { tryState } from './transfer.js';
@@ -20,16 +21,21 @@ export function found(member: Member, resumes: boolean): Promise<void> | undefin
   const { former, group } = member;
   member.former = undefined;
   if (former?.hadState && (resumes || former.forced || former.wasAlone)) {
+    // on one machine a node that has outlived all others forces itself on
+    const isOutliving = former.forced && member.host.life.core?.options.quorum === 'verified-deaths';
     const why = former.forced
-      ? 'an operator has forced the domain on'
+      ? isOutliving
+        ? 'the domain goes on without the missing nodes'
+        : 'an operator has forced the domain on'
       : former.wasAlone
         ? 'nobody else was a member when it was excluded'
         : 'it is the latest that a running node has';
-    member.log.error(`'${group}' goes on with the state of ${member.host.life.id}: ${why}`);
+    member.log[isOutliving ? 'warn' : 'error'](`'${group}' goes on with the state of ${member.host.life.id}: ${why}`);
     const resume = (state: unknown): undefined => void Object.assign(member.membership, { state, hasState: true });
     return resumes && former.stay ? withRest(member, former.stay).then(resume) : resume(former.previous);
   }
   if (former?.hadState) {
+    noteBegunAnew(member);
     member.log.error(
       `nobody has a state of '${group}' any more, and the one that this node had is from before its exclusion`,
     );

@@ -26,6 +26,7 @@ import { noteWanted } from './excuses.js';
 import { keepForcing, onForce } from './forcing.js';
 import { takeFormerLife } from './former.js';
 import { answerOtherFounding, beat, beatAlong, beatBack } from './heartbeat.js';
+import { outlive } from './outliving.js';
 import { join, noteContact, onChallenge, onExpired, onRefusal, onWelcome } from './joining.js';
 import { doubtOneself, judge, takeReport, unsuspect } from './judging.js';
 import { addressBytesMax, nameBytesMax, smallDomainMax } from '../limits.js';
@@ -232,6 +233,7 @@ export function tick(m: Membership, now: Millis, out: Outputs, behind = false): 
   askForDeaths(m, now, out);
   yieldToStronger(m, now, out);
   keepForcing(m, now, out);
+  outlive(m, now, out);
   reviewHolders(m, now, out);
   request(m, now, out);
   propose(m, now, out);
