@@ -1,6 +1,10 @@
 /** What code on top of groups needs from its node: clocks, timers, the codec, the log, and word of the end. */
 import type { Ref } from 'nact';
+import { leadOf, restoreLead } from '../lib/group/clock.js';
+import type { Group } from '../lib/state/group.js';
+import { coreOf, type Node } from '../lib/state/node.js';
 import { defaultCodec } from './codec/codec.js';
+import { followClock } from './host/clock.js';
 import type { Host } from './host/host.js';
 import { inside, type NactParent, outside } from './host/nact-internals.js';
 import { hostOf } from './host/registry.js';
@@ -25,6 +29,16 @@ export interface Environment {
   readonly messageBytesMax: number;
   /** This node's time, in milliseconds since 1970. A replicated function uses `ctx.time` instead. */
   readonly now: () => number;
+  /**
+   * How far `ctx.time` of a group is ahead of `now()`, in milliseconds. It is 0 unless a clock is or was wrong by more
+   * than a second, and 0 if this node has no member of the group.
+   */
+  readonly leadOf: (group: string) => number;
+  /**
+   * Tells a durable group that has just resumed what `leadOf` said before it stopped. A group whose time is ahead can
+   * count the time for which it was stopped only in this way.
+   */
+  readonly restoreLead: (group: string, lead: number) => void;
   /** Calls `run` after so many milliseconds, without keeping the process alive. The result cancels the call. */
   readonly after: (millis: number, run: () => void) => () => void;
   /** Writes a warning to the node's log. Warnings of one `kind` are limited to one a second. */
@@ -69,6 +83,8 @@ function create(host: Host, ref: Ref<never>): Environment {
     codec: defaultCodec(host.refs),
     messageBytesMax: host.options.messageBytesMax,
     now: () => host.runtime.wall(),
+    leadOf: (group) => withGroup(host, group, leadOf) ?? 0,
+    restoreLead: (group, lead) => withGroup(host, group, (_, found) => restoreLead(found, lead)),
     after: (millis, run) => after(host, millis, run),
     warn: (kind, message) => host.notes.note('warn', kind, message, {}),
     error: (kind, message) => host.notes.note('error', kind, message, {}),
@@ -77,6 +93,14 @@ function create(host: Host, ref: Ref<never>): Environment {
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),
     onStop: (run) => onStop(host, line, run),
   };
+}
+
+/** Calls `f` with this node's part of a group, if it has one. The core's wall clock is up to date then. */
+function withGroup<T>(host: Host, name: string, f: (core: Node, group: Group) => T): T | undefined {
+  followClock(host);
+  const core = host.life.core && coreOf(host.life.core, name);
+  const group = core?.groups.get(name);
+  return core && group && f(core, group);
 }
 
 function after({ runtime }: Host, millis: number, run: () => void): () => void {

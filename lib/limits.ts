@@ -217,6 +217,8 @@ export const pollsKept = 16;
 export const pollsUnnamedMax = 4;
 /** Within so many heartbeats, all nodes that excuse a dead one have had its death confirmed. */
 export const heartbeatsToConfirm = 3;
+/** Wall clocks that differ by no more than this, in milliseconds, count as right: see `group/clock.ts`. */
+export const clockSkewMax = 1000;
 /** Groups of a domain. */
 export const groupsMax = 65_536;
 /** Bytes of a state that a joiner can get: one message of a stream, less room for the decrees that come with it. */

@@ -12,6 +12,7 @@ import { gauge } from '../../lib/looking/inspect.js';
 import { nextTick, ready, step } from '../../lib/sides/node.js';
 import type { Node } from '../../lib/state/node.js';
 import { maybeCollect } from '../codec/scavenging.js';
+import { followClock } from '../host/clock.js';
 import { type Host, wake } from '../host/host.js';
 import type { TraceWriter } from '../host/trace-writer.js';
 import { drainFed } from '../member/group-actor.js';
@@ -33,11 +34,6 @@ const behindMillisMax = 250;
  * it reads more, and the senders' windows never run empty.
  */
 const packetsPerBatch = 8;
-/**
- * The core gets the new wall-clock time when that has moved by more than this against the monotonic clock. In
- * milliseconds.
- */
-const wallDriftMillis = 10;
 /** How often a traced node records the size of its buffers, in milliseconds. */
 const gaugeMillis = 1000;
 
@@ -60,11 +56,7 @@ function work(host: Host, now: number): void {
   try {
     const events = takeInbox(host);
     host.life.posted = 0;
-    const wall = host.runtime.wall() - now;
-    if (Math.abs(wall - host.wall) > wallDriftMillis) {
-      host.wall = wall;
-      step(core, { kind: 'clock', wall }, now);
-    }
+    followClock(host);
     let packets = 0;
     for (const event of events) {
       step(core, event, now);

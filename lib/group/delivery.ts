@@ -12,12 +12,14 @@
  *
  * Time follows the total order. The time of a multicast is its sender's clock, read off the sender's stream, but never
  * earlier than the time of the position before. So it is the same at every member that agrees on the order.
+ * `clock.ts` keeps that time from standing still.
  */
 import { questionDelivered } from '../requests/answers.js';
 import { type Node, log } from '../state/node.js';
 import type { Rank, Seqno } from '../ids.js';
 import { assert, must } from '../assert.js';
 import type { Queue } from '../queue.js';
+import { followTime, nextUnorderedTime } from './clock.js';
 import { emit } from './replica.js';
 import { type ReceivedMulticasts, split } from '../multicasts/pending.js';
 import { type Group, type ViewState, selfIn } from '../state/group.js';
@@ -79,8 +81,10 @@ function takeOut(queue: Queue<ReceivedMulticasts>, head: ReceivedMulticasts, cou
 function deliverNext(node: Node, group: Group, state: ViewState, head: ReceivedMulticasts): void {
   head.position = group.position + 1;
   group.position += head.count;
+  const stamp = head.time;
   if (head.time > group.time) group.time = head.time;
   else head.time = group.time;
+  followTime(node, group, stamp, head.from.id);
   deliverOrdered(node, group, state, head);
 }
 
@@ -122,7 +126,7 @@ export function deliver(node: Node, group: Group, pending: ReceivedMulticasts): 
     if (pending.request?.client === node.self) questionDelivered(node, group, pending.request.number, pending.view);
   }
   if (pending.position === 0) {
-    pending.time = Math.max(pending.time, group.unorderedTime, group.time);
+    pending.time = nextUnorderedTime(node, group, pending.time);
     group.unorderedTime = pending.time;
   }
   emit(node, group, pending);

@@ -24,6 +24,7 @@ import { openKeeping } from '../durable/confirming.js';
 import { infoOf } from '../durable/records.js';
 import type { Stream } from '../multicasts/stream.js';
 import { isSide } from '../membership/side-marks.js';
+import { resumeTime } from './clock.js';
 import { none, sharingLists, trimmed } from '../lists.js';
 
 /**
@@ -51,6 +52,7 @@ export function install(
   if (durable && record.founder !== null) {
     group.position = durable.resumed?.end.position ?? 0;
     group.time = durable.resumed?.time ?? 0;
+    if (durable.resumed) resumeTime(node, group);
   }
   const isSame = group.position === position && group.time === record.time;
   assert(position === null || isSame, 'members that go on together have delivered the same');

@@ -8,6 +8,7 @@
  *
  * A member sends nothing while its group is wedged, so the row that it has reported to a flush stays true.
  */
+import { stampOf } from './clock.js';
 import { traceQueuedOne, traceSent } from '../state/tracing.js';
 import type { Node } from '../state/node.js';
 import type { Rank, Seqno, WallTime } from '../ids.js';
@@ -173,7 +174,7 @@ function writeRecords(
     writePairs(w, RecordKind.assignment, takeUnassigned(state, packetBytesMax - w.length), scratch);
     count++;
   }
-  const time = wallTime(node);
+  const time = stampOf(node, group);
   if (!mayMulticast(node, group, state)) return count;
   if (time !== state.timeSent) {
     writeTime(w, time, scratch);
@@ -239,10 +240,6 @@ function requeueRest(group: Group, { order, uniform, traced }: QueuedMulticast, 
   const leader = new QueuedMulticast(group.acceptedMessage + 1, order, uniform, rest.payload, null, 0, rest.train);
   leader.traced = traced;
   group.queue.unshift(leader);
-}
-
-function wallTime({ wall, now }: Node): WallTime {
-  return Math.max(0, Math.floor(wall + now));
 }
 
 function writeMulticast(

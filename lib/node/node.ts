@@ -34,6 +34,7 @@ import {
 } from '../membership/membership.js';
 import { failAsk } from '../requests/answers.js';
 import { beginRequest, tickAsks } from '../requests/asking.js';
+import { setClock } from '../group/clock.js';
 import { createAsks } from '../state/asks.js';
 import { tagOf } from '../wire/packet.js';
 import { createPieces, forgetPieces } from '../wire/pieces.js';
@@ -136,8 +137,7 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
     case 'join-group':
       return joinGroup(node, event);
     case 'clock':
-      node.wall = event.wall;
-      return;
+      return setClock(node, event.wall);
     case 'death':
       noteDeath(node.membership, event.who, now, node.outputs);
       return carryOut(node);

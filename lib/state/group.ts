@@ -288,8 +288,15 @@ export interface Group {
   position: Position;
   /** The agreed time at `position`: the latest clock of a sender among the ordered multicasts up to there. */
   time: WallTime;
-  /** The latest time of a multicast that was delivered without a position. */
+  /** When this member saw the group reach `time`; null until it has delivered or resumed a position. */
+  timeAt: Millis | null;
+  /** What this member adds to its wall clock, since the group's time is ahead of it: see `group/clock.ts`. */
+  lead: number;
+  /** True if the lead comes from this node's clock or disk, and not from the multicasts of others. */
+  isLeadOwn: boolean;
+  /** The latest time of a multicast that was delivered without a position, and when it was reached. */
   unorderedTime: WallTime;
+  unorderedAt: Millis;
   replica: ReplicaState;
   /** Null unless the group is durable. */
   readonly keeping: Keeping | null;

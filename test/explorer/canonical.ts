@@ -34,6 +34,8 @@ const ignored: ReadonlySet<string> = new Set([
   ],
   // they only say where to look
   ...['moved', 'queueing', 'untold'],
+  // they only choose the times of multicasts
+  ...['timeAt', 'lead', 'isLeadOwn', 'unorderedAt'],
   // what people are told
   'waits',
   // counters

@@ -36,7 +36,7 @@ function timesAt(net: Network, name: string): number[] {
 const rising = (times: readonly number[]): boolean => times.every((time, i) => time >= (times[i - 1] ?? 0));
 
 test("a multicast has its sender's time in whole milliseconds, unless the order is ahead of it", (t) => {
-  const net = withClocks({ a: epoch, b: epoch + 5000, c: epoch - 5000 });
+  const net = withClocks({ a: epoch, b: epoch + 900, c: epoch - 50 });
   const sentAt: number[] = [];
   for (const name of ['a', 'b', 'a', 'c', 'b']) {
     sentAt.push(Math.floor(net.now));
@@ -44,7 +44,7 @@ test("a multicast has its sender's time in whole milliseconds, unless the order 
     runUntil(net, () => texts(actorOf(at(net, 'c'))).length === sentAt.length && isQuiet(net), 'it is delivered');
   }
   const [first = 0, second = 0, , , fifth = 0] = sentAt;
-  const of = { a: epoch + first, b: epoch + 5000 + second, later: epoch + 5000 + fifth };
+  const of = { a: epoch + first, b: epoch + 900 + second, later: epoch + 900 + fifth };
   for (const name of ['a', 'b', 'c']) t.deepEqual(timesAt(net, name), [of.a, of.b, of.b, of.b, of.later], name);
 });
 
@@ -63,6 +63,33 @@ test('time never goes back with a clock that is set back, nor at a joiner or aft
   runUntil(net, () => texts(actorOf(at(net, 'b'))).length === 2 && isQuiet(net), 'they go on', 10_000);
   t.deepEqual(timesAt(net, 'c'), timesAt(net, 'b').slice(1));
   t.is(timesAt(net, 'b')[1], timesAt(net, 'b')[0]);
+});
+
+for (const order of ['total', 'fifo'] as const) {
+  test(`in ${order} order, time runs on when the member whose clock was ahead is gone`, (t) => {
+    const net = withClocks({ a: epoch, b: epoch, c: epoch + 3_600_000 });
+    multicast(net, 'c', 'ahead', { order });
+    runUntil(net, () => isQuiet(net), 'it is delivered');
+    crash(net, 'c');
+    run(net, 5000);
+    multicast(net, 'b', 'later', { order });
+    const byTheClockAhead = epoch + 3_600_000 + net.now;
+    runUntil(net, () => isQuiet(net), 'it is delivered');
+    t.true(Math.abs((timesAt(net, 'a')[1] ?? 0) - byTheClockAhead) < 10);
+  });
+}
+
+test('members that follow each other do not make the time run fast', (t) => {
+  const net = withClocks({ a: epoch + 0.3, b: epoch + 0.7, c: epoch + 60_000 });
+  multicast(net, 'c', 'ahead');
+  for (let i = 0; i < 500; i++) {
+    run(net, 1);
+    multicast(net, i % 2 === 0 ? 'a' : 'b', `${i}`);
+  }
+  const byTheClockAhead = epoch + 60_000 + net.now;
+  runUntil(net, () => isQuiet(net), 'they are delivered');
+  const behind = byTheClockAhead - (timesAt(net, 'a').at(-1) ?? 0);
+  t.true(behind >= 0 && behind < 10, `${behind} ms behind`);
 });
 
 test('multicasts outside the total order do not move the agreed time', (t) => {

@@ -1,0 +1,34 @@
+/** Keeps the core's wall clock in step with the system's, which may be set, and runs on while the machine sleeps. */
+import { setClock } from '../../lib/group/clock.js';
+import { clockSkewMax } from '../../lib/limits.js';
+import type { Host } from './host.js';
+
+/**
+ * The core gets the new wall-clock time when that has moved by more than this against the monotonic clock. In
+ * milliseconds.
+ */
+const wallDriftMillis = 10;
+
+/** Tells the core and the log if the wall clock has moved against the monotonic one. May be called between turns. */
+export function followClock(host: Host): void {
+  const { runtime, life, notes } = host;
+  const now = runtime.now();
+  const wall = runtime.wall() - now;
+  const step = wall - host.wall;
+  if (Math.abs(step) <= wallDriftMillis || !life.core) return;
+  // a process that has stood still between the two readings has seen no step
+  if (runtime.now() - now > wallDriftMillis) return;
+  host.wall = wall;
+  for (const core of [life.core, life.core.cut.side?.core]) if (core) setClock(core, wall);
+  if (Math.abs(step) <= clockSkewMax) return;
+  const by = `${(Math.abs(step) / 1000).toFixed(1)} s`;
+  const fields = { stepMs: Math.round(step) };
+  if (step > 0)
+    notes.note(
+      'warn',
+      'clock ahead',
+      `the clock has jumped ahead by ${by}: the machine slept, or the clock was set`,
+      fields,
+    );
+  else notes.note('warn', 'clock back', `the clock was set back by ${by}: the time of the groups runs on`, fields);
+}
