@@ -16,7 +16,7 @@ import {
 import { nextNumber } from '../base/numbers.js';
 import { ignore } from '../base/waiting.js';
 import { Link } from './link.js';
-import type { Machine } from './machine.js';
+import { type Machine, skewMillisMax } from './machine.js';
 import type { Encoded } from './operations.js';
 import type { Letter, Message } from './sessions.js';
 
@@ -39,6 +39,8 @@ export class ClientLink<M extends Machine> extends Link<M> {
   #isGreeting = false;
   #received = 0;
   #isConfirming = false;
+  /** The group's time in the last letter, less this process's clock then. */
+  #lead = 0;
 
   constructor(
     env: Environment,
@@ -57,6 +59,10 @@ export class ClientLink<M extends Machine> extends Link<M> {
     this.follow();
     const watching = domain(system).views.subscribe(({ number }) => this.#takeDomain(number));
     this.listeners.add({ mended: () => this.#confirmSoon(), failed: () => this.over && watching.unsubscribe() });
+  }
+
+  override get lead(): number {
+    return this.#lead > skewMillisMax ? this.#lead : 0;
   }
 
   override leave(): Promise<void> {
@@ -129,8 +135,9 @@ export class ClientLink<M extends Machine> extends Link<M> {
     else this.#confirmSoon();
   }
 
-  #read([session, first, notes]: Letter): void {
+  #read([session, first, notes, time]: Letter): void {
     if (session !== this.session) return;
+    if (time !== undefined) this.#lead = time - this.env.now();
     if (notes === null) return this.#beginAnew('the group has begun anew, or too much has waited for this process');
     if (first > this.#received) return this.#beginAnew('this process has fallen too far behind');
     const fresh = notes.slice(this.#received - first);

@@ -53,7 +53,7 @@ export abstract class Link<M extends Machine = Machine> {
   /** Set when the link takes no more calls. */
   over: Error | undefined;
   readonly calls: Calls;
-  /** The group's time at the last message that was applied here. */
+  /** The time of the last message that was applied here, by this process's clock. */
   protected time = 0;
   /** The tool that a user asks about just now. */
   protected explained: string | undefined;
@@ -84,6 +84,11 @@ export abstract class Link<M extends Machine = Machine> {
   get status(): ToolStatus {
     const { state, isCurrent } = this;
     return { state, isCurrent, asOf: this.time };
+  }
+
+  /** How far the group's time is ahead of this process's clock. Users get times by their own clock. */
+  get lead(): number {
+    return this.env.leadOf(this.group);
   }
 
   /** False if the link goes on at every side of a cut. */

@@ -4,7 +4,7 @@
  * A process takes part through a *session*, which ends when the process is out of the view. Locks, running jobs and
  * subscriptions belong to sessions. A process that comes back has a new session.
  */
-import type { SummaryTable } from '../../index.js';
+import type { Environment, SummaryTable } from '../../index.js';
 
 /** A call to a machine: its kind, then its arguments. */
 export type Operation = readonly [kind: string, ...rest: unknown[]];
@@ -61,8 +61,16 @@ export interface Full {
   readonly limit: number;
 }
 
+/** Clocks that differ by no more than this count as equal, in milliseconds. */
+export const skewMillisMax = 1000;
+
 /** One `advance` handles so many items at most, so that the process never stands still for long. */
 export const dueMax = 5000;
+
+/** The time of a link's group now, as far as this process knows. */
+export function timeOf({ env, lead }: { readonly env: Environment; readonly lead: number }): number {
+  return env.now() + lead;
+}
 
 /** The number after `last`. It follows the clock, so it also grows when a group has lost its state and begins anew. */
 export function nextStamp(last: number, time: number): number {

@@ -14,8 +14,11 @@ export type Note = readonly [isResult: boolean, value: unknown];
 
 const noResult: Note = [true, undefined];
 
-/** Notes for a client, beginning with its note number `first`. Null says that the group does not know the session. */
-export type Letter = readonly [session: string, first: number, notes: readonly Note[] | null];
+/**
+ * Notes for a client, beginning with its note number `first`. Null says that the group does not know the session.
+ * `time` is the group's time at the sending. Earlier releases neither send nor read it.
+ */
+export type Letter = readonly [session: string, first: number, notes: readonly Note[] | null, time?: number];
 
 /** The operations of one turn. A null operation only marks a place in the order. Clients add the last two fields. */
 type Batch = readonly [
@@ -33,7 +36,7 @@ export type Message =
   | readonly [kind: 'hello', session: string, ref: Ref<Letter>, domainView: number, durable: boolean]
   | readonly [kind: 'begin', session: string]
   | readonly [kind: 'end', sessions: readonly string[]]
-  | readonly [kind: 'tick'];
+  | readonly [kind: 'tick', lead?: number];
 
 /** What the group keeps for a client. */
 export interface Client {
@@ -68,6 +71,11 @@ export interface Shared<M extends Machine = Machine> {
   /** The number of each session's last batch. */
   readonly sessions: Map<string, number>;
   readonly clients: Map<string, Client>;
+  /**
+   * How far the group's time was ahead of the oldest replica's clock at the last tick, if it was. No machine reads it,
+   * so replicas of earlier releases may lack it.
+   */
+  lead?: number;
 }
 
 /** Where a replica's effects go. Nothing in the state depends on it. */
@@ -101,6 +109,8 @@ export class Step implements Turn<unknown> {
     else if (message[0] === 'hello') this.#hello(message[1], message[2], message[3]);
     else if (message[0] === 'begin') this.#begin(message[1]);
     else if (message[0] === 'end') this.#end(message[1]);
+    else if (message[1]) this.state.lead = message[1];
+    else delete this.state.lead;
     for (const [session, { ref, weight, confirmedWeight }] of this.state.clients) {
       if (weight - confirmedWeight > backlogWeightMax) this.dismiss(session, ref);
     }
