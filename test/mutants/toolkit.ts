@@ -170,8 +170,8 @@ export const toolMutants: readonly Mutant[] = [
     rule: 'TTL',
     why: 'Entries would stay for ever.',
     file: '../actors/toolkit/link/replica.js',
-    find: "this.announce(['tick'])",
-    replace: 'hit()',
+    find: "() => this.announce(['tick', this.lead])",
+    replace: '() => hit()',
     foundBy: 'toolkit/map',
   },
   {

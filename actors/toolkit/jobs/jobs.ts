@@ -155,7 +155,7 @@ class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, Result>
     const submitted = new Promise<boolean>((resolve, reject) => {
       const answered = (isNew: boolean | Full) => {
         if (typeof isNew !== 'boolean') return reject(this.fullError(isNew));
-        this.#await(id, options, result, isNew, since && this.env.now() - since);
+        this.#await(id, options, result, isNew, since && Math.max(0, this.env.now() - since));
         resolve(isNew);
       };
       this.send(op, id.length + sizeOf(op[2]), options, { resolve: answered, reject });
@@ -195,7 +195,9 @@ class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, Result>
     const { codec } = this.env;
     const result = stage === 'done' ? (unpack(codec, outcome) as Result) : undefined;
     const error = stage === 'done' || outcome === '' ? undefined : String(outcome);
-    return { id, data: unpack(codec, data) as Data, state: stage, attempt, priority, addedAt, dueAt, result, error };
+    const { lead } = this.link;
+    const times = { addedAt: addedAt - lead, dueAt: dueAt - lead };
+    return { id, data: unpack(codec, data) as Data, state: stage, attempt, priority, ...times, result, error };
   }
 }
 

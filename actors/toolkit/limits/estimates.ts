@@ -1,6 +1,6 @@
 /** Rate limits that are not exact: a process decides alone, by its replica and by what the group does not know yet. */
 import type { Link } from '../link/link.js';
-import type { Full } from '../link/machine.js';
+import { type Full, skewMillisMax, timeOf } from '../link/machine.js';
 import { onePerLink } from '../link/registry.js';
 import { type Count, LimitState, type Take } from './state.js';
 
@@ -8,13 +8,17 @@ class Estimates {
   /** What this process has taken and the group has not applied yet, by name and key. */
   readonly #underWay = new Map<string, number>();
   /** What this process has allowed while it was cut off. The group never learns of it. */
-  readonly #alone = new LimitState();
+  #alone = new LimitState();
+  #lookedAt = 0;
 
   constructor(private readonly link: Link<LimitState>) {}
 
   /** The count as far as this process knows. */
   count(name: string, key: string, window: number): Count {
-    const now = this.link.env.now();
+    return this.#countAt(this.#now(), name, key, window);
+  }
+
+  #countAt(now: number, name: string, key: string, window: number): Count {
     this.#alone.advance({ time: now });
     const agreed = this.link.machine?.find(name, key, now);
     const alone = this.#alone.find(name, key, now);
@@ -27,8 +31,8 @@ class Estimates {
     const [, name, key, cost, limit, window, maxKeys] = op;
     const { link } = this;
     if (!link.machine) return undefined;
-    const now = link.env.now();
-    const [used, end] = this.count(name, key, window);
+    const now = this.#now();
+    const [used, end] = this.#countAt(now, name, key, window);
     const resetAt = used > 0 ? end : now + window;
     if (used + cost > limit) return [used, resetAt, false];
     if (link.isCurrent) {
@@ -57,6 +61,13 @@ class Estimates {
       if (left > 0) this.#underWay.set(id, left);
       else this.#underWay.delete(id);
     };
+  }
+
+  /** The group's time. A process that has not learned it yet follows its own clock, which may be set back. */
+  #now(): number {
+    const now = timeOf(this.link);
+    if (now < this.#lookedAt - skewMillisMax) this.#alone = new LimitState();
+    return (this.#lookedAt = now);
   }
 
   /** Forgets what this process has allowed alone: for one key, or for all. */

@@ -93,7 +93,8 @@ class Limit extends Handle<LimitState> implements RateLimit {
 
   #allowance(count: Count | Full, isExact: boolean): Allowance {
     const { limit } = this.#terms;
-    const [used, resetAt, allowed = used < limit] = this.unlessFull(count);
+    const [used, end, allowed = used < limit] = this.unlessFull(count);
+    const resetAt = end - this.link.lead;
     return { allowed, left: Math.max(0, limit - used), used, resetAt, offBy: isExact ? 0 : this.#offBy() };
   }
 

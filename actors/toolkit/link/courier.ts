@@ -22,15 +22,15 @@ export function letterFor(session: string, client: Client | undefined): Letter {
 }
 
 /** Sends a letter, in parts if it is large. A note that no message can hold ends the client's session. */
-export function post(ref: Ref<Letter>, letter: Letter): void {
+export function post(ref: Ref<Letter>, letter: Letter, time: number): void {
   const [session, first, notes] = letter;
   if (notes === null) return dispatch(ref, letter);
   try {
-    if (notes.length > 0) dispatch(ref, letter);
+    if (notes.length > 0) dispatch(ref, [session, first, notes, time]);
   } catch (error) {
-    if (!(error instanceof MessageTooLarge) || notes.length === 1) return post(ref, [session, first, null]);
+    if (!(error instanceof MessageTooLarge) || notes.length === 1) return post(ref, [session, first, null], time);
     const half = notes.length >> 1;
-    post(ref, [session, first, notes.slice(0, half)]);
-    post(ref, [session, first + half, notes.slice(half)]);
+    post(ref, [session, first, notes.slice(0, half)], time);
+    post(ref, [session, first + half, notes.slice(half)], time);
   }
 }

@@ -15,9 +15,10 @@ import {
   type View,
 } from '../../index.js';
 import { ignore } from '../base/waiting.js';
+import { Alarm } from './alarm.js';
 import { letterFor, post } from './courier.js';
 import { Link } from './link.js';
-import { type Machine, nodeOf } from './machine.js';
+import { type Machine, nodeOf, skewMillisMax, timeOf } from './machine.js';
 import type { Encoded } from './operations.js';
 import { type Letter, type Message, type Note, type Outlet, type Shared, Step } from './sessions.js';
 import { emptyState, restore, snapshot } from './snapshots.js';
@@ -26,8 +27,6 @@ const lossText =
   'has lost its earlier state, confirmed writes included: all its replicas were excluded, and it began anew; ' +
   'open the tool in every process at its start';
 const uniformly = { uniform: true };
-/** The least time between two messages that only move the time, in milliseconds. */
-const tickMillisMin = 2;
 
 /** See the top of this file. */
 export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
@@ -40,8 +39,13 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   readonly #unsynced = new Set<Note[]>();
   readonly #addressees = new Map<string, Ref<Letter>>();
   #isReleasing = false;
-  #tickAt = Infinity;
-  #cancelTick = ignore;
+  /** The group's time at the last step. */
+  #steppedAt = 0;
+  readonly #alarm = new Alarm(
+    this.env,
+    () => this.#look(),
+    () => this.announce(['tick', this.lead]),
+  );
   #domain: DomainView | undefined;
 
   constructor(
@@ -55,7 +59,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     const apply = (state: Shared<M>, message: Message, { time }: Context<Message>) => {
       this.#step(state, time).message(message);
       if (message[0] === 'hello') this.#dismissClients();
-      if (message[0] === 'tick') this.#tickAt = Infinity;
+      if (message[0] === 'tick') this.#alarm.clear();
       return state;
     };
     this.member = spawnReplicated(env.system, apply, group, {
@@ -67,7 +71,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
       },
       snapshot,
       restore: (pages: AsyncIterable<unknown>) => restore(create(), pages),
-      summary: ({ machine }) => machine.summary(env.now(), this.explained),
+      summary: ({ machine }) => machine.summary(timeOf(this), this.explained),
       whileWedged: 'queue',
       durable,
       whenCut: merge && 'both',
@@ -104,6 +108,9 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     const shared = this.#shared as Shared<M>;
     this.members = view.members.length;
     this.#isOldest = view.rank === 0;
+    if (view.previous === null && this.durable) this.env.restoreLead(this.group, shared.lead ?? 0);
+    // the time of a view may be long ago, and a joiner has to learn the present one before its first write
+    if (this.#isOldest) this.announce(['tick', this.lead]);
     this.enter(view, shared);
     for (const [session, { ref }] of shared.clients) this.writeTo(session, ref);
     this.#dismissClients();
@@ -127,8 +134,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     this.#unsynced.clear();
     this.#isOldest = false;
     this.#addressees.clear();
-    this.#cancelTick();
-    this.#tickAt = Infinity;
+    this.#alarm.clear();
     // observers follow what this replica has applied, but a result promises the disks
     super.close(why, this.durable ? notes.filter(([isResult]) => !isResult) : notes);
   }
@@ -136,7 +142,8 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   /** Begins a step. Its effects follow when the group's function has returned. */
   #step(state: Shared<M>, time: number): Step {
     this.#shared = state;
-    this.time = time;
+    this.#steppedAt = time;
+    this.time = Math.max(0, time - this.lead);
     if (!this.#isReleasing) void Promise.resolve().then(() => this.#release());
     this.#isReleasing = true;
     return new Step(state, this, time);
@@ -156,7 +163,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     );
     this.#addressees.clear();
     const letOut = () => {
-      for (const [ref, letter] of letters) if (!this.over) post(ref, letter);
+      for (const [ref, letter] of letters) if (!this.over) post(ref, letter, timeOf(this));
       this.receive(session, notes);
     };
     if (!this.durable) return letOut();
@@ -167,12 +174,20 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
 
   /** The group's time moves only with messages, so the oldest replica sends one when something comes due. */
   #keepTime(): void {
-    const due = this.#isOldest ? this.#shared?.machine.due?.() : undefined;
-    if (due === undefined || due >= this.#tickAt) return;
-    this.#cancelTick();
-    this.#tickAt = due;
-    const wait = due <= this.time ? 0 : Math.max(tickMillisMin, due - this.env.now());
-    this.#cancelTick = this.env.after(wait, () => this.announce(['tick']));
+    const due = this.session === undefined ? undefined : this.#shared?.machine.due?.();
+    if (due === undefined) return;
+    if (!this.#isOldest) this.#alarm.set(due + skewMillisMax);
+    else this.#alarm.set(due <= this.#steppedAt ? -Infinity : due);
+  }
+
+  /**
+   * The time for the alarm. A tick is due at once if the disks have to learn a new lead. Younger replicas step in only
+   * while the group's time is ahead, since an oldest replica of an earlier release then waits for its own clock.
+   */
+  #look(): number {
+    if (!this.#isOldest) return this.lead > 0 ? timeOf(this) : -Infinity;
+    const isLeadNew = this.durable && Math.abs(this.lead - (this.#shared?.lead ?? 0)) > skewMillisMax;
+    return isLeadNew ? Infinity : timeOf(this);
   }
 
   /** Ends the sessions of clients whose nodes are out of the domain. */

@@ -2,6 +2,7 @@
 import { Observable } from 'rxjs';
 import type { Handle } from '../link/handle.js';
 import type { Listener } from '../link/listener.js';
+import { timeOf } from '../link/machine.js';
 import type { Entry } from './entry.js';
 import type { Change, MapState } from './state.js';
 import type { MapChange } from './types.js';
@@ -20,7 +21,7 @@ export function changesOf<Value>(map: Handle<MapState>): Observable<MapChange<Va
       const before = known?.entries ?? new Map<string, Entry>();
       const fresh = link.machine as MapState;
       known = fresh;
-      for (const change of differences(before, fresh.entries, env.now())) notice(change);
+      for (const change of differences(before, fresh.entries, timeOf(link))) notice(change);
     };
     const listener: Listener = { notice, opened, failed: (why) => subscriber.error(why) };
     link.listeners.add(listener);

@@ -79,7 +79,7 @@ class Local<Value> extends Writer<Value> implements SharedMap<Value> {
     return {
       value: entry.read(this.env.codec) as Value,
       version: entry.version,
-      expiresAt: entry.expiresAt || undefined,
+      expiresAt: entry.expiresAt === 0 ? undefined : entry.expiresAt - this.link.lead,
     };
   }
 

@@ -135,7 +135,9 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
   async fetch(key: string, options: WaitOptions = none): Promise<MapEntry<Value> | undefined> {
     this.#check('fetch', key, options, waitNames);
     const row = await this.call<Row | undefined>(['get', key], key.length, options);
-    return row && { value: unpack(this.env.codec, row[1]) as Value, version: row[2], expiresAt: row[3] || undefined };
+    if (!row) return undefined;
+    const expiresAt = row[3] === 0 ? undefined : row[3] - this.link.lead;
+    return { value: unpack(this.env.codec, row[1]) as Value, version: row[2], expiresAt };
   }
 
   protected override async settled(): Promise<void> {

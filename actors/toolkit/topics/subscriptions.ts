@@ -1,6 +1,7 @@
 /** The subscriptions of one process. After an exclusion each goes on where it was, as far as the messages are kept. */
 import type { Link } from '../link/link.js';
 import type { Listener } from '../link/listener.js';
+import { nextStamp } from '../link/machine.js';
 import { onePerLink } from '../link/registry.js';
 import { Patterns } from './patterns.js';
 import type { Backlog, Post, TopicState } from './state.js';
@@ -9,7 +10,7 @@ import type { Backlog, Post, TopicState } from './state.js';
 export interface Subscription {
   readonly pattern: string;
   readonly last: number;
-  /** Messages from this number on were published while the subscriber's process was still joining. */
+  /** Messages from this number on, by this process's clock, were published while the subscriber's process was still joining. */
   readonly since: number;
   /** The subscriber has had what it wants up to this number. Undefined until it has begun. */
   after: number | undefined;
@@ -69,7 +70,7 @@ class Subscriptions implements Listener {
   #begin(subscription: Subscription): void {
     const { link } = this;
     const { pattern, last, since, after } = subscription;
-    const start = after === undefined ? { last, since } : { after };
+    const start = after === undefined ? { last, since: since + nextStamp(-1, link.lead) } : { after };
     const take = ({ posts, number, hasGap }: Backlog) => {
       if (!this.#byPattern.get(pattern)?.has(subscription)) return;
       subscription.after = number;
