@@ -223,6 +223,12 @@ export const clockSkewMax = 1000;
 export const groupsMax = 65_536;
 /** Bytes of a state that a joiner can get: one message of a stream, less room for the decrees that come with it. */
 export const stateBytesMax = 960 * 1024;
+/** Of these bytes, groups leave so many to the entries of nodes that join. */
+export const stateSpareBytes = 16 * 1024;
+/** A new group must leave room in that state for so many members of every group. */
+export const groupMembersPlanned = 5;
+/** Groups that a node has left, and of which it still remembers something. */
+export const groupsLeftMax = 256;
 /** Joins in one decree: each joiner is sent the whole state at once. */
 export const joinsPerDecreeMax = 256;
 /**
@@ -252,6 +258,8 @@ export const changesPerDecreeMax = 2048;
 export const decreeBytesMax = 16_384;
 /** Decrees that a node keeps for nodes that are behind. */
 export const logLengthMax = 1024;
+/** Beyond so many changes in these decrees, a node keeps only those that another node may still need. */
+export const logChangesKept = 1024;
 /** Decrees in one answer to a node that is behind; it asks again for more. */
 export const decreesPerMessageMax = 256;
 /**

@@ -59,3 +59,13 @@ export function sharingLists<T>(isSame: (a: T, b: T) => boolean = Object.is): (i
     return last && same === length ? last : (byLength[length] = items.slice());
   };
 }
+
+/** Makes an entry the newest of a map, and drops the oldest if the map then has more than `sizeMax`. */
+export function setRecent<K, V>(map: Map<K, V>, key: K, value: V, sizeMax: number): void {
+  map.delete(key);
+  map.set(key, value);
+  for (const oldest of map.keys()) {
+    if (map.size <= sizeMax) return;
+    map.delete(oldest);
+  }
+}
