@@ -4,6 +4,7 @@ import type { Membership } from './control.js';
 import type { DecreeRequest } from './others.js';
 import { covers } from './decree-log.js';
 import { isOutdated } from './heirs.js';
+import { withinRoom } from './room.js';
 import type { Change, DomainState } from './state.js';
 import { fitting, wishesOf } from './wishes.js';
 import { listsBy } from '../lists.js';
@@ -13,7 +14,7 @@ const lapsed = new WeakSet<DecreeRequest>();
 
 /** The changes that the nodes want, by the nodes' age. */
 export function requestedChanges(m: Membership, state: DomainState): readonly Change[] {
-  return state.nodes.flatMap(({ id }) => {
+  const wanted = state.nodes.flatMap(({ id }) => {
     if (id === m.id) return wishesOf(m);
     const request = m.requests.get(id);
     if (request === undefined || lapsed.has(request)) return [];
@@ -22,6 +23,7 @@ export function requestedChanges(m: Membership, state: DomainState): readonly Ch
     if (changes.length === 0) lapsed.add(request);
     return changes;
   });
+  return withinRoom(m, state, wanted);
 }
 
 /**

@@ -17,7 +17,8 @@ import { membershipIn, nodeByIncarnation } from './state.js';
 import type { Change, DomainState, GroupSettings, NodeInfo } from './state.js';
 import { reasonOf } from './authorizing.js';
 import { utf8Length } from '../wire/utf8.js';
-import { fitting, hasWishes, reviewGroup, wishesOf } from './wishes.js';
+import { whyNoRoom } from './room.js';
+import { fitting, hasWishes, refuseBeyondRoom, reviewGroup, wishesOf } from './wishes.js';
 
 /**
  * Wants to be in a group. If this node is still in the group from a previous life, that life ends first. So does a life
@@ -90,6 +91,7 @@ export function reconsider(m: Membership, touched: Iterable<string> | null, now:
   const { joins, leaves } = m.wishes;
   const before = joins.size + leaves.size;
   for (const name of names) reviewGroup(m, m.state, name, out);
+  refuseBeyondRoom(m, m.state, out);
   // a request that was granted in part was not in vain
   if (joins.size + leaves.size < before) m.requestTries = 0;
   // a long request is not sent again for each decree that serves other nodes
@@ -162,9 +164,13 @@ export function takeRequest(
 function isAllowed(m: Membership, node: NodeInfo, change: Change, out: Outputs): boolean {
   if (change.kind !== 'group-join' || m.state === null) return true;
   const { id, name, address, metadata } = node;
-  const denial = m.options.authorize({ kind: 'group', id, name, address, metadata, group: change.group });
+  const { group, settings } = change;
+  const isIn = membershipIn(m.state.groups.get(group), id) !== undefined;
+  const denial =
+    m.options.authorize({ kind: 'group', id, name, address, metadata, group }) ??
+    (isIn ? null : whyNoRoom(m, m.state, group, settings));
   if (denial === null) return true;
-  const refusal = { kind: 'group-refusal', domain: m.state.id, group: change.group, why: reasonOf(denial) } as const;
+  const refusal = { kind: 'group-refusal', domain: m.state.id, group, why: reasonOf(denial) } as const;
   unicast(node, refusal, out);
   return false;
 }

@@ -9,6 +9,7 @@ import type { Membership, Outputs } from './control.js';
 import { isOutdated } from './heirs.js';
 import { changeBytes } from './messages.js';
 import { codecOf, durableMark, isDurable } from './restart/marks.js';
+import { whyNoRoom } from './room.js';
 import { membershipIn, sameSettings } from './state.js';
 import type { Change, DomainState, GroupSettings } from './state.js';
 import { isDivisible } from './side-marks.js';
@@ -28,6 +29,17 @@ export function reviewGroup(m: Membership, state: DomainState, name: string, out
   else leaves.delete(name);
   if (want && !held) joins.set(name, want.settings);
   else joins.delete(name);
+}
+
+/** Gives up the oldest joins while the state has no room for them. Each later one is judged when it is the oldest. */
+export function refuseBeyondRoom(m: Membership, state: DomainState, out: Outputs): void {
+  for (const [group, settings] of m.wishes.joins) {
+    const why = whyNoRoom(m, state, group, settings);
+    if (why === null) return;
+    m.wanted.delete(group);
+    m.wishes.joins.delete(group);
+    out.push({ kind: 'group-refused', group, why });
+  }
 }
 
 /** True if this node waits for a decree. */

@@ -1,5 +1,6 @@
 /** Work that must not grow, or only in proportion, with the groups and nodes of a domain. All is counted in virtual time. */
 import test from 'ava';
+import { emptyRoll } from '../../lib/membership/restart/ledger.js';
 import { addProcess, joinGroup, runUntil, start } from '../simulation/world.js';
 import { calmWorld, counted, isSettled, passUntil, settings } from './counting.js';
 import { countGroups } from './groups.js';
@@ -34,15 +35,26 @@ test('of forty nodes that start at once, only the eldest keeps saying hello', (t
   passUntil(world, 'all are in', () => isSettled(world, 40));
 });
 
-test('a domain whose list of groups no message can carry refuses joiners, and says why', (t) => {
+test('a domain refuses the group that would make its list too long for a joiner, and says why', (t) => {
   const world = calmWorld();
   const founder = addProcess(world, 'a');
   const long = { ...settings, codec: 'c'.repeat(250) };
   for (let i = 0; i < 2100; i++) joinGroup(world, founder, String(i).padEnd(250, 'g'), long);
   start(world, founder, true);
-  passUntil(world, 'the groups are there', () => isSettled(world, 1));
+  t.throws(() => passUntil(world, 'the groups are there', () => isSettled(world, 1)), {
+    message: /REFUSED.*group \d+g+: the list of the domain's 1\d{3} groups is full.*shorter names/,
+  });
+});
+
+test('a domain whose list has outgrown a message all the same refuses joiners, and says why', (t) => {
+  const world = calmWorld();
+  const founder = addProcess(world, 'a');
+  start(world, founder, true);
+  passUntil(world, 'a is in', () => isSettled(world, 1));
+  // as an earlier release may have left it
+  for (let i = 0; i < 4000; i++) founder.node?.membership.ledger.rolls.set(String(i).padEnd(250, 'g'), emptyRoll);
   start(world, addProcess(world, 'b'));
   t.throws(() => passUntil(world, 'b is in', () => isSettled(world, 2)), {
-    message: /REFUSED.*2100 groups.*shorter names/,
+    message: /REFUSED.*a joiner can get.*shorter names/,
   });
 });

@@ -1,0 +1,123 @@
+/**
+ * Room in the list of groups. A joiner gets the whole list in one message, so a list that outgrew the message would lock
+ * every joiner out. The domain refuses the member that would cause this instead.
+ *
+ * A new group is refused earlier than a new member of a group: it has to leave room for the members that other nodes
+ * will add to it, and to all other groups.
+ */
+import { nameOf } from '../ids.js';
+import { groupMembersPlanned, stateBytesMax, stateSpareBytes } from '../limits.js';
+import { varintBytes } from '../wire/bytes.js';
+import { utf8Length } from '../wire/utf8.js';
+import type { Membership } from './control.js';
+import { messageBytes } from './messages.js';
+import { createLedger } from './restart/ledger.js';
+import { isDurable } from './restart/marks.js';
+import type { Change, DomainState, GroupSettings } from './state.js';
+
+/** The bytes of the list: as it is, and once each group has {@link groupMembersPlanned} members. */
+interface Size {
+  readonly present: number;
+  readonly planned: number;
+}
+
+/** Upper bounds on the wire, for the first two million decrees: a group's id, a view, and a member with its rank. */
+const idBytes = 5;
+const viewBytes = 3;
+const memberBytes = 1 + viewBytes;
+/** A former member in the ledger, without the name of its node: an incarnation and two views. */
+const formerBytes = 8 + 2 * viewBytes;
+const bytesMax = stateBytesMax - stateSpareBytes;
+
+const sizes = new WeakMap<DomainState, Size>();
+
+/** Why there is no room for one more member of a group; null if there is. */
+export function whyNoRoom(m: Membership, state: DomainState, group: string, settings: GroupSettings): string | null {
+  const size = sizeOf(m, state);
+  if (grown(size, m, state, group, settings) !== null) return null;
+  return (
+    `the list of the domain's ${state.groups.size} groups is full: a joiner can get ${stateBytesMax} bytes of it, ` +
+    'and more would lock new nodes out; leave other groups, or use fewer groups or shorter names'
+  );
+}
+
+/** The changes without those joins that would not fit after the ones before them. These wait for the next state. */
+export function withinRoom(m: Membership, state: DomainState, changes: readonly Change[]): readonly Change[] {
+  let size: Size | undefined;
+  return changes.filter((change) => {
+    if (change.kind !== 'group-join') return true;
+    const next = grown(size ?? sizeOf(m, state), m, state, change.group, change.settings);
+    size = next ?? size;
+    return next !== null;
+  });
+}
+
+/** The size with one more member of a group; null if that is too much. */
+function grown(
+  size: Size,
+  { ledger }: Membership,
+  state: DomainState,
+  name: string,
+  settings: GroupSettings,
+): Size | null {
+  let { present, planned } = size;
+  const members = state.groups.get(name)?.members.length ?? 0;
+  present += memberBytes;
+  if (members >= groupMembersPlanned) planned += memberBytes;
+  if (members === 0) {
+    present += headBytes(name, settings);
+    planned += headBytes(name, settings) + groupMembersPlanned * memberBytes;
+  }
+  // a durable group that resumes is not new
+  if (members === 0 && !ledger.rolls.has(name)) {
+    if (isDurable(settings)) {
+      present += rollBytes(name);
+      planned += rollBytes(name) + groupMembersPlanned * plannedFormerBytes(state);
+    }
+    if (planned > bytesMax) return null;
+  }
+  return present > bytesMax ? null : { present, planned };
+}
+
+/** Adds up instead of encoding, since each decree that brings a member needs the size. */
+function sizeOf({ ledger }: Membership, state: DomainState): Size {
+  const known = sizes.get(state);
+  if (known) return known;
+  const bare = { state: { ...state, groups: new Map() }, ledger: { ...createLedger(), ended: ledger.ended } };
+  let present = messageBytes({ kind: 'legacy', decrees: [], ...bare });
+  let toCome = 0;
+  for (const { name, settings, members } of state.groups.values()) {
+    let bytes = 0;
+    for (const { joined } of members) bytes += varintBytes(state.nodes.length - 1) + varintBytes(joined);
+    present += headBytes(name, settings) + bytes;
+    toCome += Math.max(0, groupMembersPlanned * memberBytes - bytes);
+  }
+  const perFormer = plannedFormerBytes(state);
+  for (const [name, { former }] of ledger.rolls) {
+    present += rollBytes(name);
+    for (const { node } of former) present += textBytes(nameOf(node)) + formerBytes;
+    if (state.groups.has(name)) toCome += Math.max(0, groupMembersPlanned - former.length) * perFormer;
+  }
+  const size = { present, planned: present + toCome };
+  sizes.set(state, size);
+  return size;
+}
+
+/** A group without its members: id, name, kind, order, codec, view, and the number of members. */
+function headBytes(name: string, { codec }: GroupSettings): number {
+  return idBytes + textBytes(name) + 2 + textBytes(codec) + viewBytes + 1;
+}
+
+/** A durable group in the ledger, without its former members. */
+function rollBytes(name: string): number {
+  return textBytes(name) + 2 + viewBytes;
+}
+
+function plannedFormerBytes({ nodes }: DomainState): number {
+  return textBytes(nodes[0]?.name ?? '') + formerBytes;
+}
+
+function textBytes(text: string): number {
+  const length = utf8Length(text);
+  return varintBytes(length) + length;
+}
