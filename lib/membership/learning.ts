@@ -2,6 +2,7 @@
  * Learning: a node moves from state to state by decrees, in order and without a gap. It learns only its first state
  * whole.
  */
+import { forgetDecrees } from './forgetting.js';
 import type { Millis } from '../ids.js';
 import { assert } from '../assert.js';
 import { createInstance } from './consensus.js';
@@ -46,6 +47,7 @@ export function learn(m: Membership, decree: Decree, now: Millis, out: Outputs):
   const before = m.state;
   const state = applyDecree(before, decree);
   append(m.log, decree);
+  forgetDecrees(m, state, now);
   followInLedger(m.ledger, before, state);
   const joiners = joinersOf(state);
   noteJoins(m, joiners.length, now);
