@@ -58,9 +58,12 @@ class Source {
     readonly labels: Readonly<Record<string, string>>,
     board: Board,
   ) {
-    this.readings = new Readings(host, (metric, value, attributes) => {
+    const observe = (metric: Metric, value: number, attributes: Attributes) =>
       board.histograms.get(metric)?.observe(this.labelled(attributes), value);
-    });
+    const forget = (attributes: Attributes) => {
+      for (const histogram of board.histograms.values()) histogram.remove(this.labelled(attributes));
+    };
+    this.readings = new Readings(host, Object.assign(observe, { forget }));
   }
 
   labelled(attributes: Attributes): Record<string, string> {

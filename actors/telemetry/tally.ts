@@ -6,12 +6,17 @@
  * no other machine's clock matters.
  */
 import type { GroupItem } from '../../lib/events.js';
+import { groupsLeftMax } from '../../lib/limits.js';
 import type { Host, Member, Meter } from '../host/host.js';
 import type { Outbox } from '../queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
 
 /** Takes a value for a histogram. */
-export type Observe = (metric: Metric, value: number, attributes: Attributes) => void;
+export interface Observe {
+  (metric: Metric, value: number, attributes: Attributes): void;
+  /** Drops the histograms of a group that this node has left. */
+  readonly forget?: (attributes: Attributes) => void;
+}
 
 /** A multicast that is followed. */
 interface Sample {
@@ -79,11 +84,20 @@ export class Tally implements Meter {
   #of({ group }: Member): Counted {
     let counted = this.groups.get(group);
     if (!counted) {
+      if (this.groups.size >= this.host.members.size + groupsLeftMax) this.#forgetLeft();
       const attributes = { 'nact_groups.domain': this.host.options.domain, 'nact_groups.group': group };
       counted = { attributes, viewChanges: 0, multicasts: 0, deliveries: 0, sample: undefined };
       this.groups.set(group, counted);
     }
     return counted;
+  }
+
+  #forgetLeft(): void {
+    for (const [group, { attributes }] of this.groups) {
+      if (this.host.members.has(group)) continue;
+      this.groups.delete(group);
+      for (const observer of this.observers) observer.forget?.(attributes);
+    }
   }
 
   #since({ at }: Sample): number {
