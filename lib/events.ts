@@ -303,7 +303,7 @@ export type NodeEvent =
   | { readonly kind: 'join-group'; readonly group: string; readonly settings: GroupSettings; readonly after?: number }
   /** The user leaves a group. `abort`: the actor is gone or cannot give its state, so nobody waits for its state. */
   | { readonly kind: 'leave-group'; readonly group: string; readonly abort?: boolean }
-  /** A member multicasts. `message` counts up from 1 per group and incarnation, without a gap. */
+  /** A member multicasts. `message` counts up per group and incarnation, without a gap within a membership. */
   | {
       readonly kind: 'multicast';
       readonly group: string;

@@ -18,8 +18,10 @@ export interface Life {
   readonly incarnation: number;
   /** Set if an operator has started this life with `forceOn`. */
   readonly forced: Forced | undefined;
-  /** Own multicasts by group. If a member leaves its group and joins again in the same life, their numbers go on. */
+  /** Own multicasts, by the groups in which this node has a member. */
   readonly outboxes: Map<string, Outbox>;
+  /** The highest number in a group that was left. New outboxes go on from it, so no group sees an id twice. */
+  lastLeft: number;
   /** The questions and requests of this node. */
   readonly requests: Requests;
   readonly trace: TraceWriter | undefined;

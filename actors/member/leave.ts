@@ -17,9 +17,11 @@ import { giveUp } from './carrying.js';
 import { endFlushes } from './flushes.js';
 import { join } from './joining.js';
 import { endTransfers, forgoState } from './restore.js';
-import { failUnconfirmed } from '../queues/receipts.js';
+import { failRest, failUnconfirmed } from '../queues/receipts.js';
 import { abandonSide, release } from './merging/offering.js';
-import { none } from '../../lib/lists.js';
+import { groupsLeftMax } from '../../lib/limits.js';
+import { none, setRecent } from '../../lib/lists.js';
+import { coreOf } from '../../lib/state/node.js';
 
 /**
  * Begins to leave. `fault` says why the member cannot go on with its state. If it is given, the member throws away what
@@ -69,7 +71,7 @@ export function finish(member: Member, cause: Error, status: 'left' | 'excluded'
   member.phase = 'gone';
   member.gone = why;
   if (member.merging) abandonSide(member, member.merging);
-  if (member.fault !== undefined) member.host.faults.set(member.group, member.fault);
+  if (member.fault !== undefined) setRecent(member.host.faults, member.group, member.fault, groupsLeftMax);
   const { actor, host, stream, group } = member;
   if (stream.status !== status) emitStatus(stream, status, why.message);
   for (const waiter of member.waiters) waiter.reject(why);
@@ -91,12 +93,27 @@ export function finish(member: Member, cause: Error, status: 'left' | 'excluded'
   }
   host.members.delete(group);
   failUnconfirmed(member.outbox, why.message);
-  void host.disk?.journals.get(group)?.close();
+  closeJournal(member);
   const next = host.successors.get(group);
   if (next) {
     host.successors.delete(group);
     join(next);
-  }
+  } else forgetOutbox(member, why.message);
+}
+
+/** The journal stays known until its files are closed, because the group's next member has to wait for that. */
+function closeJournal({ host: { disk }, group }: Member): void {
+  const journal = disk?.journals.get(group);
+  void journal?.close().then(() => disk?.journals.get(group) === journal && disk.journals.delete(group));
+}
+
+/** Ends the receipts of a group that has no member here any more, and keeps only their highest number. */
+function forgetOutbox({ host: { life }, group, outbox }: Member, why: string): void {
+  // a core that still has the group still counts its multicasts
+  if (!life.core || coreOf(life.core, group).groups.has(group) || life.outboxes.get(group) !== outbox) return;
+  failRest(outbox, why);
+  life.outboxes.delete(group);
+  life.lastLeft = Math.max(life.lastLeft, outbox.last);
 }
 
 const wrapped = new WeakSet<NactParent>();

@@ -14,6 +14,8 @@
  * Nothing is undone. If the function changed its state before it threw, it did so at every replica, so the replicas
  * stay equal. If only one replica threw, it finds out and fetches the state anew (comparing/omissions.ts).
  */
+import { groupsLeftMax } from '../../lib/limits.js';
+import { setRecent } from '../../lib/lists.js';
 import { isPromise } from '../host/calls.js';
 import type { Member } from '../host/host.js';
 import type { NactActor, NactRef } from '../host/nact-internals.js';
@@ -103,7 +105,8 @@ export function keepState(message: unknown, error: unknown, ctx: unknown, child?
   const isView = item?.kind === 'view';
   if (isView) say(`'${member.group}' goes on with the state that it has, as its onView threw`);
   else say(`a message to '${member.group}' is left out, and its state kept, as its function threw`);
-  member.host.skipped.set(member.group, `its ${isView ? 'onView' : 'function'} threw: ${textOf(error)}`);
+  const why = `its ${isView ? 'onView' : 'function'} threw: ${textOf(error)}`;
+  setRecent(member.host.skipped, member.group, why, groupsLeftMax);
   return resume;
 }
 

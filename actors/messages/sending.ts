@@ -11,7 +11,7 @@ import { internal, kindStructure } from '../codec/internal.js';
 import { discard } from '../codec/pool.js';
 import { encodePayload } from './payload.js';
 import { Leader, couple, coupleBytes, leaderIn, mayFollow } from './trains.js';
-import { classOf, createOutbox, nextNumber, queuedBytes, type Outbox } from '../queues/receipts.js';
+import { classOf, closeAll, createOutbox, nextNumber, queuedBytes, type Outbox } from '../queues/receipts.js';
 import { contextIfFits } from '../codec/trace-context.js';
 import { definition, takeWanted, type StructureTable } from '../codec/structures.js';
 import { isBytes } from '../codec/values.js';
@@ -235,6 +235,8 @@ export function outboxOf(host: Host, group: string, isDurable = false): Outbox {
   let outbox = host.life.outboxes.get(group);
   if (!outbox) {
     outbox = createOutbox(host.life.id, group, guardOf(host));
+    outbox.last = host.life.lastLeft;
+    closeAll(outbox);
     host.life.outboxes.set(group, outbox);
   }
   if (isDurable) outbox.unconfirmed ??= new Queue();

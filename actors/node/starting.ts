@@ -37,6 +37,7 @@ export function newLife(
     incarnation,
     forced,
     outboxes: new Map(),
+    lastLeft: 0,
     requests: createRequests(),
     trace: openTrace(options, id, runtime, former === undefined),
     core: undefined,

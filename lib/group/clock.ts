@@ -1,7 +1,7 @@
 /**
- * The clock by which a member stamps its multicasts (rule O8).
+ * The clock by which a member stamps its multicasts (rule O7).
  *
- * A group's time never goes back (O7). So it would stand still for as long as all wall clocks are behind it: after a
+ * A group's time never goes back. So it would stand still for as long as all wall clocks are behind it: after a
  * clock was set back, or when the member whose clock was ahead has gone. Instead, a member adds a *lead* to its wall
  * clock, and the group's time runs on from where it is. Only the stamps change. The rule that turns stamps into the
  * agreed time is the same in all releases, and so are the replicas.

@@ -96,6 +96,7 @@ export function passOn(node: Node, { groups }: Context): void {
  * installs it after all that was delivered in earlier ones. Of a group that is gone there is nothing to say.
  */
 export function followPasts(node: Node, state: DomainState): void {
+  for (const name of node.lostStates.keys()) if (!state.groups.has(name)) node.lostStates.delete(name);
   const tellers = [...node.links.values()].filter(({ letters }) => letters.told.size > state.groups.size);
   if (node.pasts.size === 0 && tellers.length === 0) return;
   const views = new Map([...state.groups.values()].map(({ id, view }) => [id, view]));

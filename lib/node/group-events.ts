@@ -20,8 +20,7 @@ export function joinGroup(node: Node, event: NodeEvent & { kind: 'join-group' })
   if (node.leavingDomain !== 'no') return;
   const existing = node.groups.get(event.group);
   if (existing && !existing.ended) return;
-  if (existing) node.lastMessages.set(event.group, existing.lastMessage);
-  const last = Math.max(event.after ?? 0, node.lastMessages.get(event.group) ?? 0);
+  const last = Math.max(event.after ?? 0, existing?.lastMessage ?? node.lastMessages.get(event.group) ?? 0);
   const group = createGroup(event.group, event.settings, last);
   node.groups.set(event.group, group);
   updateStatus(node, group);

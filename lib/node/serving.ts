@@ -9,8 +9,8 @@ import { carryOut } from './outputs.js';
 import type { Node } from '../state/node.js';
 import { wakeNext } from '../group/window.js';
 import type { Millis } from '../ids.js';
-import { crowdGroups } from '../limits.js';
-import { none } from '../lists.js';
+import { crowdGroups, groupsLeftMax } from '../limits.js';
+import { none, setRecent } from '../lists.js';
 
 /** Has the groups do what the steps allow. Returns the items for the members' actors. */
 export function serveGroups(node: Node): Effect[] {
@@ -87,7 +87,7 @@ function takeItems(group: Group): readonly GroupItem[] {
 /** Takes a group out of the node. */
 export function retire(node: Node, group: Group): void {
   for (const { message } of group.early) noteLostState(node, message);
-  node.lastMessages.set(group.name, group.lastMessage);
+  setRecent(node.lastMessages, group.name, group.lastMessage, groupsLeftMax);
   node.timed.delete(group);
   node.donors.delete(group);
   node.moved.delete(group);

@@ -53,7 +53,7 @@ export interface Node {
   readonly window: SendWindow;
   /** The memory in which this node keeps frames until they are stable. */
   readonly arena: Arena;
-  /** Last multicast of memberships that ended, by group. */
+  /** Last multicast of the memberships that ended last, by group. For earlier ones, `join-group` has to say `after`. */
   readonly lastMessages: Map<string, number>;
   /** By group: the latest view whose state came for a member that this node no longer had. */
   readonly lostStates: Map<string, DecreeNumber>;
