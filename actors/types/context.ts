@@ -67,7 +67,8 @@ export interface Context<Msg = never, Answer = unknown> {
   readonly position: number;
   /**
    * When the message was sent, in milliseconds since the epoch. It is the time of the sender's clock, but never earlier
-   * than that of a message before it, so one clock that is ahead takes the whole group along.
+   * than that of a message before it, so one clock that is ahead takes the whole group along. If all clocks then fall
+   * behind by more than a second, the time runs on ahead of them.
    *
    * In total order the time is the same at every replica. In other orders it never goes back at this member, but
    * members may see different times. In `onView` it is the group's time at the view.
