@@ -49,6 +49,18 @@ export function resumeTime(node: Node, group: Group): void {
   if (group.lead > 0) logLead(node, group, 'its log on disk');
 }
 
+/** What the group's time was when the node's own time was zero. The node's next life can go on from it. */
+export function timeOriginOf({ time, timeAt }: Group): WallTime {
+  return timeAt === null ? -Infinity : time - timeAt;
+}
+
+/** Goes on from the time of an earlier life, in a group that this member founds with the state of that life. */
+export function continueTime(node: Node, group: Group, origin: WallTime): void {
+  group.timeAt = Math.floor(node.now);
+  group.lead = leadTo(node, origin + node.now);
+  group.isLeadOwn = true;
+}
+
 /** Counts the time for which a durable group has stood still. `lead` is the lead that the group had before. */
 export function restoreLead(group: Group, lead: number): void {
   if (group.lead > 0 && group.isLeadOwn && isTimePassed(lead - group.lead, lead)) group.lead = lead;

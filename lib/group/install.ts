@@ -24,7 +24,7 @@ import { openKeeping } from '../durable/confirming.js';
 import { infoOf } from '../durable/records.js';
 import type { Stream } from '../multicasts/stream.js';
 import { isSide } from '../membership/side-marks.js';
-import { resumeTime } from './clock.js';
+import { continueTime, resumeTime } from './clock.js';
 import { none, sharingLists, trimmed } from '../lists.js';
 
 /**
@@ -54,6 +54,8 @@ export function install(
     group.time = durable.resumed?.time ?? 0;
     if (durable.resumed) resumeTime(node, group);
   }
+  const origin = record.founder === rank ? node.copies.get(group.name)?.timeOrigin : undefined;
+  if (origin !== undefined) continueTime(node, group, origin);
   const isSame = group.position === position && group.time === record.time;
   assert(position === null || isSame, 'members that go on together have delivered the same');
   const { nodes } = target;

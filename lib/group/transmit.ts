@@ -11,7 +11,7 @@
 import { stampOf } from './clock.js';
 import { traceQueuedOne, traceSent } from '../state/tracing.js';
 import type { Node } from '../state/node.js';
-import type { Rank, Seqno, WallTime } from '../ids.js';
+import type { Rank, Seqno } from '../ids.js';
 import { assert, must } from '../assert.js';
 import { frameOverheadBytes, largeMulticastBytes, safeDatagramBytes } from '../limits.js';
 import { type Packer, addSection, finish, room } from '../links/outbox.js';

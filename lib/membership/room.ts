@@ -13,6 +13,7 @@ import type { Membership } from './control.js';
 import { messageBytes } from './messages.js';
 import { createLedger } from './restart/ledger.js';
 import { isDurable } from './restart/marks.js';
+import { holdersOf } from './roster.js';
 import type { Change, DomainState, GroupSettings } from './state.js';
 
 /** The bytes of the list: as it is, and once each group has {@link groupMembersPlanned} members. */
@@ -68,13 +69,13 @@ function grown(
     present += headBytes(name, settings);
     planned += headBytes(name, settings) + groupMembersPlanned * memberBytes;
   }
-  // a durable group that resumes is not new
   if (members === 0 && !ledger.rolls.has(name)) {
     if (isDurable(settings)) {
       present += rollBytes(name);
       planned += rollBytes(name) + groupMembersPlanned * plannedFormerBytes(state);
     }
-    if (planned > bytesMax) return null;
+    // a group that resumes, from a disk or from a holder, is not new
+    if (planned > bytesMax && !holdersOf(state).some(({ groups }) => groups.includes(name))) return null;
   }
   return present > bytesMax ? null : { present, planned };
 }
@@ -83,7 +84,8 @@ function grown(
 function sizeOf({ ledger }: Membership, state: DomainState): Size {
   const known = sizes.get(state);
   if (known) return known;
-  const bare = { state: { ...state, groups: new Map() }, ledger: { ...createLedger(), ended: ledger.ended } };
+  const roster = state.roster && { ...state.roster, holders: holdersOf(state).map((one) => ({ ...one, groups: [] })) };
+  const bare = { state: { ...state, groups: new Map(), roster }, ledger: { ...createLedger(), ended: ledger.ended } };
   let present = messageBytes({ kind: 'legacy', decrees: [], ...bare });
   let toCome = 0;
   for (const { name, settings, members } of state.groups.values()) {
@@ -92,6 +94,8 @@ function sizeOf({ ledger }: Membership, state: DomainState): Size {
     present += headBytes(name, settings) + bytes;
     toCome += Math.max(0, groupMembersPlanned * memberBytes - bytes);
   }
+  for (const { groups } of holdersOf(state))
+    for (const name of groups) present += state.groups.has(name) ? varintBytes(state.groups.size) : textBytes(name);
   const perFormer = plannedFormerBytes(state);
   for (const [name, { former }] of ledger.rolls) {
     present += rollBytes(name);

@@ -1,5 +1,6 @@
 /** What a node passes to its next life: its votes, and word of the states that its actors keep. */
 import type { Deliveries } from '../events.js';
+import { timeOriginOf } from '../group/clock.js';
 import { deliverRest } from '../group/delivery.js';
 import { pass } from '../group/replica.js';
 import { founderOf } from '../membership/control.js';
@@ -25,7 +26,8 @@ export function keepCopy(node: Node, group: Group): void {
   const deliveries = current.isQuiet ? [] : restOf(node, group, current);
   if (deliveries.length > 0) pass(node, group, { kind: 'rest', deliveries });
   const { id, number } = node.domain;
-  node.copies.set(group.name, { founder: founderOf(id), last: number, position: group.position });
+  const copy = { founder: founderOf(id), last: number, position: group.position };
+  node.copies.set(group.name, { ...copy, timeOrigin: timeOriginOf(group) });
 }
 
 /** What the member would deliver as the last one of its view. It is held back as at a joiner, so nobody sees it. */

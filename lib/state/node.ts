@@ -19,8 +19,7 @@ import type { Past } from '../links/letter-box.js';
 import type { Link } from '../links/link.js';
 import type { Membership, MembershipOutput } from '../membership/membership.js';
 import type { DomainState } from '../membership/state.js';
-import type { MemoryCopy } from '../wire/flush-messages.js';
-import type { NodeOptions } from './options.js';
+import type { KeptCopy, NodeOptions } from './options.js';
 import type { PacketOutbox } from '../links/outbox.js';
 import type { Asks } from './asks.js';
 import type { TraceRecord } from '../trace/format.js';
@@ -59,7 +58,7 @@ export interface Node {
   /** By group: the latest view whose state came for a member that this node no longer had. */
   readonly lostStates: Map<string, DecreeNumber>;
   /** The states that this node's actors have kept from earlier lives, by group: see group/copies.ts. */
-  readonly copies: Map<string, MemoryCopy>;
+  readonly copies: Map<string, KeptCopy>;
   /** When the log last said that a group waits for holders. */
   holdersToldAt: Millis;
   readonly distances: Distances;

@@ -13,10 +13,16 @@ import type { MemoryCopy } from '../wire/flush-messages.js';
 /** What an onlooker says of itself, and its address. */
 export type Looker = Readonly<Record<'id' | 'name' | 'address' | 'metadata', string>>;
 
+/** A state that a member has kept from an earlier life. */
+export interface KeptCopy extends MemoryCopy {
+  /** What the group's time was when the node's own time was zero. */
+  readonly timeOrigin: number;
+}
+
 /** What a node passes to its next life. */
 export interface FormerNode extends FormerLife {
   /** The states that its actors still have, by group. */
-  readonly copies: ReadonlyMap<string, MemoryCopy>;
+  readonly copies: ReadonlyMap<string, KeptCopy>;
 }
 
 /** Names, times and limits of a node. */

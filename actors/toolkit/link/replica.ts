@@ -111,7 +111,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     this.#isOldest = view.rank === 0;
     if (view.previous === null && this.durable) this.env.restoreLead(this.group, shared.lead ?? 0);
     // the time of a view may be long ago, and a joiner has to learn the present one before its first write
-    if (this.#isOldest) this.announce(['tick', this.lead]);
+    if (this.#isOldest || (view.previous === null && this.lead > 0)) this.announce(['tick', this.lead]);
     this.enter(view, shared);
     for (const [session, { ref }] of shared.clients) this.writeTo(session, ref);
     this.#dismissClients();
