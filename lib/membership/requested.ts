@@ -6,6 +6,7 @@ import { covers } from './decree-log.js';
 import { isOutdated } from './heirs.js';
 import { inLeavingTurn } from './leavers.js';
 import { holdersOf } from './roster.js';
+import { withinRoom } from './room.js';
 import type { Change, DomainState } from './state.js';
 import { fitting, wishesOf } from './wishes.js';
 import { listsBy } from '../lists.js';
@@ -15,7 +16,7 @@ const lapsed = new WeakSet<DecreeRequest>();
 
 /** The changes that the nodes want, by the nodes' age. */
 export function requestedChanges(m: Membership, state: DomainState): readonly Change[] {
-  return state.nodes.flatMap(({ id }) => {
+  const wanted = state.nodes.flatMap(({ id }) => {
     if (id === m.id) return inLeavingTurn(m, state, id, wishesOf(m));
     const request = m.requests.get(id);
     if (request === undefined || lapsed.has(request)) return [];
@@ -23,6 +24,7 @@ export function requestedChanges(m: Membership, state: DomainState): readonly Ch
     if (changes.length === 0) lapsed.add(request);
     return inLeavingTurn(m, state, id, changes, request.changes);
   });
+  return withinRoom(m, state, wanted);
 }
 
 /**
