@@ -42,6 +42,11 @@ export function copyProcess(process: Process): Process {
   };
 }
 
+/** Any plain data with cores in it. */
+export function copyData<T>(value: T): T {
+  return copyOf(value, new Map()) as T;
+}
+
 function copyOf(value: unknown, seen: Seen): unknown {
   if (typeof value === 'function') throw new Error('a function in the state of a node');
   if (typeof value !== 'object' || value === null) return value;

@@ -30,6 +30,7 @@ const usage = `npm run explore -- [options]
   --out FILE           writes the way to what must not be as a scenario; with --mutants into a folder
   --mutants [WORDS]    looks for the mutants whose names contain a word, each in a world of its own
   --json               one JSON object; with --mutants one for each
+  --deployment         whole deployments from their cold boot instead; it has a --help of its own
   --help`;
 
 type Numbers = Omit<Found, 'counterexample'>;
@@ -72,13 +73,13 @@ const options = {
   json: { type: 'boolean', default: false },
   out: { type: 'string' },
 } as const;
-const { values, positionals } = readCommandLine(usage, options, true);
-// a mutant's folder has no mutants of its own
-const isWell = values.mutants
-  ? await (await import('./mutants.js')).tryMutants(positionals, values.out, values.json)
-  : run(
-      understood(usage, () => readTask(values)),
-      values.json,
-      values.out,
-    );
-process.exitCode = isWell ? 0 : 1;
+async function main(): Promise<boolean> {
+  const { values, positionals } = readCommandLine(usage, options, true);
+  // a mutant's folder has no mutants of its own
+  if (values.mutants) return (await import('./mutants.js')).tryMutants(positionals, values.out, values.json);
+  const task = understood(usage, () => readTask(values));
+  return run(task, values.json, values.out);
+}
+
+if (process.argv.includes('--deployment')) await import('./deployment/main.js');
+else process.exitCode = (await main()) ? 0 : 1;

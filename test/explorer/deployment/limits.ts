@@ -1,0 +1,27 @@
+/**
+ * The known limits: courses in which no protocol, or not this one, can keep a write. The search counts them by name, and
+ * goes no further there. A course without a crash has no excuse.
+ */
+import { majorityOf } from '../../../lib/membership/roster.js';
+import type { Fork } from './promises.js';
+import type { Trial } from './trial.js';
+import { timeout } from './world.js';
+
+/** A process that remembers has to be in reach for so long before the others are expected to know of it. */
+const noticing = timeout;
+
+/** The name of the limit that excuses a fork; null if none does. */
+export function excuseFor(trial: Trial, fork: Fork): string | null {
+  if (trial.kills === 0) return null;
+  if (isLikeFirstBoot(trial, fork)) return 'like a first boot';
+  return null;
+}
+
+/** Enough processes to begin have never had the history, and all that have had the write were out of their reach. */
+function isLikeFirstBoot({ world, cutAt }: Trial, { earlier, holders }: Fork): boolean {
+  const { machines, options, now } = world;
+  const fresh = machines.filter(({ process }) => process?.program.had.has(earlier[0]!) === false);
+  const needed = options.voters > 0 ? majorityOf(options.voters) : options.minimumNodes;
+  const wasHidden = (holder: number): boolean => fresh.some(({ index }) => cutAt[holder]![index]! >= now - noticing);
+  return fresh.length >= needed && holders.every(({ index }) => wasHidden(index));
+}

@@ -1,0 +1,1 @@
+export function tryMutants(_w: readonly string[]): boolean { return true; }

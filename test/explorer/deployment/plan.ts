@@ -1,0 +1,55 @@
+/** Which deployment is explored and how far, as the command line spells it. */
+import { parseArgs } from 'node:util';
+import type { Bound } from './search.js';
+import { type Setup, names } from './world.js';
+
+export const planOptions = {
+  machines: { type: 'string', default: '3' },
+  'minimum-nodes': { type: 'string' },
+  folders: { type: 'boolean', default: false },
+  'no-marks': { type: 'boolean', default: false },
+  faults: { type: 'string', default: '2' },
+  crashes: { type: 'string', default: '2' },
+  hasty: { type: 'string', default: '0' },
+  'all-cuts': { type: 'boolean', default: false },
+} as const;
+
+export interface Plan {
+  readonly setup: Setup;
+  readonly bound: Bound;
+}
+
+type Values = Readonly<Record<string, string | boolean | undefined>>;
+
+export function readPlan(values: Values): Plan {
+  const count = (name: string, min: number, max: number): number => {
+    const value = Number(values[name]);
+    if (!Number.isSafeInteger(value) || value < min || value > max) throw new Error(`--${name} is ${min} to ${max}`);
+    return value;
+  };
+  const machines = count('machines', 2, names.length);
+  const isStated = values['minimum-nodes'] === undefined;
+  const hasMarks = values['no-marks'] !== true;
+  if (isStated && !hasMarks) throw new Error('nodes without marks state no voters: give --minimum-nodes too');
+  if (values['all-cuts'] === true && machines > 3) throw new Error('--all-cuts is for up to three machines');
+  return {
+    setup: {
+      machines,
+      voters: isStated ? machines : 0,
+      minimumNodes: isStated ? 1 : count('minimum-nodes', 1, machines),
+      hasFolders: values['folders'] === true,
+      hasMarks,
+    },
+    bound: {
+      faults: count('faults', 0, 99),
+      crashes: count('crashes', 0, 99),
+      hasty: count('hasty', 0, 99),
+      cuts: values['all-cuts'] === true ? 'all' : 'shapes',
+    },
+  };
+}
+
+/** Reads a plan from its words. */
+export function readWords(words: string): Plan {
+  return readPlan(parseArgs({ args: words.split(' '), options: planOptions }).values);
+}

@@ -1,0 +1,173 @@
+/**
+ * The search: every course of faults up to a bound, shortest first.
+ *
+ * A course begins with a cold boot of one or more machines, under any cut. Each fault then strikes when the world is
+ * calm. A *hasty* fault strikes earlier: at once, or after any round in which a node has changed. From every world that
+ * is reached, the search also heals the network and starts a majority, which costs no fault.
+ *
+ * A world is left out if one with the same summary was reached with no more faults, crashes and haste.
+ */
+import { createHash } from 'node:crypto';
+import { majorityOf } from '../../../lib/membership/roster.js';
+import { copyData } from '../copy.js';
+import type { Violation } from '../judge.js';
+import { playCourse } from './course.js';
+import { type Cuts, type Fault, allFaults, heal, isPossible, kills } from './faults.js';
+import { sketch, summarize } from './summary.js';
+import { type Step, type Trial, begin, createTrial, settle } from './trial.js';
+import type { Setup } from './world.js';
+
+/** What a course may have. Crashes and hasty faults count among the faults. */
+export interface Bound {
+  readonly faults: number;
+  readonly crashes: number;
+  readonly hasty: number;
+  readonly cuts: Cuts;
+}
+
+export interface Counterexample {
+  readonly course: readonly Step[];
+  readonly violation: Violation;
+}
+
+export interface Found {
+  /** Worlds with different summaries. */
+  states: number;
+  /** Faults that were played until the world was calm. */
+  runs: number;
+  /** Faults in the longest course so far. */
+  depth: number;
+  /** Worlds whose faults have yet to be tried. */
+  frontier: number;
+  /** True if the last fault has led to no new world: then no longer course does. */
+  isClosed: boolean;
+  /** By known limit: how many runs it has excused, and the first. */
+  readonly excused: Map<string, { runs: number; readonly course: readonly Step[] }>;
+  readonly counterexamples: Counterexample[];
+}
+
+/** A world that was reached. It is played again when its turn comes, so that the frontier takes little memory. */
+interface Reached {
+  readonly course: readonly Step[];
+  readonly key: string;
+  readonly hasty: number;
+  readonly crashes: number;
+}
+
+interface Search {
+  readonly setup: Setup;
+  readonly bound: Bound;
+  readonly faults: readonly Fault[];
+  readonly found: Found;
+  /** By summary, what the courses to it have used. */
+  readonly seen: Map<string, Pick<Reached, 'hasty' | 'crashes'>[]>;
+  next: Reached[];
+}
+
+/** Searches until the bound, or until `goesOn` says no. */
+export function search(setup: Setup, bound: Bound, goesOn: (found: Found) => boolean): Found {
+  const found: Found = {
+    states: 0,
+    runs: 0,
+    depth: 0,
+    frontier: 0,
+    isClosed: false,
+    excused: new Map(),
+    counterexamples: [],
+  };
+  const faults = allFaults(setup.machines, bound.cuts);
+  const s: Search = { setup, bound, faults, found, seen: new Map(), next: [] };
+  for (const boot of coldBoots(faults)) follow(s, createTrial(setup), { course: [], hasty: 0 }, boot);
+  while (s.next.length > 0) {
+    const level = s.next;
+    s.next = [];
+    found.depth += 1;
+    for (const [done, reached] of level.entries()) {
+      found.frontier = level.length - done + s.next.length;
+      if (!goesOn(found)) return found;
+      expand(s, reached);
+    }
+  }
+  found.isClosed = found.depth <= bound.faults;
+  found.depth = Math.min(found.depth, bound.faults);
+  found.frontier = 0;
+  return found;
+}
+
+/** The first machines start at once. Any others would do the same, since the cuts treat all machines alike. */
+function coldBoots(faults: readonly Fault[]): Fault[][] {
+  const starts = faults.filter(({ kind }) => kind === 'start');
+  const cuts = faults.filter(({ kind }) => kind === 'cut');
+  return cuts.flatMap((cut) => starts.map((_, last) => [...(cut === heal ? [] : [cut]), ...starts.slice(0, last + 1)]));
+}
+
+function expand(s: Search, reached: Reached): void {
+  const trial = playCourse(s.setup, reached.course);
+  if (keyOf(trial, sketch(trial.world)) !== reached.key) throw new Error('a copy of a world has gone another way');
+  const mayStrike = (fault: Fault): boolean =>
+    isPossible(trial.world, fault) && (!kills(fault) || trial.kills < s.bound.crashes);
+  const isOpen = s.found.depth <= s.bound.faults && trial.excuse === null;
+  if (isOpen) for (const fault of s.faults.filter(mayStrike)) follow(s, copyData(trial), reached, [fault]);
+  const cure = cureOf(s, trial);
+  if (cure.length > (isOpen ? 1 : 0)) runOut(s, trial, reached.course, cure);
+}
+
+/** What it takes for a majority to run on a whole network. */
+function cureOf({ faults, setup }: Search, { world }: Trial): Fault[] {
+  const down = faults.filter((fault) => fault.kind === 'start' && isPossible(world, fault));
+  const missing = majorityOf(setup.machines) - (setup.machines - down.length);
+  return [...(world.cut === 0 ? [] : [heal]), ...down.slice(0, Math.max(0, missing))];
+}
+
+/** Plays faults that strike together, and notes the worlds that follow. */
+function follow(s: Search, trial: Trial, from: Pick<Reached, 'course' | 'hasty'>, faults: readonly Fault[]): void {
+  const { course, hasty } = from;
+  const struckAt = trial.world.now;
+  const onChange = (parts: readonly string[]): void =>
+    reach(s, trial, parts, [...course, ...stepsOf(faults, trial.world.now - struckAt)], hasty + 1);
+  const mayHurry = hasty < s.bound.hasty;
+  const whole = runOut(s, trial, course, faults, mayHurry ? onChange : undefined);
+  if (trial.violation === null) reach(s, trial, sketch(trial.world), whole, hasty);
+}
+
+/** Plays faults that strike together until the world is calm. Returns the whole course. */
+function runOut(
+  { found }: Search,
+  trial: Trial,
+  before: readonly Step[],
+  faults: readonly Fault[],
+  onChange?: (parts: readonly string[]) => void,
+): readonly Step[] {
+  const wasExcused = trial.excuse !== null;
+  for (const fault of faults) begin(trial, fault);
+  settle(trial, faults.at(-1)!, onChange);
+  found.runs += 1;
+  const course = [...before, ...stepsOf(faults, null)];
+  if (trial.violation !== null) found.counterexamples.push({ course, violation: trial.violation });
+  else if (trial.excuse !== null && !wasExcused) {
+    const excused = found.excused.get(trial.excuse) ?? { runs: 0, course };
+    excused.runs += 1;
+    found.excused.set(trial.excuse, excused);
+  }
+  return course;
+}
+
+function stepsOf(faults: readonly Fault[], millis: number | null): Step[] {
+  return faults.map((fault, at) => ({ fault, millis: at === faults.length - 1 ? millis : 0 }));
+}
+
+function reach(s: Search, trial: Trial, parts: readonly string[], course: readonly Step[], hasty: number): void {
+  const key = keyOf(trial, parts);
+  const crashes = trial.kills;
+  const ways = s.seen.get(key) ?? [];
+  if (ways.some((way) => way.hasty <= hasty && way.crashes <= crashes)) return;
+  s.seen.set(key, [...ways, { hasty, crashes }]);
+  s.found.states = s.seen.size;
+  s.next.push({ course, key, hasty, crashes });
+}
+
+function keyOf({ world, excuse }: Trial, parts: readonly string[]): string {
+  return createHash('md5')
+    .update(`${summarize(world, parts)} ${excuse ?? ''}`)
+    .digest('base64');
+}

@@ -1,0 +1,157 @@
+/** A trial: a world in which a course of faults is played, with all promises checked on the way. */
+import type { Violation } from '../judge.js';
+import { type Fault, kills, strike } from './faults.js';
+import { excuseFor } from './limits.js';
+import {
+  findFork,
+  findMinority,
+  findTwoQuorums,
+  haveQuorum,
+  haveWritten,
+  majorities,
+  violationBy,
+} from './promises.js';
+import { sketch } from './summary.js';
+import { type Setup, type World, canTalk, createWorld, playRound, timeout, tryWrite } from './world.js';
+
+/** A fault, and for how many milliseconds the world runs after it. Null: until it is calm. */
+export interface Step {
+  readonly fault: Fault;
+  readonly millis: number | null;
+}
+
+export interface Trial {
+  readonly world: World;
+  /** Processes that were killed. */
+  kills: number;
+  /** True if a fault has struck a world that was not calm. */
+  wasHasty: boolean;
+  /** For two machines, the last time at which they could not talk. */
+  readonly cutAt: number[][];
+  /** So many confirmed writes have been judged. */
+  judged: number;
+  violation: Violation | null;
+  /** The known limit that has lost a write. */
+  excuse: string | null;
+}
+
+/** A world is calm when no sketch has changed for so long. That is longer than every ordinary wait of a node. */
+const calmAfter = 3.5 * timeout;
+/** `wait` outlasts the longest waits too, which take ten timeouts. */
+const longWait = 12 * timeout;
+/** A world that never gets calm, as with a node that is let in and excluded again and again, counts as calm then. */
+const restlessMax = 30 * timeout;
+/** A majority has to go on within this time from the calm. */
+const resumesWithin = 15 * timeout;
+const lookEvery = timeout / 4;
+
+export function createTrial(setup: Setup): Trial {
+  const world = createWorld(setup);
+  const cutAt = world.machines.map(() => world.machines.map(() => -Infinity));
+  return { world, kills: 0, wasHasty: false, cutAt, judged: 0, violation: null, excuse: null };
+}
+
+/** Lets a fault happen. Every program then tries a write, so that one is under way. */
+export function begin(trial: Trial, fault: Fault): void {
+  guarded(trial, () => {
+    if (kills(fault)) trial.kills += 1;
+    noteCuts(trial);
+    strike(trial.world, fault);
+    tryWrites(trial.world);
+    judgeWrites(trial);
+  });
+}
+
+/** Plays one step of a course. */
+export function play(trial: Trial, { fault, millis }: Step): void {
+  begin(trial, fault);
+  if (millis === null) return settle(trial, fault);
+  guarded(trial, () => run(trial, millis));
+  trial.wasHasty ||= trial.world.now > 0;
+}
+
+/** Runs until the world is calm, and judges it. `onChange` gets each sketch on the way that differs from the one before. */
+export function settle(trial: Trial, fault: Fault, onChange?: (parts: readonly string[]) => void): void {
+  const { world } = trial;
+  const from = world.now;
+  let [last, changedAt] = ['', from + (fault.kind === 'wait' ? longWait - calmAfter : 0)];
+  const look = (): void => {
+    const parts = sketch(world);
+    const text = parts.join();
+    if (text === last) return;
+    [last, changedAt] = [text, Math.max(changedAt, world.now)];
+    onChange?.(parts);
+  };
+  guarded(trial, () => {
+    look();
+    while (trial.violation === null && world.now < Math.min(changedAt + calmAfter, from + restlessMax)) {
+      run(trial, lookEvery, onChange && look);
+      look();
+    }
+    if (trial.violation === null) judgeCalm(trial);
+  });
+}
+
+function run(trial: Trial, millis: number, onRound?: () => void): void {
+  const until = trial.world.now + millis;
+  while (trial.violation === null && playRound(trial.world, until)) {
+    judgeWrites(trial);
+    if (trial.violation === null) onRound?.();
+  }
+}
+
+function tryWrites(world: World): void {
+  for (const machine of world.machines) tryWrite(world, machine);
+}
+
+function noteCuts({ world, cutAt }: Trial): void {
+  for (const [a, row] of cutAt.entries()) for (const b of row.keys()) if (!canTalk(world, a, b)) row[b] = world.now;
+}
+
+function judgeWrites(trial: Trial): void {
+  const { confirmed } = trial.world.writes;
+  for (; trial.judged < confirmed.length && trial.excuse === null; trial.judged += 1) {
+    const fork = findFork(trial.world, confirmed[trial.judged]!);
+    if (fork === null) continue;
+    noteCuts(trial);
+    trial.excuse = excuseFor(trial, fork);
+    if (trial.excuse === null) trial.violation ??= violationBy(fork);
+  }
+}
+
+/** Has every program try to write until those have succeeded that must. */
+function judgeCalm(trial: Trial): void {
+  const { world } = trial;
+  const [since, until] = [world.writes.sent + 1, world.now + resumesWithin];
+  do {
+    tryWrites(world);
+    run(trial, lookEvery);
+    trial.violation ??= findMinority(world, since);
+    if (trial.excuse === null) trial.violation ??= findTwoQuorums(world);
+  } while (trial.violation === null && findStuck(trial, since) !== null && world.now < until);
+  trial.violation ??= findStuck(trial, since);
+}
+
+/**
+ * RESUMES. On a whole network, all that run have to write. Beside a cut, a majority has to, with two exceptions. After a
+ * crash it may lack the votes of a node that is cut off. And after a fault in the middle of a change, that node may be
+ * the only holder of the group: then a quorum is enough.
+ */
+function findStuck({ world, kills: killed, wasHasty }: Trial, since: number): Violation | null {
+  const able = majorities(world);
+  const all = able.at(-1);
+  if (all === undefined) return null;
+  if (world.cut === 0)
+    return haveWritten(all, since) ? null : { property: 'RESUMES', detail: 'the network is whole, and not all write' };
+  if (killed > 0 || able.some((some) => haveWritten(some, since) || (wasHasty && haveQuorum(some)))) return null;
+  return { property: 'RESUMES', detail: 'a majority can talk, and does not go on' };
+}
+
+/** A core that throws has a bug. */
+function guarded(trial: Trial, act: () => void): void {
+  try {
+    act();
+  } catch (error) {
+    trial.violation ??= { property: 'CORE', detail: error instanceof Error ? String(error.stack) : String(error) };
+  }
+}
