@@ -8,7 +8,7 @@ import type { Disk } from '../host/journal.js';
 import { watchDisk } from '../member/durable/stalls.js';
 
 const votesRemedy =
-  'If the restart waits for the node that wrote them, call forceOn. Once all durable groups run again, delete the file';
+  'If the restart waits for the node that wrote them, run nact-groups force. Once all durable groups run again, delete the file';
 
 /** Opens the node's folder in the directory. Throws {@link DiskFailed}. */
 export async function openDisk(host: Host, directory: string): Promise<void> {

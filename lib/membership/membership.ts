@@ -50,7 +50,6 @@ export { domainTag } from './control.js';
 export type { Destination, Membership, MembershipOutput, Outputs, Sender } from './control.js';
 export type { MembershipOptions };
 export { noteDeath } from './deaths.js';
-export { force } from './forcing.js';
 export { noteSight } from './founding.js';
 export { isQuorate, lackOf, missedBy } from './judging.js';
 export { controlMessage, isLasting, isWelcome } from './messages.js';

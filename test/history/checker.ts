@@ -204,6 +204,7 @@ function dutyOf(group: Group, machines: string[], at: number, conditions: Condit
   if (isWhole) return owed;
   const isHere = ({ machine }: Life): boolean => machines.includes(machine);
   if (!machines.some((machine) => group.members?.includes(machine) ?? true)) return 'excused';
+  if (group.members && conditions.mayHaveServedAlone(group.members, machines, since, at)) return 'excused';
   // from here, a holder that has died looks like one that is cut off
   if (last && !group.holders.left(last, at).some(isHere) && !group.holders.ever(last.write, at).every(isHere))
     return 'excused';

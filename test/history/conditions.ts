@@ -118,6 +118,20 @@ export class Conditions {
   }
 
   /**
+   * True if, in this time, one of a group's `members` that is not `here` was in a majority without those that are. It
+   * may then have confirmed writes that only it holds, and the others cannot know whether it has.
+   */
+  mayHaveServedAlone(members: readonly string[], here: readonly string[], from: number, to: number): boolean {
+    const isAlone = (member: string, { awake, carries }: Stretch): boolean => {
+      const part = [...awake.keys()].filter((other) => carries(member, other) && carries(other, member));
+      const hasCompany = part.some((other) => here.includes(other) && members.includes(other));
+      return awake.has(member) && part.length >= this.majority && !hasCompany;
+    };
+    const absent = members.filter((member) => !here.includes(member));
+    return this.during(from, to).some((stretch) => absent.some((member) => isAlone(member, stretch)));
+  }
+
+  /**
    * The first time at which a majority remembered nothing and could talk, while all who remembered were out of its
    * reach. Such a majority cannot tell its situation from the first start of a deployment.
    */

@@ -1,6 +1,6 @@
 /** The machines of one run, their network and their supervisors. Each deed to them is written down as a fact. */
 import { domain as domainOf, leaveDomain } from 'nact-groups';
-import { testDomain, type TestDomain, type TestDomainOptions, type TestNode } from 'nact-groups/testkit';
+import { testDomain, type TestDomain, type TestNode } from 'nact-groups/testkit';
 import { fork, integer, type Random } from '../../transport/simulation/random.js';
 import { Caller, type Surroundings } from './caller.js';
 import { Conditions } from './conditions.js';
@@ -45,7 +45,7 @@ export class World {
   static async open(seed: number, plan: Plan, random: Random): Promise<World> {
     const world = new World(plan, random);
     const size = plan.hasVoters ? { voters: plan.machines.length } : { minimumNodes: world.majority };
-    const groups = { ...size, ...(plan.hasDisks && { directory: 'data' }) } as TestDomainOptions<void>['groups'];
+    const groups = { ...size, ...(plan.hasDisks && { directory: 'data' }) };
     world.domain = await testDomain<void>({ seed, nodes: [], network: plan.network, groups, spawn: () => undefined });
     return world;
   }

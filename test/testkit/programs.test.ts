@@ -15,6 +15,15 @@ test(`${seeds} fresh programs: all converge, and nothing that was acknowledged o
   }
 });
 
+test(`${seeds / 4} fresh programs with voters and cuts: the same`, async (t) => {
+  t.timeout(120_000);
+  const first = Math.floor(Math.random() * 1e9);
+  for (let seed = first; seed < first + seeds / 4; seed += 1) {
+    const failure = await tryProgram(programOf(seed, true));
+    t.is(failure && describe(failure), undefined, `npm run programs -- --voters --seed ${seed}`);
+  }
+});
+
 function program(begin: number, steps: readonly Step[], others: Partial<Program> = {}): Program {
   return { seed: 1, begin, quorum: 'majority', minimumNodes: 1, steps, ...others };
 }

@@ -201,16 +201,18 @@ test.serial('writes to a key apply in the order of their calls, and ready and cl
   t.deepEqual([b.size, b.get('k2400')], [2500, 1]);
 });
 
-test.serial('during a cut no first call and no close hangs, and the log reports a state that is lost', async (t) => {
+test.serial('during a cut no first call and no close hangs, and a map waits for its only holder', async (t) => {
   const { shop, a, b, now, fails } = await trio(t, (system) => system);
   const patient = sharedMap(a, 'all', { whileWedged: 'queue' });
   await now(Promise.all([sharedMap(a, 'alone').set('k', 1), patient.ready(), sharedMap(b, 'all').ready()]));
   shop.partition(['a']);
   await now(Promise.all([t.throwsAsync(patient.update('k', () => 1)), patient.close()]));
   for (const replica of [true, false]) await fails(sharedMap(a, 'new', { replica }).set('k', 1), 'GroupWedged');
-  await now(sharedMap(b, 'alone').ready());
+  const waiting = sharedMap(b, 'alone');
+  await shop.until(() => shop.log.some((line) => /'tools.map.alone' waits for the nodes that have/.test(line)));
   shop.heal();
-  await shop.until(() => shop.log.some((line) => /error 'tools.map.alone' has lost/.test(line)), 5000);
+  await now(waiting.ready());
+  t.is(waiting.get('k'), 1);
 });
 
 test.serial('an update does not spin while another process has its turn', async (t) => {

@@ -72,7 +72,7 @@ export function refuseOtherHistory(member: Member, { old }: Journal, history: Hi
   if (!older || history.forced > 0) return false;
   const why =
     `the running members have begun '${member.group}' anew, without the state in this file. To keep this state, stop ` +
-    'them, empty their directories, start this node and call forceOn. To keep theirs, move this file away';
+    'them, empty their directories, start this node and run nact-groups force. To keep theirs, move this file away';
   stopNode(member, new DiskFailed(older.file.path, why));
   return true;
 }
@@ -92,7 +92,7 @@ export function refuseOlderCopy(
     if (own.forced > history.forced) {
       const why =
         `the running members went on with '${member.group}' from a log that forceOn has given up. They lack what was ` +
-        'confirmed since. To keep that, stop them, move their directories away, start this node and call forceOn. To keep ' +
+        'confirmed since. To keep that, stop them, move their directories away, start this node and run nact-groups force. To keep ' +
         "the running state, move this node's directory away";
       stopNode(member, new DiskFailed(file.path, why));
       return true;
@@ -103,7 +103,7 @@ export function refuseOlderCopy(
     const why =
       `the running members went on with '${member.group}' from an older copy of the disks, such as a backup. They lack ` +
       `positions ${shared + 1} to ${cursor.durable}, which were durable. To keep these, stop the running members, start ` +
-      "this node and call forceOn. To keep the running state, move this node's directory away";
+      "this node and run nact-groups force. To keep the running state, move this node's directory away";
     stopNode(member, new DiskFailed(file.path, why));
     return true;
   }

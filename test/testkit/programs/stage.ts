@@ -1,7 +1,7 @@
 /** The stage of a program: a simulated domain, its processes, and its time. */
 import type { Ref } from 'nact';
 import { spawnReplicated, type Context } from 'nact-groups';
-import { testDomain, type TestDomain, type TestDomainOptions } from 'nact-groups/testkit';
+import { testDomain, type TestDomain } from 'nact-groups/testkit';
 import { Ledger } from './ledger.js';
 import { createLife, type Life, type Log } from './life.js';
 import { hasReached } from './moments.js';
@@ -35,7 +35,7 @@ const clockGrain = 0.001;
 /** An empty domain. */
 export async function openStage(program: Program): Promise<Stage> {
   const { seed, quorum, minimumNodes, voters } = program;
-  const groups = (voters === undefined ? { quorum, minimumNodes } : { voters }) as TestDomainOptions<Log>['groups'];
+  const groups = voters === undefined ? { quorum, minimumNodes } : { voters };
   const domain = await testDomain({ seed, nodes: [], groups, spawn: spawnLog });
   const lives: Life[] = [];
   return {
