@@ -76,9 +76,9 @@ export interface Domain {
    */
   forceOn(nodes: readonly string[]): Promise<void>;
   /**
-   * The states that this node had when its domain gave way to another of the same name, by group. That happens only if
-   * both have confirmed writes, and the log reports it as an error. Delete an entry when you have saved what you need.
-   * A durable group keeps such a state in a file instead.
+   * The states that this node had when the domain went on with another history, by group. The log reports each as an
+   * error. Delete an entry when you have saved what you need. A shared map leaves a `Map` of its entries here, and a
+   * queue a `Map` of the data of its unfinished jobs. A durable group keeps such a state in a file instead.
    */
   readonly setAside: Map<string, unknown>;
   /** The keys with which this node encrypts and decrypts. You can change them while the node runs. */

@@ -15,6 +15,7 @@ export interface Behavior {
   readonly restore: ((snapshot: unknown, earlier: Earlier<unknown, unknown>) => unknown) | undefined;
   readonly summary: ((state: unknown) => unknown) | undefined;
   readonly isEmpty: ((state: unknown) => boolean) | undefined;
+  readonly setAside: ((state: unknown) => unknown) | undefined;
   readonly accept: Accept | undefined;
   readonly onTransfer: ((progress: TransferProgress) => void) | undefined;
   /** True if the function never changes the state that it gets, but returns a new one; undefined if the user has not said. */

@@ -88,6 +88,7 @@ type AnyProps = CommonProps<unknown, unknown> &
     | 'snapshot'
     | 'summary'
     | 'isEmpty'
+    | 'setAside'
     | 'onTransfer'
     | 'immutable'
     | 'durable'
@@ -126,6 +127,7 @@ const propNames = Object.keys({
   snapshot: 1,
   summary: 1,
   isEmpty: 1,
+  setAside: 1,
   restore: 1,
   onTransfer: 1,
   digests: 1,
@@ -161,8 +163,10 @@ function spawnGroup(
     throw new InvalidOption("a member of a group needs a name: the group's");
   if (!groupName.test(group))
     throw new InvalidOption(`${inspect(group)} cannot name a group: use only a-z, A-Z, 0-9 and $-_.+!*'(),`);
-  if (props.isEmpty !== undefined && typeof props.isEmpty !== 'function')
-    throw new InvalidOption(`isEmpty must be a function of the state, not ${inspect(props.isEmpty)}`);
+  for (const name of ['isEmpty', 'setAside'] as const) {
+    if (props[name] !== undefined && typeof props[name] !== 'function')
+      throw new InvalidOption(`${name} must be a function of the state, not ${inspect(props[name])}`);
+  }
   if (props.summary !== undefined && typeof props.summary !== 'function')
     throw new InvalidOption(`summary must be a function that returns tables, not ${inspect(props.summary)}`);
   const claimed = host.options.groups;
@@ -242,6 +246,7 @@ function createMember(
     restore: props.restore,
     summary: props.summary,
     isEmpty: props.isEmpty,
+    setAside: props.setAside,
     accept: props.accept,
     onTransfer: props.onTransfer,
     immutable: props.immutable,

@@ -36,8 +36,14 @@ function isEmpty(judge: Member['behavior']['isEmpty'], state: unknown): boolean 
 
 /** Keeps the member's earlier state for the application, if the state of another history replaces it. */
 export function setAside({ former, host, group, log, behavior, isDurable }: Member): void {
-  if (!former?.isDisplaced || !former.hadState || isDurable || isEmpty(behavior.isEmpty, former.previous)) return;
+  if (!former?.hadState || !(former.isDisplaced || host.life.core?.areCopiesGivenUp)) return;
+  if (isDurable || isEmpty(behavior.isEmpty, former.previous)) return;
   host.setAside.set(group, former.previous);
+  try {
+    if (behavior.setAside) host.setAside.set(group, behavior.setAside(former.previous));
+  } catch (error) {
+    log.warn(`setAside of '${group}' threw: ${String(error)}`);
+  }
   log.error(
     `'${group}' goes on with the state of another history. The state that this node had, confirmed writes included, ` +
       `is in domain(system).setAside until this process ends`,

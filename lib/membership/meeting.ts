@@ -137,7 +137,7 @@ export function yieldToStronger(m: Membership, now: Millis, out: Outputs): void 
     const isJudged = other.standing !== null && standingOf(m, state, now) !== null;
     if (!isJudged && holdsOut(m, state.id, id, now)) continue;
     const size = other.standing?.nodes ?? other.size;
-    const why = `the domain ${id} of the same name, with ${size} nodes, goes on instead of ${state.id}`;
+    const why = `the domain ${id} of the same name${size > 0 ? `, with ${size} nodes,` : ''} goes on instead of ${state.id}`;
     tellLoss(m, state, why, isJudged, out);
     return giveWay(m, state, why, out);
   }
@@ -156,7 +156,8 @@ const remedy = 'The option voters keeps a part of the machines from beginning a 
 
 function refuseDirectory(m: Membership, state: DomainState, running: DomainId, out: Outputs): void {
   let what = 'a domain of this name runs, and this directory holds another history, such as that of a second checkout';
-  if (running === state.id) what = 'the running nodes are behind this directory: one of the two is a copy, such as a backup';
+  if (running === state.id)
+    what = 'the running nodes are behind this directory: one of the two is a copy, such as a backup';
   else if (m.ledger.ended.includes(running)) what = 'the running nodes went on from a log that forceOn has given up';
   const why =
     `${what}. Nothing was changed. To run both, give this one another domain name and an empty directory. To join ` +

@@ -6,7 +6,8 @@ import { pass } from '../group/replica.js';
 import { founderOf } from '../membership/control.js';
 import { formerLifeOf } from '../membership/former.js';
 import { traitsOf } from '../membership/restart/marks.js';
-import { isVolatile } from '../membership/roster.js';
+import { holdersOf, isVolatile, keepsRoster, succeeds } from '../membership/roster.js';
+import type { DomainState } from '../membership/state.js';
 import type { Group, Held, ViewState } from '../state/group.js';
 import type { Node } from '../state/node.js';
 import type { FormerNode } from '../state/options.js';
@@ -27,7 +28,7 @@ export function keepCopy(node: Node, group: Group): void {
   if (deliveries.length > 0) pass(node, group, { kind: 'rest', deliveries });
   const { id, number } = node.domain;
   const copy = { founder: founderOf(id), last: number, position: group.position };
-  node.copies.set(group.name, { ...copy, timeOrigin: timeOriginOf(group) });
+  node.copies.set(group.name, { ...copy, timeOrigin: timeOriginOf(group), isWritten: node.membership.isWritten });
 }
 
 /** What the member would deliver as the last one of its view. It is held back as at a joiner, so nobody sees it. */
@@ -41,6 +42,22 @@ function restOf(node: Node, group: Group, current: ViewState): readonly Deliveri
   group.replica = replica;
   node.effects.length = effects;
   return held.filter((item) => item.kind === 'deliveries');
+}
+
+/**
+ * In the first state of a life: judges the copies by what the domain remembers. One from a founding that the domain does
+ * not continue counts last. The domain's groups may lack its writes, and those of a node that it has released (H2).
+ */
+export function judgeCopies(node: Node, state: DomainState): void {
+  if (!keepsRoster(state)) return;
+  const holders = holdersOf(state);
+  const isAwaited = holders.some((holder) => succeeds(node.options, holder));
+  const founders = [founderOf(state.id), ...holders.map(({ founder }) => founder)];
+  for (const [group, copy] of node.copies) {
+    const isForeign = !founders.includes(copy.founder);
+    if (isForeign) node.copies.set(group, { ...copy, founder: 0, last: copy.isWritten ? copy.last : 0 });
+    node.areCopiesGivenUp ||= copy.isWritten && (isForeign || !isAwaited);
+  }
 }
 
 /** Forgets a copy once its member has a state again, or has left. */

@@ -81,6 +81,7 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     lastMessages: new Map(),
     lostStates: new Map(),
     copies: new Map(options.former?.copies),
+    areCopiesGivenUp: false,
     holdersToldAt: -Infinity,
     distances: createDistances(options.farFrom),
     links: new Map(),

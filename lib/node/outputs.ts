@@ -30,7 +30,7 @@ import { Section } from '../wire/packet.js';
 import { isDivisible, isSide } from '../membership/side-marks.js';
 import { groupsTouchedBy } from '../membership/decree.js';
 import { isVoter, votersOf } from '../membership/roster.js';
-import { keepCopy } from './former.js';
+import { keepCopy, judgeCopies } from './former.js';
 
 /** Carries out the outputs of the control plane. To be called whenever a part of that plane has run. */
 export function carryOut(node: Node): void {
@@ -163,6 +163,7 @@ function updateQuorate(node: Node): void {
 function followState(node: Node, state: DomainState, decree: Decree | null): void {
   const before = node.domain;
   node.domain = state;
+  if (before === null) judgeCopies(node, state);
   node.sources = new Map(state.nodes.map(({ incarnation, id }) => [incarnation, id]));
   node.addresses.clear();
   for (const { id, address } of state.nodes) node.addresses.set(id, address);

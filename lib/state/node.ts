@@ -59,6 +59,8 @@ export interface Node {
   readonly lostStates: Map<string, DecreeNumber>;
   /** The states that this node's actors have kept from earlier lives, by group: see group/copies.ts. */
   readonly copies: Map<string, KeptCopy>;
+  /** True if the domain that this life came into did not wait for these copies. Its groups may lack their writes. */
+  areCopiesGivenUp: boolean;
   /** When the log last said that a group waits for holders. */
   holdersToldAt: Millis;
   readonly distances: Distances;

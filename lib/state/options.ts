@@ -17,6 +17,8 @@ export type Looker = Readonly<Record<'id' | 'name' | 'address' | 'metadata', str
 export interface KeptCopy extends MemoryCopy {
   /** What the group's time was when the node's own time was zero. */
   readonly timeOrigin: number;
+  /** True if the history that it belongs to had writes. */
+  readonly isWritten: boolean;
 }
 
 /** What a node passes to its next life. */

@@ -197,9 +197,14 @@ function dutyOf(group: Group, machines: string[], at: number, conditions: Condit
     (group.members ?? setup.machines).some((machine) => conditions.wasWiped(machine, since, at)) &&
     (!last || group.holders.left(last, at).length === 0);
   const owed = isWipedOut ? 'amnesia' : 'owed';
+  const isForgotten = (life: Life): boolean => !setup.hasDisks || conditions.wasWiped(life.machine, life.ended, at);
   if (!setup.hasVoters) {
     const crashed = endedSince(conditions, since, at, (life) => life.hasCrashed);
-    return isWhole && crashed.size < majority ? owed : 'excused';
+    // without a stated size a domain may have shrunk, and waits if half of what was left has forgotten its votes
+    const forgetful = endedSince(conditions, since, at, (life) => life.hasCrashed && isForgotten(life)).size;
+    const isOutvoted =
+      last !== undefined && forgetful > 0 && 2 * forgetful >= group.holders.ever(last.write, at).length;
+    return isWhole && crashed.size < majority && !isOutvoted ? owed : 'excused';
   }
   if (isWhole) return owed;
   const isHere = ({ machine }: Life): boolean => machines.includes(machine);
@@ -208,7 +213,6 @@ function dutyOf(group: Group, machines: string[], at: number, conditions: Condit
   // from here, a holder that has died looks like one that is cut off
   if (last && !group.holders.left(last, at).some(isHere) && !group.holders.ever(last.write, at).every(isHere))
     return 'excused';
-  const isForgotten = (life: Life): boolean => !setup.hasDisks || conditions.wasWiped(life.machine, life.ended, at);
   const forgetful = endedSince(conditions, since, at, isForgotten);
   if (forgetful.size >= majority) return 'excused';
   const knowing = machines.filter((machine) => !forgetful.has(machine) && conditions.remembers(machine, at));

@@ -138,8 +138,12 @@ export class Conditions {
   firstAmnesia(): number {
     const found = this.stretches.find(({ from, to, awake, carries }) => {
       const knowing = this.setup.machines.filter((machine) => this.remembers(machine, from));
+      // without a stated size, nodes do not listen for a while before they begin
+      const lately = this.setup.hasVoters ? [{ carries }] : this.during(from - this.setup.notice, from);
+      const isLinked = (one: string, other: string): boolean =>
+        lately.every((stretch) => stretch.carries(one, other) && stretch.carries(other, one));
       const hearsOne = (machine: string): boolean =>
-        knowing.some((other) => awake.has(other) && carries(machine, other) && carries(other, machine));
+        knowing.some((other) => awake.has(other) && isLinked(machine, other));
       const blank = [...awake].filter(([machine]) => !knowing.includes(machine) && !hearsOne(machine));
       return (
         to > from && knowing.length > 0 && this.majorities({ from, to, awake: new Map(blank), carries }).length > 0

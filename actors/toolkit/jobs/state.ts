@@ -1,6 +1,7 @@
 /** The replicated state of one queue of jobs. Every replica gives a job to the same worker, so that takes no message. */
-import type { SummaryTable } from '../../index.js';
+import type { Codec, SummaryTable } from '../../index.js';
 import { place } from '../base/heap.js';
+import { unpack } from '../base/packing.js';
 import { dueMax, type Full, type Machine, nameOf, type Saved, type Turn } from '../link/machine.js';
 import {
   type Add,
@@ -31,6 +32,11 @@ export class JobState implements Machine<Op, Notice> {
 
   get isWritten(): boolean {
     return this.count > 0;
+  }
+
+  contents(codec: Codec): Map<string, unknown> {
+    const open = [...this.jobs].filter(([, { stage }]) => stage !== 'done');
+    return new Map(open.map(([id, { data }]) => [id, unpack(codec, data)]));
   }
 
   apply(op: Op, session: string, turn: Turn<Notice>): unknown {

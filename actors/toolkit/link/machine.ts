@@ -4,7 +4,7 @@
  * A process takes part through a *session*, which ends when the process is out of the view. Locks, running jobs and
  * subscriptions belong to sessions. A process that comes back has a new session.
  */
-import type { Environment, SummaryTable } from '../../index.js';
+import type { Codec, Environment, SummaryTable } from '../../index.js';
 
 /** A call to a machine: its kind, then its arguments. */
 export type Operation = readonly [kind: string, ...rest: unknown[]];
@@ -31,6 +31,8 @@ export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   drop?(sessions: ReadonlySet<string>, turn: Turn<Notice>): void;
   /** True if this replica has applied an operation whose effect outlasts its session. Locks have none. */
   readonly isWritten?: boolean;
+  /** What users have stored, in a form that they can read. */
+  contents?(codec: Codec): unknown;
   /** The state as of this call. The machine goes on while the rows are read. */
   save(): Saved;
   /** Takes the `head` of a saved state. */

@@ -74,6 +74,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
       restore: (pages: AsyncIterable<unknown>) => restore(create(), pages),
       summary: ({ machine }) => machine.summary(timeOf(this), this.explained),
       isEmpty: ({ machine }) => machine.isWritten !== true,
+      setAside: ({ machine }) => machine.contents?.(env.codec) ?? machine,
       whileWedged: 'queue',
       durable,
       whenCut: merge && 'both',

@@ -1,5 +1,5 @@
 /** The replicated state of one shared map. */
-import type { SummaryTable } from '../../index.js';
+import type { Codec, SummaryTable } from '../../index.js';
 import { Heap, place } from '../base/heap.js';
 import { type Packed, sizeOf } from '../base/packing.js';
 import { dueMax, type Full, type Machine, nextStamp, rowsOf, type Saved, type Turn } from '../link/machine.js';
@@ -62,6 +62,10 @@ export class MapState implements Machine<Op, Change> {
 
   get isWritten(): boolean {
     return this.version !== this.#given;
+  }
+
+  contents(codec: Codec): Map<string, unknown> {
+    return new Map([...this.entries].map(([key, entry]) => [key, entry.read(codec)]));
   }
 
   apply(op: Op, session: string, turn: Turn<Change>): unknown {
