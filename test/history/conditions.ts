@@ -118,14 +118,32 @@ export class Conditions {
   }
 
   /**
+   * True if, in this time, one of a group's `members` that is not `here` was in a majority without those that are. It
+   * may then have confirmed writes that only it holds, and the others cannot know whether it has.
+   */
+  mayHaveServedAlone(members: readonly string[], here: readonly string[], from: number, to: number): boolean {
+    const isAlone = (member: string, { awake, carries }: Stretch): boolean => {
+      const part = [...awake.keys()].filter((other) => carries(member, other) && carries(other, member));
+      const hasCompany = part.some((other) => here.includes(other) && members.includes(other));
+      return awake.has(member) && part.length >= this.majority && !hasCompany;
+    };
+    const absent = members.filter((member) => !here.includes(member));
+    return this.during(from, to).some((stretch) => absent.some((member) => isAlone(member, stretch)));
+  }
+
+  /**
    * The first time at which a majority remembered nothing and could talk, while all who remembered were out of its
    * reach. Such a majority cannot tell its situation from the first start of a deployment.
    */
   firstAmnesia(): number {
     const found = this.stretches.find(({ from, to, awake, carries }) => {
       const knowing = this.setup.machines.filter((machine) => this.remembers(machine, from));
+      // without a stated size, nodes do not listen for a while before they begin
+      const lately = this.setup.hasVoters ? [{ carries }] : this.during(from - this.setup.notice, from);
+      const isLinked = (one: string, other: string): boolean =>
+        lately.every((stretch) => stretch.carries(one, other) && stretch.carries(other, one));
       const hearsOne = (machine: string): boolean =>
-        knowing.some((other) => awake.has(other) && carries(machine, other) && carries(other, machine));
+        knowing.some((other) => awake.has(other) && isLinked(machine, other));
       const blank = [...awake].filter(([machine]) => !knowing.includes(machine) && !hearsOne(machine));
       return (
         to > from && knowing.length > 0 && this.majorities({ from, to, awake: new Map(blank), carries }).length > 0
