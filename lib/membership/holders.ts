@@ -14,11 +14,16 @@ import type { Membership } from './control.js';
 import type { DecreeRequest } from './others.js';
 import { changedSince } from './decree-log.js';
 import { isSilentForGood, isSurelyGone } from './judging.js';
+import { votersOf } from './roster.js';
 import { membershipIn } from './state.js';
 import type { Change, DomainState, GroupState } from './state.js';
 
-/** True if this node would rather wait for a suspect, since it may need the suspect's state. */
+/**
+ * True if this node would rather wait for a suspect, since it may need the suspect's state. Among stated voters it never
+ * would: the fault may be one broken link, and a group waits for an excluded holder anyway (H1).
+ */
 export function isNeeded(m: Membership, state: DomainState, id: NodeId): boolean {
+  if (votersOf(state) > 0) return false;
   if (isSurelyGone(m, id)) return false;
   const wanted = [...m.wanted.keys()].filter((name) => lacks(m, state.groups.get(name)));
   return wanted.some((name) => membershipIn(state.groups.get(name), id) !== undefined);
