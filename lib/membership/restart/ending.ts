@@ -48,12 +48,16 @@ export function hasEnded(
   return Math.max(voters, votingIn(state).length) - accounted < majorityOf(voters);
 }
 
-/** True if a node of the founding runs that has not answered. It may know more than those that have. */
+/**
+ * True if a node of the founding runs that has not answered. It may know more than those that have. A voter that shows no
+ * later state has only stopped hearing, and counts as a silent one.
+ */
 function isHeardElsewhere(m: Membership, state: DomainState, answers: readonly Presence[], now: Millis): boolean {
   const tag = domainTag(state.id);
   return [...m.peers].some(
-    ([incarnation, { tag: shown, heardAt, goneAt }]) =>
+    ([incarnation, { tag: shown, number, heardAt, goneAt }]) =>
       shown === tag &&
+      (votersOf(state) === 0 || number > state.number) &&
       goneAt === null &&
       now - heardAt <= m.options.timeout &&
       !answers.some(({ who }) => who.incarnation === incarnation),
