@@ -14,6 +14,7 @@ import { helloPaddingBytes, nodesMax, smallDomainMax } from '../limits.js';
 import { messageBytes } from './messages.js';
 import type { ControlMessageOf } from './messages.js';
 import { sight } from './meeting.js';
+import { traitsOf } from './restart/marks.js';
 import { outranks } from './standing.js';
 import { isStronger, strengthOf } from './strength.js';
 import type { DomainState, NodeInfo } from './state.js';
@@ -43,6 +44,17 @@ export function bestSighting(m: Membership): { id: DomainId; sighting: Sighting 
     if (best === null || isBetter(id, sighting, best.id, best.sighting)) best = { id, sighting };
   }
   return best;
+}
+
+/**
+ * True if this node is a voter, and all domains that it hears have never had their majority. Such a domain may be a single
+ * node that hears nobody. It has nothing to lose, so it must not keep a majority from founding (Q7).
+ */
+export function hearsOnlyForming({ options, sightings }: Membership): boolean {
+  if (!traitsOf(options)?.voters || sightings.size === 0) return false;
+  return [...sightings.values()].every(
+    ({ standing }) => standing !== null && !standing.isMajority && !standing.isComplete && !standing.isWritten,
+  );
 }
 
 function isBetter(a: DomainId, ofA: Sighting, b: DomainId, ofB: Sighting): boolean {

@@ -8,7 +8,7 @@ import type { Found } from './found.js';
 import type { Millis } from '../ids.js';
 import { end, jittered, log, unicast, wake, domainTag } from './control.js';
 import type { Membership, Outputs, Phase, Sighting } from './control.js';
-import { sayHello, isThronged } from './discovery.js';
+import { hearsOnlyForming, sayHello, isThronged } from './discovery.js';
 import { rulesOf } from './founding.js';
 import { createLedger } from './restart/ledger.js';
 import { datagramsInVain, heartbeatsHeardFor, joiningToldAfter } from '../limits.js';
@@ -33,6 +33,10 @@ export function join(m: Membership, phase: Joining, now: Millis, out: Outputs): 
   const deadline = sighting === undefined ? -Infinity : goneFrom(m, phase, sighting);
   if (sighting === undefined || now >= deadline) {
     end(m, { kind: 'restart', why: `the domain that this node was joining fell silent` }, out);
+    return;
+  }
+  if (phase.offers > 0 && now >= m.offeredAt + 2 * m.options.timeout && hearsOnlyForming(m)) {
+    end(m, { kind: 'restart', why: 'the domain that this node was joining has no majority, and does not answer' }, out);
     return;
   }
   lookAtContact(m, phase, sighting, now, out);

@@ -5,7 +5,7 @@
 import type { Millis } from '../ids.js';
 import { jittered, wake } from './control.js';
 import type { Membership, Outputs, Phase } from './control.js';
-import { bestSighting, inviteThrong, sayHello, isThronged } from './discovery.js';
+import { bestSighting, hearsOnlyForming, inviteThrong, sayHello, isThronged } from './discovery.js';
 import { discoveryOf, foundDomain, isSomebodyThere } from './founding.js';
 import { join } from './joining.js';
 
@@ -32,7 +32,8 @@ export function seek(m: Membership, phase: Phase & { kind: 'seeking' }, now: Mil
   const late = Math.max(0, now - phase.lookAt);
   phase.since += late;
   if (late > heartbeat / 4) phase.since = Math.max(phase.since, now + heartbeat / 4 - discovery);
-  const foundAt = Math.max(phase.since, m.domainHeardAt) + discovery;
+  const heardAt = hearsOnlyForming(m) ? Math.min(m.domainHeardAt, phase.since + m.options.timeout) : m.domainHeardAt;
+  const foundAt = Math.max(phase.since, heardAt) + discovery;
   const elderUntil = elderCandidateUntil(m, phase);
   // a node that knows of a domain waits for that one (J13, P8)
   const isBound = m.estate !== null && (m.estate.state !== null || m.estate.heldElsewhereSince !== null);
