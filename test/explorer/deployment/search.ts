@@ -5,7 +5,8 @@
  * calm. A *hasty* fault strikes earlier: at once, or after any round in which a node has changed. From every world that
  * is reached, the search also heals the network and starts a majority, which costs no fault.
  *
- * A world is left out if one with the same summary was reached with no more faults, crashes and haste.
+ * A world is left out if one with the same summary was reached with no more faults, crashes and haste. A run ends
+ * when it comes to rest in such a world.
  */
 import { createHash } from 'node:crypto';
 import { majorityOf } from '../../../lib/membership/roster.js';
@@ -54,13 +55,18 @@ interface Reached {
   readonly crashes: number;
 }
 
+type Used = Pick<Reached, 'hasty' | 'crashes'>;
+/** By summary, what the courses to it have used. */
+type Ways = Map<string, Used[]>;
+
 interface Search {
   readonly setup: Setup;
   readonly bound: Bound;
   readonly faults: readonly Fault[];
   readonly found: Found;
-  /** By summary, what the courses to it have used. */
-  readonly seen: Map<string, Pick<Reached, 'hasty' | 'crashes'>[]>;
+  /** All worlds that were reached, and those of them that were calm. */
+  readonly seen: Ways;
+  readonly calm: Ways;
   next: Reached[];
 }
 
@@ -71,12 +77,12 @@ export function search(setup: Setup, bound: Bound, goesOn: (found: Found) => boo
     runs: 0,
     depth: 0,
     frontier: 0,
-    isClosed: false,
+    isClosed: true,
     excused: new Map(),
     counterexamples: [],
   };
   const faults = allFaults(setup.machines, bound.cuts);
-  const s: Search = { setup, bound, faults, found, seen: new Map(), next: [] };
+  const s: Search = { setup, bound, faults, found, seen: new Map(), calm: new Map(), next: [] };
   for (const boot of coldBoots(faults)) follow(s, createTrial(setup), { course: [], hasty: 0 }, boot);
   while (s.next.length > 0) {
     const level = s.next;
@@ -88,8 +94,6 @@ export function search(setup: Setup, bound: Bound, goesOn: (found: Found) => boo
       expand(s, reached);
     }
   }
-  found.isClosed = found.depth <= bound.faults;
-  found.depth = Math.min(found.depth, bound.faults);
   found.frontier = 0;
   return found;
 }
@@ -106,10 +110,7 @@ function expand(s: Search, reached: Reached): void {
   if (keyOf(trial, sketch(trial.world)) !== reached.key) throw new Error('a copy of a world has gone another way');
   const mayStrike = (fault: Fault): boolean =>
     isPossible(trial.world, fault) && (!kills(fault) || trial.kills < s.bound.crashes);
-  const isOpen = s.found.depth <= s.bound.faults && trial.excuse === null;
-  if (isOpen) for (const fault of s.faults.filter(mayStrike)) follow(s, copyData(trial), reached, [fault]);
-  const cure = cureOf(s, trial);
-  if (cure.length > (isOpen ? 1 : 0)) runOut(s, trial, reached.course, cure);
+  for (const fault of s.faults.filter(mayStrike)) follow(s, copyData(trial), reached, [fault]);
 }
 
 /** What it takes for a majority to run on a whole network. */
@@ -125,22 +126,24 @@ function follow(s: Search, trial: Trial, from: Pick<Reached, 'course' | 'hasty'>
   const struckAt = trial.world.now;
   const onChange = (parts: readonly string[]): void =>
     reach(s, trial, parts, [...course, ...stepsOf(faults, trial.world.now - struckAt)], hasty + 1);
-  const mayHurry = hasty < s.bound.hasty;
-  const whole = runOut(s, trial, course, faults, mayHurry ? onChange : undefined);
-  if (trial.violation === null) reach(s, trial, sketch(trial.world), whole, hasty);
+  const whole = runOut(s, trial, from, faults, hasty < s.bound.hasty ? onChange : undefined);
+  if (whole !== null) reach(s, trial, sketch(trial.world), whole, hasty);
 }
 
-/** Plays faults that strike together until the world is calm. Returns the whole course. */
+/** Plays faults that strike together. Returns the whole course if it ends in a calm world that may be new. */
 function runOut(
-  { found }: Search,
+  s: Search,
   trial: Trial,
-  before: readonly Step[],
+  { course: before, hasty }: Pick<Reached, 'course' | 'hasty'>,
   faults: readonly Fault[],
   onChange?: (parts: readonly string[]) => void,
-): readonly Step[] {
+): readonly Step[] | null {
+  const { found } = s;
   const wasExcused = trial.excuse !== null;
+  const isKnown = (parts: readonly string[]): boolean =>
+    isCovered(s.calm, keyOf(trial, parts), { hasty, crashes: trial.kills });
   for (const fault of faults) begin(trial, fault);
-  settle(trial, faults.at(-1)!, onChange);
+  settle(trial, faults.at(-1)!, { onChange, isKnown });
   found.runs += 1;
   const course = [...before, ...stepsOf(faults, null)];
   if (trial.violation !== null) found.counterexamples.push({ course, violation: trial.violation });
@@ -149,21 +152,35 @@ function runOut(
     excused.runs += 1;
     found.excused.set(trial.excuse, excused);
   }
-  return course;
+  return trial.violation === null && trial.calmAt === trial.world.now ? course : null;
 }
 
 function stepsOf(faults: readonly Fault[], millis: number | null): Step[] {
   return faults.map((fault, at) => ({ fault, millis: at === faults.length - 1 ? millis : 0 }));
 }
 
+/** Notes a world. If it is new, it is cured at once, and its faults are tried later. */
 function reach(s: Search, trial: Trial, parts: readonly string[], course: readonly Step[], hasty: number): void {
-  const key = keyOf(trial, parts);
-  const crashes = trial.kills;
-  const ways = s.seen.get(key) ?? [];
-  if (ways.some((way) => way.hasty <= hasty && way.crashes <= crashes)) return;
-  s.seen.set(key, [...ways, { hasty, crashes }]);
+  const reached = { course, key: keyOf(trial, parts), hasty, crashes: trial.kills };
+  if (course.at(-1)?.millis === null) cover(s.calm, reached.key, reached);
+  if (!cover(s.seen, reached.key, reached)) return;
   s.found.states = s.seen.size;
-  s.next.push({ course, key, hasty, crashes });
+  const cure = cureOf(s, trial);
+  if (cure.length > 0) runOut(s, copyData(trial), reached, cure);
+  if (trial.excuse !== null) return;
+  if (s.found.depth < s.bound.faults) s.next.push(reached);
+  else s.found.isClosed = false;
+}
+
+function isCovered(ways: Ways, key: string, { hasty, crashes }: Used): boolean {
+  return ways.get(key)?.some((way) => way.hasty <= hasty && way.crashes <= crashes) === true;
+}
+
+/** Adds a way to a world. False if there is one that has used no more. */
+function cover(ways: Ways, key: string, { hasty, crashes }: Used): boolean {
+  if (isCovered(ways, key, { hasty, crashes })) return false;
+  ways.set(key, [...(ways.get(key) ?? []), { hasty, crashes }]);
+  return true;
 }
 
 function keyOf({ world, excuse }: Trial, parts: readonly string[]): string {

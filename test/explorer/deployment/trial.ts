@@ -26,6 +26,8 @@ export interface Trial {
   kills: number;
   /** True if a fault has struck a world that was not calm. */
   wasHasty: boolean;
+  /** When the world was last found calm. */
+  calmAt: number;
   /** For two machines, the last time at which they could not talk. */
   readonly cutAt: number[][];
   /** So many confirmed writes have been judged. */
@@ -48,12 +50,13 @@ const lookEvery = timeout / 4;
 export function createTrial(setup: Setup): Trial {
   const world = createWorld(setup);
   const cutAt = world.machines.map(() => world.machines.map(() => -Infinity));
-  return { world, kills: 0, wasHasty: false, cutAt, judged: 0, violation: null, excuse: null };
+  return { world, kills: 0, wasHasty: false, calmAt: 0, cutAt, judged: 0, violation: null, excuse: null };
 }
 
 /** Lets a fault happen. Every program then tries a write, so that one is under way. */
 export function begin(trial: Trial, fault: Fault): void {
   guarded(trial, () => {
+    trial.wasHasty ||= trial.world.now !== trial.calmAt;
     if (kills(fault)) trial.kills += 1;
     noteCuts(trial);
     strike(trial.world, fault);
@@ -67,29 +70,43 @@ export function play(trial: Trial, { fault, millis }: Step): void {
   begin(trial, fault);
   if (millis === null) return settle(trial, fault);
   guarded(trial, () => run(trial, millis));
-  trial.wasHasty ||= trial.world.now > 0;
 }
 
-/** Runs until the world is calm, and judges it. `onChange` gets each sketch on the way that differs from the one before. */
-export function settle(trial: Trial, fault: Fault, onChange?: (parts: readonly string[]) => void): void {
+/** What a search wants to know of a run. */
+export interface Onlooker {
+  /** Gets each sketch that differs from the one before, after every round. */
+  readonly onChange?: ((parts: readonly string[]) => void) | undefined;
+  /** True if a world with this sketch has been calm and judged before. The run ends there. */
+  readonly isKnown?: (parts: readonly string[]) => boolean;
+}
+
+/** Runs until the world is calm, and judges it. */
+export function settle(trial: Trial, fault: Fault, { onChange, isKnown }: Onlooker = {}): void {
   const { world } = trial;
   const from = world.now;
-  let [last, changedAt] = ['', from + (fault.kind === 'wait' ? longWait - calmAfter : 0)];
-  const look = (): void => {
-    const parts = sketch(world);
-    const text = parts.join();
-    if (text === last) return;
-    [last, changedAt] = [text, Math.max(changedAt, world.now)];
-    onChange?.(parts);
-  };
+  let changedAt = from + (fault.kind === 'wait' ? longWait - calmAfter : 0);
+  const onRound = onChange && watchChanges(world, onChange);
+  const look = watchChanges(world, () => (changedAt = Math.max(changedAt, world.now)));
   guarded(trial, () => {
+    onRound?.();
     look();
     while (trial.violation === null && world.now < Math.min(changedAt + calmAfter, from + restlessMax)) {
-      run(trial, lookEvery, onChange && look);
-      look();
+      run(trial, lookEvery, onRound);
+      const parts = look();
+      if (world.now === changedAt + lookEvery && isKnown?.(parts)) return;
     }
     if (trial.violation === null) judgeCalm(trial);
   });
+}
+
+/** A function that sketches the world, and tells if the sketch differs from its last one. */
+function watchChanges(world: World, onChange: (parts: readonly string[]) => void): () => readonly string[] {
+  let last: readonly string[] = [];
+  return () => {
+    const parts = sketch(world);
+    if (parts.some((part, at) => part !== last[at])) onChange(parts);
+    return (last = parts);
+  };
 }
 
 function run(trial: Trial, millis: number, onRound?: () => void): void {
@@ -130,6 +147,7 @@ function judgeCalm(trial: Trial): void {
     if (trial.excuse === null) trial.violation ??= findTwoQuorums(world);
   } while (trial.violation === null && findStuck(trial, since) !== null && world.now < until);
   trial.violation ??= findStuck(trial, since);
+  trial.calmAt = world.now;
 }
 
 /**
