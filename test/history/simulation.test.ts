@@ -37,6 +37,23 @@ const courses: Record<string, (world: World) => Promise<void>> = {
     await world.wait(20_000);
     await heal(world);
   },
+  async 'an excluded node sees the last node that it knew restart, which has handed the domain on'(world) {
+    await begin(world);
+    for (const cuts of [links('ac', 'bc'), links('ab', 'ac', 'bc')]) {
+      world.setCuts(cuts);
+      await world.wait(3000);
+    }
+    const { id } = world.domain.node('b');
+    world.setCuts(links('ac', 'bc'));
+    await world.wait(3000, () => world.domain.node('b').id !== id);
+    world.setCuts(links('ab', 'bc'));
+    await world.wait(5000);
+    await world.stop(['a']);
+    world.setCuts(links('ac', 'bc'));
+    world.start('a');
+    await world.wait(10_000);
+    await heal(world);
+  },
   async 'a node restarts during an outage, and the ports come back one by one'(world) {
     await begin(world);
     await world.wait(10_000);

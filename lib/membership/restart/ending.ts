@@ -37,7 +37,7 @@ export function hasEnded(
     return false;
   const haveAllEnded = replaced.length + deserted.length === absent.length;
   const voters = votersOf(state);
-  if (voters === 0) return haveAllEnded && m.phase.kind === 'seeking' && m.phase.sight.found !== 'somebody';
+  if (voters === 0) return haveAllEnded && hasNoSuccessors(m, state);
   const here = answers.filter(({ who }) => isVoter(who)).length;
   if (here < majorityOf(voters)) return false;
   // where restarted nodes come back at their addresses, an address at which nobody listens is a machine without a node
@@ -46,6 +46,15 @@ export function hasEnded(
   const seen = absent.filter((seat) => wasSeenCrashing(m, state, seat, replaced.includes(seat))).length;
   const accounted = seatsHeldBy(state, answers) + seen + newcomersAmong(state, answers);
   return Math.max(voters, votingIn(state).length) - accounted < majorityOf(voters);
+}
+
+/**
+ * Without a stated number: true if nodes that have ended cannot have handed the domain on to others that this node does
+ * not hear. Only one machine can show that. A directory waits for the logs of its groups in any case (P9).
+ */
+function hasNoSuccessors({ phase, estate }: Membership, { rules }: DomainState): boolean {
+  const isAlone = phase.kind === 'seeking' && phase.sight.found !== 'somebody';
+  return isAlone && (rules.quorum === 'verified-deaths' || estate?.isOnDisk === true);
 }
 
 /** True if a node of the founding runs that has not answered. It may know more than those that have. */
