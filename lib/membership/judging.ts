@@ -23,7 +23,7 @@ import { noteWanted, reviewExcuses } from './excuses.js';
 import { heartbeatsToComeRound } from '../limits.js';
 import { isHeavy, isQuorum, weightOf } from './quorum.js';
 import { votersOf } from './roster.js';
-import { ageRank, nodeByIncarnation } from './state.js';
+import { ageRank, nodeByIncarnation, nodeOf } from './state.js';
 import type { Change, DomainState, NodeInfo } from './state.js';
 import { lookAt } from './tether.js';
 
@@ -149,9 +149,14 @@ export function judge(m: Membership, now: Millis, out: Outputs): void {
  */
 function isDeaf(m: Membership, state: DomainState, node: NodeInfo): boolean {
   const report = m.reports.get(node.id);
-  if (report === undefined || node.id === m.id || 2 * report.size < state.nodes.length) return false;
-  const long = signalsOf(m, node).reportedAt - m.options.timeout;
-  return !isQuorum(state, (other) => (report.get(other) ?? Infinity) > long);
+  if (report === undefined || node.id === m.id) return false;
+  const { reportedAt, number } = signalsOf(m, node);
+  const long = reportedAt - m.options.timeout;
+  // a roll call may have let in nodes of which a deaf voter has never learned, so it cannot report them
+  const isStuck = votersOf(state) > 0 && number < state.number && m.movedAt <= long;
+  if (!isStuck && 2 * report.size < state.nodes.length) return false;
+  const isUnknown = (id: NodeId) => isStuck && (nodeOf(state, id)?.joined ?? 0) > number;
+  return !isQuorum(state, (other) => (report.get(other) ?? Infinity) > long && !isUnknown(other));
 }
 
 function suspect(m: Membership, node: NodeInfo, why: string, out: Outputs): void {

@@ -1249,8 +1249,8 @@ const detection: readonly Mutant[] = [
     rule: 'E7',
     why: 'It is heard, so nobody goes past it, and it can decide nothing.',
     file: 'membership/judging.js',
-    find: `    return !isQuorum(state.nodes, (other) => (report.get(other) ?? Infinity) > long);`,
-    replace: `    return !isQuorum(state.nodes, (other) => (report.get(other) ?? Infinity) > long) && !hit();`,
+    find: `    return !isQuorum(state, (other) => (report.get(other) ?? Infinity) > long && !isUnknown(other));`,
+    replace: `    return !isQuorum(state, (other) => (report.get(other) ?? Infinity) > long && !isUnknown(other)) && !hit();`,
     foundBy: 'membership/topologies',
   },
   {
