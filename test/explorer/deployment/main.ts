@@ -18,6 +18,7 @@ const usage = `npm run explore -- --deployment [options]
   --faults N           in a course, after the cold boot, default 2
   --crashes N          of them crashes and restarts, default 2
   --hasty N            of them faults that do not wait for calm, default 0
+  --whole-boot         begins only with all machines on a whole network
   --all-cuts           every set of one-way links, instead of splits and single links
   --violations N       ends after so many, default 1
   --seconds N          gives up after so long

@@ -11,6 +11,7 @@ export const planOptions = {
   faults: { type: 'string', default: '2' },
   crashes: { type: 'string', default: '2' },
   hasty: { type: 'string', default: '0' },
+  'whole-boot': { type: 'boolean', default: false },
   'all-cuts': { type: 'boolean', default: false },
 } as const;
 
@@ -44,6 +45,7 @@ export function readPlan(values: Values): Plan {
       faults: count('faults', 0, 99),
       crashes: count('crashes', 0, 99),
       hasty: count('hasty', 0, 99),
+      isBootWhole: values['whole-boot'] === true,
       cuts: values['all-cuts'] === true ? 'all' : 'shapes',
     },
   };

@@ -24,6 +24,8 @@ export interface Bound {
   readonly crashes: number;
   readonly hasty: number;
   readonly cuts: Cuts;
+  /** True if the only cold boot is that of all machines on a whole network. */
+  readonly isBootWhole: boolean;
 }
 
 export interface Counterexample {
@@ -83,7 +85,7 @@ export function search(setup: Setup, bound: Bound, goesOn: (found: Found) => boo
   };
   const faults = allFaults(setup.machines, bound.cuts);
   const s: Search = { setup, bound, faults, found, seen: new Map(), calm: new Map(), next: [] };
-  for (const boot of coldBoots(faults)) follow(s, createTrial(setup), { course: [], hasty: 0 }, boot);
+  for (const boot of coldBoots(faults, bound)) follow(s, createTrial(setup), { course: [], hasty: 0 }, boot);
   while (s.next.length > 0) {
     const level = s.next;
     s.next = [];
@@ -99,8 +101,9 @@ export function search(setup: Setup, bound: Bound, goesOn: (found: Found) => boo
 }
 
 /** The first machines start at once. Any others would do the same, since the cuts treat all machines alike. */
-function coldBoots(faults: readonly Fault[]): Fault[][] {
+function coldBoots(faults: readonly Fault[], { isBootWhole }: Bound): Fault[][] {
   const starts = faults.filter(({ kind }) => kind === 'start');
+  if (isBootWhole) return [starts];
   const cuts = faults.filter(({ kind }) => kind === 'cut');
   return cuts.flatMap((cut) => starts.map((_, last) => [...(cut === heal ? [] : [cut]), ...starts.slice(0, last + 1)]));
 }
