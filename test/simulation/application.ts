@@ -78,6 +78,9 @@ export interface Replica {
   readonly habits: Habits;
   /** Null until founded or transferred; a plain member has none. */
   state: ModelState | null;
+  /** The state that the process has kept from an earlier life, and what this life has left undelivered. */
+  earlier: ModelState | null;
+  rest: readonly Deliveries[];
   view: ViewInfo | null;
   status: GroupStatus;
   readonly mailbox: GroupItem[];
@@ -114,6 +117,8 @@ export function createReplica(group: string, settings: GroupSettings, habits: Ha
     settings,
     habits,
     state: null,
+    earlier: null,
+    rest: [],
     view: null,
     status: 'joining',
     mailbox: [],
@@ -241,6 +246,20 @@ export function take(replica: Replica, items: readonly GroupItem[], around: Surr
   if (!replica.busy) work(replica, around);
 }
 
+/**
+ * The state from which the group may resume after this life: the replica works off its mailbox and the rest, without a
+ * word to anybody. Null if the process has no state.
+ */
+export function lastStateOf(replica: Replica, fail: Surroundings['fail']): ModelState | null {
+  const nothing = (): void => undefined;
+  const unheard = { emit: nothing, trace: nothing, later: nothing, reset: nothing, passOn: () => false, fail };
+  replica.pace = 0;
+  workOn(replica, unheard);
+  replica.mailbox.push(...replica.rest);
+  workOn(replica, unheard);
+  return replica.state ?? replica.earlier;
+}
+
 /** The contact of a request looks at it at once, whatever is in the mailbox. */
 function letIn(replica: Replica, item: GroupItem & { readonly kind: 'request' }, around: Surroundings): void {
   const { group, habits } = replica;
@@ -302,7 +321,10 @@ function handle(replica: Replica, item: Taken, around: Surroundings): void {
     case 'delivery':
       return handleDelivery(replica, item, around);
     case 'found':
-      if (replica.settings.kind === 'replicated') replica.state = initialState();
+      if (replica.settings.kind === 'replicated') replica.state = (item.resumes && replica.earlier) || initialState();
+      return;
+    case 'rest':
+      replica.rest = item.deliveries;
       return;
     case 'state':
       return handleState(replica, item, around);

@@ -2,7 +2,7 @@
  * What all faults have in common: what has happened so far, what is to be undone when the world heals, and who may die.
  *
  * A fault never takes so many lives that no quorum of the domain's last state is left: a domain that has lost its majority
- * at once waits by design.
+ * at once waits by design. That does not hold on one machine, nor with stated voters.
  */
 import { canLeave, lastStates } from './chains.js';
 import { type Packet, type Rule, cut, mend } from '../../transport/simulation/network.js';
@@ -55,7 +55,7 @@ export function idsOf(processes: readonly Process[]): Set<string> {
 export function mayDie(faults: Faults, process: Process): boolean {
   const alive = living(faults.world).filter((other) => other !== process);
   if (process.node === null || alive.length === 0) return false;
-  if (faults.plan.world.node.quorum === 'verified-deaths') return true;
+  if (faults.plan.world.node.quorum === 'verified-deaths' || faults.plan.voters > 0) return true;
   const ids = idsOf(alive);
   const everIds = new Set([...ids, process.id]);
   const known = alive.flatMap(({ views }) => views.get('$domain') ?? []);

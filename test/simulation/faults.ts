@@ -5,7 +5,8 @@ import { arm } from './aimed-faults.js';
 import { failSnapshots, fillQueue, sendLarge, slowDown, throwOnce } from './application-faults.js';
 import { type Faults, coordinator, isChanging, living, mayDie, note, spell, victim } from './fault-state.js';
 import { strikeContact } from './contact-faults.js';
-import { causeChange, joinNode, joinSomeGroup, leaveSomeGroup, leaveWholly } from './membership-faults.js';
+import { bootInCut, cutAtBoot, moveCut, restartInCut, touchBriefly } from './cut-faults.js';
+import { causeChange, joinNode, joinSomeGroup, leaveSomeGroup, leaveWholly, nextProcess } from './membership-faults.js';
 import {
   breakSomeStream,
   cutLink,
@@ -130,6 +131,16 @@ function happen(faults: Faults, kind: FaultKind): boolean {
       return strikeTransfer(faults, 'stream');
     case 'contact struck':
       return strikeContact(faults);
+    case 'moving cut':
+      moveCut(faults);
+      return true;
+    case 'contact for a moment':
+      touchBriefly(faults);
+      return true;
+    case 'restart inside a cut':
+      return restartInCut(faults);
+    case 'boot inside a cut':
+      return bootInCut(faults);
   }
 }
 
@@ -137,6 +148,7 @@ function happen(faults: Faults, kind: FaultKind): boolean {
 export function startFaults(faults: Faults): void {
   const { kinds, lostPast, eaten, lateInstall, forced, struckJoin, calm } = faults.plan;
   if (kinds.includes('replayed datagrams') || kinds.includes('forged datagrams')) startRecording(faults);
+  if (faults.plan.isCutAtBoot) cutAtBoot(faults);
   const next = (): void => {
     if (faults.healed) return;
     const kind = pick(faults.random, faults.plan.kinds);
@@ -172,4 +184,13 @@ export function heal(faults: Faults): void {
     const isDead = process.node === null && !process.hasLeft;
     if (isDead && (faults.plan.revive || living(faults.world).length === 0)) start(faults.world, process);
   }
+}
+
+/** With stated voters, a supervisor starts every voter that is down, and every process that has died. */
+export function supervise(faults: Faults): void {
+  const { world, plan } = faults;
+  if (plan.voters === 0) return;
+  while (world.processes.length < plan.voters) nextProcess(faults);
+  for (const [index, process] of world.processes.entries())
+    if (index < plan.voters || !process.hasLeft) start(world, process);
 }

@@ -19,6 +19,7 @@ const usage = `npm run sim -- [options]
   --trace FILE       with one seed: writes its trace there
   --verbose          with one seed: prints the trace as it stands
   --twice            plays each seed twice: it has to give the same trace, byte for byte
+  --voters           nodes of this release with stated voters, and cuts that move, open or hide a start
   --stop             ends at the first violation
   --json             prints one JSON object at the end and nothing else
   --durable          plays whole nodes with disks instead; it has a --help of its own
@@ -33,6 +34,7 @@ interface Options {
   readonly trace: string | undefined;
   readonly verbose: boolean;
   readonly twice: boolean;
+  readonly voters: boolean;
   readonly stop: boolean;
   readonly json: boolean;
 }
@@ -45,6 +47,7 @@ function readOptions(): Options {
     trace: { type: 'string' },
     verbose: { type: 'boolean', default: false },
     twice: { type: 'boolean', default: false },
+    voters: { type: 'boolean', default: false },
     stop: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
   });
@@ -55,6 +58,7 @@ function readOptions(): Options {
     trace: values.trace,
     verbose: values.verbose,
     twice: values.twice,
+    voters: values.voters,
     stop: values.stop,
     json: values.json,
   }));
@@ -73,7 +77,7 @@ function writeTrace(file: string, trace: readonly Traced[]): void {
 }
 
 function playOne(options: Options): boolean {
-  const { result, world } = run(options.seed, libraryCore, libraryChecker);
+  const { result, world } = run(options.seed, libraryCore, libraryChecker, options.voters);
   if (options.verbose) for (const record of world.trace) console.log(JSON.stringify(record));
   if (options.trace !== undefined) writeTrace(options.trace, world.trace);
   const { violations, antecedents: _antecedents, byKind, marks, ...numbers } = result;
@@ -97,7 +101,7 @@ async function playAll(options: Options, onPlayed: (played: Played) => boolean):
       const worker = new Worker(new URL('./worker.js', import.meta.url));
       const give = (): void => {
         if (stopped || next >= end) void worker.terminate().then(() => resolve());
-        else worker.postMessage({ seed: next++, twice: options.twice } satisfies Asked);
+        else worker.postMessage({ seed: next++, twice: options.twice, voters: options.voters } satisfies Asked);
       };
       worker.on('message', (played: Played) => {
         if (!stopped && !onPlayed(played)) stopped = true;
@@ -116,8 +120,8 @@ function showProgress(progress: Progress, done: number, all: number, violations:
   if (!process.stderr.isTTY && (done % 100 === 0 || done === all)) progress.say(`${done} of ${all} seeds, ${note}`);
 }
 
-function replayOf(seed: number): string {
-  return `npm run sim -- --seed ${seed} --trace seed-${seed}.jsonl`;
+function replayOf(seed: number, { voters }: Options): string {
+  return `npm run sim -- ${voters ? '--voters ' : ''}--seed ${seed} --trace seed-${seed}.jsonl`;
 }
 
 async function playMany(options: Options): Promise<boolean> {
@@ -137,13 +141,13 @@ async function playMany(options: Options): Promise<boolean> {
     failed += 1;
     if (progress && failed <= 10) {
       const lines = [`\nseed ${result.seed} violates:`, ...describe(result.violations)];
-      progress.say([...lines, `replay: ${replayOf(result.seed)}`].join('\n'), process.stdout);
+      progress.say([...lines, `replay: ${replayOf(result.seed, options)}`].join('\n'), process.stdout);
     }
     return !options.stop;
   });
   progress?.close();
   results.sort((a, b) => a.seed - b.seed);
-  const { lines, complaints } = summarize(results);
+  const { lines, complaints } = summarize(results, options.voters);
   const broken = results.filter((result) => result.violations.length > 0);
   if (options.json) {
     const violations = broken.map(({ seed, violations: list }) => ({ seed, ...list[0] }));

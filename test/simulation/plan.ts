@@ -3,11 +3,11 @@
  * drawn anew for each seed, so that no two seeds are the same mix.
  */
 import { type GroupSettings, type Order } from '../../lib/membership/state.js';
-import { laterMark } from '../../lib/membership/restart/marks.js';
+import { laterMark, traitsMark } from '../../lib/membership/restart/marks.js';
 import { defaults } from '../../lib/state/options.js';
 import type { Habits } from './application.js';
 import type { Weighing } from './chains.js';
-import { type Random, between, chance, fork, integer, pick, shuffled } from '../../transport/simulation/random.js';
+import { type Random, between, chance, fork, integer, pick, shuffled, some } from '../../transport/simulation/random.js';
 import type { GroupKeyPlan } from './group-keys.js';
 import type { WorldOptions } from './world.js';
 
@@ -75,7 +75,14 @@ const kindsOfOneMachine: ReadonlySet<FaultKind> = new Set([
   ...(['clock jump', 'slow member', 'full queue', 'throwing member', 'donor killed', 'joiner killed'] as const),
 ]);
 
-export type FaultKind = (typeof faultKinds)[number] | (typeof otherFaultKinds)[number] | 'crash of all but one';
+/** What tempts a deployment to found a second domain. */
+export const cutKinds = ['moving cut', 'contact for a moment', 'restart inside a cut', 'boot inside a cut'] as const;
+
+export type FaultKind =
+  | (typeof faultKinds)[number]
+  | (typeof otherFaultKinds)[number]
+  | (typeof cutKinds)[number]
+  | 'crash of all but one';
 
 /** What processes are called, in the order in which they come. */
 export const nameList = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i'];
@@ -135,6 +142,10 @@ export interface Plan {
   readonly startSpread: number;
   /** Whether the dead are started again when the world heals. */
   readonly revive: boolean;
+  /** The number of voters that all nodes state; 0: none. The voters are the first processes. */
+  readonly voters: number;
+  /** Whether the network is cut before the first process starts. */
+  readonly isCutAtBoot: boolean;
 }
 
 /** Happens once, in some runs. */
@@ -256,6 +267,32 @@ export function drawPlan(random: Random): Plan {
   return { ...plan, world: { ...plan.world, groupKeys, node: maybeRelayed(random, plan.world.node) } };
 }
 
+/**
+ * A plan with the settings that the manual advises. All nodes bear the marks of this release. On one machine that is
+ * all. On several, the first processes are the stated voters, the others have no weight, and any number may die.
+ */
+export function asAdvised(random: Random, plan: Plan): Plan {
+  const { world } = plan;
+  const marked = (voters: number): WorldOptions['node'] => ({
+    ...world.node,
+    metadata: `{}${traitsMark({ voters, isReturning: false })}${laterMark}`,
+  });
+  if (world.node.quorum === 'verified-deaths') return { ...plan, world: { ...world, node: marked(0) } };
+  const voters = pick(random, [2, 3, 3, 3, 3, 4, 5, 5]);
+  const weights = Object.fromEntries(nameList.map((name, index) => [name, index < voters ? 1 : 0]));
+  return {
+    ...plan,
+    voters,
+    processes: voters + pick(random, [-1, 0, 0, 0, 1]),
+    names: voters + integer(random, 1, 2),
+    world: { ...world, node: marked(voters), weighing: { weights, minimum: 0 } },
+    kinds: [...plan.kinds, ...cutKinds, 'one-way partition', 'aimed', 'aimed', ...some(random, ['crash of all but one'] as const, 0.2)],
+    isCutAtBoot: chance(random, 0.3),
+    duration: 2 * plan.duration,
+    forced: null,
+  };
+}
+
 /** The oldest may gather rows and, on one machine, relay signs of life, as it does among more nodes than a run has. */
 function maybeRelayed(random: Random, node: WorldOptions['node']): WorldOptions['node'] {
   const share = node.quorum === 'verified-deaths' ? 0.5 : 0.25;
@@ -294,6 +331,8 @@ function drawMost(random: Random): Plan {
     interval: pick(random, [90, 160, 300]),
     startSpread: pick(random, [0, 20, 150]),
     revive: chance(random, 0.5),
+    voters: 0,
+    isCutAtBoot: false,
     lostPast: drawRare(random),
     eaten: drawRare(random),
     lateInstall: drawRare(random),

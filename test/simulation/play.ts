@@ -24,14 +24,16 @@ export interface Asked {
   readonly seed: number;
   /** Plays it a second time and compares the traces. */
   readonly twice: boolean;
+  /** Plays it with the settings that the manual advises. */
+  readonly voters?: boolean;
 }
 
 /** Plays a seed and takes the time. */
-export function play({ seed, twice }: Asked): Played {
+export function play({ seed, twice, voters }: Asked): Played {
   const from = performance.now();
   globalThis.mutantHits = 0;
-  const { result: played, world } = run(seed, libraryCore, libraryChecker);
-  const differs = twice && hashOf(world.trace) !== hashOf(run(seed, libraryCore, libraryChecker).world.trace);
+  const { result: played, world } = run(seed, libraryCore, libraryChecker, voters);
+  const differs = twice && hashOf(world.trace) !== hashOf(run(seed, libraryCore, libraryChecker, voters).world.trace);
   const result = differs ? { ...played, violations: [...played.violations, difference] } : played;
   return { result, millis: performance.now() - from, hits: globalThis.mutantHits };
 }

@@ -4,7 +4,7 @@
  */
 import type { Traced } from '../../lib/trace/format.js';
 import type { Core } from './core.js';
-import { heal, startFaults } from './faults.js';
+import { heal, startFaults, supervise } from './faults.js';
 import { canGoOn, waitsForNewcomers } from './chains.js';
 import { type Faults, createFaults, idsOf, living } from './fault-state.js';
 import { nextProcess } from './membership-faults.js';
@@ -12,7 +12,7 @@ import { missingKey } from './group-keys.js';
 import { startLoss } from './network-faults.js';
 import { missingDeliveries, missingDrain, missingEquality, missingViews } from './liveness.js';
 import { watch } from './marks.js';
-import { type Plan, drawPlan } from './plan.js';
+import { type Plan, asAdvised, drawPlan } from './plan.js';
 import { between, createRandom, fork } from '../../transport/simulation/random.js';
 import { sendOne, startTraffic } from './traffic.js';
 import { type World, after, createWorld, fail, runUntil, start } from './world.js';
@@ -76,10 +76,11 @@ const gaugeEvery = 100;
 /** The silence that is listened to at the end. */
 const silenceWindow = 400;
 
-/** Plays one seed. The trace is the world's; the same seed gives the same one. */
-export function run(seed: number, core: Core, check: Checker): { readonly result: RunResult; readonly world: World } {
+/** Plays one seed. The trace is the world's; the same seed gives the same one. `isAdvised`: see {@link asAdvised}. */
+export function run(seed: number, core: Core, check: Checker, isAdvised = false): { readonly result: RunResult; readonly world: World } {
   const random = createRandom(seed);
-  const plan = drawPlan(fork(random));
+  const drawn = drawPlan(fork(random));
+  const plan = isAdvised ? asAdvised(fork(random), drawn) : drawn;
   const world = createWorld({ ...plan.world, core, random: fork(random) });
   const marks = watch(world);
   const faults = createFaults(world, plan, fork(random));
@@ -151,6 +152,7 @@ function converge(world: World, faults: Faults, random: ReturnType<typeof create
   const deadline = world.now + livenessBound;
   const reach = (property: string, missing: (world: World) => string | undefined): boolean => {
     while (world.failures.length === 0) {
+      supervise(faults);
       const what = missing(world);
       if (what === undefined) return true;
       if (world.now >= deadline) {
@@ -158,6 +160,8 @@ function converge(world: World, faults: Faults, random: ReturnType<typeof create
         return false;
       }
       runUntil(world, world.now + lookEvery);
+      // stated voters never wait by design
+      if (faults.plan.voters > 0) continue;
       if (world.now > deadline - livenessBound + 5000 && !canGoOn(world.chains, idsOf(living(world)))) {
         if (waitsForNewcomers(world.chains, idsOf(living(world)))) fail(world, property, `${what}: it was never there`);
         return false;

@@ -3,6 +3,7 @@
  */
 import test from 'ava';
 import { libraryChecker, libraryCore } from './library.js';
+import { cutKinds } from './plan.js';
 import { run } from './run.js';
 import { summarize } from './statistics.js';
 import { play } from './play.js';
@@ -21,6 +22,14 @@ test(`${count} seeds hold all properties, and enough goes on in them`, (t) => {
     t.is(text, '', `npm run sim -- --seed ${seed}`);
   }
   if (count >= tellingCount) t.deepEqual(summarize(results).complaints, []);
+});
+
+test('seeds with stated voters hold all properties, under cuts that move, open or hide a start', (t) => {
+  const results = seeds(1, Math.min(10, count)).map((seed) => run(seed, libraryCore, libraryChecker, true).result);
+  for (const { seed, violations } of results) t.deepEqual(violations, [], `npm run sim -- --voters --seed ${seed}`);
+  if (results.length < 10) return;
+  const missing = cutKinds.filter((kind) => results.every(({ byKind }) => !(kind in byKind)));
+  t.deepEqual(missing, []);
 });
 
 test('a seed gives the same trace, byte for byte, each time', (t) => {

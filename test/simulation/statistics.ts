@@ -65,8 +65,11 @@ function columns(sums: ReadonlyMap<string, number>): string[] {
   return lines;
 }
 
-/** The summary of a run over many seeds, and what is wrong with it apart from violations. */
-export function summarize(results: readonly RunResult[]): { readonly lines: string[]; readonly complaints: string[] } {
+/**
+ * The summary of a run over many seeds, and what is wrong with it apart from violations. Runs with stated voters have no
+ * operator and no minimum weight, so not all rare moments come about in them.
+ */
+export function summarize(results: readonly RunResult[], hasVoters = false): { readonly lines: string[]; readonly complaints: string[] } {
   const of = (field: (result: RunResult) => number): number[] => results.map(field);
   const antecedents = total(results.map((result) => result.antecedents));
   const marks = new Map(markNames.map((mark) => [mark, results.filter((r) => (r.marks[mark] ?? 0) > 0).length]));
@@ -124,7 +127,7 @@ export function summarize(results: readonly RunResult[]): { readonly lines: stri
     }
     if (wedged > wedgedShareMax * results.length) complaints.push(`${wedged} of ${results.length} runs wedged`);
   }
-  if (results.length >= seedsToMark) {
+  if (results.length >= seedsToMark && !hasVoters) {
     for (const [mark, seeds] of marks) if (seeds === 0) complaints.push(`it never happens that ${mark}`);
   }
   return { lines, complaints };

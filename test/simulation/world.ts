@@ -14,16 +14,19 @@ import { type NodeId, nodeId } from '../../lib/ids.js';
 import { latestEpoch } from '../../lib/keying/group-keys.js';
 import { type KeyingEffect, type KeyingEvent, type Way, nextTick as nextKeyTick } from '../../lib/keying/keying.js';
 import type { GroupSettings, Order } from '../../lib/membership/state.js';
-import type { Node } from '../../lib/node/node.js';
-import type { NodeOptions } from '../../lib/state/options.js';
+import { asReturning, traitsOf } from '../../lib/membership/restart/marks.js';
+import { type Node, formerNodeOf } from '../../lib/node/node.js';
+import type { FormerNode, NodeOptions } from '../../lib/state/options.js';
 import type { Traced, TraceRecord } from '../../lib/trace/format.js';
 import { type Agenda, createAgenda, nextTime, schedule, takeNext } from '../../transport/simulation/agenda.js';
 import {
   type Habits,
+  type ModelState,
   type Replica,
   type Surroundings,
   createReplica,
   directPayload,
+  lastStateOf,
   payloadOf,
   take,
 } from './application.js';
@@ -204,11 +207,16 @@ export function createWorld(options: WorldOptions): World {
   return world;
 }
 
+/** The address of the process with this name. */
+export function addressOf(name: string): string {
+  return `addr-${name}`;
+}
+
 /** Adds a process; it is down until {@link start}. */
 export function addProcess(world: World, name: string): Process {
   const process: Process = {
     name,
-    address: `addr-${name}`,
+    address: addressOf(name),
     node: null,
     id: nodeId(name, 0),
     life: 0,
@@ -276,8 +284,14 @@ export function setClock(world: World, process: Process, skew: number): void {
 
 // Lives -----------------------------------------------------------------------------------------------------------
 
+/** What one life of a process passes to the next. */
+interface Legacy {
+  readonly former: FormerNode;
+  readonly states: ReadonlyMap<string, ModelState | null>;
+}
+
 /** Begins a life and asks for the groups that are wanted; one that `founds` founds its domain at once. */
-export function start(world: World, process: Process, founds = false): void {
+export function start(world: World, process: Process, founds = false, legacy?: Legacy): void {
   if (process.node !== null) return;
   world.incarnations += 1;
   process.id = nodeId(process.name, world.incarnations);
@@ -312,12 +326,24 @@ export function start(world: World, process: Process, founds = false): void {
     founds,
     wall: wallTime - process.clockOffset + process.clockSkew,
     ...giveKeys(world, process),
+    ...(legacy && { former: legacy.former, metadata: asReturning(world.options.node.metadata) }),
   };
   guarded(world, process, () => {
     process.node = world.core.createNode(options, localTime(world, process));
   });
   for (const [group, settings] of process.wanted) joinGroup(world, process, group, settings);
+  for (const replica of process.replicas.values()) replica.earlier = legacy?.states.get(replica.group) ?? null;
   endTurn(world, process);
+}
+
+/** The next life of a process that bears the marks of this release. The process stays, with its votes and its states. */
+function beginAnew(world: World, process: Process, node: Node, effect: Effect & { kind: 'restart' }): void {
+  const onFailure = (property: string, detail: string): void => fail(world, property, `${process.id}: ${detail}`);
+  const staying = [...process.replicas].filter(([group]) => !process.leaving.has(group));
+  const states = new Map(staying.map(([group, replica]) => [group, lastStateOf(replica, onFailure)]));
+  const former = formerNodeOf(node, effect.isDisplaced === true);
+  endLife(process);
+  start(world, process, effect.forced === 'found', { former, states });
 }
 
 /** What the core has to know of group keys, if the world has them. */
@@ -521,6 +547,7 @@ function carryOut(world: World, process: Process, effect: Effect): void {
       return;
     case 'restart':
       endByDecree(world, process);
+      if (process.node && traitsOf(process.node.options)) return beginAnew(world, process, process.node, effect);
       return restart(world, process, between(world.random, 0, 20), effect.forced === 'found');
   }
 }
