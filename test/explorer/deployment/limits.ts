@@ -25,3 +25,12 @@ function isLikeFirstBoot({ world, cutAt }: Trial, { earlier, holders }: Fork): b
   const wasHidden = (holder: number): boolean => fresh.some(({ index }) => cutAt[holder]![index]! >= now - noticing);
   return fresh.length >= needed && holders.every(({ index }) => wasHidden(index));
 }
+
+/**
+ * The name of the limit that lets a majority wait on a whole network; null if none does. A node that has crashed unseen
+ * may have gone on with a voter that is down. If that one was never a member, nobody knows at which address to look.
+ */
+export function excuseForWait({ world, kills, wasHasty, hasKilledInCut }: Trial): string | null {
+  const isUnknown = world.machines.some(({ process, wasMember }) => process === null && !wasMember);
+  return isUnknown && (hasKilledInCut || (kills > 0 && wasHasty)) ? 'an unseen crash, and a voter that nobody knows' : null;
+}

@@ -72,10 +72,10 @@ function explore({ setup, bound }: Plan, violationsMax: number, secondsMax: numb
 
 function replay(setup: Setup, course: readonly Step[]): boolean {
   watching.log = (line) => console.log(`  ${line}`);
-  const { violation, excuse } = playCourse(setup, course, ({ world }, step) => {
+  const { violation, excuse, waitsBy } = playCourse(setup, course, ({ world }, step) => {
     console.log(`at ${world.now} ms, after ${writeCourse([step])}:\n${sketch(world).join('\n')}\n`);
   });
-  if (excuse !== null) console.log(`known limit '${excuse}'`);
+  for (const limit of [excuse, waitsBy]) if (limit !== null) console.log(`known limit '${limit}'`);
   console.log(violation ? `${violation.property}: ${violation.detail}` : 'no violation');
   return violation === null;
 }

@@ -3,7 +3,7 @@
  *
  * A course begins with a cold boot of one or more machines, under any cut. Each fault then strikes when the world is
  * calm. A *hasty* fault strikes earlier: at once, or after any round in which a node has changed. From every world that
- * is reached, the search also heals the network and starts a majority, which costs no fault.
+ * is reached, the search also heals the network and starts a majority, or all; that costs no fault.
  *
  * A world is left out if one with the same summary was reached with no more faults, crashes and haste. A run ends
  * when it comes to rest in such a world.
@@ -116,11 +116,13 @@ function expand(s: Search, reached: Reached): void {
   for (const fault of s.faults.filter(mayStrike)) follow(s, copyData(trial), reached, [fault]);
 }
 
-/** What it takes for a majority to run on a whole network. */
-function cureOf({ faults, setup }: Search, { world }: Trial): Fault[] {
+/** What it takes for a majority to run on a whole network, and for all machines. */
+function curesOf({ faults, setup }: Search, { world }: Trial): Fault[][] {
   const down = faults.filter((fault) => fault.kind === 'start' && isPossible(world, fault));
-  const missing = majorityOf(setup.machines) - (setup.machines - down.length);
-  return [...(world.cut === 0 ? [] : [heal]), ...down.slice(0, Math.max(0, missing))];
+  const missing = Math.max(0, majorityOf(setup.machines) - (setup.machines - down.length));
+  return [...new Set([missing, down.length])]
+    .map((starts) => [...(world.cut === 0 ? [] : [heal]), ...down.slice(0, starts)])
+    .filter((cure) => cure.length > 0);
 }
 
 /** Plays faults that strike together, and notes the worlds that follow. */
@@ -149,11 +151,12 @@ function runOut(
   settle(trial, faults.at(-1)!, { onChange, isKnown });
   found.runs += 1;
   const course = [...before, ...stepsOf(faults, null)];
+  const limit = (wasExcused ? null : trial.excuse) ?? trial.waitsBy;
   if (trial.violation !== null) found.counterexamples.push({ course, violation: trial.violation });
-  else if (trial.excuse !== null && !wasExcused) {
-    const excused = found.excused.get(trial.excuse) ?? { runs: 0, course };
+  else if (limit !== null) {
+    const excused = found.excused.get(limit) ?? { runs: 0, course };
     excused.runs += 1;
-    found.excused.set(trial.excuse, excused);
+    found.excused.set(limit, excused);
   }
   return trial.violation === null && trial.calmAt === trial.world.now ? course : null;
 }
@@ -168,8 +171,7 @@ function reach(s: Search, trial: Trial, parts: readonly string[], course: readon
   if (course.at(-1)?.millis === null) cover(s.calm, reached.key, reached);
   if (!cover(s.seen, reached.key, reached)) return;
   s.found.states = s.seen.size;
-  const cure = cureOf(s, trial);
-  if (cure.length > 0) runOut(s, copyData(trial), reached, cure);
+  for (const cure of curesOf(s, trial)) runOut(s, copyData(trial), reached, cure);
   if (trial.excuse !== null) return;
   if (s.found.depth < s.bound.faults) s.next.push(reached);
   else s.found.isClosed = false;

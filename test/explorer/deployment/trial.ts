@@ -1,7 +1,7 @@
 /** A trial: a world in which a course of faults is played, with all promises checked on the way. */
 import type { Violation } from '../judge.js';
 import { type Fault, kills, strike } from './faults.js';
-import { excuseFor } from './limits.js';
+import { excuseFor, excuseForWait } from './limits.js';
 import {
   findFork,
   findMinority,
@@ -24,6 +24,7 @@ export interface Trial {
   readonly world: World;
   /** Processes that were killed. */
   kills: number;
+  hasKilledInCut: boolean;
   /** True if a fault has struck a world that was not calm. */
   wasHasty: boolean;
   /** When the world was last found calm. */
@@ -35,6 +36,8 @@ export interface Trial {
   violation: Violation | null;
   /** The known limit that has lost a write. */
   excuse: string | null;
+  /** The known limit by which a majority waits, when the world was last calm. */
+  waitsBy: string | null;
 }
 
 /** A world is calm when no sketch has changed for so long. That is longer than every ordinary wait of a node. */
@@ -50,7 +53,7 @@ const lookEvery = timeout / 4;
 export function createTrial(setup: Setup): Trial {
   const world = createWorld(setup);
   const cutAt = world.machines.map(() => world.machines.map(() => -Infinity));
-  return { world, kills: 0, wasHasty: false, calmAt: 0, cutAt, judged: 0, violation: null, excuse: null };
+  return { world, kills: 0, hasKilledInCut: false, waitsBy: null, wasHasty: false, calmAt: 0, cutAt, judged: 0, violation: null, excuse: null };
 }
 
 /** Lets a fault happen. Every program then tries a write, so that one is under way. */
@@ -58,6 +61,8 @@ export function begin(trial: Trial, fault: Fault): void {
   guarded(trial, () => {
     trial.wasHasty ||= trial.world.now !== trial.calmAt;
     if (kills(fault)) trial.kills += 1;
+    trial.hasKilledInCut ||= kills(fault) && trial.world.cut !== 0;
+    trial.waitsBy = null;
     noteCuts(trial);
     strike(trial.world, fault);
     tryWrites(trial.world);
@@ -140,13 +145,15 @@ function judgeWrites(trial: Trial): void {
 function judgeCalm(trial: Trial): void {
   const { world } = trial;
   const [since, until] = [world.writes.sent + 1, world.now + resumesWithin];
+  const excuse = world.cut === 0 ? excuseForWait(trial) : null;
   do {
     tryWrites(world);
     run(trial, lookEvery);
     trial.violation ??= findMinority(world, since);
     if (trial.excuse === null) trial.violation ??= findTwoQuorums(world);
-  } while (trial.violation === null && findStuck(trial, since) !== null && world.now < until);
-  trial.violation ??= findStuck(trial, since);
+  } while (trial.violation === null && excuse === null && findStuck(trial, since) !== null && world.now < until);
+  if (excuse === null) trial.violation ??= findStuck(trial, since);
+  else if (findStuck(trial, since) !== null) trial.waitsBy = excuse;
   trial.calmAt = world.now;
 }
 
