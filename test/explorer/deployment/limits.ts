@@ -32,5 +32,7 @@ function isLikeFirstBoot({ world, cutAt }: Trial, { earlier, holders }: Fork): b
  */
 export function excuseForWait({ world, kills, wasHasty, hasKilledInCut }: Trial): string | null {
   const isUnknown = world.machines.some(({ process, wasMember }) => process === null && !wasMember);
-  return isUnknown && (hasKilledInCut || (kills > 0 && wasHasty)) ? 'an unseen crash, and a voter that nobody knows' : null;
+  return isUnknown && (hasKilledInCut || (kills > 0 && wasHasty))
+    ? 'an unseen crash, and a voter that nobody knows'
+    : null;
 }

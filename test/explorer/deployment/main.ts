@@ -62,7 +62,9 @@ function explore({ setup, bound }: Plan, violationsMax: number, secondsMax: numb
     .map(({ course, violation }) => ({ ...violation, course: writeCourse(course) }));
   if (values.json) console.log(JSON.stringify({ ...found, excused: undefined, counterexamples: shown }));
   else {
-    console.log(spell(found) + (found.isClosed && found.frontier === 0 ? '; no longer course leads to a new state' : ''));
+    console.log(
+      spell(found) + (found.isClosed && found.frontier === 0 ? '; no longer course leads to a new state' : ''),
+    );
     for (const [limit, { runs, course }] of found.excused)
       console.log(`known limit '${limit}': ${runs} runs, such as --course '${writeCourse(course)}'`);
     for (const { property, detail, course } of shown) console.log(`${property}: ${detail}\n  --course '${course}'`);

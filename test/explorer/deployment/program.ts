@@ -75,9 +75,9 @@ export function write(program: Program, writes: Writes, inbox: NodeEvent[]): voi
 export function take(program: Program, item: GroupItem, writes: Writes, inbox: NodeEvent[]): void {
   if (item.kind === 'found') found(program, item.resumes === true);
   else if (item.kind === 'deliveries') {
- inbox.push({ kind: 'consumed', group, bytes: item.payloadBytes });
- apply(program, item, writes);
-}  else if (item.kind === 'rest') program.rest = note(program, item.deliveries.flatMap(writesIn));
+    inbox.push({ kind: 'consumed', group, bytes: item.payloadBytes });
+    apply(program, item, writes);
+  } else if (item.kind === 'rest') program.rest = note(program, item.deliveries.flatMap(writesIn));
   else if (item.kind === 'state') {
     setState(program, decode(item.chunk));
     inbox.push({ kind: 'state-taken', group, token: item.token });

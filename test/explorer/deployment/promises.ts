@@ -88,7 +88,8 @@ export function majorities(world: World): Machine[][] {
   if (options.voters === 0) return [];
   return subsets(machines.filter(({ process }) => process !== null)).filter(
     (some) =>
-      some.length >= majorityOf(options.voters) && some.every((a) => some.every((b) => canTalk(world, a.index, b.index))),
+      some.length >= majorityOf(options.voters) &&
+      some.every((a) => some.every((b) => canTalk(world, a.index, b.index))),
   );
 }
 

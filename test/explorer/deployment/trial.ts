@@ -53,7 +53,18 @@ const lookEvery = timeout / 4;
 export function createTrial(setup: Setup): Trial {
   const world = createWorld(setup);
   const cutAt = world.machines.map(() => world.machines.map(() => -Infinity));
-  return { world, kills: 0, hasKilledInCut: false, waitsBy: null, wasHasty: false, calmAt: 0, cutAt, judged: 0, violation: null, excuse: null };
+  return {
+    world,
+    kills: 0,
+    hasKilledInCut: false,
+    waitsBy: null,
+    wasHasty: false,
+    calmAt: 0,
+    cutAt,
+    judged: 0,
+    violation: null,
+    excuse: null,
+  };
 }
 
 /** Lets a fault happen. Every program then tries a write, so that one is under way. */

@@ -8,15 +8,7 @@
 import type { Effect, NodeEvent } from '../../../lib/events.js';
 import { asReturning, folderMark, laterMark, traitsMark } from '../../../lib/membership/restart/marks.js';
 import { withTimes } from '../../../lib/membership/timing.js';
-import {
-  type Node,
-  createNode,
-  defaults,
-  formerNodeOf,
-  nextTick,
-  ready,
-  step,
-} from '../../../lib/node/node.js';
+import { type Node, createNode, defaults, formerNodeOf, nextTick, ready, step } from '../../../lib/node/node.js';
 import type { FormerNode } from '../../../lib/state/options.js';
 import { type Program, type Writes, beginLife, createProgram, group, settings, take, write } from './program.js';
 

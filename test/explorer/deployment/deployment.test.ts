@@ -1,0 +1,62 @@
+/** The search of deployments, with bounds that are small enough for a test, and courses that it has found. */
+import test from 'ava';
+import { changed } from '../../mutants/build.js';
+import { playCourse, readCourse, writeCourse } from './course.js';
+import { mutants } from './mutants.js';
+import { readWords } from './plan.js';
+import { type Found, search } from './search.js';
+import type { Trial } from './trial.js';
+
+function explore(words: string): Found {
+  const { setup, bound } = readWords(words);
+  return search(setup, bound, ({ counterexamples }) => counterexamples.length === 0);
+}
+
+function play(course: string, words = '--machines 3'): Trial {
+  const { setup } = readWords(words);
+  return playCourse(setup, readCourse(course, setup));
+}
+
+for (const words of ['--faults 0', '--whole-boot --faults 1']) {
+  test(`every course of faults, and three voters keep all promises: ${words}`, (t) => {
+    const { counterexamples, excused, frontier, states } = explore(words);
+    const found = counterexamples.map(({ course, violation }) => `${violation.property}: ${writeCourse(course)}`);
+    t.deepEqual(found, []);
+    t.is(excused.size, 0);
+    t.is(frontier, 0);
+    t.true(states > 15, `${states} states`);
+  });
+}
+
+const boot = 'start a +0; start b +0; start c';
+
+test('nodes without the marks of this release fork under a cut that moves', (t) => {
+  const course = `cut a|bc +0; ${boot}; cut b|ac`;
+  t.regex(play(course, '--minimum-nodes 2 --no-marks').violation?.property ?? '', /^ONE-(WRITER|QUORUM)$/);
+  for (const words of ['--minimum-nodes 2', '--machines 3']) t.is(play(course, words).violation, null, words);
+});
+
+for (const [title, course] of [
+  ['a majority starts beside a lone voter that hears nobody', `cut ac>b +0; ${boot}`],
+  ['a joiner that cannot hear its donor holds up no write', `cut a>c +0; ${boot}`],
+  ['a majority goes on with a new voter when the second has stopped hearing', `cut a|bc +0; ${boot}; cut ab>c`],
+  ['a majority goes past a proposer that has missed a roll call', `cut b|c +0; ${boot}; cut bc>a`],
+] as const) {
+  test(title, (t) => {
+    const { violation, excuse, waitsBy, world } = play(course);
+    t.deepEqual([violation, excuse, waitsBy], [null, null, null]);
+    t.true(world.writes.confirmed.length > 0);
+  });
+}
+
+test('a write that is lost by a known limit is excused by its name', (t) => {
+  const { violation, excuse } = play(`${boot}; cut a|bc; restart b +0; restart c; heal`);
+  t.deepEqual([violation, excuse], [null, 'like a first boot']);
+});
+
+test('the mutants of the deployment search fit the core, and their options can be read', (t) => {
+  for (const mutant of mutants) {
+    t.notThrows(() => changed(mutant));
+    t.notThrows(() => readWords(mutant.options));
+  }
+});
