@@ -22,6 +22,8 @@ export interface Plan {
   readonly budget: Omit<Budget, 'joins'>;
   readonly mode: Mode;
   readonly quorum: 'majority' | 'verified-deaths';
+  /** True if all nodes are stated voters. */
+  readonly hasVoters: boolean;
 }
 
 /** An exploration about to start. */
@@ -34,8 +36,9 @@ export interface Start {
 
 const group = 'stock';
 
-function preludeOf({ nodes, members, kind, quorum }: Plan): string[] {
+function preludeOf({ nodes, members, kind, quorum, hasVoters }: Plan): string[] {
   return [
+    ...(hasVoters ? [`option voters ${nodes.length}`] : []),
     ...(quorum === 'majority' ? [] : [`option quorum ${quorum}`]),
     // nobody is suspected for silence, and the agreed time stands still
     ...[
@@ -85,7 +88,7 @@ export function begin(core: Core, plan: Plan): Start {
   return { model, first, prelude };
 }
 
-function modelOf(stage: Stage, { joiners, nodes, multicasts, budget, mode, quorum }: Plan): Model {
+function modelOf(stage: Stage, { joiners, nodes, multicasts, budget, mode, quorum, hasVoters }: Plan): Model {
   const { core, groups, processes, world } = stage;
   const settings = groups.get(group);
   if (settings === undefined) throw new Error('the group is defined');
@@ -100,6 +103,7 @@ function modelOf(stage: Stage, { joiners, nodes, multicasts, budget, mode, quoru
     size: ids.length,
     budget: { ...budget, joins },
     mode,
+    hasVoters,
     isVerified: quorum === 'verified-deaths',
   };
 }

@@ -37,7 +37,7 @@ const ignored: ReadonlySet<string> = new Set([
   // they only choose the times of multicasts
   ...['timeAt', 'lead', 'isLeadOwn', 'unorderedAt'],
   // what people are told
-  'waits',
+  ...['waits', 'tellAt', 'holdersToldAt'],
   // counters
   ...['packetsIn', 'packetsOut', 'bytesOut', 'suspicions', 'counts', 'dropped', 'attempts', 'requestTries', 'pushes'],
   // chance only spreads times
@@ -98,6 +98,7 @@ const times: ReadonlySet<string> = new Set([
     'resumedAt',
     'streamAt',
   ],
+  'callAt',
   ...['pollAt', 'helloAt', 'lookAt', 'offerAt', 'behindSince', 'leavingSince', 'deadline'],
 ]);
 

@@ -29,6 +29,7 @@ for (const [words, states] of [
   ['--joins 0 --multicasts fifo --crashes 1', 1000],
   ['--nodes 2 --members 1 --joins 1 --multicasts causal --crashes 1', 500],
   ['--joins 0 --multicasts none --crashes 2', 100],
+  ['--joins 0 --multicasts none --crashes 2 --voters', 100],
 ] as const) {
   test(`every order of events, and nothing is wrong: ${words}`, (t) => {
     const { found } = search(words, libraryChecker);

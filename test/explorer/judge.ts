@@ -52,7 +52,8 @@ export function findStuck(model: Model, state: State): Violation | null {
     null,
   );
   const isToGoOn = (nodes: number, oldest: number): boolean =>
-    isQuorum(nodes, oldest, state.alive) || (model.isVerified && state.mistakes === 0);
+    (isQuorum(nodes, oldest, state.alive) && (!model.hasVoters || 2 * countBits(nodes & state.alive) > size)) ||
+    (model.isVerified && state.mistakes === 0);
   if (newest === null || !isToGoOn(newest.nodes, newest.oldest)) return null;
   const members = standings.reduce((mask, { isMember, who }) => (isMember ? mask | (1 << who) : mask), 0);
   for (const { who, isMember, standing } of standings) {

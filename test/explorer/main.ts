@@ -24,6 +24,7 @@ const usage = `npm run explore -- [options]
   --astray N           datagrams that come later, out of turn or never, up to 4, default 0
   --mistakes N         living ones that are suspected, up to 4, default 0
   --verified-deaths    the dead do not count against the quorum
+  --voters             all nodes are stated voters
   --quick-votes        requests, ballots, votes and suspicions are taken in before anything else
   --states N           gives up after so many states
   --seconds N          gives up after so long

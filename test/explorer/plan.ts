@@ -26,6 +26,8 @@ export const planOptions = {
   mistakes: { type: 'string', default: '0' },
   /** The dead are told of by the system, and do not count against the quorum. */
   'verified-deaths': { type: 'boolean', default: false },
+  /** The nodes state their number. */
+  voters: { type: 'boolean', default: false },
   'quick-votes': { type: 'boolean', default: false },
   states: { type: 'string', default: '200000000' },
   seconds: { type: 'string', default: '86400' },
@@ -45,6 +47,8 @@ export function readTask(values: Values): Task {
   const joiners = names.slice(members, members + count('joins', names.length - members));
   const { kind } = values;
   if (kind !== 'replicated' && kind !== 'plain') throw new Error('--kind is replicated or plain');
+  if (values['voters'] === true && values['verified-deaths'] === true)
+    throw new Error('--voters needs a majority for every change: leave --verified-deaths out');
   const budget = { crashes: count('crashes', 4), astray: count('astray', 4), mistakes: count('mistakes', 4) };
   return {
     plan: {
@@ -55,6 +59,7 @@ export function readTask(values: Values): Task {
       multicasts: multicastsOf(String(values['multicasts'])),
       budget,
       quorum: values['verified-deaths'] === true ? 'verified-deaths' : 'majority',
+      hasVoters: values['voters'] === true,
       mode: values['quick-votes'] === true ? 'quick-votes' : 'all',
     },
     bounds: { statesMax: count('states', 1e9), secondsMax: count('seconds', 1e6) },

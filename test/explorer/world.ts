@@ -33,6 +33,8 @@ export interface Model {
   readonly mode: Mode;
   /** Of the dead the system tells, and nobody is suspected for silence but the living, who then notice that they slept. */
   readonly isVerified: boolean;
+  /** All nodes are stated voters, so less than a majority of them never goes on. */
+  readonly hasVoters: boolean;
 }
 
 /** A state of the world, to be worked on. */

@@ -9,7 +9,7 @@ import type { Core } from '../simulation/core.js';
 import type { Packet, Rule } from '../../transport/simulation/network.js';
 import { createRandom } from '../../transport/simulation/random.js';
 import type { GroupKeyPlan } from '../simulation/group-keys.js';
-import { type Process, type World, addProcess, createWorld } from '../simulation/world.js';
+import { type Process, type World, addProcess, createWorld, marksOf } from '../simulation/world.js';
 
 /** Something to be done once, at a moment inside a node's turn. */
 export interface Trigger {
@@ -50,14 +50,15 @@ const nodeTimes = { heartbeat: 20, timeout: 200, timeoutMax: 200, discovery: 80,
 
 function quietWorld(
   core: Core,
-  options: Readonly<Record<string, number | string>>,
+  { voters, ...options }: Readonly<Record<string, number | string>>,
   groupKeys: GroupKeyPlan | null,
 ): World {
+  const marks = voters === undefined ? {} : { metadata: marksOf(Number(voters)) };
   return createWorld({
     core,
     groupKeys,
     random: createRandom(1),
-    node: { ...defaults, domain: 'scenario', ...nodeTimes, ...options },
+    node: { ...defaults, domain: 'scenario', ...nodeTimes, ...marks, ...options },
     delayMin: 1,
     delayMax: 1,
     turnDelayMax: 0,

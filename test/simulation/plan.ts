@@ -3,13 +3,22 @@
  * drawn anew for each seed, so that no two seeds are the same mix.
  */
 import { type GroupSettings, type Order } from '../../lib/membership/state.js';
-import { laterMark, traitsMark } from '../../lib/membership/restart/marks.js';
+import { laterMark } from '../../lib/membership/restart/marks.js';
 import { defaults } from '../../lib/state/options.js';
 import type { Habits } from './application.js';
 import type { Weighing } from './chains.js';
-import { type Random, between, chance, fork, integer, pick, shuffled, some } from '../../transport/simulation/random.js';
+import {
+  type Random,
+  between,
+  chance,
+  fork,
+  integer,
+  pick,
+  shuffled,
+  some,
+} from '../../transport/simulation/random.js';
 import type { GroupKeyPlan } from './group-keys.js';
-import type { WorldOptions } from './world.js';
+import { type WorldOptions, marksOf } from './world.js';
 
 /** What breaks a protocol of views most: who is there, who hears whom, and when. Noise is on for a while; the others happen. */
 export const faultKinds = [
@@ -79,10 +88,7 @@ const kindsOfOneMachine: ReadonlySet<FaultKind> = new Set([
 export const cutKinds = ['moving cut', 'contact for a moment', 'restart inside a cut', 'boot inside a cut'] as const;
 
 export type FaultKind =
-  | (typeof faultKinds)[number]
-  | (typeof otherFaultKinds)[number]
-  | (typeof cutKinds)[number]
-  | 'crash of all but one';
+  (typeof faultKinds)[number] | (typeof otherFaultKinds)[number] | (typeof cutKinds)[number] | 'crash of all but one';
 
 /** What processes are called, in the order in which they come. */
 export const nameList = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i'];
@@ -275,7 +281,7 @@ export function asAdvised(random: Random, plan: Plan): Plan {
   const { world } = plan;
   const marked = (voters: number): WorldOptions['node'] => ({
     ...world.node,
-    metadata: `{}${traitsMark({ voters, isReturning: false })}${laterMark}`,
+    metadata: marksOf(voters),
   });
   if (world.node.quorum === 'verified-deaths') return { ...plan, world: { ...world, node: marked(0) } };
   const voters = pick(random, [2, 3, 3, 3, 3, 4, 5, 5]);
@@ -286,7 +292,14 @@ export function asAdvised(random: Random, plan: Plan): Plan {
     processes: voters + pick(random, [-1, 0, 0, 0, 1]),
     names: voters + integer(random, 1, 2),
     world: { ...world, node: marked(voters), weighing: { weights, minimum: 0 } },
-    kinds: [...plan.kinds, ...cutKinds, 'one-way partition', 'aimed', 'aimed', ...some(random, ['crash of all but one'] as const, 0.2)],
+    kinds: [
+      ...plan.kinds,
+      ...cutKinds,
+      'one-way partition',
+      'aimed',
+      'aimed',
+      ...some(random, ['crash of all but one'] as const, 0.2),
+    ],
     isCutAtBoot: chance(random, 0.3),
     duration: 2 * plan.duration,
     forced: null,

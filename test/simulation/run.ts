@@ -77,7 +77,12 @@ const gaugeEvery = 100;
 const silenceWindow = 400;
 
 /** Plays one seed. The trace is the world's; the same seed gives the same one. `isAdvised`: see {@link asAdvised}. */
-export function run(seed: number, core: Core, check: Checker, isAdvised = false): { readonly result: RunResult; readonly world: World } {
+export function run(
+  seed: number,
+  core: Core,
+  check: Checker,
+  isAdvised = false,
+): { readonly result: RunResult; readonly world: World } {
   const random = createRandom(seed);
   const drawn = drawPlan(fork(random));
   const plan = isAdvised ? asAdvised(fork(random), drawn) : drawn;

@@ -69,7 +69,10 @@ function columns(sums: ReadonlyMap<string, number>): string[] {
  * The summary of a run over many seeds, and what is wrong with it apart from violations. Runs with stated voters have no
  * operator and no minimum weight, so not all rare moments come about in them.
  */
-export function summarize(results: readonly RunResult[], hasVoters = false): { readonly lines: string[]; readonly complaints: string[] } {
+export function summarize(
+  results: readonly RunResult[],
+  hasVoters = false,
+): { readonly lines: string[]; readonly complaints: string[] } {
   const of = (field: (result: RunResult) => number): number[] => results.map(field);
   const antecedents = total(results.map((result) => result.antecedents));
   const marks = new Map(markNames.map((mark) => [mark, results.filter((r) => (r.marks[mark] ?? 0) > 0).length]));

@@ -14,7 +14,7 @@ import { type NodeId, nodeId } from '../../lib/ids.js';
 import { latestEpoch } from '../../lib/keying/group-keys.js';
 import { type KeyingEffect, type KeyingEvent, type Way, nextTick as nextKeyTick } from '../../lib/keying/keying.js';
 import type { GroupSettings, Order } from '../../lib/membership/state.js';
-import { asReturning, traitsOf } from '../../lib/membership/restart/marks.js';
+import { asReturning, laterMark, traitsMark, traitsOf } from '../../lib/membership/restart/marks.js';
 import { type Node, formerNodeOf } from '../../lib/node/node.js';
 import type { FormerNode, NodeOptions } from '../../lib/state/options.js';
 import type { Traced, TraceRecord } from '../../lib/trace/format.js';
@@ -205,6 +205,11 @@ export function createWorld(options: WorldOptions): World {
     post: (process, event) => post(world, process, event),
   };
   return world;
+}
+
+/** The metadata of nodes of this release that state so many voters; 0: no number. */
+export function marksOf(voters: number): string {
+  return `{}${traitsMark({ voters, isReturning: false })}${laterMark}`;
 }
 
 /** The address of the process with this name. */
