@@ -3,6 +3,7 @@ import { domain as domainOf, leave, leaveDomain } from '../../actors/index.js';
 import { resumeStreams } from '../../transport/simulation/medium.js';
 import { cut, mend } from '../../transport/simulation/network.js';
 import { chance, integer, pick } from '../../transport/simulation/random.js';
+import { moveCut, touchBriefly } from '../harness/cuts.js';
 import { talk } from './traffic.js';
 import { timeout, type World } from './world.js';
 
@@ -76,7 +77,7 @@ function leaveOrJoinGroup(world: World, name: string): void {
 function endNode(world: World, name: string): void {
   if (world.names.length < 3) return;
   for (const seat of world.seats) if (seat.node === name) seat.isEnding = true;
-  if (chance(world.random, 0.4)) {
+  if (chance(world.random, 0.4) && (!world.hasVoters || world.names.length > world.setup.nodes)) {
     world.note('leave', name);
     world.leavers.add(name);
     return world.expect(name, 'leaveDomain', leaveDomain(world.domain.node(name).system));
@@ -84,7 +85,8 @@ function endNode(world: World, name: string): void {
   world.note('crash', name);
   world.domain.crash(name);
   for (const wait of world.waits) if (wait.node === name) world.waits.delete(wait);
-  if (chance(world.random, 0.5)) world.start(name);
+  // a supervisor restarts a voter
+  if (world.hasVoters || chance(world.random, 0.5)) world.start(name);
 }
 
 /** An operator takes the other sides for dead, which they are not. */
@@ -106,6 +108,11 @@ const start: Fault = (world) => world.names.length < 7 && world.start();
 const ofNetwork = [partition, partition, partition, partition, heal, heal, repair, repair, isolate, fray, noise];
 const withSameNodes: readonly Fault[] = [...ofNetwork, pause, leaveOrJoinGroup];
 const all: readonly Fault[] = [...withSameNodes, start, endNode, force];
+
+const shifting = Object.entries({ moveCut, touchBriefly }).map(([what, begin]): Fault => (world, name) => {
+  world.note(what, name);
+  world.repairs.push(begin(world.domain, world.random, name));
+});
 
 /** A fault that follows such a record meets a flush, a transfer, a parting or a merge. */
 const moments = ['blocked', 'state-out', 'state-in', 'part', 'carry', 'merge', 'excluded', 'view'];
@@ -137,6 +144,7 @@ export async function storm(world: World): Promise<void> {
   for (let left = integer(random, 4, 14); left > 0; left--) {
     await pass(world);
     if (world.awake.length === 0) world.repair();
-    pick(random, setup.isDurable ? withSameNodes : all)(world, pick(random, world.awake));
+    const faults = [...(setup.isDurable ? withSameNodes : all), ...(world.hasVoters ? shifting : [])];
+    pick(random, faults)(world, pick(random, world.awake));
   }
 }

@@ -12,8 +12,8 @@ import { type Seat, timeout, World } from './world.js';
 const patience = 40 * timeout;
 
 /** A storm, perhaps a long cut, and the recovery. `violation` says what went wrong. */
-export async function play(seed: number): Promise<{ world: World; violation: string | undefined }> {
-  const world = new World(seed);
+export async function play(seed: number, hasVoters = false): Promise<{ world: World; violation: string | undefined }> {
+  const world = new World(seed, hasVoters);
   const { domain } = world;
   try {
     while (world.names.length < world.setup.nodes) world.start();

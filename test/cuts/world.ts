@@ -72,14 +72,19 @@ export class World {
   sent = 0;
   #started = 0;
 
-  constructor(seed: number) {
+  constructor(
+    seed: number,
+    readonly hasVoters = false,
+  ) {
     this.random = createRandom(seed);
-    const { quorum, delay, isDurable, isTight } = (this.setup = setupOf(this.random, seed));
+    this.setup = { ...setupOf(this.random, seed), ...(hasVoters && ({ quorum: 'majority' } as const)) };
+    const { quorum, delay, isDurable, isTight, nodes } = this.setup;
     this.domain = new TestDomain({
       seed,
       network: { delay: [delay / 10, delay] },
       groups: {
         quorum,
+        ...(hasVoters && { voters: nodes }),
         limits: isTight ? { windowBytes: 8192, backlogBytesMax: 65_536 } : {},
         detector: { timeout, heartbeat: quorum === 'majority' ? 100 : 60 },
         directory: isDurable ? 'data' : undefined,

@@ -15,6 +15,8 @@ import { Oracle, type Lines } from './oracle.js';
 export interface Setup {
   readonly seed?: number;
   readonly quorum?: 'majority' | 'verified-deaths';
+  /** The stated number of voters. Nodes without a directory then have no weight. */
+  readonly voters?: number;
   readonly groups?: readonly string[];
   readonly snapshotEvery?: number | undefined;
   /** Bytes that each state has besides its lines. */
@@ -58,7 +60,7 @@ export class Cluster {
   readonly oracles: ReadonlyMap<string, Oracle>;
   /** The bytes of each state that a node has got from another. */
   readonly transfers: number[] = [];
-  readonly #options: { quorum: Setup['quorum']; directory?: string | undefined };
+  readonly #options: { quorum: Setup['quorum']; directory?: string | undefined; voters?: number; weights?: number };
   /** The state of each message's sender right after the message. */
   readonly #applied = new Map<string, Lines>();
   readonly #hosts = new Map<string, Host>();
@@ -116,6 +118,8 @@ export class Cluster {
   start(...names: readonly string[]): void {
     for (const name of names) {
       this.#options.directory = isKeeper(name) ? 'data' : undefined;
+      const { voters } = this.setup;
+      if (voters !== undefined) Object.assign(this.#options, { voters, weights: Number(isKeeper(name)) });
       this.#hosts.set(name, hostOf(this.domain.start(name).system));
     }
   }

@@ -3,6 +3,7 @@ import { leaveDomain } from '../../actors/index.js';
 import { beginRejoin } from '../../actors/member/joining.js';
 import type { Mount } from '../../actors/testkit/disk-mount.js';
 import { between, chance, integer, pick, shuffled, some } from '../../transport/simulation/random.js';
+import { cutOneWay, moveCut, touchBriefly } from '../harness/cuts.js';
 import { moments } from './moments.js';
 import type { World } from './world.js';
 
@@ -37,6 +38,19 @@ const blows: Record<string, Fault> = {
   'syncs fail': onDisk({ failsToSync: true }, { failsToSync: false }),
 };
 
+/** Only runs with stated voters have these, so that the other seeds stay as they are. */
+const cuts: Record<string, Fault> = {
+  'moving cut'(world, name) {
+    world.repairs.push(moveCut(world.cluster.domain, world.random, name));
+  },
+  'one-way cut'(world, name) {
+    world.repairs.push(cutOneWay(world.cluster.domain, world.random, name));
+  },
+  'contact for a moment'(world, name) {
+    world.repairs.push(touchBriefly(world.cluster.domain, world.random, name));
+  },
+};
+
 function onDisk(bad: object, good: object): Fault {
   return ({ cluster, repairs }, name) => {
     const disk = Object.assign(cluster.domain.disk(name), bad);
@@ -45,7 +59,7 @@ function onDisk(bad: object, good: object): Fault {
 }
 
 function blow(world: World, name: string): void {
-  const [what, fault] = pick(world.random, Object.entries(blows));
+  const [what, fault] = pick(world.random, Object.entries(world.hasVoters && chance(world.random, 0.4) ? cuts : blows));
   if (world.cluster.host(name).phase !== 'running' && what.includes('leave')) return;
   world.note(what, name);
   fault(world, name);

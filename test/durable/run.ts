@@ -13,8 +13,8 @@ export interface Played {
 }
 
 /** Two storms with a disaster between them. After each the cluster has to recover, unless the last one ends in ruin. */
-export async function play(seed: number): Promise<Played> {
-  const world = new World(seed);
+export async function play(seed: number, hasVoters = false): Promise<Played> {
+  const world = new World(seed, hasVoters);
   const { cluster } = world;
   try {
     await world.recover();

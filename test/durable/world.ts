@@ -7,6 +7,9 @@ import { Cluster, isKeeper } from './cluster.js';
 /** The machine of each node. */
 const layouts = 'a aa ab aaa aab abc abc abc aabb abcd abcde aabbc ax axy abx aax abcx abcxy'.split(' ');
 
+/** With stated voters, each has a machine of its own. */
+const layoutsOfVoters = 'ab abc abc abc abcd abcde abcx abcxy'.split(' ');
+
 /** See the head of this file. */
 export class World {
   readonly random: Random;
@@ -20,9 +23,12 @@ export class World {
   readonly repairs: (() => void)[] = [];
   #names = 0;
 
-  constructor(seed: number) {
+  constructor(
+    seed: number,
+    readonly hasVoters = false,
+  ) {
     const random = (this.random = createRandom(seed));
-    this.places = pick(random, layouts)
+    this.places = pick(random, hasVoters ? layoutsOfVoters : layouts)
       .split('')
       .map((machine) => this.#nameOn(machine));
     const setup = {
@@ -33,6 +39,7 @@ export class World {
       ballast: pick(random, [0, 0, 0, 70_000, 70_000, 70_000, 300_000]),
       isInPieces: chance(random, 0.3),
       digests: pick(random, [undefined, undefined, 5]),
+      ...(hasVoters && ({ quorum: 'majority', voters: this.places.filter(isKeeper).length } as const)),
     };
     this.cluster = new Cluster(setup);
     this.note('a run', `${this.places.join(' ')} ${JSON.stringify(setup)}`);
@@ -91,7 +98,8 @@ export class World {
     for (let tries = 0; tries < 8 && (this.vacant.length > 0 || !isWhole()); tries++) {
       this.restart(this.vacant);
       if (await cluster.within(12_000, () => this.vacant.length > 0 || isWhole())) continue;
-      if (!cluster.names.some((name) => this.#missesClients(name))) break;
+      // stated voters all have folders
+      if (this.hasVoters || !cluster.names.some((name) => this.#missesClients(name))) break;
       this.note('a quorum is lost with nodes that had no folders');
       cluster.crash(...cluster.names);
     }

@@ -5,7 +5,10 @@ import { readCommandLine, understood, wholeNumber } from './command-line.js';
 /** Plays the seeds that `npm run sim -- --FLAG` asks for, and sets the exit code. */
 export async function playSeeds<World extends { readonly counts: ReadonlyMap<string, number> }>(
   flag: 'durable' | 'cuts',
-  play: (seed: number) => Promise<{ readonly world: World; readonly violation: string | undefined }>,
+  play: (
+    seed: number,
+    hasVoters: boolean,
+  ) => Promise<{ readonly world: World; readonly violation: string | undefined }>,
   storyOf: (world: World) => string[],
 ): Promise<void> {
   const { values, first, seeds } = readOptions(flag);
@@ -13,12 +16,12 @@ export async function playSeeds<World extends { readonly counts: ReadonlyMap<str
   const counts = new Map<string, number>();
   const broken: number[] = [];
   for (let seed = first; seed < first + seeds && !(values.stop && broken.length > 0); seed++) {
-    const { world, violation } = await play(seed);
+    const { world, violation } = await play(seed, values.voters);
     for (const [what, count] of world.counts) counts.set(what, (counts.get(what) ?? 0) + count);
     if (values.verbose) progress.say(storyOf(world).join('\n'), process.stdout);
     if (violation !== undefined) {
       broken.push(seed);
-      const replay = `npm run sim -- --${flag} --seed ${seed} --verbose`;
+      const replay = `npm run sim -- --${flag}${values.voters ? ' --voters' : ''} --seed ${seed} --verbose`;
       progress.say(`seed ${seed} violates: ${violation}\nreplay: ${replay}`, process.stdout);
     }
     progress.to(seed - first + 1, `${broken.length} with violations`);
@@ -34,6 +37,7 @@ function readOptions(flag: string) {
   --seeds N          how many seeds, default 200 (1 with --seed)
   --seed S           the first seed, default 1
   --verbose          prints the faults, the log and the views of each seed
+  --voters           the nodes state their number, and cuts also move, go one way and open for a moment
   --stop             ends at the first violation
   --help`;
 
@@ -43,6 +47,7 @@ function readOptions(flag: string) {
     seeds: { type: 'string' },
     seed: { type: 'string' },
     verbose: { type: 'boolean', default: false },
+    voters: { type: 'boolean', default: false },
     stop: { type: 'boolean', default: false },
   });
   return understood(usage, () => ({
