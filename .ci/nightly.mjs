@@ -6,8 +6,9 @@
  *   about. It plays some of them twice and on two versions of Node.js, which have to give the same traces.
  * - Domains with durable groups lose processes, power and disks.
  * - Groups go on at both sides of random cuts.
- * - Random programs use the public API.
- * - The explorer searches its small worlds, and every mutant runs.
+ * - Random programs use the public API. Deployments keep one history, as their callers see it.
+ * - The simulator, its variants and the programs also run with stated voters.
+ * - The explorer searches its small worlds and its deployments, and every mutant runs.
  * - The fuzzers try all parsers.
  * - Ten minutes of everything run with real processes.
  */
@@ -21,15 +22,25 @@ const twice = 1000;
 // one second has more seeds of its own than a night plays, so no two nights share any
 const first = String(Math.floor(Date.now() / 1000) * 10_000);
 
+const deployments = ['--faults 3'];
+
 const steps = [
   ['sim', 'simulation', '--seed', first, '--seeds', String(seeds)],
   ['twice', 'simulation', '--seed', first, '--seeds', String(twice), '--twice'],
+  ['sim-voters', 'simulation', '--voters', '--seed', first, '--seeds', String(seeds)],
   ['durable', 'durable', '--seed', first, '--seeds', String(seeds)],
+  ['durable-voters', 'durable', '--voters', '--seed', first, '--seeds', String(twice)],
   ['cuts', 'cuts', '--seed', first, '--seeds', String(twice)],
+  ['cuts-voters', 'cuts', '--voters', '--seed', first, '--seeds', String(twice)],
+  ['history', 'history', '--seed', first, '--seeds', String(twice)],
   ['programs', 'testkit/programs', '--seed', first, '--seeds', String(3 * seeds)],
+  ['voters', 'testkit/programs', '--voters', '--seed', first, '--seeds', String(seeds)],
   ['reproduce', 'reproduction', '--seed', first, '--seeds', String(twice)],
   ['explore', 'explorer', '--joins', '1', '--crashes', '1'],
+  ['explore-voters', 'explorer', '--joins', '1', '--crashes', '1', '--quick-votes', '--voters'],
   ['explore-mutants', 'explorer', '--mutants'],
+  ...deployments.map((words) => ['deployment', 'explorer', '--deployment', ...words.split(' ')]),
+  ['deployment-mutants', 'explorer', '--deployment', '--mutants'],
   ['mutants', 'mutants'],
   ['fuzz', 'fuzz', '--seconds', '300'],
   ['chaos', 'chaos', '--short'],
@@ -44,7 +55,7 @@ function run(folder, args) {
 const chosen = process.argv.slice(2);
 const unknown = chosen.find((word) => !steps.some(([name]) => name === word));
 if (unknown !== undefined) {
-  console.error(`${unknown} is no step: choose from ${steps.map(([name]) => name).join(', ')}`);
+  console.error(`${unknown} is no step: choose from ${[...new Set(steps.map(([name]) => name))].join(', ')}`);
   process.exit(2);
 }
 const failed = [];
