@@ -6,17 +6,17 @@
  *     curl -X PUT -d hello localhost:8080/greeting
  *     curl localhost:8081/greeting
  *
- * On one machine it needs no settings. On several machines, set SEEDS or DNS, LISTEN, ADVERTISE and
+ * On one machine it needs no settings. On several machines, set VOTERS, SEEDS or DNS, LISTEN, ADVERTISE and
  * NACT_GROUPS_KEY_FILE in the environment.
  */
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { buffer, text } from 'node:stream/consumers';
+import { buffer } from 'node:stream/consumers';
 import { start } from 'nact';
-import { domain, explain, groups, leaveDomain, multicast, read, spawnReplicated, status, tcp } from 'nact-groups';
+import { explain, groups, isWritable, leaveDomain, multicast, read, spawnReplicated, status, tcp } from 'nact-groups';
 import type { GroupStatus } from 'nact-groups';
 
-const { DOMAIN = 'cache', NAME, PORT = '8080', MINIMUM_NODES = '1' } = process.env;
+const { DOMAIN = 'cache', NAME, PORT = '8080', VOTERS, MINIMUM_NODES = '1' } = process.env;
 const { SEEDS, DNS, LISTEN = '0.0.0.0:7000', ADVERTISE } = process.env;
 
 const isLocal = SEEDS === undefined && DNS === undefined;
@@ -24,6 +24,7 @@ const system = start(
   groups({
     domain: DOMAIN,
     name: NAME,
+    voters: VOTERS === undefined ? undefined : Number(VOTERS),
     minimumNodes: Number(MINIMUM_NODES),
     transport: isLocal ? undefined : tcp({ listen: LISTEN, advertise: ADVERTISE, seeds: SEEDS?.split(','), dns: DNS }),
   }),
@@ -69,24 +70,10 @@ async function write(key: string, value: Uint8Array | null): Promise<Answer> {
   }
 }
 
-/** When most servers are gone for good, an operator at this machine names those that shall go on without them. */
-async function force(request: IncomingMessage): Promise<Answer> {
-  const { remoteAddress = '' } = request.socket;
-  const isHere = /^(::1|(::ffff:)?127\..*)$/.test(remoteAddress);
-  // a browser or a proxy on this machine may pass on the request of somebody else
-  const speaksForOthers = ['origin', 'sec-fetch-site', 'forwarded', 'x-forwarded-for'].some(
-    (name) => name in request.headers,
-  );
-  if (!isHere || speaksForOthers) return [403, 'from this machine only\n'];
-  await domain(system).forceOn((await text(request)).trim().split(/\s+/));
-  return [204, ''];
-}
-
 async function answer(request: IncomingMessage): Promise<Answer> {
   const { method, url = '/' } = request;
   const key = url.slice(1);
-  if (key === 'healthz') return [standing === 'active' || standing === 'changing' ? 200 : 503, `${standing}\n`];
-  if (method === 'POST' && key === 'force') return force(request);
+  if (key === 'healthz') return [isWritable(system) ? 200 : 503, `${standing}\n`];
   // a write would wait too, and take effect after the client has given up
   if (standing === 'joining' || standing === 'transferring') return [503, `${standing}\n`];
   if (method === 'PUT') return write(key, await buffer(request));

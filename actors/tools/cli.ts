@@ -125,7 +125,7 @@ function addMember(cli: Command, done: Done): void {
       new Option(
         '--behind-max <MS>',
         'rejoin the group with a fresh state once more than 16 MiB of deliveries (limits.backlogBytesMax) ' +
-          'have waited for this long; the oldest member never rejoins',
+          'or a write to its disk have waited for this long; if all members are slow, one of them stays',
       ).argParser(wholeNumber(10, 3_600_000)),
     )
     .option(

@@ -11,6 +11,7 @@ import { openTransfers } from './transfer-progress.js';
 /** Options of the command. */
 export interface MemberCommand extends NodeFlags {
   readonly group: string;
+  readonly voters?: number;
   readonly minimumNodes: number;
   readonly weight: number;
   readonly heartbeat: number;

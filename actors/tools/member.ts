@@ -19,6 +19,7 @@ export async function runMember(options: MemberCommand): Promise<number> {
   const system = start(
     groups({
       ...nodeOptions(options),
+      voters: options.voters,
       minimumNodes: options.minimumNodes,
       directory: options.directory,
       weights: options.weight,

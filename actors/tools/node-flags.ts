@@ -1,5 +1,6 @@
 /** Flags of the commands that open a transport to a domain, and the options of `groups` that follow from them. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
+import { votersMax } from '../../lib/limits.js';
 import { defaults } from '../../lib/state/options.js';
 import type { GroupsOptions } from '../index.js';
 import { endpoint, weight, wholeNumber } from './arguments.js';
@@ -74,8 +75,14 @@ export function addMemberFlags(command: Command): Command {
     )
     .addOption(
       new Option(
+        '--voters <N>',
+        'number of processes that vote, for several machines: a majority of it goes on, and a minority never does',
+      ).argParser(wholeNumber(1, votersMax)),
+    )
+    .addOption(
+      new Option(
         '--quorum <RULE>',
-        'when the remaining nodes may go on (default: verified-deaths on loopback, majority elsewhere)',
+        'when the remaining nodes may go on (default: verified-deaths on loopback without --voters, else majority)',
       ).choices(['majority', 'verified-deaths']),
     )
     .addOption(
@@ -89,13 +96,12 @@ export function addMemberFlags(command: Command): Command {
         .default(1),
     )
     .addOption(
-      new Option('--weight <N>', 'weight of this node in a quorum').argParser(wholeNumber(0, 1_000_000)).default(1),
+      new Option('--weight <N>', 'weight of this node in a quorum; with --voters, 0 means no vote')
+        .argParser(wholeNumber(0, 1_000_000))
+        .default(1),
     )
     .addOption(
-      new Option(
-        '--heartbeat <MS>',
-        'time between signs of life, the same at all nodes; raise it if many processes share few cores',
-      )
+      new Option('--heartbeat <MS>', 'time between signs of life; raise it if many processes share few cores')
         .argParser(wholeNumber(1, 360_000))
         .default(defaults.heartbeat),
     )

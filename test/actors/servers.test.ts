@@ -6,14 +6,22 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
+import { runCli } from '../harness/commands.js';
 import { freePort } from '../harness/ports.js';
 import { run, runWith, shows, type Running } from '../harness/examples.js';
 import { eventually, freshDomain } from '../harness/waiting.js';
 
 const urlOf = ({ output }: Running) => `http://127.0.0.1:${/listening on (\d+)/.exec(output)?.[1] ?? 0}/`;
 
-/** Starts servers of the cache, by number up to 3, connected over TCP under a key, as they would be on as many machines. */
-async function cache(t: ExecutionContext): Promise<(i: number) => Running> {
+/** Servers of the cache, connected over TCP under a key, as they would be on as many machines. */
+interface Cache {
+  /** Starts a server, by number up to 3. */
+  readonly start: (i: number) => Running;
+  /** The flags with which a command finds the servers. */
+  readonly flags: readonly string[];
+}
+
+async function cache(t: ExecutionContext, size: Readonly<Record<string, string>>): Promise<Cache> {
   const directory = mkdtempSync(path.join(tmpdir(), 'cache-'));
   t.teardown(() => rmSync(directory, { recursive: true }));
   const key = path.join(directory, 'key');
@@ -21,16 +29,20 @@ async function cache(t: ExecutionContext): Promise<(i: number) => Running> {
   const domain = freshDomain();
   const ports = await Promise.all([0, 1, 2, 3].map(freePort));
   const addresses = ports.map((port) => `127.0.0.1:${port}`);
-  return (i) =>
+  const start = (i: number) =>
     runWith(t, 'cache-server', {
       DOMAIN: domain,
       NAME: `cache-${i}`,
       PORT: '0',
-      MINIMUM_NODES: '2',
+      ...size,
       NACT_GROUPS_KEY_FILE: key,
       LISTEN: addresses[i] ?? '',
       SEEDS: addresses.join(','),
     });
+  return {
+    start,
+    flags: ['--domain', domain, '--transport', 'tcp', '--seeds', addresses.join(','), '--key-file', key],
+  };
 }
 
 /** Writes keys of its own to one server after the other, until it is told to end, and notes those that were acknowledged. */
@@ -55,7 +67,7 @@ function shown(url: string, key: string, what: string | Buffer): Promise<void> {
 }
 
 test.serial('the cache keeps every acknowledged write when one of three processes is killed under load', async (t) => {
-  const start = await cache(t);
+  const { start, flags } = await cache(t, { VOTERS: '3' });
   const servers = [0, 1, 2].map(start);
   for (const server of servers) await shows(server, /listening on \d+\n/);
   const urls = servers.map(urlOf);
@@ -99,32 +111,34 @@ test.serial('the cache keeps every acknowledged write when one of three processe
     async () => (await (await fetch(`${url}healthz`)).text()) === 'wedged\n',
     () => 'the last is not wedged',
   );
-  const force = async (body: string, headers = {}) =>
-    (await fetch(`${url}force`, { method: 'POST', body, headers })).status;
-  t.is(await force('cache-3', { 'x-forwarded-for': '10.0.0.1' }), 403);
-  t.is(await force('cache-1'), 503);
-  t.is(await force('cache-3'), 204);
+  t.is((await fetch(`${url}healthz`)).status, 503);
+  const forced = await runCli('force', 'cache-3', '--yes', ...flags);
+  t.is(forced.code, 0, forced.stderr);
   await ready(url);
   t.is((await fetch(`${url}x-1`)).status, 200);
   last.child.kill('SIGTERM');
 });
 
-test.serial('a cache process takes no writes before it has joined, and ends if it is refused', async (t) => {
-  const start = await cache(t);
-  const first = start(0);
-  await shows(first, /listening on \d+\n/);
-  const put = await fetch(`${urlOf(first)}early`, { method: 'PUT', body: 'nobody will expect it later' });
-  t.deepEqual([put.status, await put.text()], [503, 'joining\n']);
-  const second = start(1);
-  for (const server of [first, second])
-    await eventually(async () => (await fetch(`${urlOf(server)}healthz`)).ok, 'ready');
-  t.is((await fetch(`${urlOf(first)}early`)).status, 404);
-  // the same port of the domain once more
-  const third = start(1);
-  await once(third.child, 'exit');
-  t.is(third.child.exitCode, 1);
-  await shows(third, /out of the cache: .*EADDRINUSE/);
-});
+for (const size of [{ VOTERS: '3' }, { MINIMUM_NODES: '2' }])
+  test.serial(
+    `with ${Object.keys(size).join()}, a cache takes no writes before it has joined, and ends if it is refused`,
+    async (t) => {
+      const { start } = await cache(t, size);
+      const first = start(0);
+      await shows(first, /listening on \d+\n/);
+      const put = await fetch(`${urlOf(first)}early`, { method: 'PUT', body: 'nobody will expect it later' });
+      t.deepEqual([put.status, await put.text()], [503, 'joining\n']);
+      const second = start(1);
+      for (const server of [first, second])
+        await eventually(async () => (await fetch(`${urlOf(server)}healthz`)).ok, 'ready');
+      t.is((await fetch(`${urlOf(first)}early`)).status, 404);
+      // the same port of the domain once more
+      const third = start(1);
+      await once(third.child, 'exit');
+      t.is(third.child.exitCode, 1);
+      await shows(third, /out of the cache: .*EADDRINUSE/);
+    },
+  );
 
 /** The events of a departure board, as they come. */
 async function* eventsOf(url: string, signal: AbortSignal): AsyncGenerator<{ kind: string; data: unknown }> {

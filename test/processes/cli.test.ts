@@ -29,7 +29,7 @@ test.serial('help: every command explains itself with status 0', async (t) => {
   }
   const { stdout } = await runCli('member', '--help');
   t.regex(stdout, /send N \[--size B\]/);
-  t.regex(stdout.replace(/\s+/g, ' '), /more than 16 MiB of deliveries.*the oldest member never rejoins/);
+  t.regex(stdout.replace(/\s+/g, ' '), /more than 16 MiB of deliveries.*if all members are slow, one of them stays/);
 });
 
 test.serial('bench: a benchmark gets its arguments unchanged, and sets the exit status', async (t) => {
@@ -54,6 +54,7 @@ test.serial('a command refuses unknown words and options with status 2 and the r
     [['member', '--group', 'g'], /--domain/],
     [['member', '--domain', 'd', '--group', 'g', '--transport', 'pigeon'], /pigeon.*Allowed choices are udp/],
     [['member', '--domain', 'd', '--group', 'g', '--multicast', 'nowhere'], /ADDR:PORT/],
+    [['member', '--domain', 'd', '--group', 'g', '--voters', '0'], /--voters.*whole number from 1 to 255/],
     [['demo', '--nodes', '2'], /whole number from 3/],
     [['check'], /missing required argument/],
     [['member', '--domian', 'd', '--group', 'g'], /unknown option '--domian'\n.*--domain/],
@@ -252,6 +253,21 @@ test.serial('a member refuses transport flags that do not fit together or make n
     t.is(code, status, flags.join(' '));
     t.regex(stderr, words);
   }
+});
+
+test.serial('with --voters 3, two members go on, and one does not', async (t) => {
+  const stage = stageOf(t);
+  const domain = freshDomain();
+  const voter = (name: string) => startMember(stage, name, domain, ['--voters', '3']);
+  const a = voter('a');
+  await a.event(({ event }) => event === 'ready', 'its domain');
+  const b = voter('b');
+  await a.view(['a', 'b']);
+  t.true((await a.run('set color blue'))['ok']);
+  // without the flag, the older of two goes on
+  b.child.kill('SIGKILL');
+  await a.event(({ event, status }) => event === 'status' && status === 'wedged', 'word that it is wedged');
+  t.false((await a.run('set color green'))['ok']);
 });
 
 test.serial('a member leaves quietly when told to end, even if it is not in yet, cut off or slow', async (t) => {
