@@ -27,6 +27,7 @@ interface Resource {
     readonly publishNotReadyAddresses?: boolean;
     readonly ports: readonly { readonly name: string; readonly port: number; readonly targetPort?: string }[];
     readonly serviceName: string;
+    readonly replicas: number;
     readonly podManagementPolicy: string;
     readonly template: {
       readonly metadata: { readonly labels: { readonly app: string } };
@@ -86,6 +87,7 @@ test('the program gets from the manifest what it takes from its environment', (t
   t.true(program.includes(`'${cache?.readinessProbe.httpGet.path.slice(1) ?? ''}'`));
   t.is(value('DNS'), 'cache-nodes.default.svc.cluster.local:7000');
   t.is(value('LISTEN'), '0.0.0.0:7000');
+  t.is(Number(value('VOTERS')), find('StatefulSet', 'cache')?.spec.replicas ?? NaN);
   t.is(Number(value('PORT')), cache?.ports.find(({ name }) => name === 'http')?.containerPort ?? NaN);
   t.is(value('NACT_GROUPS_KEY_FILE'), key?.command.at(-1) ?? 'none');
   t.is(path.dirname(value('NACT_GROUPS_KEY_FILE')), cache?.volumeMounts[0]?.mountPath ?? 'none');

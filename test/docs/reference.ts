@@ -29,10 +29,10 @@ const aroundGuides: Readonly<Record<string, string>> = {
   'cuts.md': '',
   'disk.md': '',
   'errors.md': 'declare const stock: GroupRef<{ readonly sku: string; readonly n: number }>;',
+  'guarantees.md': 'declare const system: Ref<unknown>;',
   'inspector.md': around,
   'metrics.md': 'declare const system: Ref<unknown>;',
   'moving.md': '',
-  'operating.md': 'declare const system: Ref<unknown>;',
   'refs.md': `
     type Desk = Ref<{ readonly order: string; readonly replyTo: Ref<number> }>;
     declare const system: Ref<unknown>;
