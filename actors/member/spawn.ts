@@ -149,8 +149,8 @@ function spawnGroup(
   const order = props.order ?? 'total';
   if (!groupOrders.includes(order))
     throw new InvalidOption(`order must be one of ${groupOrders.join(', ')}, not ${String(order)}`);
-  const { digests = 0, whileWedged = 'refuse' } = props;
-  if (whileWedged !== 'refuse' && whileWedged !== 'queue')
+  const { digests = 0, whileWedged } = props;
+  if (whileWedged !== undefined && whileWedged !== 'refuse' && whileWedged !== 'queue')
     throw new InvalidOption(`whileWedged must be 'refuse' or 'queue', not ${String(whileWedged)}`);
   if (!Number.isSafeInteger(digests) || digests < 0 || (digests > 0 && order !== 'total')) {
     throw new InvalidOption(
