@@ -37,15 +37,26 @@ export function readOptions(source: PackageSource): ReadonlyMap<string, Options>
   }
   const read = (option: ts.Symbol): Option => {
     const known = (option.declarations ?? []).flatMap((each) => [...(defaults.get(each) ?? [])]);
-    const isFlag = checker.getNonNullableType(checker.getTypeOfSymbol(option)).flags & ts.TypeFlags.Boolean;
+    const type = checker.getNonNullableType(checker.getTypeOfSymbol(option));
+    const isFlag = type.flags & ts.TypeFlags.Boolean;
+    const stated = known.map((value) => (isPrivateChoice(value, type) ? computed : value));
     return {
       isRequired: !(option.flags & ts.SymbolFlags.Optional),
       // a flag that nobody gives is off
-      defaults: new Set<Constant | typeof computed>(known.length === 0 && isFlag ? [false] : known),
+      defaults: new Set<Constant | typeof computed>(known.length === 0 && isFlag ? [false] : stated),
     };
   };
   return new Map(
     [...found].map(([name, options]) => [name, new Map([...options].map(([path, option]) => [path, read(option)]))]),
+  );
+}
+
+/** True if a default is none of the texts among which users choose. A guide has to describe it in words. */
+function isPrivateChoice(value: Constant | typeof computed, type: ts.Type): boolean {
+  return (
+    typeof value === 'string' &&
+    type.isUnion() &&
+    type.types.every((each) => each.isStringLiteral() && each.value !== value)
   );
 }
 
@@ -90,6 +101,11 @@ function readDefaults(source: PackageSource): ReadonlyMap<ts.Node, Option['defau
     if (symbol === undefined) return [];
     return symbol.flags & ts.SymbolFlags.Property ? (symbol.declarations ?? []) : [...(held.get(symbol) ?? [])];
   };
+  // a constructor's parameter may be a property too
+  const passedOn = (property: ts.Node): readonly ts.Node[] => {
+    const symbol = ts.isParameter(property) ? checker.getSymbolAtLocation(property.name) : undefined;
+    return [property, ...((symbol && held.get(symbol)) ?? [])];
+  };
   const hold = (name: ts.Node, properties: readonly ts.Node[]): void => {
     const symbol = checker.getSymbolAtLocation(name);
     if (symbol === undefined || properties.length === 0) return;
@@ -110,7 +126,7 @@ function readDefaults(source: PackageSource): ReadonlyMap<ts.Node, Option['defau
     if (ts.isBinaryExpression(node) && node.operatorToken.kind === ts.SyntaxKind.QuestionQuestionToken) {
       note(propertiesBehind(node.left), node.right); // options.timeout ?? 5000
     } else if (ts.isBindingElement(node) && ts.isObjectBindingPattern(node.parent)) {
-      const properties = destructured(node, checker); // const { timeout = 5000 } = options
+      const properties = destructured(node, checker).flatMap(passedOn); // const { timeout = 5000 } = options
       note(properties, node.initializer);
       hold(node.name, properties);
     } else if (ts.isCallExpression(node) || ts.isNewExpression(node)) {
