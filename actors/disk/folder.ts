@@ -188,10 +188,10 @@ class OpenFolder implements Folder, Home {
     }
   }
 
-  keepVotes(bytes: Uint8Array): void {
+  keepVotes(bytes: Uint8Array, format = 1): void {
     this.#changeVotes(() => {
       if (!this.#own) this.#learnVotes();
-      this.#own = replaceVotes(this.files, this.#own ?? this.#createVotes(), bytes);
+      this.#own = replaceVotes(this.files, this.#own ?? this.#createVotes(), bytes, format);
       this.#known.delete(this.#own.path);
       if (this.#known.size === 0) return;
       for (const path of this.#known) this.files.remove(path);

@@ -3,9 +3,10 @@ import { crc32 } from '../../transport/sealing/crc32.js';
 import { DiskFailed } from '../types/disk-failed.js';
 
 const magic = Buffer.from('nactdisk');
-const formatVersion = 1;
-/** Where the fields of a head begin. All versions keep the first three and the magic. */
-const field = { checksum: 8, length: 12, version: 14, kind: 16, salt: 18, domainLength: 22, domain: 24 };
+/** The newest format that this release reads. */
+const formatMax = 2;
+/** Where the fields of a head begin. All formats keep the first three and the magic. */
+const field = { checksum: 8, length: 12, format: 14, kind: 16, salt: 18, domainLength: 22, domain: 24 };
 const kinds = { votes: 1, log: 2 };
 
 /** No head is longer. */
@@ -20,6 +21,8 @@ const markBytes = frameBytes + 24;
 
 /** What a file says about itself. */
 export interface Head {
+  /** The oldest format that can say what the file holds. So an earlier release opens all files that it understands. */
+  readonly format: number;
   readonly kind: 'votes' | 'log';
   /** A random number that enters the checksum of each record. */
   readonly salt: number;
@@ -29,12 +32,12 @@ export interface Head {
 }
 
 /** The bytes of a head. */
-export function encodeHead({ kind, salt, domain, group }: Head): Buffer {
+export function encodeHead({ format, kind, salt, domain, group }: Head): Buffer {
   const bytes = Buffer.concat([Buffer.alloc(field.domain), Buffer.from(domain), Buffer.from(group)]);
   if (bytes.length > headBytesMax) throw new RangeError('the names of the domain and the group are too long');
   bytes.set(magic);
   bytes.writeUInt16LE(bytes.length, field.length);
-  bytes.writeUInt16LE(formatVersion, field.version);
+  bytes.writeUInt16LE(format, field.format);
   bytes.writeUInt16LE(kinds[kind], field.kind);
   bytes.writeUInt32LE(salt, field.salt);
   bytes.writeUInt16LE(Buffer.byteLength(domain), field.domainLength);
@@ -48,15 +51,16 @@ export function decodeHead(path: string, bytes: Buffer): (Head & { readonly leng
   const length = bytes.readUInt16LE(field.length);
   if (length < field.kind || length > bytes.length) return undefined;
   if (crc32(bytes.subarray(field.length, length)) !== bytes.readUInt32LE(field.checksum)) return undefined;
-  const version = bytes.readUInt16LE(field.version);
-  if (version > formatVersion) {
-    const why = `it has the newer format ${version}, and this release reads format ${formatVersion}`;
+  const format = bytes.readUInt16LE(field.format);
+  if (format > formatMax) {
+    const why = `it has the newer format ${format}, and this release reads formats up to ${formatMax}`;
     throw new DiskFailed(path, `${why}; upgrade nact-groups, or choose another directory`);
   }
   if (length < field.domain) return undefined;
   const groupAt = field.domain + bytes.readUInt16LE(field.domainLength);
   return {
     length,
+    format,
     kind: bytes.readUInt16LE(field.kind) === kinds.votes ? 'votes' : 'log',
     salt: bytes.readUInt32LE(field.salt),
     domain: bytes.toString('utf8', field.domain, groupAt),

@@ -88,7 +88,7 @@ export class Writer implements LogWriter {
     this.path = freePath(files, path, (n) => draftOf(logName(this.identity.group, this.identity.life, n)));
     this.#file = files.open(this.path, 'create');
     this.#isDraft = true;
-    const head = encodeHead({ ...this.identity, kind: 'log', salt: this.#salt });
+    const head = encodeHead({ ...this.identity, format: 1, kind: 'log', salt: this.#salt });
     this.#file.writeNow(Buffer.concat([head], recordsOffset), 0);
   }
 

@@ -12,9 +12,9 @@ export interface Folder {
   inheritVotes(): InheritedVotes;
   /**
    * Replaces this node's votes and removes the inherited ones, which the new bytes include. Both are on disk when the
-   * call returns. A crash leaves the old votes or the new ones.
+   * call returns. A crash leaves the old votes or the new ones. `format` is the oldest that has these bytes; default 1.
    */
-  keepVotes(bytes: Uint8Array): void;
+  keepVotes(bytes: Uint8Array, format?: number): void;
   /**
    * Moves the groups' logs of all dead nodes into this folder, on disk. Returns for each group all its logs that are here.
    * `along` names other groups that are about to ask. Their logs move too, since each visit to a folder takes long.

@@ -99,15 +99,15 @@ export function secureVotes(files: FileSystem, votes: FoundVotes): Votes {
   return writeHalves(files, votes, votes.offset);
 }
 
-/** Replaces votes that are on disk twice. */
-export function replaceVotes(files: FileSystem, old: Votes, bytes: Uint8Array): Votes {
-  const votes = { ...old, serial: old.serial + 1, bytes };
+/** Replaces votes that are on disk twice. Each half has a head of its own, which says the format of that half's votes. */
+export function replaceVotes(files: FileSystem, old: Votes, bytes: Uint8Array, format: number): Votes {
+  const votes = { ...old, head: { ...old.head, format }, serial: old.serial + 1, bytes };
   return roomFor(bytes) <= old.halfBytes ? writeHalves(files, votes, 0) : writeFile(files, votes);
 }
 
 /** Makes a file that has room for votes, and none yet. */
 export function createVotes(files: FileSystem, path: string, domain: string): Votes {
-  const head: Head = { kind: 'votes', salt: files.salt(), domain, group: '' };
+  const head: Head = { format: 1, kind: 'votes', salt: files.salt(), domain, group: '' };
   return writeFile(files, { path, head, serial: 0, bytes: new Uint8Array() });
 }
 

@@ -10,7 +10,7 @@ import { crc32 } from '../../transport/sealing/crc32.js';
 import type { Target } from '../fuzz/fuzz.js';
 import { newDisk, processOn, texts } from './folders.js';
 
-const identity = { domain: 'shop', group: 'stock', life: 1, salt: 7 };
+const identity = { format: 1, domain: 'shop', group: 'stock', life: 1, salt: 7 };
 const records = ['one', '', 'three'];
 /** Where the parts of both kinds of file begin. */
 const parts = [0, ...markOffsets, recordsOffset];
@@ -33,6 +33,7 @@ function goodVotes(): Uint8Array {
     files,
     { path: 'file', head: { ...identity, kind: 'votes' }, serial: 0, halfBytes: recordsOffset, bytes },
     bytes,
+    2,
   );
   return disk.read('file');
 }
