@@ -25,7 +25,7 @@ import { isWritten } from '../host/logging.js';
  */
 export function perform(host: Host, effects: readonly Effect[]): void {
   const [first] = effects;
-  const failure = first?.kind === 'votes' && host.disk ? keepVotes(host.disk, first.bytes) : undefined;
+  const failure = first?.kind === 'votes' && host.disk ? keepVotes(host.disk, first.bytes, first.format) : undefined;
   if (failure) return stopForDisk(host, failure);
   const { trace } = host.life;
   if (trace) {

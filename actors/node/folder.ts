@@ -50,9 +50,9 @@ export function inheritVotes(host: Host, disk: Disk, core: Node, fail: (error: E
 }
 
 /** Writes the votes and waits for the disk. Returns the error if that fails: the node must not say another word then. */
-export function keepVotes(disk: Disk, bytes: Uint8Array): Error | undefined {
+export function keepVotes(disk: Disk, bytes: Uint8Array, format: number): Error | undefined {
   try {
-    disk.folder.keepVotes(bytes);
+    disk.folder.keepVotes(bytes, format);
     disk.votes = bytes;
     return undefined;
   } catch (error) {

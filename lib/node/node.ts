@@ -48,6 +48,7 @@ import { forceNode } from './forcing.js';
 import { updateStatus } from '../group/replica.js';
 import { readVotes } from '../membership/restart/votes-form.js';
 import { inherit, votesToKeep } from '../membership/restart/votes.js';
+import { formatOf, writeVotes } from '../membership/restart/votes-form.js';
 import { createCut } from '../state/cut.js';
 import { measureDistances } from './measuring.js';
 
@@ -232,7 +233,7 @@ export function ready(node: Node, now: Millis): readonly Effect[] {
   for (const delivery of deliveries) effects.push(delivery);
   for (const last of node.lastEffects) effects.push(last);
   const votes = votesToKeep(node.membership);
-  if (votes !== null) effects.unshift({ kind: 'votes', bytes: votes });
+  if (votes !== null) effects.unshift({ kind: 'votes', bytes: writeVotes(votes), format: formatOf(votes) });
   node.effects = [];
   node.lastEffects = [];
   return effects;

@@ -32,6 +32,11 @@ export function readVotes(bytes: Uint8Array): Votes {
   return isUnwritten ? { ...votes, isUnwritten } : votes;
 }
 
+/** The oldest format of files that has these votes. */
+export function formatOf({ state, isUnwritten }: Votes): number {
+  return state?.roster || isUnwritten ? 2 : 1;
+}
+
 /** The bytes of votes. */
 export function writeVotes(votes: Votes): Uint8Array {
   const w = new Writer();

@@ -4,11 +4,11 @@ import { inheritedLivesMax } from '../../limits.js';
 import { compareBallots, createInstance, firstBallot } from '../consensus.js';
 import { end, founderOf, jittered, wake, type Membership, type Outputs } from '../control.js';
 import { tail } from '../decree-log.js';
-import { seatsOf } from '../roster.js';
+import { keepsRoster, seatsOf } from '../roster.js';
 import type { Decree, DomainState } from '../state.js';
 import { createEstate, type Estate } from './estate.js';
 import { addUnknown, closeLedger, noteEnded, type Ledger } from './ledger.js';
-import { writeVotes, type Votes } from './votes-form.js';
+import type { Votes } from './votes-form.js';
 
 /** The newest state that this node knows, whether or not it is in the domain. */
 export function knownState(m: Membership): DomainState | null {
@@ -22,14 +22,17 @@ export function knownDecrees(m: Membership): readonly Decree[] {
 
 /** What this node must not forget. */
 export function votesOf(m: Membership, estate: Estate): Votes {
-  const past = { ledger: m.ledger, ...(m.ledger.rolls.size > 0 && !m.isWritten && { isUnwritten: true as const }) };
+  const state = knownState(m);
+  // an earlier release tells nobody of writes, and this node may have to go back to it
+  const isUnwritten = m.ledger.rolls.size > 0 && !m.isWritten && (state === null || keepsRoster(state));
+  const past = { ledger: m.ledger, ...(isUnwritten && { isUnwritten }) };
   if (estate.isGivenUp) return { lives: [], state: null, decrees: [], promised: firstBallot, accepted: null, ...past };
   const lives = [...estate.lives, m.options.incarnation];
-  return { lives, state: knownState(m), decrees: knownDecrees(m), ...m.instance.acceptor, ...past };
+  return { lives, state, decrees: knownDecrees(m), ...m.instance.acceptor, ...past };
 }
 
 /** The votes that have to be on disk before this node sends or delivers anything more; null if the disk has them. */
-export function votesToKeep(m: Membership): Uint8Array | null {
+export function votesToKeep(m: Membership): Votes | null {
   const { estate } = m;
   if (!estate?.isOnDisk) return null;
   const { kept } = estate;
@@ -37,7 +40,7 @@ export function votesToKeep(m: Membership): Uint8Array | null {
   const state = knownState(m);
   if (kept?.state === state && kept.accepted === accepted && compareBallots(kept.promised, promised) === 0) return null;
   estate.kept = { state, promised, accepted };
-  return writeVotes(votesOf(m, estate));
+  return votesOf(m, estate);
 }
 
 /** True if the node is in no domain yet. Only then may it inherit votes. */
