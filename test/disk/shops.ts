@@ -33,10 +33,24 @@ let systems = 0;
 export function startShop(
   directory: string,
   name: string,
-  { hub = memoryHub(), snapshotEvery = 1e6, domain = 'shop' } = {},
+  {
+    hub = memoryHub(),
+    snapshotEvery = 1e6,
+    domain = 'shop',
+    timeout = 20_000,
+    voters = undefined as number | undefined,
+  } = {},
 ): ShopNode {
   const { logger, lines } = rememberingLogger();
-  const plugin = groups({ domain, name, directory, logger, transport: memory(hub), detector: { timeout: 20_000 } });
+  const plugin = groups({
+    domain,
+    name,
+    directory,
+    voters,
+    logger,
+    transport: memory(hub),
+    detector: { timeout },
+  });
   const system = start({ name: `shop-${(systems += 1)}` }, plugin);
   const ref = spawnReplicated(system, apply, 'stock', { initialState, onView, durable: true, snapshotEvery });
   const state = async (): Promise<Shop> => {
