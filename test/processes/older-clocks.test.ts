@@ -10,9 +10,8 @@ import * as core from '../../actors/index.js';
 import * as tools from '../../actors/toolkit/index.js';
 import { rememberingLogger } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
-import { compile, previousRelease } from './release.js';
+import { compile, previousRelease, secondRelease } from './release.js';
 
-const commit = '7bb6885';
 const hour = 3_600_000;
 const present = { ...core, ...tools, hostOf };
 
@@ -23,7 +22,7 @@ test.serial('the time of an older state runs on, and an older replica stays equa
     t.pass();
     return;
   }
-  const built = compile(t, commit);
+  const built = compile(t, secondRelease);
   const load = (file: string) => import(pathToFileURL(path.join(built, 'actors', file)).href) as Promise<object>;
   const parts = await Promise.all(['index.js', 'toolkit/index.js', 'host/registry.js'].map(load));
   const older = Object.assign({}, ...parts) as typeof present;

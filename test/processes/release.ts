@@ -7,7 +7,6 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { ExecutionContext } from 'ava';
 import { buildSync } from 'esbuild';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -19,6 +18,9 @@ function git(...args: readonly string[]): Buffer {
 
 /** What a copy of the repository without tags is tried with: release 0.1.0 as of this commit. To be changed with each release. */
 const recorded = { name: 'release 0.1.0', commit: 'a16781bc67ff6d6ef95ce85f778b6e9f223c7d30' };
+
+/** Release 0.2.0: the first with files on disk, and the last without a roster. */
+export const secondRelease = '7bb6885';
 
 /** A release in the history. */
 export interface Release {
@@ -55,7 +57,7 @@ function has(commit: string): boolean {
 }
 
 /** Compiles a release, file by file and without a look at its types; returns the folder of its programs. */
-export function compile(t: ExecutionContext, commit: string): string {
+export function compile(t: { teardown(clear: () => void): void }, commit: string): string {
   const folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-release-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   execFileSync('tar', ['-x', '-C', folder], { input: git('archive', commit, 'package.json', ...sources) });
