@@ -20,6 +20,7 @@ import { seasonedFrom } from './strength.js';
 import { nodeOf, isLarge } from './state.js';
 import type { Decree, DomainState, NodeInfo } from './state.js';
 import { keepsLedger } from './restart/marks.js';
+import { mayHaveUntoldWrites } from './standing.js';
 import { followTimes } from './timing.js';
 import { tether } from './tether.js';
 import { followInLedger } from './restart/ledger.js';
@@ -30,7 +31,7 @@ export function enter(m: Membership, state: DomainState, decrees: readonly Decre
   m.phase = { kind: 'member' };
   m.log.push(...decrees);
   m.seasonedFrom = seasonedFrom(m, m.sightings.get(state.id), now);
-  m.isWritten ||= m.sightings.get(state.id)?.standing?.isWritten === true;
+  m.isWritten ||= m.sightings.get(state.id)?.standing?.isWritten === true || mayHaveUntoldWrites(m, state);
   m.sequel = { holders: [], founds: false };
   m.sightings.delete(state.id);
   const { instance, estate } = m;

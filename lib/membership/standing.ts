@@ -14,6 +14,7 @@ import type { Standing } from './others.js';
 import { isQuorum } from './quorum.js';
 import { traitsOf } from './restart/marks.js';
 import { keepsRoster, votersOf } from './roster.js';
+import { isDivisible } from './side-marks.js';
 import type { DomainState } from './state.js';
 
 /** A standing as a number that orders standings. */
@@ -50,6 +51,12 @@ function mayLive(m: Membership, state: DomainState, now: Millis): boolean {
   if (m.state === null && !traitsOf(m.options)?.isReturning) return false;
   const ended = state.nodes.filter((node) => isSurelyGone(m, node.id) || isReplaced(m, state, node, now));
   return isQuorum(state, (id) => !ended.some((node) => node.id === id));
+}
+
+/** True if a state has replicated groups and a node of an earlier release, which does not say whether they have writes. */
+export function mayHaveUntoldWrites({ options }: Membership, { nodes, groups }: DomainState): boolean {
+  if (traitsOf(options) === null || nodes.every((node) => traitsOf(node) !== null)) return false;
+  return [...groups.values()].some(({ settings }) => settings.kind === 'replicated' && !isDivisible(settings));
 }
 
 /** True if domain `a` goes on instead of `b`. */
