@@ -24,6 +24,7 @@ export function prepare(mutant: Mutant | undefined): string {
     'durable',
     'cuts',
     'stalls',
+    'history',
   ];
   for (const part of ['lib', 'transport', 'actors', ...tests.map((name) => `test/${name}`)]) {
     cpSync(path.join(dist, part), path.join(folder, part), { recursive: true, filter: isCode });

@@ -21,6 +21,7 @@ import { type Mutant, mutants as ofCore } from './list.js';
 import { toolMutants } from './toolkit.js';
 import { cutMutants } from './cuts.js';
 import { gatheringMutants } from './gathering.js';
+import { historyMutants } from './history.js';
 import { relayingMutants } from './relaying.js';
 import { trainMutants } from './trains.js';
 
@@ -32,6 +33,7 @@ const mutants = [
   ...burstMutants,
   ...relayingMutants,
   ...gatheringMutants,
+  ...historyMutants,
   ...toolMutants,
 ];
 const dist = fileURLToPath(new URL('../..', import.meta.url));

@@ -7,10 +7,19 @@ import { mutants as ofCore } from './list.js';
 import { toolMutants } from './toolkit.js';
 import { cutMutants } from './cuts.js';
 import { gatheringMutants } from './gathering.js';
+import { historyMutants } from './history.js';
 import { relayingMutants } from './relaying.js';
 import { trainMutants } from './trains.js';
 
-const mutants = [...ofCore, ...durableMutants, ...cutMutants, ...trainMutants, ...relayingMutants, ...gatheringMutants];
+const mutants = [
+  ...ofCore,
+  ...durableMutants,
+  ...cutMutants,
+  ...trainMutants,
+  ...relayingMutants,
+  ...gatheringMutants,
+  ...historyMutants,
+];
 
 // a test for each: an assertion that fails ends its test, and the other mutants are to be looked at all the same
 for (const { name, file, find, replace } of [...mutants, ...toolMutants, ...burstMutants]) {
@@ -23,7 +32,7 @@ for (const { name, file, find, replace } of [...mutants, ...toolMutants, ...burs
 
 test('each mutant breaks a rule of docs/protocol.md, and no two have one name', (t) => {
   const protocol = readFileSync(new URL('../../../docs/protocol.md', import.meta.url), 'utf8');
-  const stated = new Set([...protocol.matchAll(/^- \*\*([DJEKSOFTLRVWPX]\d+)\.\*\*/gm)].map(([, rule]) => rule));
+  const stated = new Set([...protocol.matchAll(/^- \*\*([DJEKSOFTLRVWPXQH]\d+)\.\*\*/gm)].map(([, rule]) => rule));
   for (const { name, rule } of mutants) t.true(stated.has(rule), `${name}: rule ${rule}`);
   t.is(new Set(mutants.map(({ name }) => name)).size, mutants.length);
 });
@@ -52,7 +61,8 @@ test('there is a mutant for each rule that a counterexample stands behind', (t) 
       'T2',
     ],
     ...['E1', 'E2', 'E3', 'E4', 'E5', 'E6', 'E7', 'E8', 'E9', 'E10', 'E11'],
-    ...['J1', 'J2', 'J3', 'J4', 'J5', 'J6', 'J7'],
+    ...['J1', 'J2', 'J3', 'J4', 'J5', 'J6', 'J7', 'J9', 'J13', 'J14'],
+    ...['Q1', 'Q2', 'Q3', 'Q4', 'Q5', 'Q6', 'H1', 'H2', 'H3', 'H4'],
     ...['K1', 'K2', 'K3', 'K4', 'K5', 'K6', 'K7', 'K8', 'K9'],
     ...['P1', 'P2', 'P3', 'P4', 'P5', 'P6', 'P7', 'P8', 'P9', 'P10'],
     ...['X1', 'X2', 'X3', 'X4', 'X5', 'X6', 'X7', 'X8', 'X9'],
