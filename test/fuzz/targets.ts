@@ -24,6 +24,7 @@ import { check } from '../../lib/trace/check.js';
 import { parseTrace } from '../../lib/trace/parse.js';
 import { formatReport } from '../../lib/trace/report.js';
 import { orders } from './orders.js';
+import { rosters } from './rosters.js';
 import { Malformed, Reader, Writer } from '../../lib/wire/bytes.js';
 import { Section, tagOf } from '../../lib/wire/packet.js';
 import { takeApart } from '../../lib/wire/parts.js';
@@ -539,6 +540,7 @@ export const targets: readonly Target[] = [
   lines,
   summaries,
   orders,
+  rosters,
   diskFiles,
   natsPieces,
   ...durableTargets,
