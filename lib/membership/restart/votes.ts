@@ -26,7 +26,10 @@ export function votesOf(m: Membership, estate: Estate): Votes {
   // an earlier release tells nobody of writes, and this node may have to go back to it
   const isUnwritten = m.ledger.rolls.size > 0 && !m.isWritten && (state === null || keepsRoster(state));
   const past = { ledger: m.ledger, ...(isUnwritten && { isUnwritten }) };
-  if (estate.isGivenUp) return { lives: [], state: null, decrees: [], promised: firstBallot, accepted: null, ...past };
+  // the lives before a founder knew no state, so they have never voted: another domain may have let one in unawares
+  const innocent = m.state !== null && founderOf(m.state.id) === m.options.incarnation ? estate.lives : [];
+  if (estate.isGivenUp)
+    return { lives: innocent, state: null, decrees: [], promised: firstBallot, accepted: null, ...past };
   const lives = [...estate.lives, m.options.incarnation];
   return { lives, state, decrees: knownDecrees(m), ...m.instance.acceptor, ...past };
 }
