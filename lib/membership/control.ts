@@ -301,6 +301,8 @@ export interface Membership {
   /** The delay of this process that its last heartbeat has named. */
   toldLag: Millis;
   readonly relay: Relay;
+  /** When this life began. */
+  readonly bornAt: Millis;
   /** When this node came into its state. */
   movedAt: Millis;
   /** True if this node has news for the others, so that a heartbeat is due at once. */
@@ -376,6 +378,7 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
     lastHeartbeat: now,
     toldLag: 0,
     relay: createRelay(now),
+    bornAt: now,
     movedAt: now,
     news: false,
     random: createRandom(options.seed),

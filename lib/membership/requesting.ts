@@ -106,15 +106,16 @@ export function reconsider(m: Membership, touched: Iterable<string> | null, now:
 }
 
 /**
- * True if groups may form. A bare majority of voters without a history first listens for the others, since those may
- * hold a history that the majority has forgotten (Q6).
+ * True if groups may form. A bare majority of voters first listens for the others, since those may hold a history that
+ * the majority has forgotten or missed (Q6). Only a founding that a roll call has just begun need not listen.
  */
 function hasMinimum(m: Membership, state: DomainState, now: Millis): boolean {
   const { nodes } = state;
   if (nodes.length < m.options.minimumNodes || !isHeavy(state, nodes) || votersLacking(m, nodes) > 0) return false;
-  if (m.isWritten || nodes.filter(isVoter).length >= (traitsOf(m.options)?.voters ?? 0)) return true;
+  if (nodes.filter(isVoter).length >= (traitsOf(m.options)?.voters ?? 0)) return true;
   const isOutranked = [...m.sightings.values()].some(({ strongerAt }) => now - strongerAt <= m.options.timeout);
-  return !isOutranked && now - m.movedAt >= m.options.discoveryMax;
+  const continues = m.options.former?.founds === true && now - m.bornAt < m.options.timeout;
+  return !isOutranked && (continues || now - m.movedAt >= m.options.discoveryMax);
 }
 
 /** How many more voters the domain needs before its first group forms. */

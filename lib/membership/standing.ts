@@ -40,7 +40,8 @@ export function standingOf(m: Membership, state: DomainState, now: Millis): Stan
   const isRunning = isQuorate(m);
   return {
     isWritten: m.isWritten,
-    isMajority: isRunning && votersOf(state) > 0,
+    // a majority that still listens may have missed the writes of the domain that it hears (Q6)
+    isMajority: isRunning && votersOf(state) > 0 && (m.complete || !m.isWritten),
     isComplete: m.state === null ? state.groups.size > 0 || votersOf(state) > 0 : m.complete,
     nodes: isRunning || mayLive(m, state, now) ? state.nodes.length : 0,
   };

@@ -130,7 +130,7 @@ export const historyMutants: readonly Mutant[] = [
     rule: 'Q6',
     why: 'Two restarted processes displace the state of the third.',
     file: 'membership/requesting.js',
-    find: `return !isOutranked && now - m.movedAt >= m.options.discoveryMax;`,
+    find: `return !isOutranked && (continues || now - m.movedAt >= m.options.discoveryMax);`,
     replace: `return hit();`,
     foundBy,
     title: 'Q6',

@@ -102,7 +102,9 @@ function fetchIfBehind(
   out: Outputs,
 ): boolean {
   const state = knownState(m);
-  const isFree = () => ![...m.sightings].some(([id, { standing }]) => id !== domain && standing?.isWritten);
+  // a joiner forgets no domain, not even one that has dissolved
+  const heard = () => [...m.sightings].filter(([, { heardAt }]) => now - heardAt <= 3 * m.options.timeout);
+  const isFree = () => !heard().some(([id, { standing }]) => id !== domain && standing?.isWritten);
   if (state === null ? m.estate === null || !isFree() : state.id !== domain || state.number >= number) return false;
   // a node that knows less than another cannot tell that the founding has ended
   if (m.estate) m.estate.since = now;
