@@ -41,6 +41,15 @@ for (const [title, course] of [
   ['a joiner that cannot hear its donor holds up no write', `cut a>c +0; ${boot}`],
   ['a majority goes on with a new voter when the second has stopped hearing', `cut a|bc +0; ${boot}; cut ab>c`],
   ['a majority goes past a proposer that has missed a roll call', `cut b|c +0; ${boot}; cut bc>a`],
+  ['a voter takes its seat although it never learned that it was let in', `cut a|b +0; ${boot}; cut ac>b; cut a|bc`],
+  [
+    'a restarted voter and one that has missed a founding listen for the third',
+    `cut a|bc +0; ${boot}; cut b|c; cut a|b|c; restart c; heal`,
+  ],
+  [
+    'a majority that still listens gives way to later writes',
+    `cut b|c +0; ${boot}; restart a; crash a; heal +0; start a`,
+  ],
 ] as const) {
   test(title, (t) => {
     const { violation, excuse, waitsBy, world } = play(course);

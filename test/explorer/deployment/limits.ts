@@ -2,10 +2,11 @@
  * The known limits: courses in which no protocol, or not this one, can keep a write. The search counts them by name, and
  * goes no further there. A course without a crash has no excuse.
  */
-import { majorityOf } from '../../../lib/membership/roster.js';
+import { knownState } from '../../../lib/membership/restart/votes.js';
+import { majorityOf, seatsOf } from '../../../lib/membership/roster.js';
 import type { Fork } from './promises.js';
 import type { Trial } from './trial.js';
-import { timeout } from './world.js';
+import { names, timeout } from './world.js';
 
 /** A process that remembers has to be in reach for so long before the others are expected to know of it. */
 const noticing = timeout;
@@ -28,10 +29,12 @@ function isLikeFirstBoot({ world, cutAt }: Trial, { earlier, holders }: Fork): b
 
 /**
  * The name of the limit that lets a majority wait on a whole network; null if none does. A node that has crashed unseen
- * may have gone on with a voter that is down. If that one was never a member, nobody knows at which address to look.
+ * may have gone on with a voter that is down. If no running node has met that one, none knows where to look for it.
  */
 export function excuseForWait({ world, kills, wasHasty, hasKilledInCut }: Trial): string | null {
-  const isUnknown = world.machines.some(({ process, wasMember }) => process === null && !wasMember);
+  const states = world.machines.flatMap(({ process }) => (process && knownState(process.node.membership)) ?? []);
+  const known = states.flatMap(seatsOf).map(({ address }) => address);
+  const isUnknown = world.machines.some(({ process, index }) => process === null && !known.includes(names[index]!));
   return isUnknown && (hasKilledInCut || (kills > 0 && wasHasty))
     ? 'an unseen crash, and a voter that nobody knows'
     : null;

@@ -38,8 +38,6 @@ export interface Machine {
   votes: Uint8Array | null;
   /** Of its present or last life; 0 before the first. */
   incarnation: number;
-  /** True if a process of it has ever had a state of the group. */
-  wasMember: boolean;
 }
 
 /** An event on its way to a machine. */
@@ -87,7 +85,6 @@ export function createWorld(options: Setup): World {
       process: null,
       votes: null,
       incarnation: 0,
-      wasMember: false,
     })),
     lives: [-1],
     cut: 0,
@@ -269,7 +266,6 @@ function carryOut(world: World, machine: Machine, process: Process, effect: Effe
       if (process.program.hasApplied && !process.node.membership.isWritten && world.options.hasMarks)
         inbox.push({ kind: 'written' });
       process.program.hasApplied = false;
-      machine.wasMember ||= process.program.state !== null;
       return;
     case 'log':
       return watching.log?.(`${world.now} ${process.node.self} ${effect.message} ${JSON.stringify(effect.fields)}`);
