@@ -1,8 +1,8 @@
 /** The search of deployments, with bounds that are small enough for a test, and courses that it has found. */
 import test from 'ava';
-import { changed } from '../../mutants/build.js';
+import { mutants } from '../../mutants/list.js';
 import { playCourse, readCourse, writeCourse } from './course.js';
-import { mutants } from './mutants.js';
+import { sought } from './mutants.js';
 import { readWords } from './plan.js';
 import { type Found, search } from './search.js';
 import type { Trial } from './trial.js';
@@ -63,9 +63,10 @@ test('a write that is lost by a known limit is excused by its name', (t) => {
   t.deepEqual([violation, excuse], [null, 'like a first boot']);
 });
 
-test('the mutants of the deployment search fit the core, and their options can be read', (t) => {
-  for (const mutant of mutants) {
-    t.notThrows(() => changed(mutant));
-    t.notThrows(() => readWords(mutant.options));
+test('the mutants that the deployment search must find are there, and their options can be read', (t) => {
+  const names = mutants.map(({ name }) => name);
+  for (const [name, options] of Object.entries(sought)) {
+    t.true(names.includes(name), name);
+    t.notThrows(() => readWords(options));
   }
 });
