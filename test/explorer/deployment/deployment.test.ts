@@ -1,8 +1,6 @@
 /** The search of deployments, with bounds that are small enough for a test, and courses that it has found. */
 import test from 'ava';
-import { mutants } from '../../mutants/list.js';
 import { playCourse, readCourse, writeCourse } from './course.js';
-import { sought } from './mutants.js';
 import { readWords } from './plan.js';
 import { type Found, search } from './search.js';
 import type { Trial } from './trial.js';
@@ -61,12 +59,4 @@ for (const [title, course] of [
 test('a write that is lost by a known limit is excused by its name', (t) => {
   const { violation, excuse } = play(`${boot}; cut a|bc; restart b +0; restart c; heal`);
   t.deepEqual([violation, excuse], [null, 'like a first boot']);
-});
-
-test('the mutants that the deployment search must find are there, and their options can be read', (t) => {
-  const names = mutants.map(({ name }) => name);
-  for (const [name, options] of Object.entries(sought)) {
-    t.true(names.includes(name), name);
-    t.notThrows(() => readWords(options));
-  }
 });

@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { prepare } from '../../mutants/build.js';
-import { mutants } from '../../mutants/list.js';
+import { historyMutants } from '../../mutants/history.js';
 
-/** Mutants of `test/mutants` by name, each with the options of the search that finds it. */
+/** Mutants of `test/mutants/history.ts` by name, each with the options of the search that finds it. */
 export const sought: Readonly<Record<string, string>> = {
   'groups form before a majority of the voters is there': '--faults 0',
   'a quorum need not be a majority of the stated number': '--faults 1',
@@ -37,7 +37,7 @@ export function tryMutants(words: readonly string[]): boolean {
 }
 
 function tryOne([name, options]: readonly [string, string]): boolean {
-  const mutant = mutants.find((each) => each.name === name);
+  const mutant = historyMutants.find((each) => each.name === name);
   if (mutant === undefined) throw new Error(`no mutant is called: ${name}`);
   const folder = prepare(mutant);
   try {
