@@ -126,7 +126,7 @@ export function votersLacking({ options }: Membership, nodes: readonly NodeInfo[
 /** Tells the node that can propose it which changes this node wants. */
 export function request(m: Membership, now: Millis, out: Outputs): void {
   if (m.state === null || m.phase.kind !== 'member') return;
-  if (!m.complete) reconsider(m, [], now, out);
+  if (!m.complete && hasMinimum(m, m.state, now)) reconsider(m, [], now, out);
   if (m.isLeaving && isIndispensable(m, m.state) && isDone(m)) leaveDomain(m, now, out);
   if (m.leavingSince !== null && leaveAlone(m, m.state, m.leavingSince, now, out)) return;
   const proposer = believedProposer(m, m.state);

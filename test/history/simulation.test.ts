@@ -90,6 +90,18 @@ for (const [seed, disks] of [
   });
 }
 
+test.serial('a voter leaves a domain that still listens for the third', async (t) => {
+  const played = await play(2, { setup: 'voters', machines: 3, disks: false }, async (world) => {
+    for (const machine of ['a', 'b']) world.start(machine);
+    await world.wait(5000, () => [...world.running.values()].every(({ size }) => size === 2));
+    await world.stop(['a', 'b']);
+  });
+  t.deepEqual(
+    only(played.world.facts, 'ended').map(({ how }) => how),
+    ['stopped', 'stopped'],
+  );
+});
+
 test.serial('a seed of the simulation of one history gives the same facts each time', async (t) => {
   const choices: Choices = { setup: 'minimum', machines: 2, disks: true, faults: ['restart-one'] };
   const [one, other] = [await play(3, choices), await play(3, choices)];
