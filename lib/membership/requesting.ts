@@ -113,6 +113,7 @@ function hasMinimum(m: Membership, state: DomainState, now: Millis): boolean {
   const { nodes } = state;
   if (nodes.length < m.options.minimumNodes || !isHeavy(state, nodes) || votersLacking(m, nodes) > 0) return false;
   if (nodes.filter(isVoter).length >= (traitsOf(m.options)?.voters ?? 0)) return true;
+  if (!m.quorate) return false;
   const isOutranked = [...m.sightings.values()].some(({ strongerAt }) => now - strongerAt <= m.options.timeout);
   const continues = m.options.former?.founds === true && now - m.bornAt < m.options.timeout;
   return !isOutranked && (continues || now - m.movedAt >= m.options.discoveryMax);

@@ -48,6 +48,7 @@ for (const [title, course] of [
     'a majority that still listens gives way to later writes',
     `cut b|c +0; ${boot}; restart a; crash a; heal +0; start a`,
   ],
+  ['a majority that falls apart while it listens gives way', `cut a|bc +0; ${boot}; cut b|c; crash a; start a; heal`],
 ] as const) {
   test(title, (t) => {
     const { violation, excuse, waitsBy, world } = play(course);
