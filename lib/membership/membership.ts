@@ -42,7 +42,7 @@ import { readStanding } from './standing.js';
 import { seek } from './seeking.js';
 import { nodeByIncarnation, isLarge } from './state.js';
 import { isGone, noteReach, probeDue } from './tether.js';
-import { receiveRestart, tellSurvivor } from './restart/answering.js';
+import { fetchSuccessor, receiveRestart, tellSurvivor } from './restart/answering.js';
 import { callRoll } from './restart/roll-call.js';
 import type { MembershipOptions } from './options.js';
 
@@ -199,6 +199,7 @@ function onHeartbeat(
     const isOfMember = (m.peers.get(from.incarnation)?.tag ?? 0) !== 0;
     if (own && own.id !== message.domain && sighting?.standing && isOfMember)
       answerOtherFounding(m, own, from, now, out);
+    if (sighting) fetchSuccessor(m, from, message.domain, sighting, out);
     return false;
   }
   if (!m.isWritten && readStanding(message.strangers)?.isWritten) takeWritten(m);

@@ -14,6 +14,7 @@ import {
   type Membership,
   type Outputs,
   type Sender,
+  type Sighting,
 } from '../control.js';
 import { heartbeatOf } from '../heartbeat.js';
 import { isQuorate } from '../judging.js';
@@ -22,6 +23,7 @@ import { keepsRoster } from '../roster.js';
 import type { Caller } from './estate.js';
 import { endFounding } from './giving-up.js';
 import { takeLegacy } from './legacy.js';
+import { traitsOf } from './marks.js';
 import { callerOf, presenceOf, wayTo } from './presence.js';
 import { isOutside, knownDecrees, knownState } from './votes.js';
 
@@ -66,6 +68,22 @@ export function tellSurvivor(
 ): void {
   if (size > 0 || m.state === null || domain === m.state.id || !m.ledger.ended.includes(domain)) return;
   unicast(replyTo(m, from), { kind: 'ended', domain }, out);
+}
+
+/**
+ * A voter that has writes and knows no state asks for that of a domain with writes, as soon as it hears one. It may never
+ * get in, and must not found a domain on its old copies then (J13).
+ */
+export function fetchSuccessor(
+  m: Membership,
+  from: Sender,
+  domain: DomainId,
+  { standing }: Sighting,
+  out: Outputs,
+): void {
+  if (!m.isWritten || !traitsOf(m.options)?.voters || knownState(m) !== null) return;
+  if (!standing?.isWritten || !standing.isComplete || m.ledger.ended.includes(domain)) return;
+  unicast(replyTo(m, from), { kind: 'fetch', domain, who: callerOf(m), proof: 0 }, out);
 }
 
 function isAllowed(m: Membership, from: Sender, who: Caller): boolean {

@@ -49,6 +49,10 @@ for (const [title, course] of [
     `cut b|c +0; ${boot}; restart a; crash a; heal +0; start a`,
   ],
   ['a majority that falls apart while it listens gives way', `cut a|bc +0; ${boot}; cut b|c; crash a; start a; heal`],
+  [
+    'a voter that has missed a founding does not go on from its old copy',
+    `cut a|bc +0; ${boot}; cut b|c; cut a|b|c; restart c; cut a|bc; heal`,
+  ],
 ] as const) {
   test(title, (t) => {
     const { violation, excuse, waitsBy, world } = play(course);
