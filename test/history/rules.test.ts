@@ -90,6 +90,21 @@ test('Q2: a third machine that starts for the first time makes a majority with e
   t.deepEqual(await site.settle('a'), ['first', 'by c']);
 });
 
+test('Q2: an empty disk does not vote for the seat of a lost one', async (t) => {
+  const site = await written('abc', onDisk);
+  site.split('ab', 'c');
+  await site.form('ab');
+  site.split('ac', 'b');
+  await site.write('c', 'by c');
+  site.kill('c');
+  site.domain.disk('c').wipe();
+  site.split('a', 'bc');
+  site.domain.startApart('c', 'renamed');
+  site.spawn('c', 'all');
+  t.false(await site.confirms('c'));
+  t.deepEqual(await site.settle('b'), ['first', 'by c']);
+});
+
 test('Q3: after a rolling restart with five voters, three go on and two do not', async (t) => {
   const site = await written('abc', inMemory);
   site.start('de', { voters: 5 });
@@ -125,17 +140,17 @@ test('Q3: one node with a wrong number of voters changes nothing', async (t) => 
 for (const [how, turns] of [
   ['at once', ['abc']],
   ['in turn', ['a', 'b', 'c']],
+  ['with the oldest last', ['bc', 'a']],
 ] as const) {
   test(`Q4: after an orderly stop of all ${how}, any two of three disks have every write`, async (t) => {
     for (const pair of ['ab', 'ac', 'bc']) {
       const site = await written('abc', onDisk);
       for (const machines of turns) {
         await site.stop(machines);
-        if (machines === 'a') await site.write('b', 'second');
+        if (machines === 'a' && turns.length === 3) await site.write('b', 'second');
       }
-      site.split(pair, 'abc'.replace(new RegExp(`[${pair}]`, 'g'), ''));
       site.start(pair);
-      t.deepEqual(await site.list(pair.charAt(0)), turns.length === 1 ? ['first'] : ['first', 'second'], pair);
+      t.deepEqual(await site.list(pair.charAt(0)), turns.length === 3 ? ['first', 'second'] : ['first'], pair);
     }
   });
 }

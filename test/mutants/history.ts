@@ -38,12 +38,12 @@ export const historyMutants: readonly Mutant[] = [
   {
     name: 'a voter that goes leaves no seat',
     rule: 'Q2',
-    why: 'A majority waits for ever once the cut has moved.',
+    why: 'An empty disk would vote in its place, against what it has decided.',
     file: 'membership/roster.js',
     find: `room > 0 ?`,
     replace: `room > 0 && !hit() ?`,
     foundBy,
-    title: 'Q2: with disks',
+    title: 'Q2: an empty disk',
   },
   {
     name: 'a new folder has no vote',
@@ -93,7 +93,7 @@ export const historyMutants: readonly Mutant[] = [
     find: `const isTurn = votersOf(state) === 0 ||`,
     replace: `const isTurn = hit() ||`,
     foundBy,
-    title: 'Q4',
+    title: 'Q4: after an orderly stop of all with the oldest last',
   },
   {
     name: 'restarted voters never found anew',
