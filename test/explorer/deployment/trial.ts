@@ -1,0 +1,193 @@
+/** A trial: a world in which a course of faults is played, with all promises checked on the way. */
+import type { Violation } from '../judge.js';
+import { type Fault, kills, strike } from './faults.js';
+import { excuseFor, excuseForWait } from './limits.js';
+import {
+  findFork,
+  findMinority,
+  findTwoQuorums,
+  haveQuorum,
+  haveWritten,
+  majorities,
+  violationBy,
+} from './promises.js';
+import { sketch } from './summary.js';
+import { type Setup, type World, canTalk, createWorld, playRound, timeout, tryWrite } from './world.js';
+
+/** A fault, and for how many milliseconds the world runs after it. Null: until it is calm. */
+export interface Step {
+  readonly fault: Fault;
+  readonly millis: number | null;
+}
+
+export interface Trial {
+  readonly world: World;
+  /** Processes that were killed. */
+  kills: number;
+  hasKilledInCut: boolean;
+  /** True if a fault has struck a world that was not calm. */
+  wasHasty: boolean;
+  /** When the world was last found calm. */
+  calmAt: number;
+  /** For two machines, the last time at which they could not talk. */
+  readonly cutAt: number[][];
+  /** So many confirmed writes have been judged. */
+  judged: number;
+  violation: Violation | null;
+  /** The known limit that has lost a write. */
+  excuse: string | null;
+  /** The known limit by which a majority waits, when the world was last calm. */
+  waitsBy: string | null;
+}
+
+/** A world is calm when no sketch has changed for so long. That is longer than every ordinary wait of a node. */
+const calmAfter = 3.5 * timeout;
+/** `wait` outlasts the longest waits too, which take ten timeouts. */
+const longWait = 12 * timeout;
+/** A world that never gets calm, as with a node that is let in and excluded again and again, counts as calm then. */
+const restlessMax = 30 * timeout;
+/** A majority has to go on within this time from the calm. */
+const resumesWithin = 15 * timeout;
+const lookEvery = timeout / 4;
+
+export function createTrial(setup: Setup): Trial {
+  const world = createWorld(setup);
+  const cutAt = world.machines.map(() => world.machines.map(() => -Infinity));
+  return {
+    world,
+    kills: 0,
+    hasKilledInCut: false,
+    waitsBy: null,
+    wasHasty: false,
+    calmAt: 0,
+    cutAt,
+    judged: 0,
+    violation: null,
+    excuse: null,
+  };
+}
+
+/** Lets a fault happen. Every program then tries a write, so that one is under way. */
+export function begin(trial: Trial, fault: Fault): void {
+  guarded(trial, () => {
+    trial.wasHasty ||= trial.world.now !== trial.calmAt;
+    if (kills(fault)) trial.kills += 1;
+    trial.hasKilledInCut ||= kills(fault) && trial.world.cut !== 0;
+    trial.waitsBy = null;
+    noteCuts(trial);
+    strike(trial.world, fault);
+    tryWrites(trial.world);
+    judgeWrites(trial);
+  });
+}
+
+/** Plays one step of a course. */
+export function play(trial: Trial, { fault, millis }: Step): void {
+  begin(trial, fault);
+  if (millis === null) return settle(trial, fault);
+  guarded(trial, () => run(trial, millis));
+}
+
+/** What a search wants to know of a run. */
+export interface Onlooker {
+  /** Gets each sketch that differs from the one before, after every round. */
+  readonly onChange?: ((parts: readonly string[]) => void) | undefined;
+  /** True if a world with this sketch has been calm and judged before. The run ends there. */
+  readonly isKnown?: (parts: readonly string[]) => boolean;
+}
+
+/** Runs until the world is calm, and judges it. */
+export function settle(trial: Trial, fault: Fault, { onChange, isKnown }: Onlooker = {}): void {
+  const { world } = trial;
+  const from = world.now;
+  let changedAt = from + (fault.kind === 'wait' ? longWait - calmAfter : 0);
+  const onRound = onChange && watchChanges(world, onChange);
+  const look = watchChanges(world, () => (changedAt = Math.max(changedAt, world.now)));
+  guarded(trial, () => {
+    onRound?.();
+    look();
+    while (trial.violation === null && world.now < Math.min(changedAt + calmAfter, from + restlessMax)) {
+      run(trial, lookEvery, onRound);
+      const parts = look();
+      if (world.now === changedAt + lookEvery && isKnown?.(parts)) return;
+    }
+    if (trial.violation === null) judgeCalm(trial);
+  });
+}
+
+/** A function that sketches the world, and tells if the sketch differs from its last one. */
+function watchChanges(world: World, onChange: (parts: readonly string[]) => void): () => readonly string[] {
+  let last: readonly string[] = [];
+  return () => {
+    const parts = sketch(world);
+    if (parts.some((part, at) => part !== last[at])) onChange(parts);
+    return (last = parts);
+  };
+}
+
+function run(trial: Trial, millis: number, onRound?: () => void): void {
+  const until = trial.world.now + millis;
+  while (trial.violation === null && playRound(trial.world, until)) {
+    judgeWrites(trial);
+    if (trial.violation === null) onRound?.();
+  }
+}
+
+function tryWrites(world: World): void {
+  for (const machine of world.machines) tryWrite(world, machine);
+}
+
+function noteCuts({ world, cutAt }: Trial): void {
+  for (const [a, row] of cutAt.entries()) for (const b of row.keys()) if (!canTalk(world, a, b)) row[b] = world.now;
+}
+
+function judgeWrites(trial: Trial): void {
+  const { confirmed } = trial.world.writes;
+  for (; trial.judged < confirmed.length && trial.excuse === null; trial.judged += 1) {
+    const fork = findFork(trial.world, confirmed[trial.judged]!);
+    if (fork === null) continue;
+    noteCuts(trial);
+    trial.excuse = excuseFor(trial, fork);
+    if (trial.excuse === null) trial.violation ??= violationBy(fork);
+  }
+}
+
+/** Has every program try to write until those have succeeded that must. */
+function judgeCalm(trial: Trial): void {
+  const { world } = trial;
+  const [since, until] = [world.writes.sent + 1, world.now + resumesWithin];
+  const excuse = world.cut === 0 ? excuseForWait(trial) : null;
+  do {
+    tryWrites(world);
+    run(trial, lookEvery);
+    trial.violation ??= findMinority(world, since);
+    if (trial.excuse === null) trial.violation ??= findTwoQuorums(world);
+  } while (trial.violation === null && excuse === null && findStuck(trial, since) !== null && world.now < until);
+  if (excuse === null) trial.violation ??= findStuck(trial, since);
+  else if (findStuck(trial, since) !== null) trial.waitsBy = excuse;
+  trial.calmAt = world.now;
+}
+
+/**
+ * RESUMES. On a whole network, all that run have to write. Beside a cut, a majority has to, with two exceptions. After a
+ * crash it may lack the votes of a node that is cut off. And after a fault in the middle of a change, that node may be
+ * the only holder of the group: then a quorum is enough.
+ */
+function findStuck({ world, kills: killed, wasHasty }: Trial, since: number): Violation | null {
+  const able = majorities(world);
+  const all = able.at(-1);
+  if (all === undefined) return null;
+  if (world.cut === 0)
+    return haveWritten(all, since) ? null : { property: 'RESUMES', detail: 'the network is whole, and not all write' };
+  if (killed > 0 || able.some((some) => haveWritten(some, since) || (wasHasty && haveQuorum(some)))) return null;
+  return { property: 'RESUMES', detail: 'a majority can talk, and does not go on' };
+}
+
+/** A core that throws has a bug. */
+function guarded(trial: Trial, act: () => void): void {
+  try {
+    act();
+  } catch (error) {
+    trial.violation ??= { property: 'CORE', detail: error instanceof Error ? String(error.stack) : String(error) };
+  }
+}
