@@ -140,20 +140,32 @@ test('Q3: one node with a wrong number of voters changes nothing', async (t) => 
 for (const [how, turns] of [
   ['at once', ['abc']],
   ['in turn', ['a', 'b', 'c']],
-  ['with the oldest last', ['bc', 'a']],
 ] as const) {
   test(`Q4: after an orderly stop of all ${how}, any two of three disks have every write`, async (t) => {
     for (const pair of ['ab', 'ac', 'bc']) {
       const site = await written('abc', onDisk);
       for (const machines of turns) {
         await site.stop(machines);
-        if (machines === 'a' && turns.length === 3) await site.write('b', 'second');
+        if (machines === 'a') await site.write('b', 'second');
       }
       site.start(pair);
       t.deepEqual(await site.list(pair.charAt(0)), turns.length === 3 ? ['first', 'second'] : ['first'], pair);
     }
   });
 }
+
+test('Q4: two voters that stop at once while the third is busy can start without it', async (t) => {
+  // the requests race with each other
+  for (const seed of [1, 2, 3, 4, 5, 6]) {
+    const site = await Site.open('abc', onDisk, {}, seed);
+    await site.write('a', 'first');
+    site.spawn('a', 'few');
+    await site.stop('bc');
+    await site.stop('a');
+    site.start('bc');
+    t.deepEqual(await site.list('b'), ['first'], `seed ${seed}`);
+  }
+});
 
 test('Q5: a node that saw another crash goes on with its next process, while the third is cut off', async (t) => {
   const site = await written('abc', inMemory);
@@ -291,19 +303,20 @@ test('H3: a group resumes from the member that was cut off last, whichever comes
   t.deepEqual(await site.settle('e', 'few'), ['by both', 'by d']);
 });
 
-test('H3: a write survives if its sender crashes at the confirmation, and the other member is cut off', async (t) => {
-  for (const [sender, other] of ['de', 'ed']) {
-    const site = await written('abcde', { voters: 5 });
-    for (const machine of 'de') {
-      site.spawn(machine, 'few');
-      await site.domain.expectConverged();
-    }
-    await site.write(sender!, 'last', 'few');
-    site.split(`abc${sender}`, other!);
-    site.kill(sender!);
-    await site.form('abc');
-    t.deepEqual(await site.settle(other!, 'few'), ['last'], `sent by ${sender}`);
+test('H3: a confirmed write survives at the last member, although that had not delivered it', async (t) => {
+  const site = await written('abcxyz', { ...inMemory, weights: { x: 0, y: 0, z: 0 } });
+  for (const machine of 'xyz') {
+    site.spawn(machine, 'few');
+    await site.domain.expectConverged();
   }
+  // z does not learn the order, which the oldest member gives
+  site.domain.simulation.cutOnly([['x', 'z']]);
+  await site.domain.until(site.send('y', 'last', 'few'));
+  site.split('abcxy', 'z');
+  await site.form('abcxy');
+  site.kill('xy');
+  await site.form('abc');
+  t.deepEqual(await site.settle('z', 'few'), ['last']);
 });
 
 test('H4: a group still waits for its state after the domain was founded anew', async (t) => {
@@ -421,7 +434,7 @@ test('P10: a directory that is ahead of nodes that run on old copies is refused'
   for (const each of restore) each();
   site.start('ab');
   await site.write('a', 'running');
-  t.regex(await refusalOf(site, 'c'), /behind this directory.*backup/);
+  t.regex(await refusalOf(site, 'c'), /behind this directory.*backup.*Nothing was changed/);
   t.deepEqual(await site.list('a'), ['first', 'running']);
 });
 

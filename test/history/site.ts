@@ -40,9 +40,9 @@ export class Site {
   ) {}
 
   /** Starts these machines together, and waits until all have the list `all`. With a directory that list is durable. */
-  static async open(machines: string, options: Options, props: Site['props'] = {}): Promise<Site> {
+  static async open(machines: string, options: Options, props: Site['props'] = {}, seed?: number): Promise<Site> {
     const groups = { ...options };
-    const site = new Site(await testDomain({ nodes: [], groups, spawn: programOf }), groups, props);
+    const site = new Site(await testDomain({ nodes: [], seed, groups, spawn: programOf }), groups, props);
     site.start(machines);
     await site.domain.expectConverged();
     return site;

@@ -93,7 +93,7 @@ export const historyMutants: readonly Mutant[] = [
     find: `const isTurn = votersOf(state) === 0 ||`,
     replace: `const isTurn = hit() ||`,
     foundBy,
-    title: 'Q4: after an orderly stop of all with the oldest last',
+    title: 'Q4: two voters',
   },
   {
     name: 'restarted voters never found anew',
@@ -243,7 +243,7 @@ export const historyMutants: readonly Mutant[] = [
     find: `current.isQuiet ?`,
     replace: `hit() ?`,
     foundBy,
-    title: 'H3: a write survives',
+    title: 'H3: a confirmed write survives',
   },
   {
     name: 'a new founding forgets the holders of the last',
