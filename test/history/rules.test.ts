@@ -95,6 +95,7 @@ test('Q2: an empty disk does not vote for the seat of a lost one', async (t) => 
   site.split('ab', 'c');
   await site.form('ab');
   site.split('ac', 'b');
+  await site.form('ac');
   await site.write('c', 'by c');
   site.kill('c');
   site.domain.disk('c').wipe();
