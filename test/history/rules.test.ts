@@ -90,6 +90,22 @@ test('Q2: a third machine that starts for the first time makes a majority with e
   t.deepEqual(await site.settle('a'), ['first', 'by c']);
 });
 
+test('Q2: an empty disk does not vote for the seat of a lost one', async (t) => {
+  const site = await written('abc', onDisk);
+  site.split('ab', 'c');
+  await site.form('ab');
+  site.split('ac', 'b');
+  await site.form('ac');
+  await site.write('c', 'by c');
+  site.kill('c');
+  site.domain.disk('c').wipe();
+  site.split('a', 'bc');
+  site.domain.startApart('c', 'renamed');
+  site.spawn('c', 'all');
+  t.false(await site.confirms('c'));
+  t.deepEqual(await site.settle('b'), ['first', 'by c']);
+});
+
 test('Q3: after a rolling restart with five voters, three go on and two do not', async (t) => {
   const site = await written('abc', inMemory);
   site.start('de', { voters: 5 });
@@ -133,12 +149,24 @@ for (const [how, turns] of [
         await site.stop(machines);
         if (machines === 'a') await site.write('b', 'second');
       }
-      site.split(pair, 'abc'.replace(new RegExp(`[${pair}]`, 'g'), ''));
       site.start(pair);
-      t.deepEqual(await site.list(pair.charAt(0)), turns.length === 1 ? ['first'] : ['first', 'second'], pair);
+      t.deepEqual(await site.list(pair.charAt(0)), turns.length === 3 ? ['first', 'second'] : ['first'], pair);
     }
   });
 }
+
+test('Q4: two voters that stop at once while the third is busy can start without it', async (t) => {
+  // the requests race with each other
+  for (const seed of [1, 2, 3, 4, 5, 6]) {
+    const site = await Site.open('abc', onDisk, {}, seed);
+    await site.write('a', 'first');
+    site.spawn('a', 'few');
+    await site.stop('bc');
+    await site.stop('a');
+    site.start('bc');
+    t.deepEqual(await site.list('b'), ['first'], `seed ${seed}`);
+  }
+});
 
 test('Q5: a node that saw another crash goes on with its next process, while the third is cut off', async (t) => {
   const site = await written('abc', inMemory);
@@ -276,19 +304,20 @@ test('H3: a group resumes from the member that was cut off last, whichever comes
   t.deepEqual(await site.settle('e', 'few'), ['by both', 'by d']);
 });
 
-test('H3: a write survives if its sender crashes at the confirmation, and the other member is cut off', async (t) => {
-  for (const [sender, other] of ['de', 'ed']) {
-    const site = await written('abcde', { voters: 5 });
-    for (const machine of 'de') {
-      site.spawn(machine, 'few');
-      await site.domain.expectConverged();
-    }
-    await site.write(sender!, 'last', 'few');
-    site.split(`abc${sender}`, other!);
-    site.kill(sender!);
-    await site.form('abc');
-    t.deepEqual(await site.settle(other!, 'few'), ['last'], `sent by ${sender}`);
+test('H3: a confirmed write survives at the last member, although that had not delivered it', async (t) => {
+  const site = await written('abcxyz', { ...inMemory, weights: { x: 0, y: 0, z: 0 } });
+  for (const machine of 'xyz') {
+    site.spawn(machine, 'few');
+    await site.domain.expectConverged();
   }
+  // z does not learn the order, which the oldest member gives
+  site.domain.simulation.cutOnly([['x', 'z']]);
+  await site.domain.until(site.send('y', 'last', 'few'));
+  site.split('abcxy', 'z');
+  await site.form('abcxy');
+  site.kill('xy');
+  await site.form('abc');
+  t.deepEqual(await site.settle('z', 'few'), ['last']);
 });
 
 test('H4: a group still waits for its state after the domain was founded anew', async (t) => {
@@ -406,7 +435,7 @@ test('P10: a directory that is ahead of nodes that run on old copies is refused'
   for (const each of restore) each();
   site.start('ab');
   await site.write('a', 'running');
-  t.regex(await refusalOf(site, 'c'), /behind this directory.*backup/);
+  t.regex(await refusalOf(site, 'c'), /behind this directory.*backup.*Nothing was changed/);
   t.deepEqual(await site.list('a'), ['first', 'running']);
 });
 
