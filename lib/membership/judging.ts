@@ -44,12 +44,17 @@ export function isSuspected(m: Membership, id: NodeId): boolean {
  */
 export function isQuorate(m: Membership): boolean {
   if (m.phase.kind !== 'member' || m.state === null || (!m.quorate && m.behindSince !== null)) return false;
-  if (isDazed(m, m.state)) return false;
+  if (isDazed(m, m.state) || isLeftBehind(m, m.state)) return false;
   if (m.reports.size > 0 && votersOf(m.state) > 0) return isHeardByQuorum(m, m.state);
   if (m.suspects.size === 0) return true;
   const unsuspected = m.state.nodes.filter(({ id }) => !m.suspects.has(id));
   if (isHeavy(m.state, m.state.nodes) && !isHeavy(m.state, unsuspected)) return false;
   return isQuorum(m.state, (id) => !m.suspects.has(id)) || areDead(m, m.state, m.suspects);
+}
+
+/** True if a voter has asked for a later state for a timeout in vain. Nobody hears it, and it may be excluded there. */
+function isLeftBehind({ behindSince, detector, options }: Membership, state: DomainState): boolean {
+  return behindSince !== null && votersOf(state) > 0 && behindSince + options.timeout <= detector.awakeAt;
 }
 
 /**
@@ -60,7 +65,10 @@ function isHeardByQuorum(m: Membership, state: DomainState): boolean {
   const isDeafToMe = (node: NodeInfo) =>
     (m.reports.get(node.id)?.get(m.id) ?? Infinity) + m.options.timeout <=
     (m.peers.get(node.incarnation)?.reportedAt ?? 0);
-  const inTouch = state.nodes.filter((node) => !m.suspects.has(node.id) && !isDeafToMe(node));
+  // a newcomer that never gets its welcome reports nobody
+  const isUnaware = (node: NodeInfo) =>
+    node.id !== m.id && signalsOf(m, node).tag === 0 && m.movedAt + m.options.timeout <= signalsOf(m, node).heardAt;
+  const inTouch = state.nodes.filter((node) => !m.suspects.has(node.id) && !isDeafToMe(node) && !isUnaware(node));
   if (isHeavy(state, state.nodes) && !isHeavy(state, inTouch)) return false;
   return isQuorum(state, (id) => inTouch.some((node) => node.id === id));
 }
