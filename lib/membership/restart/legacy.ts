@@ -5,6 +5,7 @@ import { end, unicast, type Membership, type Outputs } from '../control.js';
 import { changedSince } from '../decree-log.js';
 import { enter } from '../learning.js';
 import { nodeOf, type Change } from '../state.js';
+import { isForming } from './ending.js';
 import { addUnknown, followInLedger, type Ledger } from './ledger.js';
 import { keepsLedger } from './marks.js';
 import { isOutside, moveOn, type Legacy } from './votes.js';
@@ -19,6 +20,8 @@ export function takeLegacy(m: Membership, legacy: Legacy, now: Millis, out: Outp
   if (nodeOf(state, m.id) !== undefined) {
     if (offeredTo !== undefined) enterWith(m, legacy, now, out);
   } else if (m.estate !== null && state.number !== known?.number && !m.ledger.ended.includes(state.id)) {
+    // nodes that give such a state up would otherwise hand it back to each other for ever
+    if (known === null && isForming(m, state)) return;
     moveOn(m, m.estate, legacy, now);
     const isOwn = (change: Change) => change.kind === 'join' && change.incarnation === m.options.incarnation;
     if (changedSince([...decrees], 0, isOwn))
