@@ -41,18 +41,16 @@ for (const [title, course] of [
   ['a majority goes past a proposer that has missed a roll call', `cut b|c +0; ${boot}; cut bc>a`],
   ['a voter takes its seat although it never learned that it was let in', `cut a|b +0; ${boot}; cut ac>b; cut a|bc`],
   [
-    'a restarted voter and one that has missed a founding listen for the third',
-    `cut a|bc +0; ${boot}; cut b|c; cut a|b|c; restart c; heal`,
-  ],
-  [
     'a majority that still listens gives way to later writes',
-    `cut b|c +0; ${boot}; restart a; crash a; heal +0; start a`,
+    `${boot}; cut b|c; restart a +1523; cut b|ac; crash a; heal +0; start a`,
   ],
   ['a majority that falls apart while it listens gives way', `cut a|bc +0; ${boot}; cut b|c; crash a; start a; heal`],
   [
     'a voter that has missed a founding does not go on from its old copy',
     `cut a|bc +0; ${boot}; cut b|c; cut a|b|c; restart c; cut a|bc; heal`,
   ],
+  ['a voter that nobody hears stops soon after its exclusion', `${boot}; cut a|b +956; cut b>ac`],
+  ['a voter that nobody hears counts on no newcomer', `${boot}; restart b +39; cut a>bc`],
 ] as const) {
   test(title, (t) => {
     const { violation, excuse, waitsBy, world } = play(course);
@@ -60,6 +58,11 @@ for (const [title, course] of [
     t.true(world.writes.confirmed.length > 0);
   });
 }
+
+test('voters with folders give up a founding that never had its majority', (t) => {
+  const course = 'cut a|bc +0; start a +0; start b; crash b; heal +0; start b +0; start c';
+  t.is(play(course, '--folders').violation, null);
+});
 
 test('a write that is lost by a known limit is excused by its name', (t) => {
   const { violation, excuse } = play(`${boot}; cut a|bc; restart b +0; restart c; heal`);
