@@ -294,10 +294,9 @@ export function asAdvised(random: Random, plan: Plan): Plan {
     world: { ...world, node: marked(voters), weighing: { weights, minimum: 0 } },
     kinds: [
       ...plan.kinds,
-      ...cutKinds,
-      'one-way partition',
-      'aimed',
-      'aimed',
+      // with all of them at once, a domain would hardly ever have a quorum
+      ...shuffled(random, cutKinds).slice(0, 2),
+      ...(['one-way partition', 'aimed', 'aimed', 'aimed'] as const),
       ...some(random, ['crash of all but one'] as const, 0.2),
     ],
     isCutAtBoot: chance(random, 0.3),

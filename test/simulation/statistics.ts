@@ -21,6 +21,8 @@ export const seedsToMark = 3000;
 /** Of the median seed. */
 const viewsMin = 3;
 const faultsInsideMin = 1;
+/** Runs with stated voters spend much time in cuts, without a view. This share must still have such a fault. */
+const struckShareMin = 1 / 3;
 /** More wedged runs than this hide more than they show. */
 const wedgedShareMax = 0.1;
 
@@ -121,7 +123,11 @@ export function summarize(
   ];
   const complaints: string[] = [];
   if (spread(of((r) => r.views)).median < viewsMin) complaints.push(`the median seed has less than ${viewsMin} views`);
-  if (spread(of((r) => r.faultsInside)).median < faultsInsideMin) {
+  if (hasVoters) {
+    const struck = results.filter(({ faultsInside }) => faultsInside >= faultsInsideMin).length;
+    if (struck < struckShareMin * results.length)
+      complaints.push(`only ${struck} seeds have a fault inside a view change`);
+  } else if (spread(of((r) => r.faultsInside)).median < faultsInsideMin) {
     complaints.push('the median seed has no fault inside a view change');
   }
   if (results.length >= seedsToJudge) {

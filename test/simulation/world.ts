@@ -367,7 +367,9 @@ function giveKeys(world: World, process: Process): Partial<NodeOptions> {
 export function crash(world: World, process: Process, silent = false): void {
   if (process.node === null) return;
   endLife(process);
-  process.machineGone = silent;
+  // groups wait for a holder whose machine is silent, and the one machine of all processes never is
+  const { node } = world.options;
+  process.machineGone = silent && !(node.quorum === 'verified-deaths' && traitsOf(node) !== null);
   dropStreams(world, process, silent);
 }
 
