@@ -1,6 +1,15 @@
 /** The program of each process. It calls a map, a lock and two replicated actors, and writes down what it is told. */
 import type { Ref } from 'nact';
-import { ask, type Context, environment, type GroupRef, groupRef, read, spawnReplicated } from 'nact-groups';
+import {
+  ask,
+  AskTimedOut,
+  type Context,
+  environment,
+  type GroupRef,
+  groupRef,
+  read,
+  spawnReplicated,
+} from 'nact-groups';
 import { lock, sharedMap } from 'nact-groups/toolkit';
 import { between, chance, pick, type Random } from '../../transport/simulation/random.js';
 import { changeOf, type Fields } from './facts.js';
@@ -100,8 +109,13 @@ export class Caller {
     void this.#repeat(group, async (asked) => {
       if (isMember) look();
       const write = this.#newWrite();
-      const replies = await ask(ref, write, { replies: pick(random, ['one', 'all']), uniform: true, ...briefly });
-      const saw = replies[0]?.value;
+      const options = { replies: pick(random, ['one', 'all'] as const), uniform: true, ...briefly };
+      const replies = await ask(ref, write, options).catch((error: unknown) => {
+        // one reply confirms a uniform message. Another may wait behind a multicast to a group that waits (L1)
+        if (error instanceof AskTimedOut && error.replies.length > 0) return error.replies;
+        throw error;
+      });
+      const saw = replies[0]?.value as Writes | undefined;
       if (saw) tell('wrote', { process, group, write, asked, saw });
     });
   }

@@ -206,10 +206,15 @@ function dutyOf(group: Group, machines: string[], at: number, conditions: Condit
       last !== undefined && forgetful > 0 && 2 * forgetful >= group.holders.ever(last.write, at).length;
     return isWhole && crashed.size < majority && !isOutvoted ? owed : 'excused';
   }
-  if (isWhole) return owed;
+  const wiped = setup.machines.filter((machine) => setup.hasDisks && conditions.wasWiped(machine, since, at));
+  if (isWhole) return setup.machines.length - wiped.length < majority ? 'amnesia' : owed;
   const isHere = ({ machine }: Life): boolean => machines.includes(machine);
   if (!machines.some((machine) => group.members?.includes(machine) ?? true)) return 'excused';
-  if (group.members && conditions.mayHaveServedAlone(group.members, machines, since, at)) return 'excused';
+  const members = group.members ?? setup.machines;
+  const holders = last ? group.holders.ever(last.write, at).map(({ machine }) => machine) : members;
+  const away = members.filter((machine) => !machines.includes(machine));
+  const witnesses = machines.filter((machine) => holders.includes(machine));
+  if (conditions.mayHaveGoneOn(away, witnesses, since, at)) return 'excused';
   // from here, a holder that has died looks like one that is cut off
   if (last && !group.holders.left(last, at).some(isHere) && !group.holders.ever(last.write, at).every(isHere))
     return 'excused';

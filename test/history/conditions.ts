@@ -118,17 +118,15 @@ export class Conditions {
   }
 
   /**
-   * True if, in this time, one of a group's `members` that is not `here` was in a majority without those that are. It
-   * may then have confirmed writes that only it holds, and the others cannot know whether it has.
+   * True if, in this time, one of the machines `away` was in a majority without any of the `witnesses`. It may then have
+   * confirmed writes that only it holds, and the witnesses cannot know whether it has.
    */
-  mayHaveServedAlone(members: readonly string[], here: readonly string[], from: number, to: number): boolean {
-    const isAlone = (member: string, { awake, carries }: Stretch): boolean => {
-      const part = [...awake.keys()].filter((other) => carries(member, other) && carries(other, member));
-      const hasCompany = part.some((other) => here.includes(other) && members.includes(other));
-      return awake.has(member) && part.length >= this.majority && !hasCompany;
+  mayHaveGoneOn(away: readonly string[], witnesses: readonly string[], from: number, to: number): boolean {
+    const isUnseen = (machine: string, { awake, carries }: Stretch): boolean => {
+      const part = [...awake.keys()].filter((other) => carries(machine, other) && carries(other, machine));
+      return awake.has(machine) && part.length >= this.majority && !part.some((other) => witnesses.includes(other));
     };
-    const absent = members.filter((member) => !here.includes(member));
-    return this.during(from, to).some((stretch) => absent.some((member) => isAlone(member, stretch)));
+    return this.during(from, to).some((stretch) => away.some((machine) => isUnseen(machine, stretch)));
   }
 
   /**
