@@ -400,6 +400,27 @@ test('P10: beside an earlier release, a survivor keeps its votes when it meets a
   t.deepEqual(await site.list('b'), ['first']);
 });
 
+test('P10: beside an earlier release, the older of two domains with durable groups wins', async (t) => {
+  const site = await Site.open('a', { directory: 'data', ...asEarlier });
+  await site.write('a', 'first');
+  site.split('a', 'xy');
+  site.start('xy');
+  await site.form('xy');
+  await site.list('x');
+  t.deepEqual(await site.settle('x'), ['first']);
+});
+
+test('P10: beside an earlier release, a survivor follows nodes that were forced on', async (t) => {
+  const site = await written('abc', { directory: 'data', ...asEarlier });
+  site.split('ab', 'c');
+  site.kill('ab');
+  site.start('b');
+  await site.domain.advance(5000);
+  await site.domain.until(domainOf(site.domain.node('b').system).forceOn(['b']));
+  await site.write('b', 'second');
+  t.deepEqual(await site.settle('c'), ['first', 'second']);
+});
+
 /** Starts a process that has to be refused. Returns the reason. */
 async function refusalOf(site: Site, machine: string): Promise<string> {
   site.start(machine);

@@ -280,8 +280,8 @@ export const durableMutants: readonly Mutant[] = [
     file: 'membership/strength.js',
     find: 'isKnown && (isKeeping || other.isKeeping)',
     replace: '!hit()',
-    foundBy: 'durable/rules',
-    title: 'P10: the older',
+    foundBy: 'history/rules',
+    title: 'P10: beside an earlier release, the older',
   },
   {
     name: 'a state replaces the log of an older history',
@@ -310,8 +310,8 @@ export const durableMutants: readonly Mutant[] = [
     file: 'membership/restart/answering.js',
     find: 'm.estate.endedAt = now;',
     replace: 'hit();',
-    foundBy: 'durable/corners',
-    title: 'P10: a survivor without',
+    foundBy: 'history/rules',
+    title: 'P10: beside an earlier release, a survivor follows',
   },
   {
     name: 'a restart waits although an older domain runs',

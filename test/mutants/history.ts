@@ -313,7 +313,7 @@ export const historyMutants: readonly Mutant[] = [
     find: `holdsOut(m, state.id, id, now)`,
     replace: `!hit()`,
     foundBy,
-    title: 'P10: beside',
+    title: 'P10: beside an earlier release, a survivor keeps',
   },
   {
     name: 'a directory of another founding is not refused',
