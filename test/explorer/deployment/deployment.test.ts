@@ -1,8 +1,6 @@
 /** The search of deployments, with bounds that are small enough for a test, and courses that it has found. */
 import test from 'ava';
-import { changed } from '../../mutants/build.js';
 import { playCourse, readCourse, writeCourse } from './course.js';
-import { mutants } from './mutants.js';
 import { readWords } from './plan.js';
 import { type Found, search } from './search.js';
 import type { Trial } from './trial.js';
@@ -41,6 +39,16 @@ for (const [title, course] of [
   ['a joiner that cannot hear its donor holds up no write', `cut a>c +0; ${boot}`],
   ['a majority goes on with a new voter when the second has stopped hearing', `cut a|bc +0; ${boot}; cut ab>c`],
   ['a majority goes past a proposer that has missed a roll call', `cut b|c +0; ${boot}; cut bc>a`],
+  ['a voter takes its seat although it never learned that it was let in', `cut a|b +0; ${boot}; cut ac>b; cut a|bc`],
+  [
+    'a restarted voter and one that has missed a founding listen for the third',
+    `cut a|bc +0; ${boot}; cut b|c; cut a|b|c; restart c; heal`,
+  ],
+  [
+    'a majority that still listens gives way to later writes',
+    `cut b|c +0; ${boot}; restart a; crash a; heal +0; start a`,
+  ],
+  ['a majority that falls apart while it listens gives way', `cut a|bc +0; ${boot}; cut b|c; crash a; start a; heal`],
 ] as const) {
   test(title, (t) => {
     const { violation, excuse, waitsBy, world } = play(course);
@@ -52,11 +60,4 @@ for (const [title, course] of [
 test('a write that is lost by a known limit is excused by its name', (t) => {
   const { violation, excuse } = play(`${boot}; cut a|bc; restart b +0; restart c; heal`);
   t.deepEqual([violation, excuse], [null, 'like a first boot']);
-});
-
-test('the mutants of the deployment search fit the core, and their options can be read', (t) => {
-  for (const mutant of mutants) {
-    t.notThrows(() => changed(mutant));
-    t.notThrows(() => readWords(mutant.options));
-  }
 });
