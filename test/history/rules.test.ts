@@ -406,7 +406,9 @@ test('P10: beside an earlier release, the older of two domains with durable grou
   site.split('a', 'xy');
   site.start('xy');
   await site.form('xy');
-  await site.list('x');
+  await site.write('x', 'by x');
+  // so that both have lasted for ten timeouts
+  await site.domain.advance(12_000);
   t.deepEqual(await site.settle('x'), ['first']);
 });
 
