@@ -218,6 +218,8 @@ function dutyOf(group: Group, machines: string[], at: number, conditions: Condit
   // from here, a holder that has died looks like one that is cut off
   if (last && !group.holders.left(last, at).some(isHere) && !group.holders.ever(last.write, at).every(isHere))
     return 'excused';
+  const isOnlyAway = (lives: readonly Life[]): boolean => lives.length > 0 && !lives.some(isHere);
+  if (group.writes.some((wrote) => wrote.at <= at && isOnlyAway(group.holders.left(wrote, at)))) return 'excused';
   const forgetful = endedSince(conditions, since, at, isForgotten);
   if (forgetful.size >= majority) return 'excused';
   const knowing = machines.filter((machine) => !forgetful.has(machine) && conditions.remembers(machine, at));
