@@ -1,5 +1,5 @@
 /**
- * What `npm run nightly` runs. It takes some four hours on two cores. Words after `--` choose steps by name. A failure
+ * What `npm run nightly` runs. It takes some five hours on two cores. Words after `--` choose steps by name. A failure
  * prints the command that replays it.
  *
  * - The simulator plays seeds that nobody has played before, so many that each rare moment of the protocol has to come
@@ -22,7 +22,15 @@ const twice = 1000;
 // one second has more seeds of its own than a night plays, so no two nights share any
 const first = String(Math.floor(Date.now() / 1000) * 10_000);
 
-const deployments = ['--faults 3'];
+/** The bounds of `npm run explore -- --deployment`. */
+const deployments = [
+  '--faults 3',
+  '--whole-boot --faults 2 --hasty 1',
+  '--folders --faults 2',
+  '--minimum-nodes 2 --faults 2',
+  '--machines 2 --faults 3 --crashes 3 --hasty 1',
+  '--machines 5 --whole-boot --faults 1',
+];
 
 const steps = [
   ['sim', 'simulation', '--seed', first, '--seeds', String(seeds)],

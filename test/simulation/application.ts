@@ -321,7 +321,9 @@ function handle(replica: Replica, item: Taken, around: Surroundings): void {
     case 'delivery':
       return handleDelivery(replica, item, around);
     case 'found':
-      if (replica.settings.kind === 'replicated') replica.state = (item.resumes && replica.earlier) || initialState();
+      if (replica.settings.kind === 'replicated') replica.state = initialState();
+      // a group that resumes counts its positions anew
+      if (item.resumes && replica.earlier) replica.state = { ...replica.earlier, position: 0 };
       return;
     case 'rest':
       replica.rest = item.deliveries;

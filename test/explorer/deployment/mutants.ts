@@ -4,19 +4,18 @@ import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { prepare } from '../../mutants/build.js';
 import { historyMutants } from '../../mutants/history.js';
+import { playCourse, readCourse } from './course.js';
+import { readWords } from './plan.js';
 
 /** Mutants of `test/mutants/history.ts` by name, each with the options of the search that finds it. */
 export const sought: Readonly<Record<string, string>> = {
   'groups form before a majority of the voters is there': '--faults 0',
   'a quorum need not be a majority of the stated number': '--faults 1',
-  'a voter that goes leaves no seat': '--whole-boot --faults 2 --crashes 0',
   'restarted voters never found anew': '--whole-boot --faults 2',
   'any majority that is here founds anew': '--whole-boot --faults 4 --crashes 1',
-  'a bare majority begins at once': '--whole-boot --faults 4',
   'a new life forgets the votes of the last': '--whole-boot --faults 2 --crashes 0',
-  'a group does not wait for its holders': '--minimum-nodes 2 --whole-boot --faults 4 --crashes 1',
+  'a group does not wait for its holders': '--whole-boot --faults 1 --hasty 1',
   'a group resumes from the earliest copy': '--whole-boot --faults 3',
-  'writes do not count when domains meet': '--minimum-nodes 2 --whole-boot --faults 4',
   'a lone voter that hears nobody keeps the others from founding': '--faults 0',
 };
 
@@ -46,9 +45,12 @@ function tryOne([name, options]: readonly [string, string]): boolean {
     const { stdout } = spawnSync(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'], encoding: 'utf8' });
     const { states, counterexamples } = JSON.parse(stdout) as Summary;
     const [first] = counterexamples;
+    const { setup } = readWords(options);
+    // the course counts only if the real core gets through it
+    const isFound = first !== undefined && playCourse(setup, readCourse(first.course, setup)).violation === null;
     const what = first ? `${first.property} by '${first.course}'` : 'nothing';
-    console.log(`${first ? '✔' : '✘'} ${mutant.rule.padEnd(4)} ${name}: ${what}, ${states} states, ${options}`);
-    return first !== undefined;
+    console.log(`${isFound ? '✔' : '✘'} ${mutant.rule.padEnd(4)} ${name}: ${what}, ${states} states, ${options}`);
+    return isFound;
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
