@@ -321,7 +321,13 @@ export type NodeEvent =
    * The user joins a group. `after`: the number of the last multicast before this membership, if some numbers were
    * given out for multicasts that never came here.
    */
-  | { readonly kind: 'join-group'; readonly group: string; readonly settings: GroupSettings; readonly after?: number }
+  | {
+      readonly kind: 'join-group';
+      readonly group: string;
+      readonly settings: GroupSettings;
+      readonly after?: number;
+      readonly waitsForHolders?: boolean;
+    }
   /** The user leaves a group. `abort`: the actor is gone or cannot give its state, so nobody waits for its state. */
   | { readonly kind: 'leave-group'; readonly group: string; readonly abort?: boolean }
   /** A member multicasts. `message` counts up per group and incarnation, without a gap within a membership. */
@@ -437,8 +443,8 @@ export type Effect =
    * written to it.
    */
   | { readonly kind: 'tether'; readonly to: readonly string[] }
-  /** Find out whether anybody listens at this address; `probed` is the answer. */
-  | { readonly kind: 'probe'; readonly to: string }
+  /** Find out whether anybody listens at this address; `probed` is the answer. `isKnown`: a node has been there. */
+  | { readonly kind: 'probe'; readonly to: string; readonly isKnown?: boolean }
   /** Find out whether a process on this machine has the domain open and does not read; `looked` is the answer. */
   | { readonly kind: 'look' }
   | { readonly kind: 'deliver'; readonly group: string; readonly items: readonly GroupItem[] }

@@ -88,8 +88,11 @@ export interface Transport {
    * `streamDown` is not called.
    */
   tether(to: readonly string[]): void;
-  /** Finds out by a new connection whether anybody listens at this address. Takes two seconds at most. Never rejects. */
-  probe(to: string): Promise<Found>;
+  /**
+   * Finds out by a new connection whether anybody listens at this address. Takes two seconds at most. Never rejects.
+   * `isKnown`: a node has been there, so only proof of its end may give `nobody`.
+   */
+  probe(to: string, isKnown?: boolean): Promise<Found>;
   /**
    * Tells at once whether there are nodes that have not read what was sent to all so far. `somebody`: there are, so they stand still; `nobody`:
    * there are none; `silence`: the transport cannot tell, as one without this method never can.

@@ -297,6 +297,7 @@ export interface Member {
   readonly queueLengthMax: number;
   /** Whether to refuse or queue multicasts while the member is cut off from most of its domain; undefined if the user has not chosen. */
   readonly whileWedged: 'refuse' | 'queue' | undefined;
+  readonly waitsForHolders: boolean;
   readonly actor: NactActor;
   readonly ref: NactRef;
   /** All actors above this one in nact's tree when it was spawned. */

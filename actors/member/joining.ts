@@ -19,7 +19,7 @@ export function join(member: Member): void {
   renewMembership(member);
   const after = member.outbox.last - [...held, ...member.held].filter(({ kind }) => kind === 'multicast').length;
   closeUnsent(member.outbox);
-  tell(host, { kind: 'join-group', group, settings, after });
+  tell(host, { kind: 'join-group', group, settings, after, waitsForHolders: member.waitsForHolders });
   for (const event of held) tell(host, event);
 }
 

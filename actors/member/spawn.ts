@@ -89,6 +89,7 @@ type AnyProps = CommonProps<unknown, unknown> &
     | 'summary'
     | 'isEmpty'
     | 'setAside'
+    | 'waitForHolders'
     | 'onTransfer'
     | 'immutable'
     | 'durable'
@@ -128,6 +129,7 @@ const propNames = Object.keys({
   summary: 1,
   isEmpty: 1,
   setAside: 1,
+  waitForHolders: 1,
   restore: 1,
   onTransfer: 1,
   digests: 1,
@@ -163,6 +165,8 @@ function spawnGroup(
     throw new InvalidOption("a member of a group needs a name: the group's");
   if (!groupName.test(group))
     throw new InvalidOption(`${inspect(group)} cannot name a group: use only a-z, A-Z, 0-9 and $-_.+!*'(),`);
+  if (props.waitForHolders !== undefined && typeof props.waitForHolders !== 'boolean')
+    throw new InvalidOption(`waitForHolders must be true or false, not ${inspect(props.waitForHolders)}`);
   for (const name of ['isEmpty', 'setAside'] as const) {
     if (props[name] !== undefined && typeof props[name] !== 'function')
       throw new InvalidOption(`${name} must be a function of the state, not ${inspect(props[name])}`);
@@ -281,6 +285,7 @@ function createMember(
     behavior,
     queueLengthMax,
     whileWedged: props.whileWedged,
+    waitsForHolders: props.waitForHolders ?? true,
     actor,
     ref,
     ancestors: ancestorsOf(actor),

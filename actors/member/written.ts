@@ -35,17 +35,24 @@ function isEmpty(judge: Member['behavior']['isEmpty'], state: unknown): boolean 
 }
 
 /** Keeps the member's earlier state for the application, if the state of another history replaces it. */
-export function setAside({ former, host, group, log, behavior, isDurable }: Member): void {
-  if (!former?.hadState || !(former.isDisplaced || host.life.core?.areCopiesGivenUp)) return;
-  if (isDurable || isEmpty(behavior.isEmpty, former.previous)) return;
-  host.setAside.set(group, former.previous);
-  try {
-    if (behavior.setAside) host.setAside.set(group, behavior.setAside(former.previous));
-  } catch (error) {
-    log.warn(`setAside of '${group}' threw: ${String(error)}`);
-  }
+export function setAside(member: Member): void {
+  const { former, host, group, log, isDurable } = member;
+  if (!former?.hadState || isDurable || !(former.isDisplaced || host.life.core?.areCopiesGivenUp)) return;
+  const kept = worthKeeping(member, former.previous);
+  if (kept === undefined) return;
+  host.setAside.set(group, kept);
   log.error(
     `'${group}' goes on with the state of another history. The state that this node had, confirmed writes included, ` +
       `is in domain(system).setAside until this process ends`,
   );
+}
+
+function worthKeeping({ behavior, group, log }: Member, state: unknown): unknown {
+  if (!behavior.setAside) return isEmpty(behavior.isEmpty, state) ? undefined : state;
+  try {
+    return behavior.setAside(state);
+  } catch (error) {
+    log.warn(`setAside of '${group}' threw: ${String(error)}`);
+    return state;
+  }
 }

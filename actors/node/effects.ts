@@ -61,7 +61,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         transport.tether(effect.to);
         break;
       case 'probe':
-        void probe(host, transport, effect.to);
+        void probe(host, transport, effect.to, effect.isKnown);
         break;
       case 'look':
         tell(host, { kind: 'looked', found: transport.look?.() ?? 'silence' });
@@ -148,9 +148,9 @@ function logEffect({ log }: Host, { level, message, fields }: Effect & { kind: '
   return true;
 }
 
-async function probe(host: Host, transport: Transport, to: string): Promise<void> {
+async function probe(host: Host, transport: Transport, to: string, isKnown?: boolean): Promise<void> {
   const { life } = host;
-  const found = await transport.probe(to);
+  const found = await transport.probe(to, isKnown);
   if (host.life === life) tell(host, { kind: 'probed', to, found });
 }
 

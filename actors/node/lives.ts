@@ -99,11 +99,13 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
 
 /** Gives the member an outbox for the new life and makes it join its group again. `node`: the id of the former life. */
 function beginAgain(member: Member, node: NodeId): void {
-  const { host, group, settings, outbox: former } = member;
+  const { host, group, settings, waitsForHolders, outbox: former } = member;
   member.outbox = outboxOf(host, group, member.isDurable);
   const carried = carryOver(member, former, node);
   if (member.phase !== 'member') member.held = carried;
-  else for (const event of [{ kind: 'join-group', group, settings } as const, ...carried]) host.inbox.push(event);
+  else
+    for (const event of [{ kind: 'join-group', group, settings, waitsForHolders } as const, ...carried])
+      host.inbox.push(event);
 }
 
 /** What a member's outbox still holds at the end of a life. The log says what becomes of it. */

@@ -1,6 +1,8 @@
 /** Warnings about set-ups that work, and that may lose writes one day. */
 import { dirname, join } from 'node:path';
 import { hasFolder } from '../../lib/membership/restart/marks.js';
+import { votingIn } from '../../lib/membership/quorum.js';
+import { votersOf } from '../../lib/membership/roster.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import { escapeName } from '../disk/names.js';
 import type { Host } from '../host/host.js';
@@ -8,7 +10,26 @@ import type { Host } from '../host/host.js';
 /** Looks at a new state of the domain. `before` is the last one, if this process has had one. */
 export function warnOfSetup(host: Host, state: DomainState, before: DomainState | undefined): void {
   if (before === undefined && state.number === 1) warnOfSilentSeeds(host);
+  if (state.nodes !== before?.nodes) warnOfVoters(host, state, before);
   if (state.rules.quorum === 'verified-deaths') warnOfOtherDirectories(host, state, before);
+}
+
+/** Says which number of voters is in force, and whether this node's number and the domain's size fit it. */
+function warnOfVoters({ options, log }: Host, state: DomainState, before: DomainState | undefined): void {
+  const voters = votersOf(state);
+  if (voters === 0) return;
+  const isNew = before === undefined || votersOf(before) !== voters;
+  if (isNew && options.voters > 0 && options.voters !== voters)
+    log.warn(
+      `this node has voters: ${options.voters}, and ${voters} is in force until all voters have the same number`,
+    );
+  else if (isNew) log.info(`the domain has ${voters} voters`);
+  const count = votingIn(state).length;
+  if (count <= voters || (!isNew && count <= votingIn(before).length)) return;
+  log.warn(
+    `${count} nodes vote, and the option voters says ${voters}. If that stays so, a restart during a cut can begin a ` +
+      'second history. Raise voters, or give the further nodes weights: 0',
+  );
 }
 
 function warnOfSilentSeeds({ options, transport, life, log }: Host): void {

@@ -253,9 +253,14 @@ export interface ReplicatedProps<State, Msg> extends CommonProps<State, Msg> {
   readonly isEmpty?: ((state: State) => boolean) | undefined;
   /**
    * Called with this member's state when that of another history replaces it. `domain(system).setAside` keeps what it
-   * returns. Default, and if it throws: the state itself.
+   * returns, unless that is undefined. Default, and if it throws: the state itself.
    */
   readonly setAside?: ((state: State) => unknown) | undefined;
+  /**
+   * Default true: while all nodes with the state are cut off, the group waits for them. With false it begins anew, and
+   * their writes are lost. That suits a cache.
+   */
+  readonly waitForHolders?: boolean | undefined;
   /**
    * Describes the state in a few small tables, which `explain`, `watch` and the inspector show. The library calls it a
    * few times a second while somebody looks. It must not change the state. Leave secrets out.

@@ -27,9 +27,9 @@ export function copyToReport(node: Node, group: Group, target: View): Pick<Repor
   return copy && coordinator && traitsOf(coordinator) ? { copy } : {};
 }
 
-/** The holders that may have a group's state. */
-function holdersIn(state: DomainState | null, { name, settings }: Group): readonly Holder[] {
-  return isVolatile(settings) ? holdersOf(state).filter(({ groups }) => groups.includes(name)) : [];
+/** The holders that may have a state for which the group waits. */
+function holdersIn(state: DomainState | null, { name, settings, waitsForHolders }: Group): readonly Holder[] {
+  return waitsForHolders && isVolatile(settings) ? holdersOf(state).filter(({ groups }) => groups.includes(name)) : [];
 }
 
 /**
@@ -96,6 +96,6 @@ export function tellHolderWait(node: Node, group: Group): void {
   if (wait === null) return;
   node.holdersToldAt = node.now;
   const names = wait.who.map(nameOf).join(', ');
-  const line = `'${group.name}' waits for ${wait.what}: ${names}. Repair the network, or start them again`;
+  const line = `'${group.name}' waits for ${wait.what}: ${names}. Repair the network, or start them again, or run npx nact-groups force`;
   log(node, 'warn', line, { group: group.name });
 }

@@ -53,6 +53,7 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     timeAt: null,
     lead: 0,
     isLeadOwn: false,
+    waitsForHolders: true,
     unorderedTime: 0,
     unorderedAt: 0,
     replica: { kind: 'absent' },

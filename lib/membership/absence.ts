@@ -10,8 +10,17 @@ import type { DomainState, Seat } from './state.js';
 /** The answer of a probe counts for so many timeouts. The next probe follows after one. */
 const timeoutsKnown = 3;
 
-/** True if nobody has lately listened at the seat's address. Probes the address when that is due. */
-export function isDeserted(m: Membership, { id, address }: Seat, now: Millis, out: Outputs): boolean {
+/**
+ * True if nobody has lately listened at the seat's address. Probes the address when that is due. `isCountedOut`: others
+ * have all seats, so it is enough that a broker knows no such subscriber.
+ */
+export function isDeserted(
+  m: Membership,
+  { id, address }: Seat,
+  now: Millis,
+  out: Outputs,
+  isCountedOut = false,
+): boolean {
   // some living nodes can never be connected to (E4)
   const peer = m.peers.get(incarnationOf(id));
   if (address === m.options.address || (peer?.reached === false && peer.heardAt > -Infinity)) return false;
@@ -20,7 +29,7 @@ export function isDeserted(m: Membership, { id, address }: Seat, now: Millis, ou
   m.probes.set(address, probe);
   if (now >= probe.dueAt) {
     probe.dueAt = now + timeout;
-    out.push({ kind: 'probe', to: address });
+    out.push({ kind: 'probe', to: address, isKnown: !isCountedOut });
   }
   return now - probe.desertedAt <= timeoutsKnown * timeout;
 }

@@ -85,7 +85,7 @@ export type MembershipOutput =
   /** Keep connections to these addresses only; a crash breaks them. */
   | { readonly kind: 'tether'; readonly to: readonly string[] }
   /** Find out whether a process listens at this address. `noteProbe` takes the answer. */
-  | { readonly kind: 'probe'; readonly to: string }
+  | { readonly kind: 'probe'; readonly to: string; readonly isKnown?: boolean }
   /**
    * Find out whether a process of this machine has the domain open and has not read the earlier packets. `noteSight`
    * takes the answer.

@@ -7,11 +7,13 @@ import type { DomainId, Incarnation, Millis } from '../ids.js';
 import { heartbeatsHeardFor, sightingsMax } from '../limits.js';
 import { end, log, wake } from './control.js';
 import type { Membership, Outputs, Sighting } from './control.js';
-import { isQuorate } from './judging.js';
+import { believedProposer, isQuorate } from './judging.js';
 import type { Standing } from './others.js';
-import { giveWay, holdsOut } from './restart/giving-up.js';
+import type { Presence } from './restart/estate.js';
+import { endFounding, giveWay, holdsOut } from './restart/giving-up.js';
 import { traitsOf } from './restart/marks.js';
 import { isOutside, knownState } from './restart/votes.js';
+import { votersOf } from './roster.js';
 import { isDivisible } from './side-marks.js';
 import { outranks, readStanding, standingOf } from './standing.js';
 import type { DomainState } from './state.js';
@@ -44,7 +46,8 @@ export function sight(
   if (isStronger) noteStronger(m, sighting, now);
   else if (size > 0) sighting.strongerSince = null;
   // a domain with a quorum needs no roll call, and none is held beside a history that this one may have to respect
-  if (m.state === null && size > 0 && (domain === state.id || isStronger || strangers.length === 0)) {
+  const isHeld = size > 0 && (domain === state.id || isStronger || strangers.length === 0);
+  if (m.state === null && (isHeld || isIntruding(m, state, domain, sighting, now))) {
     m.quietUntil = now + (domain === state.id || isStronger ? m.options.timeout : 2 * m.options.heartbeat);
     if (m.estate && domain === state.id) m.estate.isWaiting = false;
   }
@@ -74,12 +77,18 @@ export function isRunning({ options }: Membership, { runningAt }: Sighting, now:
 
 /** True if this node has to give its own founding up for another, or to stay out of that one's way. */
 function goesOnInstead(m: Membership, state: DomainState, id: DomainId, other: Sighting, now: Millis): boolean {
-  if (m.state === null && isRunning(m, other, now) && isOtherHistory(m, state, id, other)) return true;
+  if (isIntruding(m, state, id, other, now)) return true;
   if (id === state.id) return false;
   const own = standingOf(m, state, now);
   if (own === null || other.standing === null) return m.state !== null && winsOver(m, state.id, id, other, now);
   if (!isRunning(m, other, now) && isBesideThePoint(m, id, own)) return false;
   return outranks(id, other.standing, state.id, own);
+}
+
+/** True if this process brings another history to a domain that runs, or that only waits for its quorum. */
+function isIntruding(m: Membership, state: DomainState, id: DomainId, other: Sighting, now: Millis): boolean {
+  const isWaiting = id !== state.id && other.standing?.isComplete === true && !m.ledger.ended.includes(id);
+  return m.state === null && (isWaiting || isRunning(m, other, now)) && isOtherHistory(m, state, id, other);
 }
 
 /** True if this node gains nothing by giving way to a domain without a quorum: that one has ended, or neither runs. */
@@ -131,6 +140,11 @@ export function yieldToStronger(m: Membership, now: Millis, out: Outputs): void 
   if (state === null || (m.phase.kind !== 'member' && !isOutside(m))) return;
   const own = m.sightings.get(state.id);
   for (const [id, other] of m.sightings) {
+    if (id !== state.id && isSuperseded(m, state, other, now)) {
+      const why = `the domain is founded anew with the states that are left: its other nodes have ended, and ${id} has none`;
+      log(out, 'warn', why, { founding: state.id, number: state.number });
+      return endFounding(m, state, why, true, out);
+    }
     if (!hasLasted(other, patienceFor(m, state, id, other)) || other.strongerAt < now - m.options.timeout) continue;
     if (!goesOnInstead(m, state, id, other, now) || (id !== state.id && own && isRunning(m, own, now))) continue;
     if (m.state === null && isOtherHistory(m, state, id, other)) return refuseDirectory(m, state, id, out);
@@ -143,10 +157,28 @@ export function yieldToStronger(m: Membership, now: Millis, out: Outputs): void 
   }
 }
 
+/**
+ * Without a stated number: true if most nodes of this founding have ended, and another founding runs without writes. That
+ * one gives way, and its nodes would wait with this one for ever. A new founding takes them in, and is no further one.
+ */
+function isSuperseded(m: Membership, state: DomainState, other: Sighting, now: Millis): boolean {
+  if (votersOf(state) > 0 || m.ledger.rolls.size > 0 || isQuorate(m) || !isRunning(m, other, now)) return false;
+  if (!m.isWritten || !other.standing?.isComplete || other.standing.isWritten) return false;
+  const isAhead = ({ isOutside, lives, who }: Presence) =>
+    lives.length > 0 && (!isOutside || who.incarnation < m.options.incarnation);
+  const isFirst =
+    m.state === null ? ![...(m.estate?.present.values() ?? [])].some(isAhead) : believedProposer(m, state).id === m.id;
+  return isFirst && standingOf(m, state, now)?.nodes === 0;
+}
+
 function tellLoss(m: Membership, state: DomainState, why: string, isJudged: boolean, out: Outputs): void {
   const loses = state.groups.size === 0 || [...state.groups.values()].some(({ settings }) => !isDivisible(settings));
   if (m.isWritten && (m.complete || m.state === null))
-    log(out, 'error', `${why}; both have confirmed writes, and those of ${state.id} are set aside. ${remedy}`);
+    log(
+      out,
+      'error',
+      `${why}; both have confirmed writes, and those of ${state.id} are set aside${votersOf(state) > 0 ? '' : `. ${remedy}`}`,
+    );
   else if (loses && !isJudged)
     log(out, 'warn', `${why}; of a group that both have, the state of ${state.id} is dropped`);
   else log(out, m.complete ? 'warn' : 'info', why);

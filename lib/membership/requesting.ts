@@ -10,14 +10,14 @@ import type { DecreeNumber, Millis, NodeId, ViewId } from '../ids.js';
 import { end, lastResort, log, unicast, wake, mayTryEveryWay } from './control.js';
 import type { Membership, Outputs, Sender } from './control.js';
 import { believedProposer, isSurelyGone } from './judging.js';
-import { isIndispensable } from './leavers.js';
-import { datagramsInVain, groupNameBytesMax, crowdGroups, heartbeatsHeardFor } from '../limits.js';
+import { isIndispensable, isInMemory, stopsAfter } from './leavers.js';
+import { datagramsInVain, groupNameBytesMax, crowdGroups } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
 import { isHeavy } from './quorum.js';
 import { traitsOf } from './restart/marks.js';
 import { holdersOf, isVoter, majorityOf } from './roster.js';
 import { membershipIn, nodeByIncarnation } from './state.js';
-import type { Change, DomainState, GroupSettings, NodeInfo } from './state.js';
+import type { Change, DomainState, GroupSettings, GroupState, NodeInfo } from './state.js';
 import { reasonOf } from './authorizing.js';
 import { utf8Length } from '../wire/utf8.js';
 import { whyNoRoom } from './room.js';
@@ -129,7 +129,7 @@ export function votersLacking({ options }: Membership, nodes: readonly NodeInfo[
 export function request(m: Membership, now: Millis, out: Outputs): void {
   if (m.state === null || m.phase.kind !== 'member') return;
   if (!m.complete && hasMinimum(m, m.state, now)) reconsider(m, [], now, out);
-  if (m.isLeaving && isIndispensable(m, m.state) && isDone(m)) leaveDomain(m, now, out);
+  if (m.isLeaving && isIndispensable(m, m.state) && isDone(m, m.state)) leaveDomain(m, now, out);
   if (m.leavingSince !== null && leaveAlone(m, m.state, m.leavingSince, now, out)) return;
   const proposer = believedProposer(m, m.state);
   if (!hasWishes(m) || proposer.id === m.id) {
@@ -147,8 +147,10 @@ export function request(m: Membership, now: Millis, out: Outputs): void {
 }
 
 /** True if this node has nothing left to do in its groups, or lacks a quorum because other nodes have ended. */
-function isDone(m: Membership): boolean {
-  return m.wanted.size === 0 || (!m.quorate && [...m.suspects].every((id) => isSurelyGone(m, id)));
+function isDone(m: Membership, state: DomainState): boolean {
+  if (!m.quorate) return m.wanted.size === 0 || [...m.suspects].every((id) => isSurelyGone(m, id));
+  const holds = (group: GroupState) => isInMemory(state, group.name) && membershipIn(group, m.id) !== undefined;
+  return m.wanted.size === 0 && ![...state.groups.values()].some(holds);
 }
 
 /** Leaves without a decree if this node is the last one, or if nobody has answered it for long. True if it has left. */
@@ -160,8 +162,7 @@ function leaveAlone(m: Membership, state: DomainState, since: Millis, now: Milli
   const rest = state.nodes.filter(({ id }) => id !== m.id);
   // the domain decides no leave that makes it too light
   const light = isHeavy(state, state.nodes) && !isHeavy(state, rest) && now - since >= 2 * m.options.timeout;
-  // others that stop at the same time may still need this node's acknowledgements
-  const stops = isIndispensable(m, state) && now - since >= heartbeatsHeardFor * m.options.heartbeat;
+  const stops = isIndispensable(m, state) && now - since >= stopsAfter(m, state);
   const inVain = light || stops || now - since >= lastResort(m);
   if (!last && !inVain) return false;
   if (stops) log(out, 'info', 'stops in its seat: the voters that stay are no majority', { number: state.number });

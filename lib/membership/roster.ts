@@ -83,9 +83,9 @@ export function releaseOf(node: NodeId): Change & { kind: 'exclude' } {
  * are a majority of it. So a rolling restart changes it, and one node with a wrong number does not (Q3).
  */
 export function statedBy(nodes: readonly NodeInfo[], before: number): number {
-  const voters = nodes.filter(isVoter);
-  const [stated = 0, other] = new Set(voters.map((node) => traitsOf(node)?.voters ?? 0).filter((count) => count > 0));
-  return other === undefined && voters.length >= majorityOf(stated) ? stated : before;
+  const numbers = nodes.filter(isVoter).flatMap((node) => traitsOf(node)?.voters || []);
+  const [stated = 0, other] = new Set(numbers);
+  return other === undefined && numbers.length >= majorityOf(stated) ? stated : before;
 }
 
 /** The roster of the state that follows `before`, and has these nodes and holders. */

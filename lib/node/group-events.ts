@@ -24,6 +24,7 @@ export function joinGroup(node: Node, event: NodeEvent & { kind: 'join-group' })
   if (existing && !existing.ended) return;
   const last = Math.max(event.after ?? 0, existing?.lastMessage ?? node.lastMessages.get(event.group) ?? 0);
   const group = createGroup(event.group, event.settings, last);
+  group.waitsForHolders = event.waitsForHolders ?? true;
   node.groups.set(event.group, group);
   updateStatus(node, group);
   if (group.keeping === null) requestJoin(node, group);

@@ -19,17 +19,19 @@ import {
   controlMessage,
   domainTag,
   isQuorate,
+  noteWritten,
 } from '../membership/membership.js';
 import type { Decree, DomainState, LeaveCause } from '../membership/state.js';
 import { weightOf } from '../membership/quorum.js';
 import { hasFolder } from '../membership/restart/marks.js';
+import type { Group } from '../state/group.js';
 import { type Node, log, trace } from '../state/node.js';
 import { addBesides, addSection, byMulticast, overStream, sectionBytesMax, speak, toNode } from '../links/outbox.js';
 import { Writer } from '../wire/bytes.js';
 import { Section } from '../wire/packet.js';
 import { isDivisible, isSide } from '../membership/side-marks.js';
 import { groupsTouchedBy } from '../membership/decree.js';
-import { isVoter, votersOf } from '../membership/roster.js';
+import { isVolatile, isVoter, votersOf } from '../membership/roster.js';
 import { keepCopy, judgeCopies } from './former.js';
 
 /** Carries out the outputs of the control plane. To be called whenever a part of that plane has run. */
@@ -156,7 +158,13 @@ function updateQuorate(node: Node): void {
   for (const group of node.groups.values()) {
     updateStatus(node, group);
     node.dirty.add(group);
+    // the others may have confirmed what this member holds back
+    if (!quorate && holdsBack(group)) noteWritten(node.membership, node.now);
   }
+}
+
+function holdsBack({ current, settings }: Group): boolean {
+  return isVolatile(settings) && current?.streams.some(({ pending }) => pending.length > 0) === true;
 }
 
 /** Has the data plane follow a new state of the domain. */

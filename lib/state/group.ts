@@ -294,6 +294,8 @@ export interface Group {
   lead: number;
   /** True if the lead comes from this node's clock or disk, and not from the multicasts of others. */
   isLeadOwn: boolean;
+  /** False if the group rather begins anew than wait for a node that is cut off with its state (H1). */
+  waitsForHolders: boolean;
   /** The latest time of a multicast that was delivered without a position, and when it was reached. */
   unorderedTime: WallTime;
   unorderedAt: Millis;

@@ -449,6 +449,18 @@ test('P10: the directory of a second checkout is refused, and both histories sta
   t.deepEqual(logsOf(site, 'x'), logs);
 });
 
+test('P10: a second checkout is refused by a domain that waits for its quorum, too', async (t) => {
+  const site = await written('x', { directory: 'data', voters: 1 });
+  await site.stop('x');
+  site.start('abc', { voters: 3 });
+  await site.form('abc');
+  await site.write('a', 'running');
+  site.kill('bc');
+  t.regex(await refusalOf(site, 'x'), /another history/);
+  site.start('bc', { voters: 3 });
+  t.deepEqual(await site.settle('a'), ['running']);
+});
+
 test('P10: a directory that is ahead of nodes that run on old copies is refused', async (t) => {
   const site = await written('abc', onDisk);
   const restore = ['a', 'b'].map((machine) => site.domain.disk(machine).backUp());

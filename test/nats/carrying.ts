@@ -125,6 +125,8 @@ test('a node without a server breaks its tether, and is silent, not dead', async
   await a.until(() => a.downs.length > 0);
   t.like(a.downs, [{ to: b.address, wasUp: true }]);
   t.deepEqual(await Promise.all([a.transport.probe(b.address), b.transport.probe(a.address)]), ['silence', 'silence']);
+  const [stranger] = await openPair(t, { servers: address }, { servers: address });
+  t.is(await stranger.transport.probe(b.address, true), 'silence', 'also for a node that knows it only from a state');
   way.target = address;
   await reaching(a, b);
 });

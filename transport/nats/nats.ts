@@ -102,7 +102,7 @@ function sending(parts: Parts): Pick<Transport, 'multicast' | 'unicast' | 'strea
       if (isOpen()) streams.write(to, bytes);
     },
     tether: (to) => streams.tether(isOpen() ? to : []),
-    probe: (to) => (isOpen() ? probes.probe(to) : Promise.resolve('silence')),
+    probe: (to, isKnown) => (isOpen() ? probes.probe(to, isKnown) : Promise.resolve('silence')),
   };
 }
 

@@ -13,6 +13,7 @@ import { keepAsking, PacketKind, type Signal, type Signalling } from './signals.
 
 interface Probe {
   readonly to: string;
+  readonly isKnown: boolean;
   readonly end: (found: Found) => void;
 }
 
@@ -29,7 +30,7 @@ export class Probes {
   }
 
   /** Probes an address. Never rejects. */
-  probe(to: string): Promise<Found> {
+  probe(to: string, isKnown = false): Promise<Found> {
     if (this.#known.get(to) === 'gone') return Promise.resolve('nobody');
     return new Promise((resolve) => {
       const number = this.#signalling.nextNumber();
@@ -41,7 +42,7 @@ export class Probes {
         this.#open.delete(number);
         resolve(found);
       };
-      this.#open.set(number, { to, end });
+      this.#open.set(number, { to, isKnown, end });
     });
   }
 
@@ -68,7 +69,8 @@ export class Probes {
   /** The server knew no subscriber. A probe of a known node goes on, since the node may be back in a moment. */
   bounced(number: number): void {
     const probe = this.#open.get(number);
-    if (probe !== undefined && !this.#known.has(probe.to) && !this.nodes.includes(probe.to)) probe.end('nobody');
+    if (probe === undefined || probe.isKnown) return;
+    if (!this.#known.has(probe.to) && !this.nodes.includes(probe.to)) probe.end('nobody');
   }
 
   /** Ends all probes. */

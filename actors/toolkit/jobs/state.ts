@@ -34,9 +34,9 @@ export class JobState implements Machine<Op, Notice> {
     return this.count > 0;
   }
 
-  contents(codec: Codec): Map<string, unknown> {
+  contents(codec: Codec): Map<string, unknown> | undefined {
     const open = [...this.jobs].filter(([, { stage }]) => stage !== 'done');
-    return new Map(open.map(([id, { data }]) => [id, unpack(codec, data)]));
+    return open.length === 0 ? undefined : new Map(open.map(([id, { data }]) => [id, unpack(codec, data)]));
   }
 
   apply(op: Op, session: string, turn: Turn<Notice>): unknown {

@@ -31,7 +31,7 @@ export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   drop?(sessions: ReadonlySet<string>, turn: Turn<Notice>): void;
   /** True if this replica has applied an operation whose effect outlasts its session. Locks have none. */
   readonly isWritten?: boolean;
-  /** What users have stored, in a form that they can read. */
+  /** What users have stored, in a form that they can read; undefined if there is nothing. */
   contents?(codec: Codec): unknown;
   /** The state as of this call. The machine goes on while the rows are read. */
   save(): Saved;

@@ -24,9 +24,7 @@ import type { Encoded } from './operations.js';
 import { type Letter, type Message, type Note, type Outlet, type Shared, Step } from './sessions.js';
 import { emptyState, restore, snapshot } from './snapshots.js';
 
-const lossText =
-  'has lost its earlier state, confirmed writes included: all its replicas were excluded, and it began anew; ' +
-  'open the tool in every process at its start';
+const lossText = 'has lost its earlier state, confirmed writes included: the domain has gone on without it';
 const uniformly = { uniform: true };
 
 /** See the top of this file. */
@@ -74,7 +72,8 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
       restore: (pages: AsyncIterable<unknown>) => restore(create(), pages),
       summary: ({ machine }) => machine.summary(timeOf(this), this.explained),
       isEmpty: ({ machine }) => machine.isWritten !== true,
-      setAside: ({ machine }) => machine.contents?.(env.codec) ?? machine,
+      setAside: ({ machine }) => machine.contents?.(env.codec),
+      waitForHolders: create().isWritten !== undefined,
       whileWedged: 'queue',
       durable,
       whenCut: merge && 'both',
@@ -121,7 +120,9 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
 
   /** Takes the state of a view, and opens this process's session if it has none. */
   protected enter({ members, rank }: View, { machine, origin, sessions, clients }: Shared<M>): void {
-    if ((this.#origin ?? origin) !== origin) this.env.error(`loss ${this.group}`, `'${this.group}' ${lossText}`);
+    const isLost =
+      (this.#origin ?? origin) !== origin && (this.machine?.contents?.(this.env.codec) ?? this.machine?.isWritten);
+    if (isLost) this.env.error(`loss ${this.group}`, `'${this.group}' ${lossText}`);
     this.#origin = origin;
     this.machine = machine;
     if (this.session !== undefined) return;

@@ -64,7 +64,8 @@ export class MapState implements Machine<Op, Change> {
     return this.version !== this.#given;
   }
 
-  contents(codec: Codec): Map<string, unknown> {
+  contents(codec: Codec): Map<string, unknown> | undefined {
+    if (this.entries.size === 0) return undefined;
     return new Map([...this.entries].map(([key, entry]) => [key, entry.read(codec)]));
   }
 

@@ -28,17 +28,17 @@ export function hasEnded(
   now: Millis,
   out: Outputs,
 ): boolean {
+  const voters = votersOf(state);
+  const here = answers.filter(({ who }) => isVoter(who)).length;
   const absent = absentFrom(state, answers);
   const replaced = absent.filter(
     (seat) => answers.some(({ who }) => succeeds(who, seat)) || isReplaced(m, state, seat, now),
   );
-  const deserted = absent.filter((seat) => !replaced.includes(seat) && isDeserted(m, seat, now, out));
+  const deserted = absent.filter((seat) => !replaced.includes(seat) && isDeserted(m, seat, now, out, here >= voters));
   if (isHeardElsewhere(m, state, answers, now) || absent.some((seat) => isDiskAwaited(m, state, seat, replaced)))
     return false;
   const haveAllEnded = replaced.length + deserted.length === absent.length;
-  const voters = votersOf(state);
   if (voters === 0) return haveAllEnded && hasNoSuccessors(m, state);
-  const here = answers.filter(({ who }) => isVoter(who)).length;
   if (here < majorityOf(voters)) return false;
   // where restarted nodes come back at their addresses, an address at which nobody listens is a machine without a node
   const areAddressesFixed = answers.some(({ who }) => replaced.some(({ address }) => address === who.address));

@@ -108,7 +108,7 @@ export function changedOptions(state: DomainState, caller: Caller): string[] {
 
 /** The remedy for nodes that are missing. */
 export const startThem =
-  'Start these nodes without waiting for this one (in a StatefulSet: podManagementPolicy: Parallel)';
+  'Start these nodes without waiting for this one (in a StatefulSet: podManagementPolicy: Parallel), or run npx nact-groups force';
 
 /** What a node waits for, and on which nodes that depends. */
 export interface Wait {

@@ -17,7 +17,7 @@ import { changedSince, tail } from '../decree-log.js';
 import { isQuorate } from '../judging.js';
 import { isRunning } from '../meeting.js';
 import { canGoOn, keepsWeight } from '../quorum.js';
-import { holdersOf, releaseOf, seatsOf, succeeds, votersOf } from '../roster.js';
+import { holdersOf, releaseOf, seatsOf, votersOf } from '../roster.js';
 import { nodeOf, type Change, type Decree, type DomainState, type Seat } from '../state.js';
 import { hasEnded, isForming } from './ending.js';
 import type { Estate, Presence } from './estate.js';
@@ -169,17 +169,11 @@ function replacing(m: Membership, estate: Estate, state: DomainState, now: Milli
   return changes.length > 0 && canGoOn(state, draft.nodes) && keepsWeight(state, decree) ? decree : null;
 }
 
-/**
- * Releases the holders whose folders other processes have taken over. If the restarted processes alone are a quorum,
- * they release the silent holders too: what is only in memory does not outlast most of the domain (H2).
- */
+/** Releases the holders whose folders other processes have taken over (H2). */
 function releasesBy(state: DomainState, answers: readonly Presence[], excluded: readonly Seat[]): readonly Change[] {
-  const [living, restarted] = [answers.filter(isLiving), answers.filter((answer) => !isLiving(answer))];
-  const taken = new Set(restarted.flatMap(({ lives }) => lives));
-  const isAfresh = areEnough(state, restarted);
+  const taken = new Set(answers.filter((answer) => !isLiving(answer)).flatMap(({ lives }) => lives));
   return [...holdersOf(state), ...excluded]
-    .filter((seat) => isAfresh || taken.has(incarnationOf(seat.id)))
-    .filter((seat) => !living.some(({ who }) => succeeds(who, seat)))
+    .filter(({ id }) => taken.has(incarnationOf(id)))
     .map(({ id }) => releaseOf(id));
 }
 
