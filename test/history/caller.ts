@@ -9,8 +9,8 @@ import {
   groupRef,
   read,
   spawnReplicated,
-} from 'nact-groups';
-import { lock, sharedMap } from 'nact-groups/toolkit';
+} from '../../actors/index.js';
+import { lock, sharedMap } from '../../actors/toolkit/index.js';
 import { between, chance, pick, type Random } from '../../transport/simulation/random.js';
 import { changeOf, type Fields } from './facts.js';
 import type { Plan } from './plan.js';

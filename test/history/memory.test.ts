@@ -1,8 +1,8 @@
 /** What becomes of a state in memory when the others have gone on without it. */
 import test, { type ExecutionContext } from 'ava';
-import { domain, type GroupsOptions, multicast, read, spawnReplicated } from 'nact-groups';
-import { testDomain } from 'nact-groups/testkit';
-import { lock, sharedMap } from 'nact-groups/toolkit';
+import { domain, type GroupsOptions, multicast, read, spawnReplicated } from '../../actors/index.js';
+import { testDomain } from '../../actors/testkit/index.js';
+import { lock, sharedMap } from '../../actors/toolkit/index.js';
 
 /** Three nodes with a map and a list that are not durable, and one write in each. */
 async function three(t: ExecutionContext, groups: Omit<GroupsOptions, 'domain'>) {

@@ -1,6 +1,6 @@
 /** The machines of one run, their network and their supervisors. Each deed to them is written down as a fact. */
-import { domain as domainOf, leaveDomain } from 'nact-groups';
-import { testDomain, type TestDomain, type TestNode } from 'nact-groups/testkit';
+import { domain as domainOf, leaveDomain } from '../../actors/index.js';
+import { testDomain, type TestDomain, type TestNode } from '../../actors/testkit/index.js';
 import { fork, integer, type Random } from '../../transport/simulation/random.js';
 import { Caller, type Surroundings } from './caller.js';
 import { Conditions } from './conditions.js';
