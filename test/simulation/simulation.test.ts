@@ -25,9 +25,9 @@ test(`${count} seeds hold all properties, and enough goes on in them`, (t) => {
 });
 
 test('seeds with stated voters hold all properties, under cuts that move, open or hide a start', (t) => {
-  const results = seeds(1, Math.min(10, count)).map((seed) => run(seed, libraryCore, libraryChecker, true).result);
+  const results = seeds(1, Math.min(12, count)).map((seed) => run(seed, libraryCore, libraryChecker, true).result);
   for (const { seed, violations } of results) t.deepEqual(violations, [], `npm run sim -- --voters --seed ${seed}`);
-  if (results.length < 10) return;
+  if (results.length < 12) return;
   const missing = cutKinds.filter((kind) => results.every(({ byKind }) => !(kind in byKind)));
   t.deepEqual(missing, []);
 });
