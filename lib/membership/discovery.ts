@@ -48,7 +48,7 @@ export function bestSighting(m: Membership): { id: DomainId; sighting: Sighting 
 
 /**
  * True if this node is a voter, and all domains that it hears have never had their majority. Such a domain may be a single
- * node that hears nobody. It has nothing to lose, so it must not keep a majority from founding (Q7).
+ * node that hears nobody. It has nothing to lose, so it must not keep a majority from founding (Q6).
  */
 export function hearsOnlyForming({ options, sightings }: Membership): boolean {
   if (!traitsOf(options)?.voters || sightings.size === 0) return false;
