@@ -5,21 +5,32 @@
 import { knownState } from '../../../lib/membership/restart/votes.js';
 import { majorityOf, seatsOf } from '../../../lib/membership/roster.js';
 import type { Fork } from './promises.js';
-import type { Trial } from './trial.js';
-import { names, timeout } from './world.js';
+import { type World, names, timeout } from './world.js';
+
+/** A world, and what its course has done to it. */
+export interface Past {
+  readonly world: World;
+  /** Processes that were killed. */
+  kills: number;
+  hasKilledInCut: boolean;
+  /** True if a fault has struck a world that was not calm. */
+  wasHasty: boolean;
+  /** For two machines, the last time at which they could not talk. */
+  readonly cutAt: number[][];
+}
 
 /** A process that remembers has to be in reach for so long before the others are expected to know of it. */
 const noticing = timeout;
 
 /** The name of the limit that excuses a fork; null if none does. */
-export function excuseFor(trial: Trial, fork: Fork): string | null {
-  if (trial.kills === 0) return null;
-  if (isLikeFirstBoot(trial, fork)) return 'like a first boot';
+export function excuseFor(past: Past, fork: Fork): string | null {
+  if (past.kills === 0) return null;
+  if (isLikeFirstBoot(past, fork)) return 'like a first boot';
   return null;
 }
 
 /** Enough processes to begin have never had the history, and all that have had the write were out of their reach. */
-function isLikeFirstBoot({ world, cutAt }: Trial, { earlier, holders }: Fork): boolean {
+function isLikeFirstBoot({ world, cutAt }: Past, { earlier, holders }: Fork): boolean {
   const { machines, options, now } = world;
   const fresh = machines.filter(({ process }) => process?.program.had.has(earlier[0]!) === false);
   const needed = options.voters > 0 ? majorityOf(options.voters) : options.minimumNodes;
@@ -31,7 +42,7 @@ function isLikeFirstBoot({ world, cutAt }: Trial, { earlier, holders }: Fork): b
  * The name of the limit that lets a majority wait on a whole network; null if none does. A node that has crashed unseen
  * may have gone on with a voter that is down. If no running node has met that one, none knows where to look for it.
  */
-export function excuseForWait({ world, kills, wasHasty, hasKilledInCut }: Trial): string | null {
+export function excuseForWait({ world, kills, wasHasty, hasKilledInCut }: Past): string | null {
   const states = world.machines.flatMap(({ process }) => (process && knownState(process.node.membership)) ?? []);
   const known = states.flatMap(seatsOf).map(({ address }) => address);
   const isUnknown = world.machines.some(({ process, index }) => process === null && !known.includes(names[index]!));

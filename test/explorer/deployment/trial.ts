@@ -1,7 +1,7 @@
 /** A trial: a world in which a course of faults is played, with all promises checked on the way. */
 import type { Violation } from '../judge.js';
 import { type Fault, kills, strike } from './faults.js';
-import { excuseFor, excuseForWait } from './limits.js';
+import { type Past, excuseFor, excuseForWait } from './limits.js';
 import {
   findFork,
   findMinority,
@@ -20,17 +20,9 @@ export interface Step {
   readonly millis: number | null;
 }
 
-export interface Trial {
-  readonly world: World;
-  /** Processes that were killed. */
-  kills: number;
-  hasKilledInCut: boolean;
-  /** True if a fault has struck a world that was not calm. */
-  wasHasty: boolean;
+export interface Trial extends Past {
   /** When the world was last found calm. */
   calmAt: number;
-  /** For two machines, the last time at which they could not talk. */
-  readonly cutAt: number[][];
   /** So many confirmed writes have been judged. */
   judged: number;
   violation: Violation | null;
