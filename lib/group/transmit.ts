@@ -74,7 +74,7 @@ function maySend(node: Node, group: Group, state: ViewState): boolean {
 function mayMulticast(node: Node, group: Group, state: ViewState): boolean {
   if (group.queue.length === 0 || group.replica.kind !== 'present' || !node.quorate) return false;
   if (state.barrier !== 'none') return false;
-  if (node.isHalted) return false;
+  if (node.isHalted || node.sendsHeldUntil !== null) return false;
   return !state.paused.includes(1) && !isPaused(node, group);
 }
 

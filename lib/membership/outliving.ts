@@ -30,12 +30,13 @@ export function outlive(m: Membership, now: Millis, out: Outputs): void {
   if (m.suspects.size === 0 || m.behindSince !== null || m.leavingSince !== null || m.forcing !== null) return;
   const missing = state.nodes.filter(({ id }) => m.suspects.has(id));
   const diedAt = Math.max(...missing.map((node) => deathOf(m, node) ?? Infinity));
-  if (diedAt === Infinity || believedProposer(m, state).id !== m.id || !mayOutlive(m, state, missing)) return;
+  if (diedAt === Infinity || believedProposer(m, state).id !== m.id) return;
+  if (!mayInherit(m, missing) && !mayOutlive(m, state, missing)) return;
   lookSoon(m, now, out);
   const waitedUntil = Math.max(diedAt, detector.awakeSince) + options.timeout;
   if (detector.lastLook === null || detector.lastLook.at < waitedUntil || mayOthersLive(m, state, now)) return;
   const why = `${missing.map(({ id }) => id).join(', ')} died around a time when this process stood still`;
-  if (mayNewcomerHide(m, state)) {
+  if (mayInherit(m, missing) || mayNewcomerHide(m, state)) {
     out.push({ kind: 'excluded', why, state });
     return end(m, { kind: 'restart', why }, out);
   }
@@ -59,6 +60,11 @@ function mayOutlive(m: Membership, state: DomainState, dead: readonly NodeInfo[]
   // the founder's states replace those of the others
   const isWhole = living.length === 1 || m.lacking.size === 0;
   return isWhole && !dead.some(hasFolder) && isHeavy(state, living);
+}
+
+/** True if a new life of this node may find the folders of these dead ones in its directory, and take them over (P6). */
+function mayInherit({ estate }: Membership, dead: readonly NodeInfo[]): boolean {
+  return estate?.isOnDisk === true && dead.some(hasFolder);
 }
 
 /** True if a process outside this node's state may be in a domain of this name, and run or stand still. */
@@ -110,5 +116,7 @@ export function isOnlyDelayed(m: Membership, now: Millis): boolean {
   const living = state.nodes.filter((node) => !dead.includes(node));
   if (!missing.every((node) => dead.includes(node) || isAwaited(node))) return false;
   if (dead.every(({ id }) => m.confirmed.has(id))) return dead.length === 0 || isHeavy(state, living);
-  return isQuorum(state, (id) => living.some((node) => node.id === id)) || mayOutlive(m, state, dead);
+  return (
+    isQuorum(state, (id) => living.some((node) => node.id === id)) || mayOutlive(m, state, dead) || mayInherit(m, dead)
+  );
 }

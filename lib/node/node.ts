@@ -41,6 +41,7 @@ import { createPieces, forgetPieces } from '../wire/pieces.js';
 import { joinGroup, stepGroup } from './group-events.js';
 import { receivePacket } from './inbound.js';
 import type { NodeOptions } from '../state/options.js';
+import { resumeSends } from './resuming-sends.js';
 import { carryOut } from './outputs.js';
 import { firstDue, serveGroups, wakeTimed } from './serving.js';
 import { type Node, log, trace } from '../state/node.js';
@@ -83,6 +84,7 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     lostStates: new Map(),
     copies: new Map(options.former?.copies),
     areCopiesGivenUp: false,
+    sendsHeldUntil: null,
     holdersToldAt: -Infinity,
     distances: createDistances(options.farFrom),
     links: new Map(),
@@ -208,6 +210,7 @@ function tick(node: Node, behind: boolean, now: Millis): void {
   for (const group of node.bequeathing.keys()) node.dirty.add(group);
   // there may be an heir on this machine that is still busy with its start
   if (node.bequeathing.size > 0) node.effects.push({ kind: 'look' });
+  resumeSends(node);
   wakeTimed(node, now);
   // the status says for whom a restart waits
   if (node.membership.estate && !node.domain) for (const group of node.groups.values()) updateStatus(node, group);

@@ -32,6 +32,7 @@ import { Section } from '../wire/packet.js';
 import { isDivisible, isSide } from '../membership/side-marks.js';
 import { groupsTouchedBy } from '../membership/decree.js';
 import { isVolatile, isVoter, votersOf } from '../membership/roster.js';
+import { holdSends } from './resuming-sends.js';
 import { keepCopy, judgeCopies } from './former.js';
 
 /** Carries out the outputs of the control plane. To be called whenever a part of that plane has run. */
@@ -86,9 +87,9 @@ function carryOutOne(node: Node, output: MembershipOutput): void {
       return updateQuorate(node);
     case 'unsuspect':
       log(node, 'info', 'heard again', { peer: output.who });
-      return updateQuorate(node);
+      return updateQuorate(node, true);
     case 'quorate':
-      return updateQuorate(node);
+      return updateQuorate(node, true);
     case 'log':
     case 'tether':
     case 'probe':
@@ -150,11 +151,13 @@ function endAll(node: Node, status: 'left' | 'excluded', why: string): void {
   if (node.options.founding === undefined) endAllAsks(node, why);
 }
 
-function updateQuorate(node: Node): void {
+/** `isContact`: nodes are heard again or not, in the same state. */
+function updateQuorate(node: Node, isContact = false): void {
   const quorate = isQuorate(node.membership);
   if (quorate && node.quorate) return;
   // while the nodes are no quorum, other nodes than before may be missing, which is news
   node.quorate = quorate;
+  if (quorate && isContact) holdSends(node);
   for (const group of node.groups.values()) {
     updateStatus(node, group);
     node.dirty.add(group);

@@ -61,6 +61,8 @@ export interface Node {
   readonly copies: Map<string, KeptCopy>;
   /** True if the domain that this life came into did not wait for these copies. Its groups may lack their writes. */
   areCopiesGivenUp: boolean;
+  /** Until when this node sends no multicast after a wedge; null if it holds none back. */
+  sendsHeldUntil: Millis | null;
   /** When the log last said that a group waits for holders. */
   holdersToldAt: Millis;
   readonly distances: Distances;

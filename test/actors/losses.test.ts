@@ -5,6 +5,7 @@ import {
   domain as domainOf,
   flush,
   FlushFailed,
+  isWritable,
   multicast,
   NotAMember,
   read,
@@ -42,6 +43,23 @@ test('a dispatch during a wedge arrives, also after an exclusion, and flush reso
   domain.partition(['a', 'b'], ['c']);
   await domain.advance(2000);
   dispatch(at('c'), 5);
+  await heal();
+  await flushed('c');
+  t.is(await sumAt('a'), 5);
+});
+
+test('a dispatch during a wedge arrives although the quorum is back for a moment before the exclusion', async (t) => {
+  const { domain, at, flushed, heal, sumAt } = await sums(t);
+  const links = (from: string, to: string) => [...from].flatMap((one) => [...to].map((other) => [one, other] as const));
+  // c loses its quorum half a timeout before the others miss it, and hears them again just before they do
+  domain.simulation.cutOnly(links('ab', 'c'));
+  await domain.advance(500);
+  domain.simulation.cutOnly([...links('ab', 'c'), ...links('c', 'ab')]);
+  await domain.until(() => !isWritable(at('c')));
+  dispatch(at('c'), 5);
+  await domain.advance(300);
+  domain.simulation.cutOnly(links('c', 'ab'));
+  await domain.until(() => isWritable(at('c')));
   await heal();
   await flushed('c');
   t.is(await sumAt('a'), 5);

@@ -102,8 +102,10 @@ test.serial('no node remembers groups that were left long ago, and the ids of mu
     await multicast(ref, 1).stable;
     await leave(ref);
   };
-  for (let round = 0; round < 4; round++)
+  for (let round = 0; round < 4; round++) {
     await now(Promise.all(times(200, (n) => other(n % 2 === 0 ? a : b, 200 * round + n))));
+    await shop.expectConverged();
+  }
   for (const system of [a, b, c]) t.deepEqual([...roomsIn(hostOf(system))], []);
   t.notRegex(await registry.metrics(), /room-/);
 

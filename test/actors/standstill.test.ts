@@ -189,7 +189,7 @@ test('a process that stood still waits for the directory of the dead one, which 
   domain.crash('a');
   domain.resume('b');
   await domain.advance(10_000);
-  t.throws(() => multicast(domain.node('b').actors.sum, 1), { instanceOf: GroupWedged });
+  t.false(isWritable(domain.node('b').system));
   domain.start('a');
   await domain.expectConverged();
   t.true(isWritable(domain.node('b').system));

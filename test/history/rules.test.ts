@@ -191,6 +191,32 @@ test('Q5: a process that has lost its memory makes no majority with a node that 
   t.deepEqual(await site.settle('c'), ['first', 'second']);
 });
 
+for (const [first, second] of ['ab', 'ba']) {
+  test(`Q5: a voter that restarts beside ${first} and then beside ${second} makes no second history`, async (t) => {
+    const site = await written('abc', { voters: 3 });
+    await site.domain.advance(2000);
+    site.split('ac', 'bc');
+    site.kill('c');
+    await site.domain.advance(100);
+    const confirmed: string[] = [];
+    for (const [one = '', other = ''] of [
+      [first, second],
+      [second, first],
+    ]) {
+      site.split(`${one}c`, other);
+      site.start('c');
+      await site.domain.advance(6000);
+      if (await site.confirms(one)) await site.write(one, one).then(() => confirmed.push(one));
+      site.kill('c');
+      await site.domain.advance(100);
+    }
+    t.is(confirmed.length, 1);
+    site.split();
+    site.start('c');
+    t.deepEqual((await site.settle('a')).slice(-1), confirmed);
+  });
+}
+
 test('Q6: two restarted processes that hear the third a little late go on from its state', async (t) => {
   const site = await written('abc', inMemory);
   site.split('a', 'bc');

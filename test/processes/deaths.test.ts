@@ -88,6 +88,23 @@ test.serial('a process that was frozen and excluded goes on with its state once 
   t.true(c.log.some((line) => /warn 'g' goes on with the state of c#/.test(line)));
 });
 
+test.serial('a process that was frozen goes on from the directory that it shares with the dead one', async (t) => {
+  const stage = stageOf(t);
+  const [domain, flags] = [freshDomain(), ['--directory', stage.folder]];
+  const members = await startInOrder(['a', 'b'], (name) => startMember(stage, name, domain, flags));
+  const [a, b] = members as [MemberProcess, MemberProcess];
+  const [{ length }, mark] = [a.events, b.events.length];
+  b.child.kill('SIGSTOP');
+  await a.view(['a'], length);
+  t.true((await a.run('set k 1'))['ok']);
+  a.child.kill('SIGKILL');
+  await a.exited;
+  b.child.kill('SIGCONT');
+  await b.view(['b'], mark);
+  await statusOf(b, 'active', mark);
+  t.is((await b.run('get k'))['value'], '1');
+});
+
 test.serial(
   'a process without a quorum waits, names the missing, and goes on when an operator forces it',
   async (t) => {

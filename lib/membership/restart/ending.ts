@@ -12,7 +12,7 @@ import { isVoter, keepsRoster, majorityOf, succeeds, votersOf } from '../roster.
 import { nodeOf, type DomainState, type Seat } from '../state.js';
 import type { Presence } from './estate.js';
 import { hasFolder, traitsOf } from './marks.js';
-import { absentFrom, newcomersAmong, seatsHeldBy } from './presence.js';
+import { absentFrom, newcomersAmong, presenceOf, seatsHeldBy, votingSeatsOf } from './presence.js';
 
 /** True if a voter's domain has never had a majority of the voters, and so has never had a group. */
 export function isForming(m: Membership, state: DomainState): boolean {
@@ -31,8 +31,9 @@ export function hasEnded(
   const voters = votersOf(state);
   const here = answers.filter(({ who }) => isVoter(who)).length;
   const absent = absentFrom(state, answers);
+  // a life that does not answer may be the same process, which has gone on in a later founding
   const replaced = absent.filter(
-    (seat) => answers.some(({ who }) => succeeds(who, seat)) || isReplaced(m, state, seat, now),
+    (seat) => answers.some(({ who }) => succeeds(who, seat)) || (voters === 0 && isReplaced(m, state, seat, now)),
   );
   const deserted = absent.filter((seat) => !replaced.includes(seat) && isDeserted(m, seat, now, out, here >= voters));
   if (isHeardElsewhere(m, state, answers, now) || absent.some((seat) => isDiskAwaited(m, state, seat, replaced)))
@@ -43,9 +44,19 @@ export function hasEnded(
   // where restarted nodes come back at their addresses, an address at which nobody listens is a machine without a node
   const areAddressesFixed = answers.some(({ who }) => replaced.some(({ address }) => address === who.address));
   if (haveAllEnded && here + (areAddressesFixed ? deserted.length : 0) >= voters) return true;
-  const seen = absent.filter((seat) => wasSeenCrashing(m, state, seat, replaced.includes(seat))).length;
-  const accounted = seatsHeldBy(state, answers) + seen + newcomersAmong(state, answers);
+  const seen = absent.filter((seat) => wasSeenCrashing(m, state, seat, replaced.includes(seat)));
+  const idle = hasCastingVote(m, state, [...replaced, ...deserted, ...seen]) ? seen.length : 0;
+  const accounted = seatsHeldBy(state, answers) + idle + newcomersAmong(state, answers);
   return Math.max(voters, votingIn(state).length) - accounted < majorityOf(voters);
+}
+
+/**
+ * True if all seats before this node's have ended. Only that one node may count the seats that it saw crash.
+ * Otherwise a process could make a majority with one side of a cut, restart, and make another with the other side.
+ */
+function hasCastingVote(m: Membership, state: DomainState, ended: readonly Seat[]): boolean {
+  const first = votingSeatsOf(state).find((seat) => !ended.some(({ id }) => id === seat.id));
+  return first === undefined || presenceOf(m, state).lives.includes(incarnationOf(first.id));
 }
 
 /**

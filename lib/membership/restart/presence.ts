@@ -45,7 +45,7 @@ export function allPresent(m: Membership, estate: Estate, state: DomainState): r
 }
 
 /** The seats that have a vote. */
-function votingSeatsOf(state: DomainState): readonly Seat[] {
+export function votingSeatsOf(state: DomainState): readonly Seat[] {
   return [...votingIn(state), ...(state.roster?.vacant ?? [])];
 }
 
