@@ -110,8 +110,7 @@ export function startCore(host: Host, former?: FormerNode): void {
  * because then the operating system can tell which of them are dead.
  */
 function quorumOf(host: Host, transport: Transport): 'majority' | 'verified-deaths' {
-  const { options, runtime } = host;
-  const { quorum, heartbeat, timeout } = options;
+  const { quorum, heartbeat, timeout } = host.options;
   const isFit = transport.isLoopback && !amongEarlier.has(host) && noticesStalls(heartbeat, timeout);
   return quorum ?? (isFit ? 'verified-deaths' : 'majority');
 }

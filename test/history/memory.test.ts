@@ -18,7 +18,7 @@ async function three(t: ExecutionContext, groups: Omit<GroupsOptions, 'domain'>)
   t.teardown(() => shop.stop());
   const write = async (name: string, what: string): Promise<void> => {
     const { map, list } = shop.node(name).actors;
-    await shop.until(Promise.all([map.set(what, what), multicast(list, what, { uniform: true })]));
+    await shop.until(Promise.all([map.set(what, what), multicast(list, what, { uniform: true }).delivered]));
   };
   await write('a', 'tea');
   return {
@@ -26,7 +26,7 @@ async function three(t: ExecutionContext, groups: Omit<GroupsOptions, 'domain'>)
     write,
     setAsideAt: (name: string) => domain(shop.node(name).system).setAside,
     /** Restarts b and c while a is cut off. */
-    async restartOthers(after: number): Promise<void> {
+    restartOthers: async (after: number): Promise<void> => {
       shop.partition(['a']);
       await shop.advance(after);
       for (const name of ['b', 'c']) shop.crash(name);
@@ -34,7 +34,7 @@ async function three(t: ExecutionContext, groups: Omit<GroupsOptions, 'domain'>)
       shop.partition(['a']);
     },
     /** Repairs the network, and expects the first write at all nodes. */
-    async expectKept(): Promise<void> {
+    expectKept: async (): Promise<void> => {
       shop.heal();
       await shop.until(() => shop.nodes.every(({ actors }) => actors.map.has('tea')));
       await write('c', 'rum');

@@ -191,7 +191,7 @@ test('Q5: a process that has lost its memory makes no majority with a node that 
   t.deepEqual(await site.settle('c'), ['first', 'second']);
 });
 
-for (const [first, second] of ['ab', 'ba']) {
+for (const [first = '', second = ''] of ['ab', 'ba']) {
   test(`Q5: a voter that restarts beside ${first} and then beside ${second} makes no second history`, async (t) => {
     const site = await written('abc', { voters: 3 });
     await site.domain.advance(2000);

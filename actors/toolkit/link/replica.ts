@@ -15,7 +15,6 @@ import {
   spawnReplicated,
   type View,
 } from '../../index.js';
-import { ignore } from '../base/waiting.js';
 import { Alarm } from './alarm.js';
 import { letterFor, post } from './courier.js';
 import { Link } from './link.js';
