@@ -160,7 +160,9 @@ function answer(
   out: Outputs,
   isAgain: boolean = false,
 ): void {
-  const decrees = decreesAfter(m.log, after);
+  // the decree that the other has already shows it whether a copy of a directory has taken the domain another way
+  const withLast = m.ledger.rolls.size > 0 ? decreesAfter(m.log, after - 1) : [];
+  const decrees = withLast.length > 1 ? withLast : decreesAfter(m.log, after);
   const member = nodeByIncarnation(state, to.incarnation) !== undefined ? 'in' : 'out';
   if (decrees.length > 0) unicast(replyTo(m, to), { kind: 'decrees', domain: state.id, decrees }, out, isAgain);
   else unicast(replyTo(m, to), { kind: 'forgotten', domain: state.id, number: state.number, member }, out, isAgain);

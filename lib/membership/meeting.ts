@@ -186,10 +186,12 @@ function tellLoss(m: Membership, state: DomainState, why: string, isJudged: bool
 
 const remedy = 'The option voters keeps a part of the machines from beginning a history of its own';
 
-function refuseDirectory(m: Membership, state: DomainState, running: DomainId, out: Outputs): void {
+/** Ends a node whose directory does not belong to the domain that runs. */
+export function refuseDirectory(m: Membership, state: DomainState, running: DomainId, out: Outputs): void {
   let what = 'a domain of this name runs, and this directory holds another history, such as that of a second checkout';
   if (running === state.id)
-    what = 'the running nodes are behind this directory: one of the two is a copy, such as a backup';
+    what =
+      'the running nodes are behind this directory, or have gone another way: one of the two is a copy, such as a backup';
   else if (m.ledger.ended.includes(running)) what = 'the running nodes went on from a log that forceOn has given up';
   const why =
     `${what}. Nothing was changed. To run both, give this one another domain name and an empty directory. To join ` +

@@ -30,7 +30,7 @@ import { outlive } from './outliving.js';
 import { join, noteContact, onChallenge, onExpired, onRefusal, onWelcome } from './joining.js';
 import { doubtOneself, judge, takeReport, unsuspect } from './judging.js';
 import { addressBytesMax, nameBytesMax, smallDomainMax } from '../limits.js';
-import { forgetSightings, sight, yieldToStronger } from './meeting.js';
+import { refuseDirectory, forgetSightings, sight, yieldToStronger } from './meeting.js';
 import { isInward, isRelayed, isRestart } from './messages.js';
 import type { ControlMessage, ControlMessageOf, InwardMessage, OutwardMessage, RelayedMessage } from './messages.js';
 import { onAccept, onAccepted, onPrepare, onPromise, onRejected, propose } from './proposing.js';
@@ -43,6 +43,7 @@ import { seek } from './seeking.js';
 import { nodeByIncarnation, isLarge } from './state.js';
 import { isGone, noteReach, probeDue } from './tether.js';
 import { fetchSuccessor, receiveRestart, tellSurvivor } from './restart/answering.js';
+import { hasForked } from './restart/votes.js';
 import { callRoll } from './restart/roll-call.js';
 import type { MembershipOptions } from './options.js';
 
@@ -177,6 +178,7 @@ function stepInward(m: Membership, from: Sender, message: InwardMessage, now: Mi
     case 'ask':
       return onAsk(m, from, message, now, out);
     case 'decrees':
+      if (m.state && hasForked(m, message.decrees)) return refuseDirectory(m, m.state, m.state.id, out);
       return onDecrees(m, message.decrees, now, out);
     case 'forgotten':
       return onForgotten(m, message, out);

@@ -438,6 +438,13 @@ export function decreeBytes(value: Decree): number {
   return scratch.length;
 }
 
+/** True if two decrees say the same. */
+export function isSameDecree(one: Decree, other: Decree): boolean {
+  const length = decreeBytes(one);
+  const bytes = scratch.bytes.slice(0, length);
+  return decreeBytes(other) === length && bytes.every((byte, i) => byte === scratch.bytes[i]);
+}
+
 /** The size of a change on the wire. */
 export function changeBytes(value: Change): number {
   if (value.kind === 'group-join') return joinBytes(value);

@@ -500,6 +500,28 @@ test('P10: a directory that is ahead of nodes that run on old copies is refused'
   t.deepEqual(await site.list('a'), ['first', 'running']);
 });
 
+test('P10: directories stay out of a domain that an old copy has taken another way, however far', async (t) => {
+  const site = await written('abc', onDisk);
+  const toOld = site.domain.disk('a').backUp();
+  site.split('ab', 'c');
+  await site.write('a', 'after the backup');
+  site.kill('a');
+  toOld();
+  site.split('ac', 'b');
+  site.start('a');
+  for (const write of ['one', 'two', 'three']) {
+    await site.write('c', write);
+    await site.restart('ac');
+  }
+  await site.write('c', 'four');
+  site.split();
+  await site.domain.until(() => site.complaints('b').includes('one of the two is a copy'));
+  site.kill('b');
+  t.regex(await refusalOf(site, 'b'), /one of the two is a copy/);
+  t.true(logsOf(site, 'b').join().includes(Buffer.from('after the backup').toString('hex')));
+  t.true(await site.confirms('a'));
+});
+
 test('P10: a node on an old copy of its directory catches up', async (t) => {
   const site = await written('abc', onDisk);
   const restore = site.domain.disk('c').backUp();

@@ -555,4 +555,14 @@ export const historyMutants: readonly Mutant[] = [
     foundBy: 'actors/losses',
     title: 'a dispatch during a wedge arrives although',
   },
+  {
+    name: 'a directory follows decrees that contradict its own',
+    rule: 'P10',
+    why: 'The history of an old copy replaces its log.',
+    file: 'membership/restart/votes.js',
+    find: `&& !isSameDecree(own, decree)`,
+    replace: `&& !isSameDecree(own, decree) && !hit()`,
+    foundBy,
+    title: 'P10: directories stay out',
+  },
 ];

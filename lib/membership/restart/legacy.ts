@@ -4,11 +4,12 @@ import { onDecrees, onForgotten } from '../catching-up.js';
 import { end, unicast, type Membership, type Outputs } from '../control.js';
 import { changedSince } from '../decree-log.js';
 import { enter } from '../learning.js';
+import { refuseDirectory } from '../meeting.js';
 import { nodeOf, type Change } from '../state.js';
 import { isForming } from './ending.js';
 import { addUnknown, followInLedger, type Ledger } from './ledger.js';
 import { keepsLedger } from './marks.js';
-import { isOutside, moveOn, type Legacy } from './votes.js';
+import { hasForked, isOutside, moveOn, type Legacy } from './votes.js';
 
 /** Takes in a state. It lets this node in if it contains the node. */
 export function takeLegacy(m: Membership, legacy: Legacy, now: Millis, out: Outputs): void {
@@ -17,6 +18,7 @@ export function takeLegacy(m: Membership, legacy: Legacy, now: Millis, out: Outp
   const known = m.estate?.state ?? null;
   const offeredTo = m.phase.kind === 'joining' ? m.phase.domain : known?.id;
   if ((offeredTo ?? state.id) !== state.id || state.number < (known?.number ?? 0)) return;
+  if (known !== null && hasForked(m, decrees)) return refuseDirectory(m, known, state.id, out);
   if (nodeOf(state, m.id) !== undefined) {
     if (offeredTo !== undefined) enterWith(m, legacy, now, out);
   } else if (m.estate !== null && state.number !== known?.number && !m.ledger.ended.includes(state.id)) {

@@ -6,6 +6,7 @@ import { end, founderOf, jittered, wake, type Membership, type Outputs } from '.
 import { tail } from '../decree-log.js';
 import { keepsRoster, seatsOf } from '../roster.js';
 import type { Decree, DomainState } from '../state.js';
+import { isSameDecree } from '../messages.js';
 import { createEstate, type Estate } from './estate.js';
 import { addUnknown, closeLedger, noteEnded, type Ledger } from './ledger.js';
 import type { Votes } from './votes-form.js';
@@ -18,6 +19,17 @@ export function knownState(m: Membership): DomainState | null {
 /** The decrees that led to {@link knownState}. */
 export function knownDecrees(m: Membership): readonly Decree[] {
   return m.state === null ? (m.estate?.decrees ?? []) : tail(m.log);
+}
+
+/** True if the directory knows another decree of the same number. Only a copy of a directory can vote for both (P10). */
+export function hasForked(m: Membership, decrees: readonly Decree[]): boolean {
+  if (!m.estate?.isOnDisk || m.ledger.rolls.size === 0) return false;
+  const known = m.state === null ? m.estate.decrees : m.log;
+  const first = known[0]?.number ?? 0;
+  return decrees.some((decree) => {
+    const own = known[decree.number - first];
+    return own !== undefined && !isSameDecree(own, decree);
+  });
 }
 
 /** What this node must not forget. */
