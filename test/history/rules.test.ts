@@ -518,7 +518,7 @@ test('P10: directories stay out of a domain that an old copy has taken another w
   await site.domain.until(() => site.complaints('b').includes('one of the two is a copy'));
   site.kill('b');
   t.regex(await refusalOf(site, 'b'), /one of the two is a copy/);
-  t.true(logsOf(site, 'b').join().includes(Buffer.from('after the backup').toString('hex')));
+  t.true(String(logsOf(site, 'b')).includes(Buffer.from('after the backup').toString('hex')));
   t.true(await site.confirms('a'));
 });
 
