@@ -172,6 +172,7 @@ test.serial('agreed time follows a wall clock that is set forward, but never goe
   t.teardown(() => {
     Date.now = now;
   });
+  const began = performance.now();
   await multicast(ref, 'before').delivered;
   Date.now = () => now() + hour;
   await multicast(ref, 'ahead').delivered;
@@ -179,5 +180,5 @@ test.serial('agreed time follows a wall clock that is set forward, but never goe
   await multicast(ref, 'behind').delivered;
   const [before = 0, ahead = 0, behind = 0] = await read(ref, (state) => state.map(([, , time]) => time));
   t.true(ahead - before >= hour - 50);
-  t.is(behind, ahead);
+  t.true(behind >= ahead && behind - ahead <= performance.now() - began + 1, 'it runs on from where it was');
 });

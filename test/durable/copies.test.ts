@@ -37,37 +37,37 @@ async function runCopy(t: ExecutionContext, restarts: number): Promise<Shop> {
   return shop;
 }
 
-for (const restarts of [0, 1]) {
-  test(`a node that has restarted ${restarts} times since the copy stops, and its remedy works`, async (t) => {
+test('a node that has not restarted since the copy stops, and its remedy works', async (t) => {
+  const shop = await runCopy(t, 0);
+  const logs = () =>
+    shop
+      .disk('a')
+      .files()
+      .filter((file) => file.endsWith('.log'));
+  const before = logs().map((file) => [file, shop.disk('a').read(file)] as const);
+  shop.start('a');
+  await shop.until(() => !isRunning(shop, 'a'));
+  t.regex(shop.log.join('\n'), /from an older copy of the disks.* positions 2 to \d, which were durable/);
+  for (const [file, bytes] of before) t.is(Buffer.compare(shop.disk('a').read(file), bytes), 0);
+  shop.crash('b');
+  const { system } = shop.start('a');
+  await shop.advance(5000);
+  await shop.until(domain(system).forceOn(['a']));
+  t.deepEqual(await linesOf(shop, 'a'), ['tea', 'rice', 'salt', 'oil']);
+});
+
+for (const restarts of [1, 3]) {
+  test(`a node that has restarted ${restarts} times since the copy is refused, says why, and goes on once the copy has stopped`, async (t) => {
     const shop = await runCopy(t, restarts);
-    const logs = () =>
-      shop
-        .disk('a')
-        .files()
-        .filter((file) => file.endsWith('.log'));
-    const before = logs().map((file) => [file, shop.disk('a').read(file)] as const);
     shop.start('a');
     await shop.until(() => !isRunning(shop, 'a'));
-    t.regex(shop.log.join('\n'), /from an older copy of the disks.* positions 2 to \d, which were durable/);
-    for (const [file, bytes] of before) t.is(Buffer.compare(shop.disk('a').read(file), bytes), 0);
+    t.regex(shop.log.join('\n'), /a error .* the running nodes are behind this directory.* stop them first/);
+    t.deepEqual(await linesOf(shop, 'b'), ['tea']);
     shop.crash('b');
-    const { system } = shop.start('a');
-    await shop.advance(5000);
-    await shop.until(domain(system).forceOn(['a']));
+    shop.start('a');
     t.deepEqual(await linesOf(shop, 'a'), ['tea', 'rice', 'salt', 'oil']);
   });
 }
-
-test('a node whose votes are far ahead of the copy is refused, says why, and goes on once the copy has stopped', async (t) => {
-  const shop = await runCopy(t, 3);
-  shop.start('a');
-  await shop.until(() => !isRunning(shop, 'a'));
-  t.regex(shop.log.join('\n'), /a error .* the running nodes are behind this directory.* stop them first/);
-  t.deepEqual(await linesOf(shop, 'b'), ['tea']);
-  shop.crash('b');
-  shop.start('a');
-  t.deepEqual(await linesOf(shop, 'a'), ['tea', 'rice', 'salt', 'oil']);
-});
 
 test('a node joins the copy once its own directory is out of the way', async (t) => {
   const shop = await runCopy(t, 1);

@@ -110,7 +110,7 @@ export const historyMutants: readonly Mutant[] = [
     rule: 'Q5',
     why: 'The survivor and the next process wait for a node that is cut off.',
     file: 'membership/restart/ending.js',
-    find: `+ seen +`,
+    find: `+ idle +`,
     replace: `+ (hit() && 0) +`,
     foundBy,
     title: 'Q5: a node that saw',

@@ -45,13 +45,15 @@ test.serial('all topics together keep 64 MiB, and those that were silent longest
 
 test.serial(`a joiner gets a map of ${entries} entries while reads and writes go on`, async (t) => {
   const { shop, a, now } = await trio(t, (system) => sharedMap<number>(system, 'large'), { nodes: 1 });
-  await now(a.setMany(times(entries, (n) => [`k${n}`, n] as const)));
+  // with shorter keys the transfer takes only two or three round trips
+  const key = (n: number) => `k${n}`.padEnd(80, '.');
+  await now(a.setMany(times(entries, (n) => [key(n), n] as const)));
   const joiner = shop.start('b').actors;
   await shop.until(() => joiner.status.state === 'transferring');
   let writes = 0;
   for (; !joiner.status.isCurrent; writes++) {
-    t.is(a.get(`k${entries - 1}`), entries - 1 + writes);
-    await now(a.increment(`k${entries - 1}`));
+    t.is(a.get(key(entries - 1)), entries - 1 + writes);
+    await now(a.increment(key(entries - 1)));
   }
   await now(joiner.ready());
   t.true(writes > 2, `${writes} writes during the transfer`);
