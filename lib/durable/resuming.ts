@@ -117,7 +117,9 @@ function olderOf(target: View, held: readonly (Holdings | null)[]): DurableInsta
 function isTooSoon(node: Node, keeping: Keeping, target: View, choice: Choice & { kind: 'begin' }): boolean {
   const nodes = node.domain?.nodes ?? [];
   const waited = node.now - (keeping.readySince ?? node.now);
-  if (!choice.isForced && !choice.mayBeBetter) {
+  // no ledger tells whether an operator has given up a log of another founding in favour of one that is about to come
+  const isInherited = choice.copy !== null && choice.copy.end.domain !== node.domain?.id;
+  if (!choice.isForced && !choice.mayBeBetter && !isInherited) {
     // if a node of release 0.1.0 has let this one in, the ledger is still on its way from the others
     return choice.copy === null && !nodes.every(keepsLedger) && waited < node.options.timeout;
   }

@@ -87,7 +87,7 @@ function goesOnInstead(m: Membership, state: DomainState, id: DomainId, other: S
 
 /** True if this process brings another history to a domain that runs, or that only waits for its quorum. */
 function isIntruding(m: Membership, state: DomainState, id: DomainId, other: Sighting, now: Millis): boolean {
-  const isWaiting = id !== state.id && other.standing?.isComplete === true && !m.ledger.ended.includes(id);
+  const isWaiting = id !== state.id && other.standing?.isComplete === true && m.ledger.ended.length === 0;
   return m.state === null && (isWaiting || isRunning(m, other, now)) && isOtherHistory(m, state, id, other);
 }
 
@@ -104,6 +104,14 @@ function isOtherHistory(m: Membership, state: DomainState, id: DomainId, other: 
   if (!m.estate?.isOnDisk || m.estate.lives.length === 0 || traitsOf(m.options)?.isReturning) return false;
   if (id === state.id) return other.runningIn < state.number;
   return m.isWritten && (other.standing?.isWritten ?? other.isKeeping);
+}
+
+/**
+ * True if both foundings may continue the same earlier one, so that the other needs this directory's logs. The node then
+ * joins, and the logs decide whether they belong to one history (P9, P10).
+ */
+function mayBeSibling({ ledger }: Membership, state: DomainState, id: DomainId): boolean {
+  return id !== state.id && ledger.ended.length > 0 && !ledger.ended.includes(id);
 }
 
 /** A heartbeat shows that another domain is stronger than this node's own. */
@@ -147,12 +155,14 @@ export function yieldToStronger(m: Membership, now: Millis, out: Outputs): void 
     }
     if (!hasLasted(other, patienceFor(m, state, id, other)) || other.strongerAt < now - m.options.timeout) continue;
     if (!goesOnInstead(m, state, id, other, now) || (id !== state.id && own && isRunning(m, own, now))) continue;
-    if (m.state === null && isOtherHistory(m, state, id, other)) return refuseDirectory(m, state, id, out);
+    if (m.state === null && isOtherHistory(m, state, id, other) && !mayBeSibling(m, state, id))
+      return refuseDirectory(m, state, id, out);
     const isJudged = other.standing !== null && standingOf(m, state, now) !== null;
     if (!isJudged && holdsOut(m, state.id, id, now)) continue;
     const size = other.standing?.nodes ?? other.size;
     const why = `the domain ${id} of the same name${size > 0 ? `, with ${size} nodes,` : ''} goes on instead of ${state.id}`;
-    tellLoss(m, state, why, isJudged, out);
+    if (isIntruding(m, state, id, other, now)) log(out, 'warn', `${why}; the logs in this directory join it`);
+    else tellLoss(m, state, why, isJudged, out);
     return giveWay(m, state, why, out);
   }
 }

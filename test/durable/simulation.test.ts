@@ -3,7 +3,8 @@ import test from 'ava';
 import { Oracle } from './oracle.js';
 import { play, storyOf } from './run.js';
 
-for (const seed of [1, 2]) {
+// the last two have two foundings that continue the same one, and a given-up disk that founds first
+for (const seed of [1, 2, 930140, 930068]) {
   test.serial(`npm run sim -- --durable --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed);
     t.is(violation, undefined);

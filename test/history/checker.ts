@@ -204,7 +204,9 @@ function dutyOf(group: Group, machines: string[], at: number, conditions: Condit
     const forgetful = endedSince(conditions, since, at, (life) => life.hasCrashed && isForgotten(life)).size;
     const isOutvoted =
       last !== undefined && forgetful > 0 && 2 * forgetful >= group.holders.ever(last.write, at).length;
-    return isWhole && crashed.size < majority && !isOutvoted ? owed : 'excused';
+    // or if a process has ended behind a cut, where it may have let others in
+    const unseen = endedSince(conditions, since, at, (life) => isForgotten(life) && conditions.isAnyCut(life.ended));
+    return isWhole && crashed.size < majority && !isOutvoted && unseen.size === 0 ? owed : 'excused';
   }
   const wiped = setup.machines.filter((machine) => setup.hasDisks && conditions.wasWiped(machine, since, at));
   if (isWhole) return setup.machines.length - wiped.length < majority ? 'amnesia' : owed;
@@ -215,6 +217,10 @@ function dutyOf(group: Group, machines: string[], at: number, conditions: Condit
   const away = members.filter((machine) => !machines.includes(machine));
   const witnesses = machines.filter((machine) => holders.includes(machine));
   if (conditions.mayHaveGoneOn(away, witnesses, since, at)) return 'excused';
+  // a group on some machines has no majority in each view, so the absent members may have outlasted the present ones
+  const restarted = endedSince(conditions, since, at, () => true);
+  const hasStayed = witnesses.some((machine) => !restarted.has(machine));
+  if (group.members && away.length > 0 && !hasStayed) return 'excused';
   // from here, a holder that has died looks like one that is cut off
   if (last && !group.holders.left(last, at).some(isHere) && !group.holders.ever(last.write, at).every(isHere))
     return 'excused';

@@ -78,6 +78,13 @@ export class Conditions {
     return this.stretches.filter((stretch) => stretch.from <= to && stretch.to >= from);
   }
 
+  isAnyCut(at: number): boolean {
+    const { machines } = this.setup;
+    return this.during(at, at).some(({ carries }) =>
+      machines.some((from) => machines.some((to) => !carries(from, to))),
+    );
+  }
+
   wasWiped(machine: string, from: number, to: number): boolean {
     return this.#wipes.some((wipe) => wipe.machine === machine && wipe.at >= from && wipe.at <= to);
   }
