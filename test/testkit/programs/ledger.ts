@@ -14,6 +14,8 @@ export interface Said {
   readonly id: string;
   readonly how: Saying;
   readonly by: Life;
+  /** The id that the sender's node had. An exclusion gives it another, and may lose what was under way. */
+  readonly as: string;
   isAcknowledged: boolean;
   /** The sender was told that the message failed or may have failed. */
   isRefused: boolean;
@@ -42,7 +44,7 @@ export class Ledger {
 
   say(id: string, how: Saying, by: Life): Said {
     const said: Said = {
-      ...{ id, how, by },
+      ...{ id, how, by, as: by.node.id },
       ...{ isAcknowledged: false, isRefused: false, isBequeathed: false, wasHeard: false },
       keepers: new Set(),
     };
@@ -86,7 +88,7 @@ export class Ledger {
   bequeath(life: Life, heirs: readonly Life[], now: number): void {
     const steady = heirs.filter((heir) => isSteady(heir, now));
     for (const said of this.#said) {
-      const isOwn = said.by === life && said.how === 'dispatch' && !said.isBequeathed;
+      const isOwn = said.by === life && said.how === 'dispatch' && !said.isBequeathed && !hasFailed(said);
       if (isOwn) said.isAcknowledged = said.isBequeathed = true;
       if (said.keepers.delete(life) || isOwn) for (const heir of steady) said.keepers.add(heir);
     }
@@ -106,6 +108,10 @@ export class Ledger {
         return isOwed ? [`${id} was dispatched by ${by.label}, which lives, and is lost`] : [];
       });
   }
+}
+
+function hasFailed({ isRefused, as, by }: Said): boolean {
+  return isRefused && as !== by.node.id;
 }
 
 function isSteady(life: Life, now: number): boolean {
