@@ -192,10 +192,10 @@ function dutyOf(group: Group, machines: string[], at: number, conditions: Condit
   const last = group.writes.findLast((wrote) => wrote.at <= at);
   const since = last?.asked ?? -Infinity;
   const isWhole = machines.length === setup.machines.length;
-  // a wiped disk looks like a wrong directory
+  // a wiped disk looks like a wrong directory, and in a group on some machines one member may have been the last
   const isWipedOut =
     (group.members ?? setup.machines).some((machine) => conditions.wasWiped(machine, since, at)) &&
-    (!last || group.holders.left(last, at).length === 0);
+    (!last || group.members !== undefined || group.holders.left(last, at).length === 0);
   const owed = isWipedOut ? 'amnesia' : 'owed';
   const isForgotten = (life: Life): boolean => !setup.hasDisks || conditions.wasWiped(life.machine, life.ended, at);
   if (!setup.hasVoters) {
