@@ -1,7 +1,8 @@
 /**
  * Meeting: what a node does when it hears another founding of its domain. The nodes of the one that loses give their
  * founding up and join the other (`standing.ts`). A directory with durable groups of its own is refused instead: it
- * neither replaces a running history nor loses its own.
+ * neither replaces a running history nor loses its own. Only one whose founding continues an earlier one joins, since the
+ * running domain may need its logs.
  */
 import type { DomainId, Incarnation, Millis } from '../ids.js';
 import { heartbeatsHeardFor, sightingsMax } from '../limits.js';
