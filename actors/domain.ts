@@ -1,4 +1,5 @@
 /** Functions that users call with a system: to wait for its domain, to leave it, and to look at it. */
+import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import { filter, map, type Observable } from 'rxjs';
 import { statistics } from '../lib/looking/inspect.js';
@@ -8,7 +9,8 @@ import type { Host } from './host/host.js';
 import { hostOf } from './host/registry.js';
 import { domainKeys, type DomainKeys } from './node/domain-keys.js';
 import { forceOn } from './node/forcing.js';
-import { beginLeaveDomain } from './node/leave-domain.js';
+import { finishAndLeave, graceMillis } from './node/finishing.js';
+import { InvalidOption } from './types/errors.js';
 import type { DomainGroup, DomainView } from './types/domain.js';
 
 /**
@@ -25,21 +27,45 @@ export function ready(system: Ref<never>): Promise<void> {
 }
 
 /**
- * Leaves the domain gracefully: the node's groups deliver what is under way, its members apply it, and its streams
- * complete. The promise resolves when that is done, after 8 s at most.
+ * Options of {@link leaveDomain}.
+ *
+ * @example
+ * ```ts
+ * const patiently: LeaveDomainOptions = { grace: 25_000 };
+ * process.once('SIGTERM', () => void leaveDomain(system, patiently));
+ * ```
+ */
+export interface LeaveDomainOptions {
+  /** How long leaders, holders of locks and jobs may take to end, in milliseconds. Default 5000. */
+  readonly grace?: number | undefined;
+}
+
+/** Leaves the domain gracefully, with another time for the work to end. The rest takes up to 3 s beyond that. */
+export function leaveDomain(system: Ref<never>, options: LeaveDomainOptions): Promise<void>;
+/**
+ * Leaves the domain gracefully. The signals of leaders, locks and jobs abort, and the node waits for that work to end.
+ * Then its groups deliver what is under way, its members apply it, and its streams complete. The promise resolves when
+ * that is done, after 8 s at most.
  *
  * A node that does not get the consent of the others in time leaves without it. A member is then ended with a warning
  * if its function is still running or messages still wait for it. nact's `stop` of the system leaves the domain in the
- * same way.
+ * same way, but waits for no work.
  *
  * @example
  * ```ts
  * process.once('SIGTERM', () => void leaveDomain(system));
  * ```
  */
-export function leaveDomain(system: Ref<never>): Promise<void> {
+export function leaveDomain(system: Ref<never>): Promise<void>;
+export function leaveDomain(system: Ref<never>, options?: LeaveDomainOptions): Promise<void> {
   const host = hostOf(system);
-  beginLeaveDomain(host);
+  // `systems.map(leaveDomain)` passes a number
+  const { grace = graceMillis, ...others } = typeof options === 'object' ? { ...options } : {};
+  const [unknown] = Object.keys(others);
+  if (unknown !== undefined) throw new InvalidOption(`leaveDomain has no option '${unknown}'; it has grace`);
+  if (typeof grace !== 'number' || !(grace >= 0))
+    throw new InvalidOption(`grace must be a number of milliseconds, 0 or more, not ${inspect(grace)}`);
+  void finishAndLeave(host, grace);
   return host.left.promise;
 }
 

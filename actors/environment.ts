@@ -10,7 +10,10 @@ import type { Host } from './host/host.js';
 import { inside, type NactParent, outside } from './host/nact-internals.js';
 import { hostOf } from './host/registry.js';
 import { stopListenersOf } from './host/stop-listeners.js';
+import { isFinishing, onLeave } from './node/finishing.js';
+import { isMixed } from './member/views.js';
 import type { Codec } from './types/props.js';
+import type { View } from './types/views.js';
 
 /**
  * The surroundings of an actor or a system. In the test kit, the clock and the timers are the simulated ones.
@@ -42,6 +45,8 @@ export interface Environment {
   readonly restoreLead: (group: string, lead: number) => void;
   /** Calls `run` after so many milliseconds, without keeping the process alive. The result cancels the call. */
   readonly after: (millis: number, run: () => void) => () => void;
+  /** Calls `run` when the event loop has had a turn, like `setImmediate`. */
+  readonly soon: (run: () => void) => void;
   /** Writes a warning to the node's log. Warnings of one `kind` are limited to one a second. */
   readonly warn: (kind: string, message: string) => void;
   /** The same for an error. */
@@ -53,10 +58,23 @@ export interface Environment {
    * Such a wait ends by itself, so calls should wait instead of failing.
    */
   readonly isOnlyDelayed: () => boolean;
+  /**
+   * True if a member of this view runs release 0.2.0 or an earlier one. `onView` gets the same answer at all members of
+   * later releases, and again when a durable group reads its log.
+   */
+  readonly isMixed: (view: View) => boolean;
   /** True if the actor or one above it has stopped, or if the node leaves its domain or has left it. */
   readonly isStopped: () => boolean;
   /** Calls `run` just before `isStopped` becomes true, while members can still send. The result cancels the call. */
   readonly onStop: (run: () => void) => () => void;
+  /**
+   * Lets work end before {@link leaveDomain} hands anything over. `finish` tells the work to end, and returns a promise
+   * while some is left. The node works as usual until all promises have settled. Then it calls each `finish` again, until
+   * none returns a promise or the time is up. The result cancels the calls.
+   */
+  readonly onLeave: (finish: () => Promise<unknown> | undefined) => () => void;
+  /** True from the call of {@link leaveDomain} on. Begin no new work then. */
+  readonly isLeaving: () => boolean;
 }
 
 /** The longest delay of a timer in Node.js, in milliseconds. */
@@ -92,13 +110,17 @@ function create(host: Host, ref: Ref<never>): Environment {
     leadOf: (group) => withGroup(host, group, leadOf) ?? 0,
     restoreLead: (group, lead) => withGroup(host, group, (_, found) => restoreLead(found, lead)),
     after: (millis, run) => after(host, millis, run),
+    soon: (run) => void (host.runtime.isVirtual ? host.runtime.after(0, run) : setImmediate(run)),
     warn: (kind, message) => host.notes.note('warn', kind, message, {}),
     error: (kind, message) => host.notes.note('error', kind, message, {}),
     isCutOff: () => host.domain.value !== undefined && host.life.core?.quorate === false,
     isOnlyDelayed: () => host.life.core !== undefined && isOnlyDelayed(host.life.core.membership, host.runtime.now()),
+    isMixed,
     isStopped: () =>
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),
     onStop: (run) => onStop(host, line, run),
+    onLeave: (finish) => onLeave(host, finish),
+    isLeaving: () => isFinishing(host),
   };
 }
 

@@ -6,7 +6,7 @@
 import './host/nact-types.js';
 
 export { domain, leaveDomain, ready } from './domain.js';
-export type { Domain } from './domain.js';
+export type { Domain, LeaveDomainOptions } from './domain.js';
 export { explain, flush, leave, multicast, read } from './members.js';
 export { isWritable } from './writable.js';
 export { deliveries, events, status, views } from './streams.js';

@@ -10,7 +10,7 @@ import type { NodeId } from '../../lib/ids.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import { metadataBytesMax } from '../../lib/limits.js';
 import { InvalidOption } from '../types/errors.js';
-import { folderMark, laterMark, traitsMark } from '../../lib/membership/restart/marks.js';
+import { folderMark, laterMark, traitsMark, traitsOf } from '../../lib/membership/restart/marks.js';
 
 /** The claims of a node. */
 export interface Claims {
@@ -75,17 +75,19 @@ const laterNodesMax = 4096;
 
 /** The nodes that run a release later than 0.1.0, present and departed. */
 export class LaterNodes {
-  readonly #ids = new Set<NodeId>();
+  /** The value is true for a release later than 0.2.0. */
+  readonly #ids = new Map<NodeId, boolean>();
 
   /** Takes on a new state of the domain. */
   follow(state: DomainState | undefined): void {
     const nodes = state?.nodes ?? [];
     for (const { id, metadata } of nodes) {
       // moves present nodes to the end, so that the departed ones are forgotten first
+      const isUpToDate = this.#ids.get(id) ?? traitsOf({ metadata }) !== null;
       this.#ids.delete(id);
-      if (metadata.endsWith(laterMark)) this.#ids.add(id);
+      if (metadata.endsWith(laterMark)) this.#ids.set(id, isUpToDate);
     }
-    for (const oldest of this.#ids) {
+    for (const oldest of this.#ids.keys()) {
       if (this.#ids.size <= laterNodesMax + nodes.length) break;
       this.#ids.delete(oldest);
     }
@@ -97,6 +99,11 @@ export class LaterNodes {
    */
   hasAll(members: readonly { readonly id: NodeId }[]): boolean {
     return members.every(({ id }) => this.#ids.has(id));
+  }
+
+  /** The same for release 0.2.0. */
+  areUpToDate(members: readonly { readonly id: NodeId }[]): boolean {
+    return members.every(({ id }) => this.#ids.get(id));
   }
 }
 

@@ -11,7 +11,7 @@ import { emitView } from '../host/observables.js';
 import { memberMaker } from '../messages/references.js';
 import { noteViewApplied } from './comparing/omissions.js';
 import { contextOf } from './context.js';
-import { viewOf } from './views.js';
+import { viewOf, withRelease } from './views.js';
 import { offerInTurn } from './merging/offering.js';
 import { finderOf, none } from '../../lib/lists.js';
 
@@ -21,7 +21,7 @@ export function takeView(member: Member, info: ViewInfo): Promise<void> | undefi
   const before = finderOf(member.membership.view?.members ?? none);
   const make = memberMaker(host, member.group);
   const view = viewOf(info, (one) => before(one.id) ?? make(one), member.membership.ancestry?.missing);
-  member.membership.view = view;
+  member.membership.view = withRelease(view, host.laterNodes.areUpToDate(info.members));
   member.membership.viewInfo = info;
   member.membership.me = view.members[view.rank];
   member.membership.isLater = member.merging !== undefined || host.laterNodes.hasAll(info.members);

@@ -48,3 +48,16 @@ export function causeOf({ members, previous, joined, left }: ViewInfo): string {
     left: left.map(({ member, cause }) => [member.name, cause]),
   });
 }
+
+const upToDate = new WeakSet<View>();
+
+/** Notes whether all members of a view run a release later than 0.2.0, and returns the view. */
+export function withRelease(view: View, isUpToDate: boolean): View {
+  if (isUpToDate) upToDate.add(view);
+  return view;
+}
+
+/** True if a member of this view runs release 0.2.0 or an earlier one. */
+export function isMixed(view: View): boolean {
+  return !upToDate.has(view);
+}

@@ -32,8 +32,8 @@ export function wrapSystem(host: Host): void {
   };
 }
 
-/** Leaves every group and then the domain. */
-export function beginLeaveDomain(host: Host): void {
+/** Leaves every group and then the domain. `used` is the part of the time to leave that is over already. */
+export function beginLeaveDomain(host: Host, used = 0): void {
   if (host.phase === 'leaving' || host.phase === 'left' || host.phase === 'refused') return;
   announceStop(host.system);
   const opening = host.phase === 'opening';
@@ -45,7 +45,7 @@ export function beginLeaveDomain(host: Host): void {
   }
   if (opening) endHost(host, undefined);
   else {
-    host.leaveBy = host.runtime.now() + leaveMillisMax;
+    host.leaveBy = host.runtime.now() + leaveMillisMax - used;
     host.inbox.push({ kind: 'leave-domain' });
     wake(host);
   }

@@ -4,6 +4,7 @@ import { must } from '../../lib/assert.js';
 import {
   deliveriesOf,
   readRecord,
+  isUpToDate,
   viewInfoOf,
   type LoggedView,
   type LogRecord,
@@ -20,7 +21,7 @@ import type { Member } from '../host/host.js';
 import { firstMembership } from '../host/membership.js';
 import { contextOf } from '../member/context.js';
 import { restoreChunk } from '../member/restore.js';
-import { viewOf } from '../member/views.js';
+import { viewOf, withRelease } from '../member/views.js';
 import { decodePayload, isInternal, takeInternal } from '../messages/payload.js';
 import { builtInFunction, type Apply, type Functions } from './disk-functions.js';
 import { LoggedRef, printLine } from './disk-json.js';
@@ -89,7 +90,7 @@ class Playback {
   async take(record: LogRecord): Promise<void> {
     if (record.kind === 'chunk') await this.#takeChunk(record);
     else if (this.#early) this.#early.push(record);
-    else if (record.kind === 'view') await this.#takeView(this.#enter(record.view));
+    else if (record.kind === 'view') await this.#takeView(this.#enter(record.view, isUpToDate(record)));
     else if (record.kind === 'start' && record.within) {
       this.#enter(record.within.view);
       this.#position = record.within.position;
@@ -115,11 +116,12 @@ class Playback {
     for (const record of early) await this.take(record);
   }
 
-  #enter(logged: LoggedView): ViewInfo {
+  #enter(logged: LoggedView, isUpToDate = false): ViewInfo {
     const { membership, group } = this.#member;
     this.#position = logged.position;
     membership.viewInfo = viewInfoOf(group, logged);
-    membership.view = viewOf(membership.viewInfo, ({ name, id }) => ({ name, id, ref: new Nobody() }));
+    const view = viewOf(membership.viewInfo, ({ name, id }) => ({ name, id, ref: new Nobody() }));
+    membership.view = withRelease(view, isUpToDate);
     return membership.viewInfo;
   }
 

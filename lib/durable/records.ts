@@ -58,7 +58,7 @@ const logRecord = union({
   }),
   /** The bytes of the chunk follow. */
   chunk: struct({ last: bool }),
-  /** `isOwn` is false for a view that the writer has missed, and has fetched from another member's log. */
+  /** `isOwn` is false for a view that the writer has missed, and has fetched from another member's log. A byte may follow: see `upToDate`. */
   view: struct({ view, isOwn: bool }),
   /** Consecutive multicasts of one sender. The first payload follows, and then the others as records of a frame. */
   messages: struct({
@@ -109,6 +109,14 @@ export function loggedView(info: ViewInfo, history: History): LoggedView {
   const memberOf = ({ id, joined }: MemberInfo): GroupMember => ({ node: id, joined });
   const left = info.left.map(({ member, cause }) => ({ member: memberOf(member), cause }));
   return { ...info, history, members: info.members.map(memberOf), joined: info.joined.map(memberOf), left };
+}
+
+/** Follows the record of a view whose members all run a release later than 0.2.0. Earlier releases pass it on unread. */
+export const upToDate = Uint8Array.of(1);
+
+/** True if this is the record of such a view. */
+export function isUpToDate(record: LogRecord): boolean {
+  return record.kind === 'view' && record.body?.[0] === upToDate[0];
 }
 
 /** A member as users see it. */

@@ -2,7 +2,7 @@
  * Logging: what the core delivers to a durable member goes into its journal on the way to the mailbox. So the disk does
  * not wait for the actor, and the actor does not wait for the disk.
  */
-import { loggedView, messagesOf } from '../../../lib/durable/records.js';
+import { loggedView, messagesOf, upToDate } from '../../../lib/durable/records.js';
 import type { GroupItem } from '../../../lib/events.js';
 import { must } from '../../../lib/assert.js';
 import type { Member } from '../../host/host.js';
@@ -99,7 +99,8 @@ function takeView(member: Member, journal: Journal, item: GroupItem & { kind: 'v
   const view = loggedView(item.view, must(item.durable, 'the history of a durable group').history);
   const { atFirstView } = journal;
   journal.atFirstView = undefined;
-  if (atFirstView !== 'snapshot') journal.write({ kind: 'view', view, isOwn: true });
+  const release = member.host.laterNodes.areUpToDate(item.view.members) && { body: upToDate };
+  if (atFirstView !== 'snapshot') journal.write({ kind: 'view', view, isOwn: true, ...release });
   member.mailbox.put(item);
   if (atFirstView === 'publish') journal.publish(journal.draft);
   else if (atFirstView === 'snapshot') {

@@ -2,7 +2,14 @@
  * Recovering: the actor gets its state from a log. It restores the snapshot, and applies the views and messages after
  * it again, each with the context that it had. Nobody else sees that: there are no events, replies or receipts.
  */
-import { deliveriesOf, readRecord, viewInfoOf, type LogRecord, type LoggedView } from '../../../lib/durable/records.js';
+import {
+  deliveriesOf,
+  isUpToDate,
+  readRecord,
+  viewInfoOf,
+  type LogRecord,
+  type LoggedView,
+} from '../../../lib/durable/records.js';
 import type { TransferToken, ViewInfo } from '../../../lib/events.js';
 import { must } from '../../../lib/assert.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
@@ -13,7 +20,7 @@ import { memberMaker } from '../../messages/references.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { applyMessage, applyView } from '../replaying.js';
 import { abandonState, reportProgress, restoreChunk } from '../restore.js';
-import { viewOf } from '../views.js';
+import { viewOf, withRelease } from '../views.js';
 import { stopNode } from './failing.js';
 import { beginRejoin } from '../joining.js';
 import { checksumOf } from './snapshots.js';
@@ -124,7 +131,8 @@ async function takeRecord(recovery: Recovery, record: LogRecord): Promise<void> 
     for (const next of early ?? []) if (!isOver(recovery)) await takeRecord(recovery, next);
   } else if (early) early.push(record);
   else if (record.kind === 'start' && record.within) enterView(member, record.within.view);
-  else if (record.kind === 'view') await skippingFaults(recovery, applyView, enterView(member, record.view));
+  else if (record.kind === 'view')
+    await skippingFaults(recovery, applyView, enterView(member, record.view, isUpToDate(record)));
   else if (record.kind === 'messages') {
     const deliveries = deliveriesOf(record, must(member.membership.viewInfo, 'the view of logged messages'));
     while (deliveries.count > 0) {
@@ -145,9 +153,9 @@ async function breathe(recovery: Recovery): Promise<void> {
   recovery.turnAt = runtime.now() + sliceMillis;
 }
 
-function enterView({ membership, host, group }: Member, logged: LoggedView): ViewInfo {
+function enterView({ membership, host, group }: Member, logged: LoggedView, isUpToDate = false): ViewInfo {
   const info = (membership.viewInfo = viewInfoOf(group, logged));
-  membership.view = viewOf(info, memberMaker(host, group));
+  membership.view = withRelease(viewOf(info, memberMaker(host, group)), isUpToDate);
   return info;
 }
 

@@ -1,5 +1,6 @@
 /** The errors that only the tools have. They also throw the errors of `nact-groups`. */
 import { inspect } from 'node:util';
+import { InvalidOption } from '../../index.js';
 
 /**
  * A map, a queue of jobs or a rate limit holds as much as its options allow. The call has changed nothing.
@@ -80,4 +81,11 @@ export class JobFailed extends Error {
 export function thrownText(error: unknown): string {
   const text = error instanceof Error ? `${error.name}: ${error.message}` : inspect(error);
   return Buffer.from(text.slice(0, 1000)).toString();
+}
+
+/** The error of a call that the replicas of earlier releases would not follow. It has changed nothing. */
+export function needsUpgrade(what: string): InvalidOption {
+  return new InvalidOption(
+    `${what} is not possible while a process of release 0.2.0 holds the state; upgrade all first`,
+  );
 }

@@ -48,6 +48,7 @@ export class Handle<M extends Machine> implements Tool {
   #unwatch = ignore;
   #closing: Promise<void> | undefined;
   #isClosed = false;
+  #isSettled = false;
 
   constructor(
     { noun, group, create, sides }: Kind<M>,
@@ -89,7 +90,7 @@ export class Handle<M extends Machine> implements Tool {
 
   async close(options: WaitOptions = none): Promise<void> {
     checkWait('close', options);
-    await this.within(options, (this.#closing ??= this.#close()));
+    await this.within(options, (this.#closing ??= this.#close(options)));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -103,7 +104,7 @@ export class Handle<M extends Machine> implements Tool {
   /** Throws if a user's call cannot be taken now. */
   admit(mode = this.mode): void {
     this.link.admit(mode);
-    if (this.#isClosed || this.env.isStopped()) throw this.#closed();
+    if ((this.#isClosed && (this.#isSettled || !this.isFinishing)) || this.env.isStopped()) throw this.#closed();
   }
 
   /** Sends an operation whose texts and values have this size. Throws if nothing is sent. */
@@ -180,23 +181,30 @@ export class Handle<M extends Machine> implements Tool {
   }
 
   protected parentStopped(_why: Error): void {
-    this.#closing ??= this.#close();
+    this.#closing ??= this.#close(none);
   }
 
   /** Resolves when the user's functions have returned. Called after the activities were told to end. */
-  protected async settled(): Promise<void> {}
+  protected async settled(_options: WaitOptions): Promise<void> {}
+
+  /** True while a user's function runs, which `close` waits for. It may still make calls. */
+  protected get isFinishing(): boolean {
+    return false;
+  }
 
   #closed(): Error {
     if (this.link.over instanceof DiskFailed) return this.link.over;
     return new NotAMember(this.link.group, `${this.title} is closed, or its parent has stopped; open it again`);
   }
 
-  async #close(): Promise<void> {
+  async #close(options: WaitOptions): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    for (const end of [...this.#activities]) end(this.#closed());
+    await this.settled(options);
+    this.#isSettled = true;
     this.#unwatch();
     for (const end of [...this.#activities]) end(this.#closed());
-    await this.settled();
     await this.link.drained();
     for (const listener of this.#listeners) this.link.listeners.delete(listener);
     if (this.#owned && --this.#owned.users === 0 && !this.link.over) await this.link.leave();

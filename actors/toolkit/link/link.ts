@@ -91,6 +91,11 @@ export abstract class Link<M extends Machine = Machine> {
     return this.env.leadOf(this.group);
   }
 
+  /** True if the group had a replica of release 0.2.0 or earlier at its last step here. A client cannot tell. */
+  get isMixed(): boolean {
+    return false;
+  }
+
   /** False if the link goes on at every side of a cut. */
   protected get needsQuorum(): boolean {
     return true;
@@ -184,6 +189,7 @@ export abstract class Link<M extends Machine = Machine> {
 
   /** Sends what is queued, and takes no more calls. */
   protected stop(why: Error): void {
+    if (!this.over) for (const listener of [...this.listeners]) listener.stopping?.();
     this.#send(true);
     this.over ??= why;
     this.#cut(why);

@@ -9,6 +9,8 @@ export interface Listener {
   refused?(why: Error): void;
   /** The session has survived a cut. */
   mended?(): void;
+  /** The process leaves the group. What this function tells the group is the last that is sent. */
+  stopping?(): void;
   /** The session is over. Comes after `cut`. */
   closed?(): void;
   /** There is no session, and none in sight. */

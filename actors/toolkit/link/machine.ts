@@ -13,6 +13,11 @@ export type Operation = readonly [kind: string, ...rest: unknown[]];
 export interface Turn<Notice> {
   /** The group's agreed time. */
   readonly time: number;
+  /**
+   * True while the group has a replica of release 0.2.0 or earlier, and in the logs of those. A machine must then do
+   * exactly what theirs does. Such a replica may join at any view, and gets the state as it was before that view.
+   */
+  readonly isMixed: boolean;
   /** Sends a notice to a session. It arrives once, in order with the session's results. Do not change it afterwards. */
   notify(session: string, notice: Notice): void;
   /** Gives a notice to this replica's own process. Undefined if nothing listens there. */
@@ -29,6 +34,8 @@ export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   due?(): number | undefined;
   /** Takes back what belonged to sessions that have ended. */
   drop?(sessions: ReadonlySet<string>, turn: Turn<Notice>): void;
+  /** Called at a view that changes `isMixed`, before anything else. */
+  changeRules?(turn: Turn<Notice>, sessions: Iterable<string>): void;
   /** True if this replica has applied an operation whose effect outlasts its session. Locks have none. */
   readonly isWritten?: boolean;
   /** What users have stored, in a form that they can read; undefined if there is nothing. */

@@ -57,7 +57,7 @@ function write(bytes: Buffer, at: number, value: unknown, others: unknown[]): nu
   return at + 1;
 }
 
-/** Calls `f` for each operation. All calls get the same array, which may have left-over fields at its end. */
+/** Calls `f` for each operation. All calls get the same array. */
 export function forEachOperation([encoded, others]: Encoded, f: (op: Operation | null) => void): void {
   const bytes = Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length);
   const op: [string, ...unknown[]] = [''];
@@ -76,6 +76,7 @@ export function forEachOperation([encoded, others]: Encoded, f: (op: Operation |
         op[field] = bytes.toString(tag === Tag.ascii ? 'latin1' : undefined, start, at);
       }
     }
+    if (fields > 0 && fields < op.length) op.length = fields;
     f(fields === 0 ? null : op);
   }
 }

@@ -64,7 +64,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
       initialStateFunc: () => emptyState(create()),
       onView: (state, view, { time }) => {
         if (view.previous === null) this.close('this process has joined the group anew');
-        this.#step(state, time).view(view);
+        this.#step(state, time).view(view, env.isMixed(view));
         return state;
       },
       snapshot,
@@ -87,6 +87,10 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
       this.#dismissClients();
     });
     this.listeners.add({ failed: () => watching.unsubscribe() });
+  }
+
+  override get isMixed(): boolean {
+    return this.#shared !== undefined && this.#shared.isUpToDate !== true;
   }
 
   get emit(): Outlet['emit'] {

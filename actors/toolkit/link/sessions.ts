@@ -76,6 +76,8 @@ export interface Shared<M extends Machine = Machine> {
    * so replicas of earlier releases may lack it.
    */
   lead?: number;
+  /** Set unless the group has a replica of release 0.2.0 or earlier. */
+  isUpToDate?: true;
 }
 
 /** Where a replica's effects go. Nothing in the state depends on it. */
@@ -98,6 +100,10 @@ export class Step implements Turn<unknown> {
     readonly time: number,
   ) {
     this.emit = outlet.emit;
+  }
+
+  get isMixed(): boolean {
+    return this.state.isUpToDate !== true;
   }
 
   notify(session: string, notice: unknown): void {
@@ -124,8 +130,13 @@ export class Step implements Turn<unknown> {
   }
 
   /** Ends the sessions of members that are gone, and begins one for each new member. */
-  view({ id, members, joined }: View): void {
+  view({ id, members, joined }: View, isMixed: boolean): void {
     const { sessions, clients, machine } = this.state;
+    if (isMixed !== this.isMixed) {
+      if (isMixed) delete this.state.isUpToDate;
+      else this.state.isUpToDate = true;
+      machine.changeRules?.(this, sessions.keys());
+    }
     const stayed = new Set(members.map((member) => member.id));
     for (const member of joined) stayed.delete(member.id);
     const ofMembers = [...sessions.keys()].filter((session) => !clients.has(session));

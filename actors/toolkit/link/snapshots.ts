@@ -7,12 +7,12 @@ type Head = Omit<Shared, 'machine'> & { readonly head: unknown };
 const pageRows = 500;
 
 /** The state as of this call. The group goes on while the pages are read. */
-export function snapshot({ machine, origin, sessions, clients, lead }: Shared): Iterable<unknown> {
+export function snapshot({ machine, origin, sessions, clients, ...rest }: Shared): Iterable<unknown> {
   const { head, rows } = machine.save();
   const copies = [...clients].map(
     ([session, client]) => [session, { ...client, notes: client.notes.slice() }] as const,
   );
-  return pagesOf({ head, origin, sessions: new Map(sessions), clients: new Map(copies), ...(lead && { lead }) }, rows);
+  return pagesOf({ head, origin, sessions: new Map(sessions), clients: new Map(copies), ...rest }, rows);
 }
 
 function* pagesOf(head: Head, rows: Iterable<unknown>): Iterable<unknown> {
@@ -34,9 +34,9 @@ export async function restore<M extends Machine>(machine: M, pages: AsyncIterabl
     if (Array.isArray(page)) {
       for (const row of page) machine.loadRow(row as never);
     } else {
-      const { head, origin, sessions, clients, lead } = page as Head;
+      const { head, ...rest } = page as Head;
       machine.loadHead(head as never);
-      state = { machine, origin, sessions, clients, ...(lead && { lead }) };
+      state = { machine, ...rest };
     }
   }
   return state;

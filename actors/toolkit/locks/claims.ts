@@ -3,6 +3,7 @@
  *
  * A process keeps a read lock after its last reader has left, until a writer recalls it. Further readers need no message.
  */
+import { NotAMember } from '../../index.js';
 import { LateSignal } from '../base/late-signal.js';
 import type { Settler } from '../base/waiting.js';
 import type { Mode } from '../link/calls.js';
@@ -35,6 +36,8 @@ interface Grant {
 
 /** One holder's use of a grant. Only readers share a grant. */
 export class Use extends LateSignal {
+  #ending: { readonly promise: Promise<void>; readonly resolve: () => void } | undefined;
+
   constructor(readonly grant: Grant) {
     super();
     grant.uses.add(this);
@@ -42,6 +45,21 @@ export class Use extends LateSignal {
 
   get isOpen(): boolean {
     return this.grant.uses.has(this);
+  }
+
+  /** Aborts the signal. Resolves when the holder has released the lock. */
+  finish(why: Error): Promise<void> {
+    this.lose(why);
+    if (!this.isOpen) return Promise.resolve();
+    let resolve!: () => void;
+    this.#ending ??= { promise: new Promise((settle) => (resolve = settle)), resolve };
+    return this.#ending.promise;
+  }
+
+  /** Returns false if the use has ended before. */
+  end(): boolean {
+    this.#ending?.resolve();
+    return this.grant.uses.delete(this);
   }
 }
 
@@ -63,14 +81,21 @@ class Claims implements Listener {
   #tickets = 0;
   #isLooking = false;
   #pulse: number | undefined;
+  /** Set when the node leaves. From its second call of `#finish` on, nobody gets a lock. */
+  #leaving: { readonly why: Error; isFinal: boolean } | undefined;
 
   constructor(private readonly link: Link<LockState>) {
-    link.listeners.add(this);
+    const cancel = link.env.onLeave(() => this.#finish());
+    link.listeners.add(this).add({ failed: () => link.over && cancel() });
   }
 
   /** Claims a lock, and returns the ticket. */
   claim(wish: Wish): number {
     const ticket = ++this.#tickets;
+    if (this.#leaving?.isFinal) {
+      wish.settler.reject(this.#leaving.why);
+      return ticket;
+    }
     const kept = wish.permits === reading ? this.#keptFor(wish.name) : undefined;
     if (kept) wish.settler.resolve(new Use(kept));
     else {
@@ -91,7 +116,7 @@ class Claims implements Listener {
   /** Ends a use. Resolves when the group knows, or when this process is cut off. */
   release(use: Use): Promise<void> {
     const { grant } = use;
-    const isLast = grant.uses.delete(use) && grant.uses.size === 0;
+    const isLast = use.end() && grant.uses.size === 0;
     if (!isLast || this.#kept.get(grant.name) === grant) return Promise.resolve();
     return new Promise((resolve) => {
       const end = () => {
@@ -111,6 +136,7 @@ class Claims implements Listener {
     if (notice[0] === 'holder') return;
     const ticket = notice[1];
     if (notice[0] === 'recalled') return this.#recall(ticket);
+    if (notice[0] === 'revoked') return this.#giveUp(ticket);
     const wish = this.#waiting.get(ticket);
     if (!wish) return;
     this.#waiting.delete(ticket);
@@ -137,6 +163,26 @@ class Claims implements Listener {
 
   failed(why: Error): void {
     this.refused(why, (mode) => mode === 'queue');
+  }
+
+  /** The work that ends first may still need locks. Those who get one meanwhile are told to end afterwards. */
+  #finish(): Promise<unknown> | undefined {
+    if (this.#leaving) this.#leaving.isFinal = true;
+    const { why, isFinal } = (this.#leaving ??= {
+      why: new NotAMember(this.link.group, 'the system leaves its domain'),
+      isFinal: false,
+    });
+    if (isFinal) this.refused(why, () => false);
+    const uses = [...this.#granted.values()].flatMap((grant) => [...grant.uses]);
+    return uses.length > 0 ? Promise.all(uses.map((use) => use.finish(why))) : undefined;
+  }
+
+  #giveUp(ticket: number): void {
+    const grant = this.#granted.get(ticket);
+    if (!grant) return;
+    this.#granted.delete(ticket);
+    this.#unkeep(grant);
+    for (const use of grant.uses) use.lose(new Error(`an operator has released ${grant.name}`));
   }
 
   #send({ name, permits, isTry }: Wish, ticket: number): void {

@@ -1,9 +1,9 @@
 /** `lock`, and a lock as its users see it. */
 import type { Ref } from 'nact';
-import { WouldDeadlock } from '../../index.js';
+import { NotAMember, WouldDeadlock } from '../../index.js';
 import { checkChoice, checkCount, checkFunction, checkOptions, invalid } from '../base/checks.js';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
-import { checkWait, none, type Settler, waitNames } from '../base/waiting.js';
+import { checkWait, ignore, none, type Settler, waitNames } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';
 import { claimsOf, lockKind, Use } from './claims.js';
 import { runWithin, usesAround } from './nesting.js';
@@ -58,7 +58,8 @@ export interface Hold extends AsyncDisposable {
 }
 
 /**
- * A lock across processes. First come, first served.
+ * A lock across processes. First come, first served. `close` aborts `lost`, and waits for the holders: for its `timeout`,
+ * by default 5 s. Then it releases the holds from `acquire`.
  *
  * @example
  * ```ts
@@ -77,6 +78,8 @@ export interface Lock extends Tool {
   run<Result>(f: (hold: Hold) => Result, options?: AcquireOptions): Promise<Awaited<Result>>;
 }
 
+/** How long `close` waits for holders by default, in milliseconds. */
+const graceMillis = 5000;
 const optionNames = [...toolNames, 'shared', 'permits'];
 const acquireNames = [...waitNames, 'shared'];
 
@@ -124,6 +127,8 @@ class OpenHold implements Hold {
 class OpenLock extends Handle<LockState> implements Lock {
   readonly #shared: boolean;
   readonly #permits: number;
+  /** The holds that are not released yet, with their `release` if they come from `acquire`. */
+  readonly #holds = new Map<Use, (() => Promise<void>) | undefined>();
 
   constructor(parent: Ref<never>, name: string, options: LockOptions) {
     const { shared = false, permits = 1 } = options;
@@ -157,16 +162,44 @@ class OpenLock extends Handle<LockState> implements Lock {
     }
   }
 
-  /** A function that runs under the lock keeps it until the function has ended, even if this object is closed. */
+  protected override get isFinishing(): boolean {
+    return this.#holds.size > 0;
+  }
+
+  /** Waits for the holders, except for one that has itself called `close`. */
+  protected override async settled({ timeout = graceMillis }: WaitOptions): Promise<void> {
+    const why = new NotAMember(this.link.group, `${this.title} is closed`);
+    const own = usesAround(this.env.system, this.title);
+    const others = () => [...this.#holds.keys()].filter((use) => !own.includes(use));
+    let cancel = ignore;
+    const late = new Promise<'late'>((resolve) => (cancel = this.env.after(timeout, () => resolve('late'))));
+    while (others().length > 0) {
+      if ((await Promise.race([Promise.all(others().map((use) => use.finish(why))), late])) === 'late') break;
+    }
+    cancel();
+    if (this.#takeBack() > 0) this.env.warn('held', `${this.title} was closed, and not released within ${timeout} ms`);
+  }
+
+  protected override parentStopped(why: Error): void {
+    super.parentStopped(why);
+    this.#takeBack();
+  }
+
+  /** Releases what `acquire` has given. A function that runs under the lock keeps it until the function has ended. */
+  #takeBack(): number {
+    const releases = [...this.#holds.values()].filter((release) => release !== undefined);
+    for (const release of releases) void release();
+    return releases.length;
+  }
+
   #hold(use: Use, endsAtClose: boolean): Hold {
     const release = () => {
       forget();
+      this.#holds.delete(use);
       return claimsOf(this.link).release(use);
     };
-    const forget = this.during((why) => {
-      use.lose(why);
-      if (endsAtClose) void release();
-    });
+    const forget = this.during((why) => use.lose(why));
+    this.#holds.set(use, endsAtClose ? release : undefined);
     return new OpenHold(use, release);
   }
 

@@ -12,12 +12,12 @@ export type Holder = readonly [session: string, fence: number] | null;
 type Op =
   | readonly ['claim', name: string, ticket: number, permits: number, isTry: boolean]
   | readonly ['release' | 'busy', name: string, ticket: number]
-  | readonly ['watch' | 'unwatch', name: string];
+  | readonly ['watch' | 'unwatch' | 'revoke', name: string];
 
 /** `recalled` asks a reader to release as soon as it can, and to answer `busy` if that is not now. */
 export type Notice =
   | readonly ['granted', ticket: number, fence: number]
-  | readonly ['refused' | 'recalled', ticket: number]
+  | readonly ['refused' | 'recalled' | 'revoked', ticket: number]
   | readonly ['holder', name: string, holder: Holder];
 
 interface Claim {
@@ -43,7 +43,7 @@ export class LockState implements Machine<Op, Notice> {
   watchers = new Map<string, Set<string>>();
   fence = 0;
 
-  apply(op: Op, session: string, turn: Turn<Notice>): undefined {
+  apply(op: Op, session: string, turn: Turn<Notice>): string[] | undefined {
     const name = op[1];
     switch (op[0]) {
       case 'claim':
@@ -61,6 +61,8 @@ export class LockState implements Machine<Op, Notice> {
         return void turn.notify(session, ['holder', name, this.#holderOf(name)]);
       case 'unwatch':
         return void this.#unwatch(name, session);
+      case 'revoke':
+        return turn.isMixed ? undefined : this.#revoke(name, turn);
     }
   }
 
@@ -116,6 +118,15 @@ export class LockState implements Machine<Op, Notice> {
     const lock = this.locks.get(name);
     if (lock && (takeOut(lock.holders, session, ticket) || takeOut(lock.queue, session, ticket)))
       this.#serve(lock, turn);
+  }
+
+  /** Takes a lock from its holders, and returns their names. */
+  #revoke(name: string, turn: Turn<Notice>): string[] {
+    const lock = this.locks.get(name);
+    const holders = lock?.holders.splice(0) ?? [];
+    for (const { session, ticket } of holders) turn.notify(session, ['revoked', ticket]);
+    if (lock) this.#serve(lock, turn);
+    return holders.map(({ session }) => nameOf(session));
   }
 
   /** Grants the lock to the first claims of its queue, as far as it is free. */

@@ -102,7 +102,7 @@ class Candidate extends Handle<LockState> implements Candidacy {
   }
 
   #stand(): void {
-    if (this.#hasResigned || this.link.over) return;
+    if (this.#hasResigned || this.link.over || this.env.isLeaving()) return;
     const claims = claimsOf(this.link);
     const resolve = (use: Use) => void (this.#term = this.#lead(use));
     const settler = this.untilClosed(none, { resolve, reject: ignore }, () => {
@@ -113,6 +113,7 @@ class Candidate extends Handle<LockState> implements Candidacy {
   }
 
   async #lead(use: Use): Promise<void> {
+    if (this.env.isLeaving()) return claimsOf(this.link).release(use);
     const { signal, grant } = use;
     const ended = new Promise((resolve) => signal.addEventListener('abort', resolve));
     let pause = 0;

@@ -1,0 +1,58 @@
+/** The first part of a graceful leave: the node works as usual while leaders, holders of locks and jobs come to an end. */
+import type { Host } from '../host/host.js';
+import type { Timer } from '../host/runtime.js';
+import { beginLeaveDomain } from './leave-domain.js';
+
+/** Tells work to end. Returns a promise while some is left. */
+type Finish = () => Promise<unknown> | undefined;
+
+/** The time that work gets by default, in milliseconds. It is part of the time to leave. */
+export const graceMillis = 5000;
+
+const listeners = new WeakMap<Host, Set<Finish>>();
+const finishing = new WeakSet<Host>();
+
+/** Has a graceful leave call `finish`. The result cancels that. */
+export function onLeave(host: Host, finish: Finish): () => void {
+  const all = listeners.get(host) ?? new Set();
+  listeners.set(host, all.add(finish));
+  return () => void all.delete(finish);
+}
+
+/** True once a graceful leave has begun. */
+export function isFinishing(host: Host): boolean {
+  return finishing.has(host);
+}
+
+/** Leaves the domain when the work has ended, or after `grace` milliseconds. Without work it begins within this call. */
+export async function finishAndLeave(host: Host, grace: number): Promise<void> {
+  if (finishing.has(host)) return;
+  finishing.add(host);
+  const { runtime } = host;
+  const since = runtime.now();
+  let timer: Timer | undefined;
+  let late: Promise<'late'> | undefined;
+  for (let work = askAll(host); work.length > 0; work = askAll(host)) {
+    late ??= new Promise((resolve) => (timer = runtime.after(Math.min(grace, 2 ** 31 - 1), () => resolve('late'))));
+    if ((await Promise.race([Promise.allSettled(work), host.left.promise, late])) !== 'late') continue;
+    host.log.warn(
+      `this node leaves although a leader, the holder of a lock or a job has not ended within ${grace} ms; ` +
+        'end such work when its signal aborts, or give leaveDomain a longer grace',
+    );
+    break;
+  }
+  runtime.cancel(timer);
+  beginLeaveDomain(host, Math.min(runtime.now() - since, graceMillis));
+}
+
+function askAll(host: Host): Promise<unknown>[] {
+  if (host.phase !== 'running') return [];
+  return [...(listeners.get(host) ?? [])].flatMap((finish) => {
+    try {
+      return finish() ?? [];
+    } catch (error) {
+      host.log.error(`a function that was given to onLeave threw: ${String(error)}`);
+      return [];
+    }
+  });
+}
