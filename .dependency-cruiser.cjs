@@ -95,9 +95,14 @@ module.exports = {
       comment: 'telemetry may also use what it hands its figures to',
     },
     {
-      ...only('toolkit', { path: '^actors/toolkit/' }, ['^actors/(toolkit/|index)', packages('nact', 'rxjs')], {
-        builtins: true,
-      }),
+      ...only(
+        'toolkit',
+        { path: '^actors/toolkit/' },
+        ['^actors/(toolkit/|index)', packages('nact', 'rxjs', 'workerpool')],
+        {
+          builtins: true,
+        },
+      ),
       comment: "the toolkit uses the public API alone, as a user's program would",
     },
     {
