@@ -1,0 +1,92 @@
+/** The program of a pool's thread or process. It loads the user's module, and runs one job at a time. */
+import { deserialize, serialize } from 'node:v8';
+import { isMainThread, Worker } from 'node:worker_threads';
+import workerpool from 'workerpool';
+import { killGroup } from './kill.js';
+import { packThrown, summaryOf, unpackThrown } from './messages.js';
+import type { LastWords, Outcome, Task, Thrown } from './messages.js';
+
+type JobFunction = (data: unknown, context: object) => unknown;
+
+let loading: Promise<JobFunction | Outcome> | undefined;
+let running: { readonly controller: AbortController; readonly outcome: Promise<Outcome> } | undefined;
+
+/** Lets the parent alone decide when this process ends, and tells the parent if it crashes. */
+function bindToParent(parent: number): void {
+  // systemd and PM2 signal every process of a service, but the parent may still wait for the job
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined);
+  process.prependListener('disconnect', () => killGroup(process.pid));
+  // without the flags of this process: a loader is meant for the user's module alone
+  new Worker(new URL('./parent-watch.js', import.meta.url), { workerData: parent, execArgv: [], env: {} }).unref();
+  process.on('uncaughtExceptionMonitor', (error) => {
+    if (process.listenerCount('uncaughtException') > 0) return;
+    process.send?.({ uncaught: packThrown(error) } satisfies LastWords);
+  });
+}
+
+/** Imports a module. `--import tsx` leaves out the threads of some versions of Node.js, so this asks tsx itself there. */
+async function importOf(module: string): Promise<unknown> {
+  try {
+    return await import(module);
+  } catch (error) {
+    const hasTsx = /\btsx\b/.test([...process.execArgv, process.env['NODE_OPTIONS']].join());
+    if (!hasTsx || (error as NodeJS.ErrnoException | undefined)?.code !== 'ERR_UNKNOWN_FILE_EXTENSION') throw error;
+    // the user's package, not a dependency
+    const api = 'tsx/esm/api';
+    const tsx = (await import(api)) as { tsImport(url: string, parent: string): Promise<unknown> };
+    return tsx.tsImport(module, module);
+  }
+}
+
+/** The function of a module, or why it has none. */
+async function load(module: string): Promise<JobFunction | Outcome> {
+  try {
+    const loaded = (await importOf(module)) as { default?: { default?: unknown } };
+    // a compiler that writes CommonJS turns `export default` into `module.exports.default`
+    const found = [loaded.default, loaded.default?.default].find((each) => typeof each === 'function');
+    return (found as JobFunction | undefined) ?? { kind: 'no-function', exports: Object.keys(loaded) };
+  } catch (error) {
+    return { kind: 'unloadable', thrown: packThrown(error) };
+  }
+}
+
+function returned(result: unknown): Outcome {
+  try {
+    return { kind: 'returned', result: serialize(result) };
+  } catch (error) {
+    return { kind: 'unsendable', why: summaryOf(error) };
+  }
+}
+
+async function perform({ module, id, attempt, data }: Task, signal: AbortSignal): Promise<Outcome> {
+  const job = await (loading ??= load(module));
+  if (typeof job !== 'function') return job;
+  let isOver = false;
+  const progress = (value: unknown): void => {
+    // a later call would count for the next job
+    if (!isOver) workerpool.workerEmit(serialize(value));
+  };
+  try {
+    signal.throwIfAborted();
+    return returned(await job(deserialize(data), { id, attempt, signal, progress }));
+  } catch (error) {
+    return { kind: 'threw', thrown: packThrown(error) };
+  } finally {
+    isOver = true;
+  }
+}
+
+function run(task: Task): Promise<Outcome> {
+  const controller = new AbortController();
+  running = { controller, outcome: perform(task, controller.signal).finally(() => (running = undefined)) };
+  return running.outcome;
+}
+
+/** Ends with the job, since workerpool passes on progress only while its latest call is open. */
+async function abort(reason: Thrown): Promise<void> {
+  running?.controller.abort(unpackThrown(reason));
+  await running?.outcome;
+}
+
+if (isMainThread) bindToParent(Number(process.argv.at(-1)));
+workerpool.worker({ run, abort });
