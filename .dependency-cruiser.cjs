@@ -98,7 +98,7 @@ module.exports = {
       ...only(
         'toolkit',
         { path: '^actors/toolkit/' },
-        ['^actors/(toolkit/|index)', packages('nact', 'rxjs', 'workerpool')],
+        ['^actors/(toolkit/|index)', packages('nact', 'rxjs', 'croner', 'workerpool')],
         {
           builtins: true,
         },

@@ -10,11 +10,15 @@ export type {
   AddedJob,
   AddOptions,
   JobContext,
+  JobEvent,
   JobInfo,
   Jobs,
+  JobSchedule,
   JobsOptions,
   JobTerms,
   ListOptions,
+  RemoveOptions,
+  RepeatOptions,
 } from './jobs/types.js';
 export { rateLimit } from './limits/rate-limit.js';
 export type { Allowance, RateLimit, RateLimitOptions, TakeOptions } from './limits/types.js';

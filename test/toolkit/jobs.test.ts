@@ -115,11 +115,26 @@ test.serial('close waits for running jobs, and its timeout hands them on', async
   t.is(await done, 'a1');
 });
 
-test.serial('a result that cannot be sent fails its job, which does not run again', async (t) => {
-  const { a, now, fails } = await trio(t, (system) => jobs(system, 'odd', () => Symbol('odd'), { attempts: 3 }));
-  await fails(a.add(null).done, 'JobFailed', /NotEncodable/);
-  t.like(await now(a.failed()), [{ attempt: 1 }]);
-});
+test.serial(
+  'a job whose result cannot be sent is done, and only those who wait for the result get an error',
+  async (t) => {
+    const results = { odd: Symbol('odd'), large: Buffer.alloc(70 * 1024 * 1024) };
+    const { a, b, now, fails } = await trio(t, (system) =>
+      jobs(system, 'odd', (which: keyof typeof results) => results[which], { attempts: 3 }),
+    );
+    for (const [which, why] of [
+      ['odd', /NotEncodable/],
+      ['large', /MessageTooLarge/],
+    ] as const) {
+      t.like(await fails(a.add(which, { id: which }).done, 'JobFailed', why), { outcome: 'unsendable' });
+      await fails(b.result(which), 'JobFailed', why);
+      const job = await now(b.get(which));
+      t.like(job, { state: 'done', attempt: 1, result: undefined });
+      t.regex(job?.error ?? '', why);
+    }
+    t.deepEqual(await now(a.failed()), []);
+  },
+);
 
 test.serial('the stop of a parent aborts its jobs, and a job that loses too many processes fails', async (t) => {
   const { shop, a, b, c, now, fails } = await trio(t, (system) => system);

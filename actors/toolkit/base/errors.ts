@@ -1,5 +1,5 @@
 /** The errors that only the tools have. They also throw the errors of `nact-groups`. */
-import { inspect } from 'node:util';
+import { inspect, types } from 'node:util';
 import { InvalidOption } from '../../index.js';
 
 /**
@@ -56,7 +56,7 @@ export class WaitTimedOut extends Error {
 }
 
 /**
- * A job has no result: its last attempt threw, somebody removed it, or the queue does not know it.
+ * A job has no result: its last attempt threw, somebody cancelled or removed it, or the queue does not know it.
  *
  * @example
  * ```ts
@@ -69,17 +69,21 @@ export class JobFailed extends Error {
   override readonly name = 'JobFailed';
   constructor(
     readonly id: string,
-    readonly outcome: 'failed' | 'removed' | 'unknown',
+    /** `unsendable`: the job is done, but no message can hold its result. */
+    readonly outcome: 'failed' | 'cancelled' | 'removed' | 'unsendable' | 'unknown',
     /** For a job that has failed: what its function threw, as text. */
     readonly why: string,
+    /** `cause` is a copy of what the function threw, with its stack and its own causes. */
+    options?: ErrorOptions,
   ) {
-    super(`job '${id}' has no result: ${why}`);
+    super(`job '${id}' has no result: ${why}`, options);
   }
 }
 
 /** What a user's function threw, as short text that a message can hold. */
 export function thrownText(error: unknown): string {
-  const text = error instanceof Error ? `${error.name}: ${error.message}` : inspect(error);
+  const text =
+    error instanceof Error || types.isNativeError(error) ? `${error.name}: ${error.message}` : inspect(error);
   return Buffer.from(text.slice(0, 1000)).toString();
 }
 

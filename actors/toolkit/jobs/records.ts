@@ -58,7 +58,31 @@ export interface Bounds {
 /** The limits of a queue for which no process gives any. */
 export const boundsDefault: Bounds = { maxBacklog: 100_000, maxBytes: 256 * 1024 * 1024, keep: 10_000, maxCrashes: 10 };
 
-/** Adds a job. */
+/** When a job repeats: `every` or `cron` is set. */
+export interface Timing {
+  readonly every: number;
+  readonly cron: string;
+  readonly timeZone: string;
+}
+
+/** A job that repeats. */
+export interface Schedule extends Timing {
+  readonly data: Packed;
+  readonly terms: readonly [priority: number, delay: number, attempts: number, backoff: number, timeLimit: number];
+  /** When it was given, by the caller's clock. */
+  readonly since: number;
+}
+
+/** Begins the key of a schedule among the settings. */
+export const scheduleMark = 'repeat ';
+
+/** What holds for a whole queue. Replicas of release 0.2.0 keep and pass on the keys that they do not know. */
+export interface Settings extends Bounds {
+  readonly isPaused?: boolean;
+  readonly [key: `${typeof scheduleMark}${string}`]: Schedule | undefined;
+}
+
+/** Adds a job. A time limit of 0 is none. Release 0.2.0 neither sends nor reads the optional fields, here and below. */
 export type Add = readonly [
   'add',
   id: string,
@@ -67,10 +91,26 @@ export type Add = readonly [
   delay: number,
   attempts: number,
   backoff: number,
+  timeLimit?: number,
 ];
 
-/** Reports the end of an attempt. One that was `interrupted` does not count as a failure. */
-export type End = readonly ['end', id: string, how: 'done' | 'threw' | 'unsendable' | 'interrupted', outcome: Packed];
+/** Names one attempt. Its ticket is 0 if it was begun by the rules of release 0.2.0. */
+export type Claim = readonly [id: string, ticket: number, addedAt: number];
+
+/**
+ * Reports the end of an attempt. One that was `interrupted` does not count as a failure. The report is `late` if the
+ * worker knows that the group has taken the job from it. `details` is a packed `Thrown`: what the function threw, or
+ * why a result cannot be sent.
+ */
+export type End = readonly [
+  'end' | 'late',
+  id: string,
+  how: 'done' | 'threw' | 'unsendable' | 'interrupted',
+  outcome: Packed,
+  ticket?: number,
+  addedAt?: number,
+  details?: Packed,
+];
 
 /** Asks without changing anything. */
 export type Query =
@@ -78,19 +118,64 @@ export type Query =
   | readonly ['list', stages: readonly Stage[], limit: number, sizeMax: number]
   | readonly ['counts'];
 
+/** What release 0.2.0 does not know. Beside a replica of that release it does nothing, and its result is undefined. */
+export type LaterOp =
+  | readonly ['cancel' | 'discard', id: string]
+  | readonly ['progress', id: string, ticket: number, progress: Packed]
+  | readonly ['pause' | 'listen', isOn: boolean]
+  | readonly ['plan', name: string, last: number, tick: number, dueAt: number, timing: Timing]
+  | readonly ['back', worker: number, sessions: readonly string[], running: readonly Claim[]]
+  | readonly ['settings'];
+
 /** A worker with a concurrency of 0 gets no more jobs. */
 export type Op =
   | Add
   | End
   | Query
+  | LaterOp
   | readonly ['watch' | 'remove' | 'retry', id: string]
   | readonly ['work', worker: number, concurrency: number]
-  | readonly ['bound', bounds: Partial<Bounds>];
+  | readonly ['bound', settings: Partial<Settings>];
 
-/** `run` goes to a worker, `over` to those who wait for a job. */
+/** Gives a job to a worker. */
+export type Run = readonly [
+  'run',
+  worker: number,
+  id: string,
+  data: Packed,
+  attempt: number,
+  ticket?: number,
+  addedAt?: number,
+  timeLimit?: number,
+];
+
+/** What listeners hear of a job. `value` is its progress, its result, or what it threw. */
+export type Event = readonly [
+  'event',
+  kind: 'progress' | 'completed' | 'retrying' | 'failed',
+  id: string,
+  attempt: number,
+  value: Packed,
+  details: Packed,
+];
+
+/** `abort` and `plan` go to workers, `over` to those who wait for a job, and `upgraded` to all. */
 export type Notice =
-  | readonly ['run', worker: number, id: string, data: Packed, attempt: number]
-  | readonly ['over', id: string, how: 'done' | 'failed' | 'removed' | 'unknown', outcome: Packed];
+  | Run
+  | Event
+  | readonly ['abort', worker: number, ticket: number, id: string, why: 'cancelled' | 'removed' | 'taken']
+  | readonly ['plan', name: string, last: number, timing: Timing]
+  | readonly ['upgraded']
+  | readonly ['over', id: string, how: 'done' | 'failed' | 'removed' | 'unknown', outcome: Packed, details?: Packed];
+
+/** A job as a query returns it. */
+export interface Described extends JobRow {
+  readonly details?: Packed | undefined;
+  readonly progress?: Packed | undefined;
+}
+
+/** The `outcome` of a job that was cancelled. */
+export const cancelled = 'it was cancelled';
 
 /** A copy of a job as it is now. */
 export function rowOf(job: JobRecord): JobRow {

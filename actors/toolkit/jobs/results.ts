@@ -4,8 +4,9 @@ import { unpack } from '../base/packing.js';
 import type { Settler } from '../base/waiting.js';
 import type { Link } from '../link/link.js';
 import type { Listener } from '../link/listener.js';
-import type { Notice } from './records.js';
+import { cancelled, type Notice } from './records.js';
 import type { JobState } from './state.js';
+import { revive, stackOf, unpackDetails } from './thrown.js';
 
 /** See the top of this file. */
 export class Results implements Listener {
@@ -33,10 +34,15 @@ export class Results implements Listener {
 
   notice(notice: Notice): void {
     if (notice[0] !== 'over') return;
-    const [, id, how, outcome] = notice;
+    const [, id, how, outcome, details] = notice;
+    const { codec } = this.link.env;
     for (const settler of this.#waiting.get(id) ?? []) {
-      if (how === 'done') settler.resolve(unpack(this.link.env.codec, outcome));
-      else settler.reject(new JobFailed(id, how, String(outcome)));
+      const thrown = unpackDetails(codec, details);
+      if (how !== 'done') {
+        const options = thrown === undefined ? {} : { cause: revive(thrown) };
+        settler.reject(new JobFailed(id, outcome === cancelled ? 'cancelled' : how, String(outcome), options));
+      } else if (thrown === undefined) settler.resolve(unpack(codec, outcome));
+      else settler.reject(new JobFailed(id, 'unsendable', stackOf(thrown)));
     }
     this.#waiting.delete(id);
   }

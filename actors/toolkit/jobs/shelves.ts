@@ -3,7 +3,7 @@ import type { SummaryTable } from '../../index.js';
 import { Heap, place } from '../base/heap.js';
 import { sizeOf } from '../base/packing.js';
 import { nameOf, secondsSince } from '../link/machine.js';
-import { type JobRecord, type JobRow, rowOf, type Stage } from './records.js';
+import { type JobRecord, type JobRow, type Stage } from './records.js';
 
 const by = (rank: (job: JobRecord) => number) =>
   new Heap<JobRecord>(place, (one, other) => (rank(one) - rank(other) || one.number - other.number) < 0);
@@ -16,16 +16,20 @@ export function bytesOf({ id, data, outcome }: JobRow): number {
 /** An index of jobs. Take a job off before you change it. */
 export class Shelves {
   readonly delayed = by(({ dueAt }) => dueAt);
+  /** The delayed jobs that may have crashed a process. They do not go on to `waiting` when they are due. */
+  readonly suspects = by(({ dueAt }) => dueAt);
   readonly waiting = by(({ priority }) => priority);
   readonly running = by(() => 0);
   readonly done = by(() => 0);
   readonly failed = by(() => 0);
   readonly bytes: Record<Stage, number> = { delayed: 0, waiting: 0, running: 0, done: 0, failed: 0 };
 
+  constructor(private readonly isSuspect: (id: string) => boolean) {}
+
   get counts(): Record<Stage, number> {
-    const { delayed, waiting, running, done, failed } = this;
+    const { delayed, suspects, waiting, running, done, failed } = this;
     return {
-      delayed: delayed.size,
+      delayed: delayed.size + suspects.size,
       waiting: waiting.size,
       running: running.size,
       done: done.size,
@@ -35,20 +39,19 @@ export class Shelves {
 
   put(job: JobRecord, stage: Stage): void {
     job.stage = stage;
-    this[stage].add(job);
+    this.#shelfOf(job).add(job);
     this.bytes[stage] += bytesOf(job);
   }
 
   takeOff(job: JobRecord): void {
-    this[job.stage].remove(job);
+    this.#shelfOf(job).remove(job);
     this.bytes[job.stage] -= bytesOf(job);
   }
 
-  /** The first jobs of these stages. Only the very first may exceed `sizeMax`. */
-  list(stages: readonly Stage[], limit: number, sizeMax: number): JobRow[] {
-    const first = stages.flatMap((stage) => this[stage].firsts(limit)).slice(0, limit);
-    let size = 0;
-    return first.filter((job, at) => (size += bytesOf(job) + 100) <= sizeMax || at === 0).map(rowOf);
+  /** The first jobs of these stages. */
+  list(stages: readonly Stage[], limit: number): JobRecord[] {
+    const shelves = stages.flatMap((stage) => (stage === 'delayed' ? [this.suspects, this.delayed] : [this[stage]]));
+    return shelves.flatMap((shelf) => shelf.firsts(limit)).slice(0, limit);
   }
 
   summary(now: number): SummaryTable[] {
@@ -75,5 +78,9 @@ export class Shelves {
         total: counts.running + counts.waiting,
       },
     ];
+  }
+
+  #shelfOf({ id, stage }: JobRecord): Heap<JobRecord> {
+    return stage === 'delayed' && this.isSuspect(id) ? this.suspects : this[stage];
   }
 }

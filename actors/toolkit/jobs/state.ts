@@ -1,34 +1,34 @@
 /** The replicated state of one queue of jobs. Every replica gives a job to the same worker, so that takes no message. */
 import type { Codec, SummaryTable } from '../../index.js';
-import { place } from '../base/heap.js';
-import { unpack } from '../base/packing.js';
+import { sizeOf, unpack } from '../base/packing.js';
 import { dueMax, type Full, type Machine, nameOf, type Saved, type Turn } from '../link/machine.js';
+import { Backlog } from './backlog.js';
+import { copyOf, type Extras } from './extras.js';
+import { comeBack, endLate, takeBack } from './losses.js';
+import { convict, noQuarantine, runSuspects } from './quarantine.js';
 import {
-  type Add,
-  boundsDefault,
+  cancelled,
+  type Described,
   type End,
   type JobRecord,
-  type JobRow,
+  type LaterOp,
   type Notice,
   type Op,
   type Query,
   rowOf,
+  type Settings,
   type WorkerRecord,
 } from './records.js';
-import { bytesOf, Shelves } from './shelves.js';
+import { addTicks, askForTicks, followSchedules, takeTick } from './schedules.js';
+import { bytesOf } from './shelves.js';
 
-/** The pause before another attempt doubles up to this, in milliseconds. */
-const backoffMax = 3_600_000;
-/** The most that is kept of jobs that are done, and of those that have failed. */
-const keptBytesMax = 64 * 1024 * 1024;
+/** The answer to the operation `settings`: the settings, and the next tick of each schedule that has one. */
+export type Standing = readonly [settings: Settings, ticks: ReadonlyMap<string, number | undefined>];
 
-/** See the top of this file. */
-export class JobState implements Machine<Op, Notice> {
-  readonly jobs = new Map<string, JobRecord>();
-  readonly workers = new Map<string, WorkerRecord>();
-  bounds = boundsDefault;
-  count = 0;
-  readonly #shelves = new Shelves();
+/** See the top of this file. Without `extras` it does exactly what release 0.2.0 does. */
+export class JobState extends Backlog implements Machine<Op, Notice> {
+  /** When a suspect or a schedule needs the next step. */
+  #wakeAt = Infinity;
 
   get isWritten(): boolean {
     return this.count > 0;
@@ -42,78 +42,110 @@ export class JobState implements Machine<Op, Notice> {
   apply(op: Op, session: string, turn: Turn<Notice>): unknown {
     switch (op[0]) {
       case 'add':
-        return this.#add(op, session, turn);
+        return this.add(op, [session], turn.time);
       case 'end':
-        return this.#end(op, turn);
+      case 'late':
+        return this.#end(op, session, turn);
       case 'watch':
         return this.#watch(op[1], session, turn);
       case 'remove':
-        return this.#remove(op[1], turn);
+        return this.jobs.get(op[1])?.stage !== 'running' && this.#remove(op[1], turn);
       case 'retry':
         return this.#retry(op[1], turn);
       case 'work':
-        return this.#employ(session, op[1], op[2]);
+        return this.#work(session, op[1], op[2], turn);
       case 'bound':
-        return void (this.bounds = { ...this.bounds, ...op[1] });
+        return this.#set(op[1], session, turn);
       case 'get':
       case 'list':
       case 'counts':
         return this.query(op);
+      default:
+        return this.extras && this.#applyLater(op, this.extras, session, turn);
     }
   }
 
   query(op: Query): unknown {
-    if (op[0] === 'counts') return this.#shelves.counts;
-    if (op[0] === 'list') return this.#shelves.list(op[1], op[2], op[3]);
-    const job = this.jobs.get(op[1]);
-    return job && rowOf(job);
+    if (op[0] === 'counts') return this.shelves.counts;
+    if (op[0] === 'get') {
+      const job = this.jobs.get(op[1]);
+      return job && this.#describe(job);
+    }
+    const [, stages, limit, sizeMax] = op;
+    let size = 0;
+    const fits = (job: Described) =>
+      (size += bytesOf(job) + sizeOf(job.details ?? '') + sizeOf(job.progress ?? '') + 100) <= sizeMax;
+    // only the very first job may exceed the size
+    const first = this.shelves.list(stages, limit).map((job) => this.#describe(job));
+    return first.filter((job, at) => fits(job) || at === 0);
+  }
+
+  /** The settings as they act now. Beside a replica of release 0.2.0 a pause does not. */
+  standing(): Standing {
+    const ticks = new Map([...(this.extras?.plans ?? [])].map(([name, { next }]) => [name, next?.tick]));
+    return [this.extras ? this.bounds : { ...this.bounds, isPaused: false }, ticks];
   }
 
   advance(turn: Turn<Notice>): void {
-    const { delayed, waiting } = this.#shelves;
+    const { extras } = this;
+    const { delayed, waiting } = this.shelves;
+    const isPaused = extras && this.bounds.isPaused;
+    const nextTick = extras?.plans.size && !isPaused ? addTicks(this, extras, turn) : Infinity;
     for (let count = 0; count < dueMax && delayed.first && delayed.first.dueAt <= turn.time; count++) {
-      this.#requeue(delayed.first);
+      const job = delayed.first;
+      this.loosen(job);
+      this.requeue(job, turn.time);
     }
-    for (let job = waiting.first; job; job = waiting.first) {
-      const worker = this.#leastBusy();
+    const { closed, until } = extras?.suspicions.size ? runSuspects(this, extras, turn) : noQuarantine;
+    this.#wakeAt = Math.min(nextTick, until);
+    for (let job = waiting.first; job && !isPaused; job = waiting.first) {
+      const worker = this.#leastBusy(closed);
       if (!worker) return;
-      this.#shelves.takeOff(job);
-      job.attempt += 1;
-      job.worker = worker.key;
-      this.#shelves.put(job, 'running');
-      worker.running += 1;
-      worker.served = ++this.count;
-      turn.notify(worker.session, ['run', worker.number, job.id, job.data, job.attempt]);
+      this.start(job, worker, turn);
     }
   }
 
   due(): number | undefined {
-    return this.#shelves.delayed.first?.dueAt;
+    const due = Math.min(this.shelves.delayed.first?.dueAt ?? Infinity, this.#wakeAt);
+    return due === Infinity ? undefined : due;
   }
 
   drop(sessions: ReadonlySet<string>, turn: Turn<Notice>): void {
+    if (this.extras) takeBack(this, this.extras, sessions, turn.time);
+    for (const session of sessions) this.extras?.listeners.delete(session);
     for (const { key, session } of this.workers.values()) if (sessions.has(session)) this.workers.delete(key);
     const stays = (session: string) => !sessions.has(session);
     for (const job of this.jobs.values()) {
       if (!job.watchers.every(stays)) job.watchers = job.watchers.filter(stays);
-      if (job.stage === 'running' && !this.workers.has(job.worker)) this.#takeBack(job, turn);
+      if (job.stage !== 'running' || this.workers.has(job.worker)) continue;
+      this.loosen(job);
+      if (++job.crashes < this.bounds.maxCrashes) this.requeue(job, turn.time);
+      else convict(this, job, turn);
     }
   }
 
+  changeRules(turn: Turn<Notice>, sessions: Iterable<string>): void {
+    if (turn.isMixed) {
+      const suspects = this.shelves.suspects.firsts(Infinity);
+      for (const job of suspects) this.loosen(job);
+      delete this.extras;
+      for (const job of suspects) this.shelves.put(job, 'delayed');
+      return;
+    }
+    this.extras = copyOf();
+    followSchedules(this, this.extras, {});
+    for (const session of sessions) turn.notify(session, ['upgraded']);
+    askForTicks(this, this.extras, this.#workerSessions(), turn);
+  }
+
   save(): Saved {
-    const { workers, bounds, count } = this;
-    return { head: structuredClone({ workers, bounds, count }), rows: [...this.jobs.values()].map(rowOf) };
+    const { workers, bounds, count, extras } = this;
+    const head = structuredClone({ workers, bounds, count });
+    return { head, rows: [...this.jobs.values()].map(rowOf), ...(extras && { extras: copyOf(extras) }) };
   }
 
-  loadHead(head: Pick<JobState, 'workers' | 'bounds' | 'count'>): void {
-    Object.assign(this, head);
-  }
-
-  loadRow(row: JobRow): void {
-    const job = row as JobRecord;
-    job[place] = -1;
-    this.jobs.set(job.id, job);
-    this.#shelves.put(job, job.stage);
+  loadHead(head: Pick<JobState, 'workers' | 'bounds' | 'count'>, extras: Extras | undefined): void {
+    Object.assign(this, head, extras && { extras });
   }
 
   summary(now: number): SummaryTable[] {
@@ -122,133 +154,130 @@ export class JobState implements Machine<Op, Notice> {
       running,
       concurrency,
     ]);
-    return [...this.#shelves.summary(now), { title: 'Workers', columns: ['process', 'running', 'concurrency'], rows }];
+    const title = this.standing()[0].isPaused ? 'Workers (the queue is paused)' : 'Workers';
+    return [...this.shelves.summary(now), { title, columns: ['process', 'running', 'concurrency'], rows }];
   }
 
-  /** Returns false if the id is known. */
-  #add([, id, data, priority, delay, attempts, backoff]: Add, session: string, turn: Turn<Notice>): boolean | Full {
-    if (this.jobs.has(id)) return false;
-    const job: JobRow = {
-      id,
-      data,
-      priority,
-      attempts,
-      backoff,
-      addedAt: turn.time,
-      number: ++this.count,
-      stage: delay > 0 ? 'delayed' : 'waiting',
-      dueAt: turn.time + delay,
-      attempt: 0,
-      failures: 0,
-      crashes: 0,
-      worker: '',
-      watchers: [session],
-      outcome: '',
-    };
-    const full = this.#refusal(job);
-    if (!full) this.loadRow(job);
-    return full ?? true;
+  #applyLater(op: LaterOp, extras: Extras, session: string, turn: Turn<Notice>): unknown {
+    switch (op[0]) {
+      case 'cancel':
+        return this.#cancel(op[1], turn);
+      case 'discard':
+        return this.#remove(op[1], turn);
+      case 'progress':
+        return this.#progress(op, extras, turn);
+      case 'pause':
+        this.bounds = { ...this.bounds, isPaused: op[1] };
+        return true;
+      case 'listen':
+        extras.listeners[op[1] ? 'add' : 'delete'](session);
+        return true;
+      case 'plan':
+        return takeTick(this, extras, op);
+      case 'back':
+        return comeBack(this, extras, [op[1], session, op[2]], op[3], turn);
+      case 'settings':
+        return this.standing();
+    }
   }
 
-  #refusal(job: JobRow): Full | undefined {
-    const { maxBacklog, maxBytes } = this.bounds;
-    const { bytes, done, failed } = this.#shelves;
-    if (this.jobs.size - done.size - failed.size >= maxBacklog) return { option: 'maxBacklog', limit: maxBacklog };
-    const total = bytes.delayed + bytes.waiting + bytes.running + bytesOf(job);
-    return total > maxBytes ? { option: 'maxBytes', limit: maxBytes } : undefined;
+  #describe(job: JobRecord): Described {
+    if (!this.extras) return rowOf(job);
+    const { details, running } = this.extras;
+    return { ...rowOf(job), details: details.get(job.id), progress: running.get(job.id)?.progress };
+  }
+
+  /** Returns true unless the schedules among the settings have to wait for the last replica of release 0.2.0 to go. */
+  #set(settings: Partial<Settings>, session: string, turn: Turn<Notice>): true | undefined {
+    const before = this.bounds;
+    this.bounds = { ...before, ...settings };
+    if (!this.extras) return undefined;
+    followSchedules(this, this.extras, before);
+    askForTicks(this, this.extras, [session, ...this.#workerSessions()], turn);
+    return true;
   }
 
   #watch(id: string, session: string, turn: Turn<Notice>): void {
     const job = this.jobs.get(id);
     if (!job) turn.notify(session, ['over', id, 'unknown', 'the queue never had it, or does not keep it any more']);
-    else if (job.stage === 'done' || job.stage === 'failed') turn.notify(session, ['over', id, job.stage, job.outcome]);
+    else if (job.stage === 'done' || job.stage === 'failed') turn.notify(session, this.over(job));
     else if (!job.watchers.includes(session)) job.watchers = [...job.watchers, session];
   }
 
-  /** Only the session that runs a job sends its end, and the job runs until then or until that session is over. */
-  #end([, id, how, outcome]: End, turn: Turn<Notice>): void {
+  #end(op: End, session: string, turn: Turn<Notice>): void {
+    const [kind, id, how, outcome, ticket, , details = ''] = op;
+    const { extras } = this;
     const job = this.jobs.get(id);
     const worker = job && this.workers.get(job.worker);
+    if (!extras && kind === 'late') return;
+    if (extras) {
+      // the group may have taken the job from the worker while the report was on its way
+      const known = extras.running.get(id)?.ticket;
+      const isOwn = worker?.session === session && (known === undefined ? kind === 'end' : !ticket || known === ticket);
+      if (!isOwn) return endLate(this, extras, op, turn);
+    }
     if (!job || !worker) return;
-    worker.running -= 1;
-    this.#retire(worker);
-    if (how === 'interrupted') return this.#requeue(job);
-    this.#shelves.takeOff(job);
-    job.worker = '';
-    job.outcome = outcome;
-    if (how === 'done') return this.#finish(job, 'done', turn);
-    if (++job.failures >= job.attempts || how === 'unsendable') return this.#finish(job, 'failed', turn);
-    const pause = job.backoff * 2 ** Math.min(job.failures - 1, 32);
-    job.dueAt = turn.time + Math.min(pause, Math.max(backoffMax, job.backoff));
-    this.#shelves.put(job, 'delayed');
+    this.loosen(job);
+    if (how === 'interrupted') return this.requeue(job, turn.time);
+    if (how === 'done') return this.finish(job, 'done', outcome, details, turn);
+    job.failures += 1;
+    if (how === 'threw') this.retryOrFail(job, outcome, details, turn);
+    else this.finish(job, 'failed', outcome, details, turn);
   }
 
-  #finish(job: JobRecord, stage: 'done' | 'failed', turn: Turn<Notice>): void {
-    for (const session of job.watchers) turn.notify(session, ['over', job.id, stage, job.outcome]);
-    job.watchers = [];
-    job.number = ++this.count;
-    this.#shelves.put(job, stage);
-    const kept = this.#shelves[stage];
-    while (kept.size > this.bounds.keep || this.#shelves.bytes[stage] > keptBytesMax)
-      this.#forget(kept.first as JobRecord);
+  #progress([, id, ticket, progress]: LaterOp & { 0: 'progress' }, extras: Extras, turn: Turn<Notice>): void {
+    const running = extras.running.get(id);
+    if (running?.ticket !== ticket) return;
+    extras.running.set(id, { ...running, progress });
+    this.announce('progress', this.jobs.get(id) as JobRecord, progress, '', turn);
   }
 
-  /** A job may be what kills its processes, so it is not handed on for ever. */
-  #takeBack(job: JobRecord, turn: Turn<Notice>): void {
-    this.#requeue(job);
-    if (++job.crashes < this.bounds.maxCrashes) return;
-    this.#shelves.takeOff(job);
-    job.outcome = `its process was lost ${job.crashes} times, which is maxCrashes`;
-    this.#finish(job, 'failed', turn);
-  }
-
-  #requeue(job: JobRecord): void {
-    this.#shelves.takeOff(job);
-    job.worker = '';
-    this.#shelves.put(job, 'waiting');
+  #cancel(id: string, turn: Turn<Notice>): boolean {
+    const job = this.jobs.get(id);
+    if (!job || job.stage === 'done' || job.stage === 'failed') return false;
+    this.abort(job, 'cancelled', turn);
+    this.loosen(job);
+    this.finish(job, 'failed', cancelled, '', turn);
+    return true;
   }
 
   #remove(id: string, turn: Turn<Notice>): boolean {
     const job = this.jobs.get(id);
-    if (!job || job.stage === 'running') return false;
+    if (!job) return false;
+    this.abort(job, 'removed', turn);
     for (const session of job.watchers) turn.notify(session, ['over', id, 'removed', 'it was removed']);
-    this.#forget(job);
+    this.forget(job);
     return true;
-  }
-
-  #forget(job: JobRecord): void {
-    this.#shelves.takeOff(job);
-    this.jobs.delete(job.id);
   }
 
   #retry(id: string, { time }: Turn<Notice>): boolean | Full {
     const job = this.jobs.get(id);
     if (job?.stage !== 'failed') return false;
-    const full = this.#refusal(job);
+    const full = this.refusal(job);
     if (full) return full;
+    this.loosen(job);
     job.failures = job.crashes = 0;
     job.dueAt = time;
-    this.#requeue(job);
+    this.requeue(job, time);
     return true;
   }
 
-  #employ(session: string, number: number, concurrency: number): void {
-    const key = `${session}/${number}`;
-    const worker = this.workers.get(key) ?? { key, session, number, concurrency, running: 0, served: 0 };
+  #work(session: string, number: number, concurrency: number, turn: Turn<Notice>): void {
+    const worker = this.employ(session, number);
     worker.concurrency = concurrency;
-    this.workers.set(key, worker);
-    this.#retire(worker);
+    this.retire(worker);
+    if (this.extras) askForTicks(this, this.extras, [session], turn);
   }
 
-  #retire({ key, concurrency, running }: WorkerRecord): void {
-    if (concurrency === 0 && running === 0) this.workers.delete(key);
+  #workerSessions(): string[] {
+    return [...this.workers.values()].map(({ session }) => session);
   }
 
   /** The worker that uses the smallest share of its concurrency. Equals take turns. */
-  #leastBusy(): WorkerRecord | undefined {
+  #leastBusy(closed: ReadonlySet<string>): WorkerRecord | undefined {
     let best: WorkerRecord | undefined;
     for (const worker of this.workers.values()) {
-      if (worker.running >= worker.concurrency) continue;
+      if (worker.running >= worker.concurrency || closed.has(worker.session)) continue;
       if (!best || (loadOf(worker) - loadOf(best) || worker.served - best.served) < 0) best = worker;
     }
     return best;

@@ -1,4 +1,5 @@
 /** A queue of jobs as its users see it. */
+import type { Observable } from 'rxjs';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 
 /**
@@ -19,6 +20,11 @@ export interface JobTerms {
   readonly delay?: number | undefined;
   /** Jobs with lower numbers begin first. Default 0. */
   readonly priority?: number | undefined;
+  /**
+   * An attempt that runs for so many milliseconds is aborted, and counts as a throw. On a queue it also holds for the jobs
+   * of other processes that have none. Default: no limit.
+   */
+  readonly timeLimit?: number | undefined;
 }
 
 /**
@@ -33,13 +39,15 @@ export interface JobTerms {
 export interface JobsOptions extends ToolOptions, JobTerms {
   /** How many jobs this process does at once. Default 1. */
   readonly concurrency?: number | undefined;
+  /** Where a module runs its jobs: each in a child process (the default) or in a worker thread. */
+  readonly isolation?: 'process' | 'thread' | undefined;
   /** How many jobs may be unfinished. Beyond it `add` fails with {@link ToolFull}. Default 100,000. */
   readonly maxBacklog?: number | undefined;
   /** The same for the bytes of these jobs. Default 256 MiB. */
   readonly maxBytes?: number | undefined;
   /** The queue remembers so many jobs that are done, and as many that failed, each within 64 MiB. Default 10,000. */
   readonly keep?: number | undefined;
-  /** A job has failed when so many processes were lost while they ran it. Default 10. */
+  /** A job has failed when so many processes have crashed while they ran it. Default 10. */
   readonly maxCrashes?: number | undefined;
   /** Keeps the queue in the node's `directory`. `add` resolves when the job is on all disks. Default false. */
   readonly durable?: boolean | undefined;
@@ -71,8 +79,13 @@ export interface JobContext {
   readonly id: string;
   /** 1 at first. It grows when the function has thrown, and when its process was lost. */
   readonly attempt: number;
-  /** Aborts when this process is cut off or leaves, so that another one may get the job. */
+  /**
+   * Aborts when the job is cancelled, removed or over its time limit, and when this process is cut off or leaves. Stop the
+   * work then, and throw.
+   */
   readonly signal: AbortSignal;
+  /** Tells how far the job has come, by any value that a message can hold. {@link Jobs.events} and `get` show it. */
+  readonly progress: (value: unknown) => void;
 }
 
 /**
@@ -114,8 +127,81 @@ export interface JobInfo<Data, Result> {
   readonly addedAt: number;
   readonly dueAt: number;
   readonly result: Result | undefined;
-  /** What it last threw, unless it is done. */
+  /** What it last threw, unless it is done. For a job that is done: why its result could not be sent. */
   readonly error: string | undefined;
+  /** The stack of that error, followed by the stacks of its causes. */
+  readonly stack?: string;
+  /** The `cause` of that error. An error among the causes is a plain object with `name`, `message`, `code` and the like. */
+  readonly cause?: unknown;
+  /** What a running job has last given to `progress`. */
+  readonly progress?: unknown;
+}
+
+/**
+ * What has become of a job. `retrying` follows a throw after which the job has attempts left.
+ *
+ * @example
+ * ```ts
+ * jobs(system, 'mails').events.subscribe((event: JobEvent<unknown>) => {
+ *   if (event.kind === 'failed') console.log(event.id, event.stack);
+ * });
+ * ```
+ */
+export type JobEvent<Result> = { readonly id: string; readonly attempt: number } & (
+  | { readonly kind: 'progress'; readonly progress: unknown }
+  | { readonly kind: 'completed'; readonly result: Result }
+  | { readonly kind: 'retrying' | 'failed'; readonly error: string; readonly stack?: string; readonly cause?: unknown }
+);
+
+/**
+ * When a job repeats. Give `every` or `cron`.
+ *
+ * @example
+ * ```ts
+ * const atNight: RepeatOptions = { cron: '30 2 * * *', timeZone: 'Europe/Berlin', attempts: 3 };
+ * await jobs<string>(system, 'reports').repeat('sales', 'yesterday', atNight);
+ * ```
+ */
+export interface RepeatOptions extends WaitOptions, JobTerms {
+  /** The ticks are the multiples of so many milliseconds since 1970. */
+  readonly every?: number | undefined;
+  /** A cron expression of five fields, or of six with the seconds first. */
+  readonly cron?: string | undefined;
+  /** The time zone of `cron`, such as `Europe/Berlin`. Default: that of this process. */
+  readonly timeZone?: string | undefined;
+}
+
+/**
+ * A job that repeats, as the queue knows it.
+ *
+ * @example
+ * ```ts
+ * const all: JobSchedule<unknown>[] = await jobs(system, 'reports').schedules();
+ * for (const { name, nextAt } of all) console.log(name, nextAt);
+ * ```
+ */
+export interface JobSchedule<Data> extends Pick<RepeatOptions, 'every' | 'cron' | 'timeZone'> {
+  readonly name: string;
+  readonly data: Data;
+  /** The next tick, in milliseconds since 1970; undefined if there is none. */
+  readonly nextAt: number | undefined;
+}
+
+/**
+ * Options of `remove`.
+ *
+ * @example
+ * ```ts
+ * const evenIfRunning: RemoveOptions = { force: true };
+ * await jobs(system, 'mails').remove('welcome ann', evenIfRunning);
+ * ```
+ */
+export interface RemoveOptions extends WaitOptions {
+  /**
+   * Removes a running job too, and aborts its signal. By default that happens only if this object has given up waiting
+   * for the job, by a `timeout` or a `signal`.
+   */
+  readonly force?: boolean | undefined;
 }
 
 /**
@@ -146,8 +232,10 @@ export interface Jobs<Data, Result> extends Tool {
   add(data: Data, options?: AddOptions): AddedJob<Result>;
   /** Waits for the result of a job that any process has added. Rejects with {@link JobFailed}. */
   result(id: string, options?: WaitOptions): Promise<Result>;
-  /** Removes a job. Resolves with false if it is running or unknown. */
-  remove(id: string, options?: WaitOptions): Promise<boolean>;
+  /** Lets an unfinished job fail, and aborts its signal if it runs. Resolves with false for any other job. */
+  cancel(id: string, options?: WaitOptions): Promise<boolean>;
+  /** Removes a job. Resolves with false if it is unknown, or is running and stays. */
+  remove(id: string, options?: RemoveOptions): Promise<boolean>;
   /** Gives a failed job its attempts anew. Resolves with false for any other job. */
   retry(id: string, options?: WaitOptions): Promise<boolean>;
   /** Looks at one job. */
@@ -156,6 +244,19 @@ export interface Jobs<Data, Result> extends Tool {
   waiting(options?: ListOptions): Promise<JobInfo<Data, Result>[]>;
   /** The jobs that have failed, the oldest first. */
   failed(options?: ListOptions): Promise<JobInfo<Data, Result>[]>;
+  /** The jobs in one state: unfinished ones as they come next, ended ones the oldest first. */
+  list(state: JobInfo<Data, Result>['state'], options?: ListOptions): Promise<JobInfo<Data, Result>[]>;
   /** How many jobs the queue holds in each state. */
   counts(options?: WaitOptions): Promise<Record<JobInfo<Data, Result>['state'], number>>;
+  /** What becomes of the jobs of all processes, from the subscription on. A process that is excluded misses events. */
+  readonly events: Observable<JobEvent<Result>>;
+  /** No process begins a job until `resume`. Running jobs go on, and `add` works as before. */
+  pause(options?: WaitOptions): Promise<void>;
+  resume(options?: WaitOptions): Promise<void>;
+  isPaused(options?: WaitOptions): Promise<boolean>;
+  /** Adds one job at each tick, however many processes make this call. A second call with the name changes the schedule. */
+  repeat(name: string, data: Data, options: RepeatOptions): Promise<void>;
+  /** Ends a schedule. The jobs that it has added stay. Resolves with false if the queue has none of this name. */
+  stopRepeating(name: string, options?: WaitOptions): Promise<boolean>;
+  schedules(options?: WaitOptions): Promise<JobSchedule<Data>[]>;
 }

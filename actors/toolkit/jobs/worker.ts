@@ -1,91 +1,225 @@
-/** Runs a user's function for the jobs that the group gives to this process. */
-import { thrownText } from '../base/errors.js';
-import { LateSignal } from '../base/late-signal.js';
+/** Runs a user's function for the jobs that the group gives to this process, and follows them through an exclusion. */
+import { NotAMember } from '../../index.js';
 import { nextNumber } from '../base/numbers.js';
-import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
+import { sizeOf } from '../base/packing.js';
 import { ignore } from '../base/waiting.js';
 import type { Link } from '../link/link.js';
 import type { Listener } from '../link/listener.js';
-import type { End, Notice } from './records.js';
+import { Attempt, type Ending, interrupted, type Work } from './attempt.js';
+import { Pulse } from './pulse.js';
+import type { Claim, Notice } from './records.js';
+import { inOwnTurn } from './starts.js';
 import type { JobState } from './state.js';
-import type { JobContext } from './types.js';
 
-class Attempt extends LateSignal implements JobContext {
-  constructor(
-    readonly id: string,
-    readonly attempt: number,
-  ) {
-    super();
-  }
-}
+/** A process that was cut off by its own standstill has so long to come back before its jobs abort. In milliseconds. */
+const returnMillis = 3000;
+
+const abortTexts = { cancelled: 'was cancelled', removed: 'was removed', taken: 'has gone to another attempt' };
 
 /** See the top of this file. */
 export class Worker implements Listener {
   readonly #number: number;
-  /** The running attempts, with the session in which each began. */
-  readonly #running = new Map<Attempt, string | undefined>();
-  #idle = ignore;
+  /** The attempts that wait for their turn, and those that hold a place. */
+  readonly #queued = new Set<Attempt>();
+  readonly #running = new Set<Attempt>();
+  /** The running attempts that the group does not count. */
+  readonly #strays = new Set<Attempt>();
+  /** The endings that the group may not have. */
+  readonly #unconfirmed = new Map<Attempt, Ending>();
+  /** The sessions whose end the group may hold against their jobs. */
+  #former: string[] = [];
+  #session: string | undefined;
+  #offered: number | undefined;
+  #isRetired = false;
+  readonly #pulse: Pulse;
+  /** The last standstill after which the group has answered. Until it has, this process may be out without knowing it. */
+  #checkedAt = -Infinity;
+  #isChecking = false;
+  readonly #awaitingIdle: (() => void)[] = [];
+  readonly #unwatch: () => void;
 
   constructor(
     private readonly link: Link<JobState>,
-    private readonly f: (data: unknown, context: JobContext) => unknown,
-    private concurrency: number,
+    private readonly f: Work,
+    private readonly concurrency: number,
+    private readonly timeLimit: number,
   ) {
     this.#number = nextNumber(link.env);
+    this.#pulse = new Pulse(link.env, () => !this.isIdle);
+    this.#isRetired = link.env.isLeaving();
+    this.#unwatch = link.env.onLeave(() => {
+      const idle = this.retire();
+      this.abort(new NotAMember(link.group, 'the system leaves its domain'));
+      return this.isIdle ? undefined : idle;
+    });
   }
 
-  /** Offers the group its free places. Attempts of earlier sessions fill places that the group does not know of. */
+  get isIdle(): boolean {
+    return this.#running.size + this.#queued.size === 0;
+  }
+
   opened(): void {
-    const stale = [...this.#running.values()].filter((session) => session !== this.link.session).length;
-    this.link.tell(['work', this.#number, Math.max(0, this.concurrency - stale)], 0);
+    this.#session = this.link.session;
+    this.#offered = undefined;
+    for (const [attempt, ending] of this.#unconfirmed) this.#report(attempt, ending);
+    this.#offer();
+    if (this.#former.length > 0) this.#comeBack();
   }
 
   notice(notice: Notice): void {
-    if (notice[0] !== 'run' || notice[1] !== this.#number) return;
-    const [, , id, data, attempt] = notice;
-    if (this.concurrency > 0) void this.#run(new Attempt(id, attempt), data);
-    else this.link.tell(['end', id, 'interrupted', ''], id.length);
+    if (notice[1] !== this.#number) return;
+    if (notice[0] === 'abort') return this.#giveUp(notice);
+    if (notice[0] !== 'run') return;
+    const attempt = new Attempt(this.link, notice);
+    if (this.#isRetired) return this.#report(attempt, interrupted);
+    this.#queued.add(attempt);
+    this.#startSoon();
   }
 
+  /** A job that computes cuts its own process off. That ends by itself, so the job goes on. */
   cut(why: Error): void {
-    for (const attempt of this.#running.keys()) attempt.lose(why);
+    const { link } = this;
+    if (link.over || link.env.now() - this.#pulse.stalledAt > returnMillis) return this.#abortLost(why);
+    link.env.after(returnMillis, () => this.cut(why));
   }
 
-  /** Takes no more jobs. Resolves when the running ones have ended. */
-  async retire(): Promise<void> {
-    this.concurrency = 0;
-    this.opened();
-    if (this.#running.size > 0) await new Promise<void>((resolve) => (this.#idle = resolve));
+  mended(): void {
+    this.#startSoon();
   }
 
-  async #run(attempt: Attempt, data: Packed): Promise<void> {
-    const { link, f } = this;
-    const { session, env } = link;
-    const { id } = attempt;
-    const report = (how: End[2], outcome: Packed) => {
-      if (link.session === session) link.tell(['end', id, how, outcome], id.length + sizeOf(outcome));
-    };
-    this.#running.set(attempt, session);
-    let hasReturned = false;
-    try {
-      const context = {
-        id,
-        attempt: attempt.attempt,
-        get signal() {
-          return attempt.signal;
-        },
-      };
-      const result = await f(unpack(env.codec, data), context);
-      hasReturned = true;
-      report('done', pack(env.codec, result));
-    } catch (error) {
-      const text = `${hasReturned ? 'the work is done, but its result cannot be sent: ' : ''}${thrownText(error)}`;
-      if (!attempt.loss) env.warn('job', `attempt ${attempt.attempt} at a job of '${link.group}': ${text}`);
-      if (hasReturned) report('unsendable', text);
-      else report(attempt.loss ? 'interrupted' : 'threw', text);
+  closed(): void {
+    if (this.#session !== undefined) this.#former = [...this.#former.slice(-15), this.#session];
+    this.#session = undefined;
+    this.#isChecking = false;
+    this.#queued.clear();
+    for (const attempt of this.#running) this.#stray(attempt);
+    this.#changed();
+  }
+
+  stopping(): void {
+    void this.retire();
+  }
+
+  failed(why: Error): void {
+    if (!this.link.over) return;
+    this.abort(why);
+    this.#unwatch();
+  }
+
+  /** Aborts the signals, and hands back the jobs that have not begun. */
+  abort(why: Error): void {
+    for (const attempt of this.#queued) this.#report(attempt, interrupted);
+    this.#queued.clear();
+    for (const attempt of [...this.#running]) attempt.lose(why);
+    this.#changed();
+  }
+
+  /** Takes no more jobs. Resolves when those that it has have ended. */
+  retire(): Promise<void> {
+    this.#isRetired = true;
+    return new Promise((resolve) => {
+      this.#awaitingIdle.push(resolve);
+      this.#changed();
+    });
+  }
+
+  /** Called when the queue is closed, and this worker idle. */
+  end(): void {
+    this.#unwatch();
+  }
+
+  #changed(): void {
+    this.#offer();
+    if (this.isIdle) for (const resolve of this.#awaitingIdle.splice(0)) resolve();
+    else this.#startSoon();
+  }
+
+  /** Offers the group its places, less those of the strays. */
+  #offer(): void {
+    const places = this.#isRetired ? 0 : Math.max(0, this.concurrency - this.#strays.size);
+    if (this.#session === undefined || places === this.#offered) return;
+    this.#offered = places;
+    this.link.tell(['work', this.#number, places], 0);
+  }
+
+  #startSoon(): void {
+    if (this.#queued.size > 0 && this.#running.size < this.concurrency) inOwnTurn(this.link.env, this.#startNext);
+  }
+
+  readonly #startNext = (): void => {
+    const [attempt] = this.#queued;
+    if (!attempt || this.#running.size >= this.concurrency || !this.link.isCurrent || !this.#isSurelyMember()) return;
+    this.#queued.delete(attempt);
+    this.#running.add(attempt);
+    this.#pulse.start();
+    attempt.run(this.f, this.timeLimit, (ending) => {
+      this.#running.delete(attempt);
+      this.#strays.delete(attempt);
+      this.#report(attempt, ending);
+      this.#changed();
+    });
+    this.#startSoon();
+  };
+
+  /** After a standstill the next job may be another worker's by now. So it waits for an answer of the group. */
+  #isSurelyMember(): boolean {
+    const { stalledAt } = this.#pulse;
+    if (stalledAt === this.#checkedAt) return true;
+    if (this.#isChecking) return false;
+    this.#isChecking = true;
+    this.link.tell(['counts'], 0, () => {
+      this.#isChecking = false;
+      this.#checkedAt = stalledAt;
+      this.#startSoon();
+    });
+    return false;
+  }
+
+  #report(attempt: Attempt, ending: Ending): void {
+    const { id, ticket, addedAt, session } = attempt;
+    const [how, outcome, details] = ending;
+    const isOwn = session !== undefined && session === this.link.session;
+    if (!isOwn && ticket === 0) return;
+    if (ticket > 0) this.#unconfirmed.set(attempt, ending);
+    const size = id.length + sizeOf(outcome) + sizeOf(details);
+    const confirmed = ticket > 0 ? () => this.#unconfirmed.delete(attempt) : ignore;
+    this.link.tell([isOwn ? 'end' : 'late', id, how, outcome, ticket, addedAt, details], size, confirmed);
+  }
+
+  /** Tells the group that this process has not crashed, and asks for the jobs that it still runs. */
+  #comeBack(): void {
+    const { link } = this;
+    const strays = [...this.#strays];
+    const wanted = strays.filter(({ ticket, isStopping }) => ticket > 0 && !isStopping);
+    const claims = wanted.map(({ id, ticket, addedAt }): Claim => [id, ticket, addedAt]);
+    const size = [...this.#former, ...wanted.map(({ id }) => id)].reduce((sum, text) => sum + text.length + 10, 0);
+    link.tell(['back', this.#number, this.#former, claims], size, (tickets: readonly number[] | undefined) => {
+      this.#former = [];
+      for (const attempt of strays) {
+        if (tickets?.includes(attempt.ticket) && this.#strays.delete(attempt)) attempt.adopt(link.session);
+        else attempt.lose(new Error(`job '${attempt.id}' ${abortTexts.taken}`));
+      }
+      this.#changed();
+    });
+  }
+
+  #stray(attempt: Attempt): void {
+    attempt.session = undefined;
+    this.#strays.add(attempt);
+  }
+
+  #abortLost(why: Error): void {
+    for (const attempt of [...(this.link.isCurrent ? this.#strays : this.#running)]) attempt.lose(why);
+  }
+
+  #giveUp([, , ticket, id, how]: Notice & { 0: 'abort' }): void {
+    const why = new DOMException(`job '${id}' ${abortTexts[how]}`, 'AbortError');
+    for (const attempt of [...this.#queued, ...this.#running]) {
+      if (attempt.id !== id || (ticket > 0 && attempt.ticket !== ticket) || this.#queued.delete(attempt)) continue;
+      this.#stray(attempt);
+      if (how === 'taken') attempt.lose(why);
+      else attempt.giveUp(why);
     }
-    this.#running.delete(attempt);
-    if (link.session !== session) this.opened();
-    if (this.#running.size === 0) this.#idle();
+    this.#changed();
   }
 }

@@ -2,6 +2,8 @@
 export interface Listener {
   /** A session has begun. What this function tells the group goes ahead of the calls that have waited. */
   opened?(): void;
+  /** This replica has applied a view. */
+  viewed?(): void;
   notice?(notice: never): void;
   /** The others may go on without this process from now on. The session may still survive. */
   cut?(why: Error): void;

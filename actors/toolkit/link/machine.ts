@@ -42,8 +42,8 @@ export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   contents?(codec: Codec): unknown;
   /** The state as of this call. The machine goes on while the rows are read. */
   save(): Saved;
-  /** Takes the `head` of a saved state. */
-  loadHead(head: never): void;
+  /** Takes the `head` and the `extras` of a saved state. */
+  loadHead(head: never, extras: never): void;
   /** Takes the next row of a saved state. */
   loadRow(row: never): void;
   /** What the inspector and `explain` show. `title` names the one tool that the caller asks about. */
@@ -64,6 +64,8 @@ export interface Divisible<Op extends Operation = Operation, Notice = unknown> e
 export interface Saved {
   readonly head: unknown;
   readonly rows: Iterable<unknown>;
+  /** Goes with the head, but release 0.2.0 does not see it. */
+  readonly extras?: unknown;
 }
 
 /** The result of an operation that would exceed a limit. */

@@ -119,6 +119,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     this.enter(view, shared);
     for (const [session, { ref }] of shared.clients) this.writeTo(session, ref);
     this.#dismissClients();
+    for (const listener of [...this.listeners]) listener.viewed?.();
   }
 
   /** Takes the state of a view, and opens this process's session if it has none. */

@@ -1,18 +1,18 @@
 /** The state of a tool's group on its way to a joiner or a disk: a head, then pages of rows. */
-import type { Machine } from './machine.js';
+import type { Machine, Saved } from './machine.js';
 import type { Shared } from './sessions.js';
 
-type Head = Omit<Shared, 'machine'> & { readonly head: unknown };
+type Head = Omit<Shared, 'machine'> & Omit<Saved, 'rows'>;
 
 const pageRows = 500;
 
 /** The state as of this call. The group goes on while the pages are read. */
 export function snapshot({ machine, origin, sessions, clients, ...rest }: Shared): Iterable<unknown> {
-  const { head, rows } = machine.save();
+  const { rows, ...saved } = machine.save();
   const copies = [...clients].map(
     ([session, client]) => [session, { ...client, notes: client.notes.slice() }] as const,
   );
-  return pagesOf({ head, origin, sessions: new Map(sessions), clients: new Map(copies), ...rest }, rows);
+  return pagesOf({ ...saved, origin, sessions: new Map(sessions), clients: new Map(copies), ...rest }, rows);
 }
 
 function* pagesOf(head: Head, rows: Iterable<unknown>): Iterable<unknown> {
@@ -34,8 +34,8 @@ export async function restore<M extends Machine>(machine: M, pages: AsyncIterabl
     if (Array.isArray(page)) {
       for (const row of page) machine.loadRow(row as never);
     } else {
-      const { head, ...rest } = page as Head;
-      machine.loadHead(head as never);
+      const { head, extras, ...rest } = page as Head;
+      machine.loadHead(head as never, extras as never);
       state = { machine, ...rest };
     }
   }

@@ -22,6 +22,11 @@ export type Outcome =
   | { readonly kind: 'unloadable'; readonly thrown: Thrown }
   | { readonly kind: 'no-function'; readonly exports: readonly string[] };
 
+/** Stands for the result of a job that has succeeded, if that result cannot leave its thread or process. */
+export class Unsendable {
+  constructor(readonly why: string) {}
+}
+
 /** The last message of a process that an uncaught exception ends. */
 export interface LastWords {
   readonly uncaught: Thrown;

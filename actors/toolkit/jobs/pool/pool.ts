@@ -8,7 +8,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
 import { InvalidOption } from '../../../index.js';
 import { checkChoice, checkCount, invalid } from '../../base/checks.js';
-import { summaryOf, unpackThrown, type Outcome, type Task } from './messages.js';
+import { summaryOf, unpackThrown, Unsendable, type Outcome, type Task } from './messages.js';
 import { entry, optionsOf, type Isolation } from './options.js';
 import { Runner } from './runner.js';
 
@@ -20,11 +20,6 @@ export interface PoolContext {
   progress(value: unknown): void;
 }
 
-/** Stands for the result of a job that has succeeded, if that result cannot leave its thread or process. */
-export class Unsendable {
-  constructor(readonly why: string) {}
-}
-
 const remedy = 'write `export default async (data, job) => ...` or `module.exports = async (data, job) => ...` there';
 
 /** The URL of a module's file. Throws {@link InvalidOption} if there is none. */
@@ -33,7 +28,7 @@ function locate(module: unknown): string {
   if (typeof text !== 'string' || !(isAbsolute(text) || text.startsWith('file:///'))) {
     throw invalid(
       "a job's module",
-      "an absolute path or a file URL, such as new URL('./job.js', import.meta.url)",
+      "an absolute path or a file URL, such as new URL('./job.js', import.meta.url), unless you give a function",
       text,
     );
   }

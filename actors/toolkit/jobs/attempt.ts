@@ -1,0 +1,157 @@
+/** One attempt at a job: it calls the user's function, keeps the time limit, and says how the attempt has ended. */
+import { thrownText } from '../base/errors.js';
+import { LateSignal } from '../base/late-signal.js';
+import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
+import { ignore } from '../base/waiting.js';
+import type { Link } from '../link/link.js';
+import { Unsendable } from './pool/messages.js';
+import type { End, Run } from './records.js';
+import type { JobState } from './state.js';
+import { packDetails, stackOf, thrownOf } from './thrown.js';
+import type { JobContext } from './types.js';
+
+/** The function of a queue. */
+export type Work = (data: unknown, context: JobContext) => unknown;
+
+/** How an attempt has ended. */
+export type Ending = readonly [how: End[2], outcome: Packed, details: Packed];
+
+/** The ending of an attempt that has to be made again, and does not count as a failure. */
+export const interrupted: Ending = ['interrupted', '', ''];
+
+/** A function that was cancelled, or is over its time, keeps its place for so long. In milliseconds. */
+const graceMillis = 2000;
+/** While so many reports of progress are under way, only the newest further one is kept. */
+const progressWindow = 64;
+
+/** See the top of this file. */
+export class Attempt extends LateSignal {
+  readonly id: string;
+  readonly ticket: number;
+  readonly addedAt: number;
+  /** The session for which the group counts this attempt, if it does. */
+  session: string | undefined;
+  /** True if the function has looked at its signal. */
+  #hasSignal = false;
+  /** Set when the time limit is over. */
+  #overtime: Error | undefined;
+  #end: ((ending: Ending) => void) | undefined;
+  #cancelTimer = ignore;
+  #progressUnderWay = 0;
+  #newestProgress: Packed | undefined;
+
+  constructor(
+    private readonly link: Link<JobState>,
+    private readonly notice: Run,
+  ) {
+    super();
+    [, , this.id, , , this.ticket = 0, this.addedAt = 0] = notice;
+    this.session = link.session;
+  }
+
+  /** True if the function knows that it has to stop. */
+  get isStopping(): boolean {
+    return this.loss !== undefined && this.#hasSignal;
+  }
+
+  /** Calls `end` once: when the function has ended, or when it is given up. `timeLimit` holds if the job has none. */
+  run(f: Work, timeLimit: number, end: (ending: Ending) => void): void {
+    const { env } = this.link;
+    const [, , id, data, attempt, , , ownLimit] = this.notice;
+    const limit = ownLimit || timeLimit;
+    this.#end = end;
+    if (limit > 0 && limit < Infinity) {
+      this.#cancelTimer = env.after(limit, () => {
+        this.#overtime = new DOMException(`the job has run for ${limit} ms, which is its timeLimit`, 'TimeoutError');
+        this.giveUp(this.#overtime);
+      });
+    }
+    const takeSignal = () => ((this.#hasSignal = true), this.signal);
+    const context: JobContext = {
+      id,
+      attempt,
+      get signal() {
+        return takeSignal();
+      },
+      progress: (value) => this.#progress(pack(env.codec, value)),
+    };
+    new Promise((resolve) => resolve(f(unpack(env.codec, data), context))).then(
+      (result) => this.#settle(() => this.#returned(result)),
+      (error: unknown) => this.#settle(() => (this.loss ? interrupted : this.#threw(error))),
+    );
+  }
+
+  /** Aborts the signal. A function that hangs all the same soon loses its place. */
+  giveUp(why: Error): void {
+    const { env, group } = this.link;
+    this.#cancelTimer();
+    this.#cancelTimer = env.after(graceMillis, () => {
+      env.warn(
+        `hangs ${group}`,
+        `${this.#title} does not heed its signal (${why.message}); the next job begins beside it`,
+      );
+      this.#settle(() => interrupted);
+    });
+    this.lose(why);
+  }
+
+  /** The group counts this attempt again, for a new session. */
+  adopt(session: string | undefined): void {
+    this.session = session;
+    this.#progressUnderWay = 0;
+  }
+
+  get #title(): string {
+    return `attempt ${this.notice[4]} at job '${this.id}' of '${this.link.group}'`;
+  }
+
+  #settle(ending: () => Ending): void {
+    const end = this.#end;
+    if (!end) return;
+    if (this.#newestProgress !== undefined) this.#progress(this.#newestProgress, true);
+    this.#end = undefined;
+    this.#cancelTimer();
+    end(this.#overtime ? this.#threw(this.#overtime) : ending());
+  }
+
+  #returned(result: unknown): Ending {
+    // a loop that leaves when its signal aborts has not done its work
+    if (result === undefined && this.isStopping) return interrupted;
+    const { env, group } = this.link;
+    try {
+      if (result instanceof Unsendable) throw new Error(result.why);
+      const outcome = pack(env.codec, result);
+      const size = this.id.length + sizeOf(outcome);
+      this.link.measure(['late', this.id, 'done', outcome, this.ticket, this.addedAt, ''], size);
+      return ['done', outcome, ''];
+    } catch (error) {
+      const why = `the work is done, but its result cannot be sent: ${thrownText(error)}`;
+      env.warn(`result ${group}`, `${this.#title}: ${why}`);
+      return ['done', pack(env.codec, undefined), packDetails(env.codec, why)];
+    }
+  }
+
+  #threw(error: unknown): Ending {
+    const { env, group } = this.link;
+    const thrown = thrownOf(error);
+    const details = packDetails(env.codec, thrown);
+    env.warn(`job ${group}`, `${this.#title}: ${stackOf(thrown)}`);
+    return ['threw', thrownText(error), sizeOf(details) < env.messageBytesMax / 4 ? details : ''];
+  }
+
+  #progress(progress: Packed, isLast = false): void {
+    const { link, id, ticket } = this;
+    this.#newestProgress = undefined;
+    if (!this.#end || this.session === undefined) return;
+    if (this.#progressUnderWay >= progressWindow && !isLast) {
+      link.measure(['progress', id, ticket, progress], id.length + sizeOf(progress));
+      this.#newestProgress = progress;
+      return;
+    }
+    link.tell(['progress', id, ticket, progress], id.length + sizeOf(progress), () => {
+      this.#progressUnderWay -= 1;
+      if (this.#newestProgress !== undefined) this.#progress(this.#newestProgress);
+    });
+    this.#progressUnderWay += 1;
+  }
+}

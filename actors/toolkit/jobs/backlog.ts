@@ -1,0 +1,190 @@
+/** The jobs and workers of a queue, and the moves of a job from stage to stage. state.ts decides when to make them. */
+import { place } from '../base/heap.js';
+import type { Packed } from '../base/packing.js';
+import type { Full, Turn } from '../link/machine.js';
+import { type Extras, setDetails } from './extras.js';
+import {
+  type Add,
+  boundsDefault,
+  type Event,
+  type JobRecord,
+  type JobRow,
+  type Notice,
+  type Settings,
+  type WorkerRecord,
+} from './records.js';
+import { bytesOf, Shelves } from './shelves.js';
+
+/** The pause before another attempt doubles up to this, in milliseconds. */
+const backoffMax = 3_600_000;
+/** The most that is kept of jobs that are done, and of those that have failed. */
+const keptBytesMax = 64 * 1024 * 1024;
+
+/** See the top of this file. A move that gets a `loose` job expects one that {@link Backlog.loosen} has taken. */
+export class Backlog {
+  readonly jobs = new Map<string, JobRecord>();
+  readonly workers = new Map<string, WorkerRecord>();
+  bounds: Settings = { ...boundsDefault };
+  count = 0;
+  /** Absent while the queue follows the rules of release 0.2.0. */
+  declare extras?: Extras;
+  readonly #shelves = new Shelves((id) => this.extras?.suspicions.has(id) === true);
+
+  get shelves(): Shelves {
+    return this.#shelves;
+  }
+
+  /** Returns false if the id is known. */
+  add(op: Add, watchers: readonly string[], time: number): boolean | Full {
+    const [, id, data, priority, delay, attempts, backoff, timeLimit] = op;
+    if (this.jobs.has(id)) return false;
+    const job: JobRow = {
+      id,
+      data,
+      priority,
+      attempts,
+      backoff,
+      addedAt: time,
+      number: ++this.count,
+      stage: delay > 0 ? 'delayed' : 'waiting',
+      dueAt: time + delay,
+      attempt: 0,
+      failures: 0,
+      crashes: 0,
+      worker: '',
+      watchers,
+      outcome: '',
+    };
+    const full = this.refusal(job);
+    if (full) return full;
+    this.loadRow(job);
+    if (timeLimit) this.extras?.timeLimits.set(id, timeLimit);
+    return true;
+  }
+
+  loadRow(row: JobRow): void {
+    const job = row as JobRecord;
+    job[place] = -1;
+    this.jobs.set(job.id, job);
+    this.#shelves.put(job, job.stage);
+  }
+
+  /** The limit that keeps this job out of the unfinished ones, if any does. */
+  refusal(job: JobRow): Full | undefined {
+    const { maxBacklog, maxBytes } = this.bounds;
+    const { bytes, done, failed } = this.#shelves;
+    if (this.jobs.size - done.size - failed.size >= maxBacklog) return { option: 'maxBacklog', limit: maxBacklog };
+    const total = bytes.delayed + bytes.waiting + bytes.running + bytesOf(job);
+    return total > maxBytes ? { option: 'maxBytes', limit: maxBytes } : undefined;
+  }
+
+  /** Returns the record of a worker, which is new if need be. */
+  employ(session: string, number: number): WorkerRecord {
+    const key = `${session}/${number}`;
+    const worker = this.workers.get(key) ?? { key, session, number, concurrency: 0, running: 0, served: 0 };
+    this.workers.set(key, worker);
+    return worker;
+  }
+
+  /** Forgets a worker that has no job and wants none. */
+  retire({ key, concurrency, running }: WorkerRecord): void {
+    if (concurrency === 0 && running === 0) this.workers.delete(key);
+  }
+
+  /** Takes a job off its shelf, and from its worker. */
+  loosen(job: JobRecord): void {
+    this.#shelves.takeOff(job);
+    if (job.stage !== 'running') return;
+    const worker = this.workers.get(job.worker);
+    job.worker = '';
+    this.extras?.running.delete(job.id);
+    if (!worker) return;
+    worker.running -= 1;
+    this.retire(worker);
+  }
+
+  /** Tells the worker of a job to stop, if it has one. */
+  abort({ id, worker: key }: JobRecord, why: 'cancelled' | 'removed' | 'taken', turn: Turn<Notice>): void {
+    const worker = this.workers.get(key);
+    const ticket = this.extras?.running.get(id)?.ticket ?? 0;
+    if (worker) turn.notify(worker.session, ['abort', worker.number, ticket, id, why]);
+  }
+
+  /** Begins the next attempt. */
+  start(job: JobRecord, worker: WorkerRecord, turn: Turn<Notice>): void {
+    const { id, data, addedAt } = job;
+    const ticket = (worker.served = ++this.count);
+    this.loosen(job);
+    job.attempt += 1;
+    this.assign(job, worker, ticket, turn.time);
+    const { extras } = this;
+    const { session, number } = worker;
+    if (!extras) turn.notify(session, ['run', number, id, data, job.attempt]);
+    else turn.notify(session, ['run', number, id, data, job.attempt, ticket, addedAt, extras.timeLimits.get(id) ?? 0]);
+  }
+
+  assign(loose: JobRecord, worker: WorkerRecord, ticket: number, startedAt: number): void {
+    loose.worker = worker.key;
+    worker.running += 1;
+    this.extras?.running.set(loose.id, { ticket, startedAt });
+    this.#shelves.put(loose, 'running');
+  }
+
+  /** Lets a job begin again as soon as may be. */
+  requeue(loose: JobRecord, time: number): void {
+    const isSuspect = this.extras?.suspicions.has(loose.id) === true;
+    if (isSuspect) loose.dueAt = time;
+    this.#shelves.put(loose, isSuspect ? 'delayed' : 'waiting');
+  }
+
+  /** Goes on after a function has thrown, which `failures` counts already. */
+  retryOrFail(loose: JobRecord, outcome: Packed, details: Packed, turn: Turn<Notice>): void {
+    if (loose.failures >= loose.attempts) return this.finish(loose, 'failed', outcome, details, turn);
+    const pause = loose.backoff * 2 ** Math.min(loose.failures - 1, 32);
+    loose.dueAt = turn.time + Math.min(pause, Math.max(backoffMax, loose.backoff));
+    this.#conclude(loose, 'retrying', outcome, details, turn);
+    this.#shelves.put(loose, 'delayed');
+  }
+
+  finish(loose: JobRecord, stage: 'done' | 'failed', outcome: Packed, details: Packed, turn: Turn<Notice>): void {
+    this.#conclude(loose, stage === 'done' ? 'completed' : 'failed', outcome, details, turn);
+    loose.number = ++this.count;
+    this.#shelves.put(loose, stage);
+    for (const session of loose.watchers) turn.notify(session, this.over(loose));
+    loose.watchers = [];
+    const kept = this.#shelves[stage];
+    while (kept.size > this.bounds.keep || this.#shelves.bytes[stage] > keptBytesMax)
+      this.forget(kept.first as JobRecord);
+  }
+
+  /** What those learn who wait for a job that has ended. */
+  over({ id, stage, outcome }: JobRecord): Notice {
+    const details = this.extras?.details.get(id);
+    const how = stage === 'done' ? 'done' : 'failed';
+    return details === undefined ? ['over', id, how, outcome] : ['over', id, how, outcome, details];
+  }
+
+  forget(job: JobRecord): void {
+    const { id } = job;
+    this.loosen(job);
+    this.jobs.delete(id);
+    if (!this.extras) return;
+    this.extras.timeLimits.delete(id);
+    this.extras.suspicions.delete(id);
+    setDetails(this.extras, id, '');
+  }
+
+  /** Tells all listeners. */
+  announce(kind: Event[1], { id, attempt }: JobRecord, value: Packed, details: Packed, turn: Turn<Notice>): void {
+    if (!this.extras?.listeners.size) return;
+    for (const session of this.extras.listeners) turn.notify(session, ['event', kind, id, attempt, value, details]);
+  }
+
+  #conclude(loose: JobRecord, kind: Event[1], outcome: Packed, details: Packed, turn: Turn<Notice>): void {
+    loose.outcome = outcome;
+    if (!this.extras) return;
+    this.extras.suspicions.delete(loose.id);
+    setDetails(this.extras, loose.id, details);
+    this.announce(kind, loose, outcome, details, turn);
+  }
+}

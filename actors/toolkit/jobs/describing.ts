@@ -1,0 +1,50 @@
+/** Jobs and schedules as users see them. */
+import type { Codec } from '../../index.js';
+import { type Packed, unpack } from '../base/packing.js';
+import type { Link } from '../link/link.js';
+import type { Described } from './records.js';
+import { schedulesIn } from './schedules.js';
+import type { JobState, Standing } from './state.js';
+import { stackOf, unpackDetails } from './thrown.js';
+import { tickAfter } from './timing.js';
+import type { JobInfo, JobSchedule } from './types.js';
+
+/** The stack and the cause of a failure, as far as the queue has them. */
+export function failureOf(codec: Codec, details: Packed | undefined): { stack?: string; cause?: unknown } {
+  const thrown = unpackDetails(codec, details);
+  if (typeof thrown !== 'object') return {};
+  return { stack: stackOf(thrown), ...(thrown.cause !== undefined && { cause: thrown.cause }) };
+}
+
+/** Describes a job. */
+export function infoOf({ env: { codec }, lead }: Link<JobState>, job: Described): JobInfo<unknown, unknown> {
+  const { id, data, stage, attempt, priority, addedAt, dueAt, outcome, details, progress } = job;
+  const isDone = stage === 'done';
+  return {
+    id,
+    data: unpack(codec, data),
+    state: stage,
+    attempt,
+    priority,
+    addedAt: addedAt - lead,
+    dueAt: dueAt - lead,
+    result: isDone ? unpack(codec, outcome) : undefined,
+    error: isDone
+      ? (unpackDetails(codec, details) as string | undefined)
+      : outcome === ''
+        ? undefined
+        : String(outcome),
+    ...failureOf(codec, details),
+    ...(progress !== undefined && { progress: unpack(codec, progress) }),
+  };
+}
+
+/** Describes the schedules of a queue. */
+export function schedulesOf({ env }: Link<JobState>, [settings, ticks]: Standing): JobSchedule<unknown>[] {
+  return schedulesIn(settings).flatMap(([name, schedule]) => {
+    if (!schedule) return [];
+    const { every, cron, timeZone, data } = schedule;
+    const nextAt = ticks.get(name) ?? tickAfter(schedule, env.now());
+    return [{ name, data: unpack(env.codec, data), ...(every > 0 ? { every } : { cron, timeZone }), nextAt }];
+  });
+}

@@ -1,0 +1,73 @@
+/**
+ * The part of a queue's state that release 0.2.0 does not know. The rest is a valid state of that release at all times.
+ * So when such a replica joins, the others only drop this part.
+ */
+import { type Packed, sizeOf } from '../base/packing.js';
+
+/** The attempt at a job that runs. */
+export interface Running {
+  /** Grows from attempt to attempt, over all jobs. */
+  readonly ticket: number;
+  readonly startedAt: number;
+  readonly progress?: Packed;
+}
+
+/** Why a job may have crashed a process. */
+export interface Suspicion {
+  /** The attempts whose workers were lost, and have not come back. */
+  readonly lost: readonly (readonly [ticket: number, worker: string])[];
+  /** The most processes that had workers at such a loss. */
+  readonly processes: number;
+  /** The next attempt has its process to itself for so long, in milliseconds. */
+  readonly aloneMillis: number;
+  /** True if the process that was lost last ran no other job of this queue. */
+  readonly wasAlone: boolean;
+}
+
+/** Where a schedule stands. Ticks are times of the workers' clocks; `dueAt` is a time of the group. */
+export interface Plan {
+  readonly last: number;
+  /** Undefined until a worker has worked it out. */
+  readonly next?: { readonly tick: number; readonly dueAt: number };
+}
+
+/** See the top of this file. Entries are replaced, never changed. The first four maps go by the id of a job. */
+export interface Extras {
+  readonly running: Map<string, Running>;
+  readonly timeLimits: Map<string, number>;
+  readonly suspicions: Map<string, Suspicion>;
+  /** The stack and the causes of what a job last threw, the oldest first. */
+  readonly details: Map<string, Packed>;
+  detailBytes: number;
+  readonly plans: Map<string, Plan>;
+  /** The sessions that get events. */
+  readonly listeners: Set<string>;
+}
+
+/** Beyond this the oldest failures keep only their messages. */
+const detailBytesMax = 32 * 1024 * 1024;
+
+/** Returns a copy, or empty extras. */
+export function copyOf(extras?: Extras): Extras {
+  return {
+    running: new Map(extras?.running),
+    timeLimits: new Map(extras?.timeLimits),
+    suspicions: new Map(extras?.suspicions),
+    details: new Map(extras?.details),
+    detailBytes: extras?.detailBytes ?? 0,
+    plans: new Map(extras?.plans),
+    listeners: new Set(extras?.listeners),
+  };
+}
+
+/** Replaces the details of a job. '' stands for none. */
+export function setDetails(extras: Extras, id: string, details: Packed): void {
+  extras.detailBytes += sizeOf(details) - sizeOf(extras.details.get(id) ?? '');
+  extras.details.delete(id);
+  if (details !== '') extras.details.set(id, details);
+  while (extras.detailBytes > detailBytesMax) {
+    const [oldest, dropped] = extras.details.entries().next().value as [string, Packed];
+    extras.details.delete(oldest);
+    extras.detailBytes -= sizeOf(dropped);
+  }
+}

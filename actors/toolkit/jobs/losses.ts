@@ -1,0 +1,117 @@
+/**
+ * What becomes of a job whose worker is lost. The group cannot tell a crash from a process that only computes. So the
+ * job counts as a suspect, until the worker comes back and clears it. quarantine.ts runs the suspects.
+ */
+import type { Turn } from '../link/machine.js';
+import type { Backlog } from './backlog.js';
+import type { Extras } from './extras.js';
+import { isGuilty, processesOf } from './quarantine.js';
+import { cancelled, type Claim, type End, type JobRecord, type Notice } from './records.js';
+
+/** The pause after a loss grows by this with each one, up to three times as much. In milliseconds. */
+const pauseMillis = 1000;
+/** After the last loss that a job may have, its worker has this long to come back. In milliseconds. */
+const verdictMillis = 5000;
+
+/** Takes back the jobs of sessions that have ended. Call it while the queue still has their workers. */
+export function takeBack(queue: Backlog, extras: Extras, sessions: ReadonlySet<string>, time: number): void {
+  const processes = processesOf(queue);
+  for (const job of queue.shelves.list(['running'], Infinity)) {
+    const worker = queue.workers.get(job.worker);
+    if (!worker || !sessions.has(worker.session)) continue;
+    const { ticket = 0, startedAt = time } = extras.running.get(job.id) ?? {};
+    const { concurrency, session, key } = worker;
+    queue.loosen(job);
+    // a worker that leaves in order has said that it wants no more jobs
+    if (concurrency === 0) {
+      queue.requeue(job, time);
+      continue;
+    }
+    const before = extras.suspicions.get(job.id);
+    const wasAlone = processes.get(session)?.running === 1;
+    extras.suspicions.set(job.id, {
+      lost: [...(before?.lost.slice(-15) ?? []), [ticket, key]],
+      processes: Math.max(processes.size, before?.processes ?? 0),
+      aloneMillis: 2 * (time - startedAt) + pauseMillis,
+      wasAlone,
+    });
+    job.crashes += 1;
+    job.dueAt = time + (isGuilty(queue, job) ? verdictMillis : Math.min(job.crashes, 3) * pauseMillis);
+    queue.shelves.put(job, 'delayed');
+  }
+}
+
+/** Takes the report of an attempt that the group has given up. A result counts if the job has no other. */
+export function endLate(queue: Backlog, extras: Extras, op: End, turn: Turn<Notice>): void {
+  const [, id, how, outcome, ticket = 0, addedAt = 0, details = ''] = op;
+  const job = jobOf(queue, [id, ticket, addedAt]);
+  if (!job) return;
+  if (how === 'done') {
+    if (job.stage === 'done' || (job.stage === 'failed' && job.outcome === cancelled)) return;
+    queue.abort(job, 'taken', turn);
+    queue.loosen(job);
+    return queue.finish(job, 'done', outcome, details, turn);
+  }
+  const isLost = ([lost]: readonly [number, string]) => lost === ticket;
+  if (how !== 'threw' || !extras.suspicions.get(id)?.lost.some(isLost)) return;
+  clear(queue, extras, job, isLost, turn.time);
+  job.failures += 1;
+  // a job that always stalls its process and then throws must not go from worker to worker for ever
+  if (job.stage === 'running' && job.failures < job.attempts) return;
+  queue.abort(job, 'taken', turn);
+  queue.loosen(job);
+  queue.retryOrFail(job, outcome, details, turn);
+}
+
+/**
+ * Clears the jobs of a worker that was only out of the group, and gives it back those that it still runs. Of two
+ * attempts the earlier one goes on: otherwise workers that a job stalls in turns would never end it. Returns the
+ * tickets that go on.
+ */
+export function comeBack(
+  queue: Backlog,
+  extras: Extras,
+  [number, session, former]: readonly [number, string, readonly string[]],
+  claims: readonly Claim[],
+  turn: Turn<Notice>,
+): number[] {
+  const keys = former.map((each) => `${each}/${number}`);
+  for (const id of [...extras.suspicions.keys()]) {
+    clear(queue, extras, queue.jobs.get(id) as JobRecord, ([, key]) => keys.includes(key), turn.time);
+  }
+  return claims.flatMap((claim) => {
+    const [id, ticket] = claim;
+    const job = jobOf(queue, claim);
+    if (!job || job.stage === 'done' || job.stage === 'failed') return [];
+    if (job.stage === 'running' && (extras.running.get(id)?.ticket ?? 0) < ticket) return [];
+    queue.abort(job, 'taken', turn);
+    queue.loosen(job);
+    queue.assign(job, queue.employ(session, number), ticket, turn.time);
+    return [ticket];
+  });
+}
+
+/** The job of an attempt. A job that was removed and added again, or that has failed and was retried, is another one. */
+function jobOf({ jobs }: Backlog, [id, ticket, addedAt]: Claim): JobRecord | undefined {
+  const job = jobs.get(id);
+  return job?.addedAt === addedAt && (ticket > job.number || job.stage === 'failed') ? job : undefined;
+}
+
+/** Takes back the chosen losses of a job. Without any, it is no suspect. */
+function clear(
+  queue: Backlog,
+  { suspicions }: Extras,
+  job: JobRecord,
+  isChosen: (loss: readonly [ticket: number, worker: string]) => boolean,
+  time: number,
+): void {
+  const suspicion = suspicions.get(job.id);
+  const lost = suspicion?.lost.filter((loss) => !isChosen(loss)) ?? [];
+  if (!suspicion || lost.length === suspicion.lost.length) return;
+  job.crashes -= suspicion.lost.length - lost.length;
+  if (lost.length > 0) return void suspicions.set(job.id, { ...suspicion, lost });
+  const isWaiting = job.stage === 'delayed';
+  if (isWaiting) queue.loosen(job);
+  suspicions.delete(job.id);
+  if (isWaiting) queue.requeue(job, time);
+}

@@ -1,0 +1,36 @@
+/** Checks the options of a queue and of its jobs. */
+import { checkCount, checkMillis, invalid, onlyGiven } from '../base/checks.js';
+import { type Bounds, boundsDefault } from './records.js';
+import type { JobsOptions, JobTerms } from './types.js';
+
+/** The terms of a job, each with its value. A time limit of 0 is none. */
+export type Terms = Readonly<Record<keyof JobTerms, number>>;
+
+/** The terms of a job for which nobody gives any. */
+export const termsDefault: Terms = { attempts: 1, backoff: 1000, delay: 0, priority: 0, timeLimit: 0 };
+
+/** The given terms, completed by the usual ones. */
+export function termsOf(usual: Terms, given: JobTerms): Terms {
+  const { attempts = usual.attempts, backoff = usual.backoff, delay = usual.delay, priority = usual.priority } = given;
+  checkCount('attempts', attempts);
+  checkMillis('backoff', backoff, 0);
+  checkMillis('delay', delay, 0);
+  if (!Number.isFinite(priority)) throw invalid('priority', 'a finite number', priority);
+  if (given.timeLimit !== undefined && given.timeLimit !== Infinity) checkMillis('timeLimit', given.timeLimit);
+  return { attempts, backoff, delay, priority, timeLimit: given.timeLimit ?? usual.timeLimit };
+}
+
+/** Undefined if the options give no limit, so that those of other processes stay. */
+export function boundsOf(options: JobsOptions): Partial<Bounds> | undefined {
+  const {
+    maxBacklog = boundsDefault.maxBacklog,
+    maxBytes = boundsDefault.maxBytes,
+    maxCrashes = boundsDefault.maxCrashes,
+    keep = boundsDefault.keep,
+  } = options;
+  checkCount('maxBacklog', maxBacklog);
+  checkCount('maxBytes', maxBytes);
+  checkCount('keep', keep, 0);
+  checkCount('maxCrashes', maxCrashes);
+  return onlyGiven({ maxBacklog, maxBytes, keep, maxCrashes }, options);
+}

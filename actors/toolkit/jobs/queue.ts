@@ -1,0 +1,311 @@
+/** A queue of jobs as one user has opened it. */
+import type { Ref } from 'nact';
+import { Observable } from 'rxjs';
+import { domain, NotAMember } from '../../index.js';
+import { checkChoice, checkCount, checkName, invalid } from '../base/checks.js';
+import { needsUpgrade } from '../base/errors.js';
+import { nextNumber } from '../base/numbers.js';
+import { pack, sizeOf } from '../base/packing.js';
+import type { WaitOptions } from '../base/types.js';
+import { checkWait, ignore, limited, none, type Settler, waitNames } from '../base/waiting.js';
+import { Handle } from '../link/handle.js';
+import type { Full } from '../link/machine.js';
+import type { Work } from './attempt.js';
+import { infoOf, schedulesOf } from './describing.js';
+import { eventsOf } from './events.js';
+import { boundsOf, type Terms, termsDefault, termsOf } from './options.js';
+import { JobPool } from './pool/pool.js';
+import {
+  type Add,
+  boundsDefault,
+  type Described,
+  type LaterOp,
+  type Query,
+  scheduleMark,
+  type Stage,
+} from './records.js';
+import { Results } from './results.js';
+import { JobState, type Standing } from './state.js';
+import { planFor, timingOf } from './timing.js';
+import type {
+  AddedJob,
+  AddOptions,
+  JobEvent,
+  JobInfo,
+  Jobs,
+  JobSchedule,
+  JobsOptions,
+  ListOptions,
+  RemoveOptions,
+  RepeatOptions,
+} from './types.js';
+import { Worker } from './worker.js';
+
+const kind = { noun: 'jobs', create: () => new JobState() };
+const addNames = [...waitNames, ...Object.keys(termsDefault), 'id'];
+const repeatNames = [...waitNames, ...Object.keys(termsDefault), 'every', 'cron', 'timeZone'];
+const stageNames = ['delayed', 'waiting', 'running', 'done', 'failed'];
+/** An object remembers so many jobs for which it has given up waiting. */
+const givenUpMax = 10_000;
+
+/** See the top of this file. */
+export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, Result> {
+  readonly #terms: Terms;
+  readonly #results = new Results(this.link);
+  readonly #worker: Worker | undefined;
+  /** No other object makes ids that begin like this. */
+  readonly #idStart = `${domain(this.env.system).self}.${nextNumber(this.env)}.`;
+  #added = 0;
+
+  readonly #pool: JobPool | undefined;
+  readonly #givenUp = new Set<string>();
+
+  constructor(parent: Ref<never>, name: string, work: Work | URL | string | undefined, options: JobsOptions) {
+    const { concurrency = 1, durable = false, isolation } = options;
+    checkCount('concurrency', concurrency);
+    const terms = termsOf(termsDefault, options);
+    const bounds = boundsOf(options);
+    if (typeof work === 'function' && isolation !== undefined)
+      throw invalid(
+        'isolation',
+        'left out beside a function, which runs in this thread; give a module instead',
+        isolation,
+      );
+    const pool =
+      work === undefined || typeof work === 'function'
+        ? undefined
+        : new JobPool(work, isolation ?? 'process', concurrency);
+    super(kind, parent, name, options, durable);
+    this.#terms = terms;
+    this.#pool = pool;
+    if (bounds) this.listen({ opened: () => this.link.tell(['bound', bounds], 0) });
+    this.listen(this.#results);
+    this.listen({ viewed: () => this.#warnOfLostPause() });
+    planFor(this.link);
+    const f: Work | undefined = pool ? (data, context) => pool.run(data, context) : (work as Work | undefined);
+    this.#worker = f && new Worker(this.link, f, concurrency, terms.timeLimit);
+    if (this.#worker) this.listen(this.#worker);
+  }
+
+  get events(): Observable<JobEvent<Result>> {
+    return new Observable((subscriber) => {
+      this.admit('queue');
+      subscriber.add(this.during(() => void (this.isFinishing || subscriber.complete())));
+      return eventsOf(this.link).add(subscriber);
+    });
+  }
+
+  add(value: Data, options: AddOptions = none): AddedJob<Result> {
+    checkWait('add', options, addNames);
+    const { id = `${this.#idStart}${++this.#added}` } = options;
+    checkName('id', id);
+    const { priority, delay, attempts, backoff, timeLimit } =
+      options === none ? this.#terms : termsOf(this.#terms, options);
+    const op: Add = ['add', id, pack(this.env.codec, value), priority, delay, attempts, backoff, timeLimit];
+    let added!: Promise<Awaited<AddedJob<Result>>>;
+    const done: Promise<Result> = new Promise((resolve, reject) => {
+      added = this.#submit(op, options, { resolve, reject }).then((isNew) => ({ id, isNew, done }));
+    });
+    // a caller awaits either promise, or none: the log has what it misses
+    done.catch(ignore);
+    added.catch((error) => this.env.warn('add', `adding to ${this.title} has failed: ${String(error)}`));
+    return Object.assign(added, { id, done });
+  }
+
+  result(id: string, options: WaitOptions = none): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      checkId('result', id, options);
+      this.admit('queue');
+      this.#await(id, options, { resolve, reject }, false);
+    });
+  }
+
+  async cancel(id: string, options: WaitOptions = none): Promise<boolean> {
+    checkId('cancel', id, options);
+    return this.#callLater('cancelling a job', ['cancel', id], id.length, options);
+  }
+
+  async remove(id: string, options: RemoveOptions = none): Promise<boolean> {
+    checkName('id', id);
+    checkWait('remove', options, [...waitNames, 'force']);
+    const { force } = options;
+    if (force !== undefined) checkChoice('force', force);
+    const isForced = force ?? this.#givenUp.has(id);
+    const isRemoved = isForced ? await this.call<boolean | undefined>(['discard', id], id.length, options) : undefined;
+    this.#givenUp.delete(id);
+    // replicas of release 0.2.0 remove no running job
+    return isRemoved ?? this.call(['remove', id], id.length, options);
+  }
+
+  async retry(id: string, options: WaitOptions = none): Promise<boolean> {
+    checkId('retry', id, options);
+    return this.unlessFull(await this.call<boolean | Full>(['retry', id], id.length, options));
+  }
+
+  async get(id: string, options: WaitOptions = none): Promise<JobInfo<Data, Result> | undefined> {
+    checkId('get', id, options);
+    const row = await this.#query<Described | undefined>(['get', id], id.length, options);
+    return row && this.#describe(row);
+  }
+
+  waiting(options: ListOptions = none): Promise<JobInfo<Data, Result>[]> {
+    return this.#list(['waiting', 'delayed'], options);
+  }
+
+  failed(options: ListOptions = none): Promise<JobInfo<Data, Result>[]> {
+    return this.#list(['failed'], options);
+  }
+
+  async list(state: Stage, options: ListOptions = none): Promise<JobInfo<Data, Result>[]> {
+    checkChoice('the state of a list', state, stageNames);
+    return this.#list([state], options);
+  }
+
+  async counts(options: WaitOptions = none): Promise<Record<Stage, number>> {
+    checkWait('counts', options);
+    return this.#query(['counts'], 0, options);
+  }
+
+  async pause(options: WaitOptions = none): Promise<void> {
+    checkWait('pause', options);
+    await this.#callLater('pausing a queue', ['pause', true], 0, options);
+  }
+
+  async resume(options: WaitOptions = none): Promise<void> {
+    checkWait('resume', options);
+    await this.call(['bound', { isPaused: false }], 0, options);
+  }
+
+  async isPaused(options: WaitOptions = none): Promise<boolean> {
+    checkWait('isPaused', options);
+    return (await this.#standing(options))[0].isPaused === true;
+  }
+
+  async repeat(name: string, value: Data, options: RepeatOptions): Promise<void> {
+    checkName('the name of a schedule', name);
+    checkWait('repeat', options, repeatNames);
+    // the rest is room for the time in the ids of its jobs
+    if (name.length > 990) throw invalid('the name of a schedule', 'at most 990 characters long', name);
+    const since = this.env.now();
+    const { priority, delay, attempts, backoff, timeLimit } = termsOf(this.#terms, options);
+    const terms = [priority, delay, attempts, backoff, timeLimit] as const;
+    const schedule = { ...timingOf(options, since), data: pack(this.env.codec, value), terms, since };
+    const size = name.length + schedule.cron.length + sizeOf(schedule.data) + 100;
+    if (await this.call(['bound', { [`${scheduleMark}${name}`]: schedule }], size, options)) return;
+    this.env.warn(
+      'mixed',
+      `schedule '${name}' of ${this.title} begins when the last process of release 0.2.0 has gone`,
+    );
+  }
+
+  async stopRepeating(name: string, options: WaitOptions = none): Promise<boolean> {
+    checkName('the name of a schedule', name);
+    checkWait('stopRepeating', options);
+    const key = `${scheduleMark}${name}` as const;
+    const [settings] = await this.#standing(options);
+    await this.call(['bound', { [key]: undefined }], key.length, options);
+    return settings[key] !== undefined;
+  }
+
+  async schedules(options: WaitOptions = none): Promise<JobSchedule<Data>[]> {
+    checkWait('schedules', options);
+    return schedulesOf(this.link, await this.#standing(options)) as JobSchedule<Data>[];
+  }
+
+  override async close(options?: WaitOptions): Promise<void> {
+    await super.close(options).catch((error: Error) => {
+      if (this.status.state === 'left') this.#worker?.abort(error);
+      throw error;
+    });
+  }
+
+  protected override get isFinishing(): boolean {
+    return this.#worker?.isIdle === false;
+  }
+
+  protected override parentStopped(why: Error): void {
+    super.parentStopped(why);
+    this.#worker?.abort(why);
+  }
+
+  protected override async settled(): Promise<void> {
+    await this.#worker?.retire();
+    this.#worker?.end();
+    await Promise.all([this.link.drained(), this.#pool?.close()]);
+    this.#results.end(new NotAMember(this.link.group, `${this.title} was closed; the job goes on without it`));
+  }
+
+  async #callLater<T>(what: string, op: LaterOp, size: number, options: WaitOptions): Promise<T> {
+    const result = await this.call<T | undefined>(op, size, options);
+    if (result === undefined) throw needsUpgrade(what);
+    return result;
+  }
+
+  /** Replicas of release 0.2.0 give a client no answer. */
+  async #standing(options: WaitOptions): Promise<Standing> {
+    const standing = await this.#ask<Standing | undefined>(['settings'], 0, options, (machine) => machine.standing());
+    return standing ?? [{ ...boundsDefault }, new Map()];
+  }
+
+  #warnOfLostPause(): void {
+    if (!this.link.isMixed || !this.link.machine?.bounds.isPaused) return;
+    this.env.warn('mixed', `${this.title} runs in spite of its pause while a process of release 0.2.0 holds its state`);
+  }
+
+  /** Sends a job. The wait for its result begins with the group's answer, ahead of any notice that follows. */
+  #submit(op: Add, options: WaitOptions, result: Settler<Result>): Promise<boolean> {
+    const id = op[1];
+    const since = options.timeout === undefined ? 0 : this.env.now();
+    const submitted = new Promise<boolean>((resolve, reject) => {
+      const answered = (isNew: boolean | Full) => {
+        if (typeof isNew !== 'boolean') return reject(this.fullError(isNew));
+        this.#await(id, options, result, isNew, since && Math.max(0, this.env.now() - since));
+        resolve(isNew);
+      };
+      this.send(op, id.length + sizeOf(op[2]), options, { resolve: answered, reject });
+    });
+    submitted.catch((error) => result.reject(error));
+    return submitted;
+  }
+
+  #await(id: string, options: WaitOptions, caller: Settler<Result>, isWatched: boolean, waited = 0): void {
+    const giveUp = () => {
+      this.#results.delete(id, settler);
+      if (this.#givenUp.add(id).size > givenUpMax) this.#givenUp.delete(this.#givenUp.values().next().value as string);
+      return true;
+    };
+    const settler = limited(this, options, caller, giveUp, waited);
+    this.#results.add(id, settler, isWatched);
+  }
+
+  async #list(stages: readonly [Stage, ...Stage[]], options: ListOptions): Promise<JobInfo<Data, Result>[]> {
+    checkWait(stages[0], options, [...waitNames, 'limit']);
+    const { limit = 1000 } = options;
+    checkCount('limit', limit);
+    const sizeMax = this.hasReplica ? Infinity : this.env.messageBytesMax / 4;
+    return (await this.#query<Described[]>(['list', stages, limit, sizeMax], 0, options)).map((row) =>
+      this.#describe(row),
+    );
+  }
+
+  #query<T>(op: Query, size: number, options: WaitOptions): Promise<T> {
+    return this.#ask(op, size, options, (machine) => machine.query(op) as T);
+  }
+
+  /** A replica answers by itself, after all that the group has done so far; if it is cut off, at once. */
+  async #ask<T>(op: Query | LaterOp, size: number, options: WaitOptions, read: (machine: JobState) => T): Promise<T> {
+    if (!this.hasReplica) return this.call(op, size, options);
+    this.admit('queue');
+    if (!this.link.cutOff || !this.link.machine) await this.call(null, 0, options);
+    return read(this.link.machine as JobState);
+  }
+
+  #describe(job: Described): JobInfo<Data, Result> {
+    return infoOf(this.link, job) as JobInfo<Data, Result>;
+  }
+}
+
+function checkId(owner: string, id: string, options: WaitOptions): void {
+  checkName('id', id);
+  checkWait(owner, options);
+}

@@ -1,0 +1,69 @@
+/**
+ * Jobs that repeat, as the replicated state sees them. Replicas may differ in their rules of time zones, so they work
+ * out no tick themselves. They ask the workers, take the first answer, and add one job when that tick is due.
+ */
+import type { Turn } from '../link/machine.js';
+import type { Backlog } from './backlog.js';
+import type { Extras } from './extras.js';
+import { type LaterOp, type Notice, type Schedule, scheduleMark, type Settings, type Timing } from './records.js';
+
+/** The schedules of a queue, by name. */
+export function schedulesIn(settings: Partial<Settings>): [name: string, schedule: Schedule | undefined][] {
+  const keys = Object.keys(settings).filter((key) => key.startsWith(scheduleMark));
+  return keys.map((key) => key.slice(scheduleMark.length)).map((name) => [name, settings[`${scheduleMark}${name}`]]);
+}
+
+/** Follows a change of the settings. A schedule that keeps its timing keeps its next tick. */
+export function followSchedules(queue: Backlog, { plans }: Extras, before: Partial<Settings>): void {
+  for (const [name, schedule] of schedulesIn(queue.bounds)) {
+    const key = `${scheduleMark}${name}` as const;
+    const last = plans.get(name)?.last;
+    if (!schedule) {
+      const { [key]: _gone, ...rest } = queue.bounds;
+      queue.bounds = rest as Settings;
+      plans.delete(name);
+    } else if (last === undefined || !isSameTiming(schedule, before[key])) {
+      plans.set(name, { last: Math.max(last ?? 0, schedule.since) });
+    }
+  }
+}
+
+/** Asks these sessions for the ticks that are not known. */
+export function askForTicks(queue: Backlog, { plans }: Extras, sessions: Iterable<string>, turn: Turn<Notice>): void {
+  const asked = new Set(sessions);
+  for (const [name, { last, next }] of plans) if (!next) ask(queue, name, last, asked, turn);
+}
+
+/** Takes a worker's answer, unless another one was quicker or the schedule has changed. */
+export function takeTick(queue: Backlog, { plans }: Extras, op: LaterOp & { 0: 'plan' }): void {
+  const [, name, last, tick, dueAt, timing] = op;
+  const plan = plans.get(name);
+  if (plan?.last !== last || plan.next || !isSameTiming(timing, queue.bounds[`${scheduleMark}${name}`])) return;
+  plans.set(name, { last, next: { tick, dueAt } });
+}
+
+/** Adds the jobs of the ticks that are due. Returns when the next one is. A full queue misses the tick. */
+export function addTicks(queue: Backlog, { plans }: Extras, turn: Turn<Notice>): number {
+  let due = Infinity;
+  for (const [name, { next }] of plans) {
+    if (!next) continue;
+    if (next.dueAt > turn.time) {
+      due = Math.min(due, next.dueAt);
+      continue;
+    }
+    const { data, terms } = queue.bounds[`${scheduleMark}${name}`] as Schedule;
+    queue.add(['add', `${name}@${new Date(next.tick).toISOString()}`, data, ...terms], [], turn.time);
+    plans.set(name, { last: next.tick });
+    ask(queue, name, next.tick, new Set([...queue.workers.values()].map(({ session }) => session)), turn);
+  }
+  return due;
+}
+
+function ask({ bounds }: Backlog, name: string, last: number, sessions: Set<string>, turn: Turn<Notice>): void {
+  const { every, cron, timeZone } = bounds[`${scheduleMark}${name}`] as Schedule;
+  for (const session of sessions) turn.notify(session, ['plan', name, last, { every, cron, timeZone }]);
+}
+
+function isSameTiming(one: Timing, other: Timing | undefined): boolean {
+  return one.every === other?.every && one.cron === other.cron && one.timeZone === other.timeZone;
+}
