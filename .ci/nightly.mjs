@@ -8,6 +8,7 @@
  * - Groups go on at both sides of random cuts.
  * - Random programs use the public API. Deployments keep one history, as their callers see it.
  * - The simulator, its variants and the programs also run with stated voters.
+ * - The tools meet faults, jobs that compute or crash their processes, and deploys with other options.
  * - The explorer searches its small worlds and its deployments, and every mutant runs.
  * - The fuzzers try all parsers.
  * - Ten minutes of everything run with real processes.
@@ -44,6 +45,8 @@ const steps = [
   ['history-minimum', 'history', '--excuse-amnesia', '--setup', 'minimum', '--seed', first, '--seeds', String(twice)],
   ['programs', 'testkit/programs', '--seed', first, '--seeds', String(3 * seeds)],
   ['voters', 'testkit/programs', '--voters', '--seed', first, '--seeds', String(seeds)],
+  ['tools', 'toolkit/faults', '--seed', first, '--seeds', '100'],
+  ['tools-real', 'toolkit/faults', '--real', '24'],
   ['reproduce', 'reproduction', '--seed', first, '--seeds', String(twice)],
   ['explore', 'explorer', '--joins', '1', '--crashes', '1'],
   ['explore-voters', 'explorer', '--joins', '1', '--crashes', '1', '--quick-votes', '--voters'],

@@ -82,9 +82,12 @@ export class JobFailed extends Error {
 
 /** What a user's function threw, as short text that a message can hold. */
 export function thrownText(error: unknown): string {
-  const text =
-    error instanceof Error || types.isNativeError(error) ? `${error.name}: ${error.message}` : inspect(error);
-  return Buffer.from(text.slice(0, 1000)).toString();
+  try {
+    const isError = error instanceof Error || types.isNativeError(error);
+    return Buffer.from((isError ? `${error.name}: ${error.message}` : inspect(error)).slice(0, 1000)).toString();
+  } catch {
+    return 'something that cannot be read';
+  }
 }
 
 /** The error of a call that the replicas of earlier releases would not follow. It has changed nothing. */

@@ -8,14 +8,16 @@ const bySystem = new WeakMap<object, Set<() => void>>();
 export function inOwnTurn({ system, soon }: Environment, start: () => void): void {
   const known = bySystem.get(system);
   if (known) return void known.add(start);
-  const waiting = new Set([start]);
+  const waiting = new Set<() => void>();
   bySystem.set(system, waiting);
   const turn = () => {
     const [first] = waiting;
     if (!first) return void bySystem.delete(system);
     waiting.delete(first);
-    soon(turn);
     first();
+    soon(turn);
   };
-  turn();
+  start();
+  // the first of these may still belong to this turn, ahead of all timers
+  soon(() => soon(turn));
 }

@@ -5,6 +5,8 @@ type Checker = (facts: readonly Fact[]) => Iterable<string>;
 
 const show = (...facts: unknown[]) => JSON.stringify(facts);
 
+const idOf = ({ job, attempt }: Fact<'began' | 'returned' | 'result'>) => `${job} ${attempt}`;
+
 function grouped<T>(items: readonly T[], keyOf: (item: T) => unknown): Map<unknown, T[]> {
   const groups = new Map<unknown, T[]>();
   for (const item of items) if (!groups.get(keyOf(item))?.push(item)) groups.set(keyOf(item), [item]);
@@ -15,7 +17,7 @@ function* repeated<T>(what: string, items: readonly T[], keyOf: (item: T) => unk
   for (const alike of grouped(items, keyOf).values()) if (alike.length > 1) yield `${what}: ${show(...alike)}`;
 }
 
-/** Returns when any process first knew that a node was out of the domain, or was leaving it. */
+/** Returns when any process first knew that a node was out of the domain. */
 function departures(facts: readonly Fact[]): (node: string) => number {
   const views = only(facts, 'domain');
   const times = new Map<string, number>();
@@ -24,7 +26,6 @@ function departures(facts: readonly Fact[]): (node: string) => number {
       times.set(node, views.find((view) => view.number > number && !view.nodes.includes(node))?.at ?? Infinity);
     }
   }
-  for (const { node, at } of only(facts, 'leaving')) times.set(node, Math.min(at, times.get(node) ?? Infinity));
   return (node) => times.get(node) ?? Infinity;
 }
 
@@ -69,23 +70,30 @@ function* writes(facts: readonly Fact[]): Iterable<string> {
   }
 }
 
-/** Every added job is done, and its result is that of its last attempt. */
+/** Every added job is done. Its result is that of its last success, or came late from a process that was out of the view. */
 function* jobsDone(facts: readonly Fact[]): Iterable<string> {
+  const outAt = departures(facts);
+  const beginnings = grouped(only(facts, 'began'), idOf);
   const successes = grouped(
     only(facts, 'returned').filter(({ isSuccess }) => isSuccess),
     ({ job }) => job,
   );
   for (const { job } of only(facts, 'added')) if (!successes.has(job)) yield `never done: ${job}`;
   for (const result of only(facts, 'result')) {
-    const last = Math.max(...(successes.get(result.job) ?? []).map(({ attempt }) => attempt));
-    if (last !== result.attempt) yield `not the result of attempt ${last}: ${show(result)}`;
+    const attempts = (successes.get(result.job) ?? []).map(({ attempt }) => attempt);
+    const last = Math.max(...attempts);
+    const isLate =
+      attempts.includes(result.attempt) && outAt(beginnings.get(idOf(result))?.[0]?.node ?? '') < result.at;
+    if (last !== result.attempt && !isLate) yield `not the result of attempt ${last}: ${show(result)}`;
   }
 }
 
-/** A job begins again only after it has thrown, or after its process is out of the view. */
+/**
+ * A job begins again only after it has thrown, or after its process is out of the view. If that process comes back and
+ * takes the job again, the attempt in between is aborted.
+ */
 function* jobsOnce(facts: readonly Fact[]): Iterable<string> {
   const outAt = departures(facts);
-  const idOf = ({ job, attempt }: Fact<'began' | 'returned'>) => `${job} ${attempt}`;
   const returns = grouped(only(facts, 'returned'), idOf);
   yield* repeated('one attempt', only(facts, 'began'), idOf);
   for (const attempts of grouped(only(facts, 'began'), ({ job }) => job).values()) {
@@ -93,9 +101,22 @@ function* jobsOnce(facts: readonly Fact[]): Iterable<string> {
       const before = attempts[place - 1];
       if (!before || outAt(before.node) <= next.at) continue;
       const end = returns.get(idOf(before))?.[0];
+      if (end?.wasAborted && attempts.slice(0, place - 1).some(({ node }) => outAt(node) <= before.at)) continue;
       if (!end || end.isSuccess || end.at > next.at) yield `begun again: ${show(before, end, next)}`;
     }
   }
+}
+
+/** A job that has crashed a process has no neighbours when it does so again. */
+function* poison(facts: readonly Fact[]): Iterable<string> {
+  for (const crashes of grouped(only(facts, 'crashing'), ({ job }) => job).values()) {
+    for (const crash of crashes.slice(1)) if (crash.neighbours > 0) yield `not alone: ${show(crash)}`;
+  }
+}
+
+/** After a deploy, the limit of the new program holds. */
+function* settings(facts: readonly Fact[]): Iterable<string> {
+  for (const fact of only(facts, 'filled')) if (fact.accepted !== (fact.cap || fact.tried)) yield show(fact);
 }
 
 /** Each window allows exactly its limit, and windows do not overlap. */
@@ -148,6 +169,8 @@ export const checkers = {
   WRITE: writes,
   DONE: jobsDone,
   ONCE: jobsOnce,
+  ALONE: poison,
+  SETTING: settings,
   LIMIT: limits,
   TTL: expiry,
   TOPIC: topics,

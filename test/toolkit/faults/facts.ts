@@ -7,8 +7,6 @@ export const terms = { limit: 5, window: 400, ttl: 150, permits: 2 } as const;
 export interface Fields {
   /** The process has seen this view of the domain. */
   domain: { number: number; nodes: string[] };
-  /** The process leaves its groups, which it does before it is out of the domain. */
-  leaving: object;
   /** `permits` is 0 for a reader. `asked` is the time of the call. */
   granted: { hold: string; lock: string; fence: number; permits: number; asked: number };
   /** The holder is about to release, or has learnt that its claim is void. */
@@ -19,6 +17,10 @@ export interface Fields {
   began: { job: string; attempt: number };
   returned: { job: string; attempt: number; isSuccess: boolean; wasAborted: boolean };
   result: { job: string; attempt: number };
+  /** A job is about to crash its process, which runs so many other jobs. */
+  crashing: { job: string; neighbours: number };
+  /** A map has taken so many of `tried` entries, after a deploy that gave all processes this limit; 0 is none. */
+  filled: { cap: number; tried: number; accepted: number };
   took: { allowed: boolean; used: number; resetAt: number };
   /** A change of the map with a ttl, and the change before it. */
   changed: { change: string; after: string; age: number };

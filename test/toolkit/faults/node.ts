@@ -7,7 +7,7 @@ import { groups, leaveDomain, type TransportFactory, udpMulticast } from '../../
 import { monotonic } from '../../harness/waiting.js';
 import { Workload } from './workload.js';
 
-const [domain = '', name = '', seed = '', folder = ''] = process.argv.slice(2);
+const [domain = '', name = '', seed = '', folder = '', cap = ''] = process.argv.slice(2);
 
 /** Set while the cable is pulled: datagrams are lost, and the bytes of streams wait here. */
 let held: (() => void)[] | undefined;
@@ -32,6 +32,9 @@ const workload = new Workload(system, {
   replica: name !== 'client',
   durable: true,
   pace: 500,
+  cap: Number(cap),
+  block: (millis) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, millis),
+  crash: () => void process.kill(process.pid, 'SIGKILL'),
   clock: monotonic,
   write: (fact) => writeSync(file, `${JSON.stringify(fact)}\n`),
 });
@@ -40,6 +43,10 @@ const commands = {
   progress: () => workload.progress(),
   rest: () => workload.rest(),
   conclude: () => workload.conclude(),
+  compute: () => workload.compute(),
+  poison: () => void workload.poison(),
+  cure: () => workload.cure(),
+  fill: () => workload.fill(),
   leave: () => leaveDomain(system),
   cut: () => void (held = []),
   heal() {

@@ -1,6 +1,15 @@
 /** The workload in the test kit, under faults that a seed chooses. */
 import { type NetworkConditions, type TestDomain, testDomain } from '../../../actors/testkit/index.js';
-import { between, chance, createRandom, pick, type Random, shuffled } from '../../../transport/simulation/random.js';
+import { schedule } from '../../../transport/simulation/agenda.js';
+import {
+  between,
+  chance,
+  createRandom,
+  integer,
+  pick,
+  type Random,
+  shuffled,
+} from '../../../transport/simulation/random.js';
 import type { Fact } from './facts.js';
 import { Workload } from './workload.js';
 
@@ -28,13 +37,47 @@ const faults: Record<'kill' | 'leave' | 'stall' | 'partition', Fault> = {
   },
 };
 
+/** What a course and its processes tell each other. */
+interface Deployment {
+  /** The limit that processes give from now on. */
+  cap: number;
+  /** The nodes that a job has crashed, and that have not started again. */
+  readonly crashed: string[];
+}
+
+/** What the users of a deployment meet, beside faults. */
+const events: Record<string, (shop: TestDomain<Workload>, random: Random, deployment: Deployment) => Promise<void>> = {
+  compute: (shop, random) => shop.until(shop.node(pick(random, names)).actors.compute()),
+  async poison(shop, random, { crashed }) {
+    const anyone = () => pick(random, shop.nodes).actors;
+    void anyone().poison();
+    for (let left = integer(random, 2, 3); left > 0; left--) {
+      await shop.until(() => crashed.length > 0);
+      if (left === 1) await shop.until(anyone().cure());
+      else await shop.advance(between(random, 0, 900));
+      shop.start(crashed.pop() as string);
+    }
+  },
+  async deploy(shop, random, deployment) {
+    deployment.cap = pick(
+      random,
+      [0, 3, 7].filter((cap) => cap !== deployment.cap),
+    );
+    for (const name of shuffled(random, names)) {
+      await shop.leave(name);
+      await shop.until(shop.start(name).actors.progress());
+    }
+    await shop.until(shop.node(pick(random, names)).actors.fill());
+  },
+};
+
 /** What happens in a run. */
 interface Course {
   readonly nodes: readonly string[];
   readonly network: Partial<NetworkConditions>;
   readonly durable: boolean;
   /** Yields whenever every tool has to work again. */
-  play(shop: TestDomain<Workload>): AsyncIterable<void>;
+  play(shop: TestDomain<Workload>, deployment: Deployment): AsyncIterable<void>;
 }
 
 /** Strikes one or two nodes for a while. */
@@ -47,15 +90,19 @@ async function strike(shop: TestDomain<Workload>, fault: Fault, random: Random):
   for (const end of ends) end();
 }
 
-/** Each kind of fault, and a time without a majority. Even seeds keep their state on disk, and end with a power cut. */
+/** Each kind of fault and of event, and a time without a majority. Even seeds keep their state on disk, and end with a power cut. */
 function randomCourse(seed: number): Course {
   const random = createRandom(seed);
   return {
     nodes: names,
     network: { loss: pick(random, [0, 0.02]), duplication: 0.01, delay: [0.1, pick(random, [1, 15])] },
     durable: seed % 2 === 0,
-    async *play(shop) {
-      for (const fault of shuffled(random, Object.values(faults))) yield strike(shop, fault, random);
+    async *play(shop, deployment) {
+      const steps = [
+        ...Object.values(faults).map((fault) => () => strike(shop, fault, random)),
+        ...Object.values(events).map((event) => () => event(shop, random, deployment)),
+      ];
+      for (const step of shuffled(random, steps)) yield step();
       shop.partition(...names.map((name) => [name]));
       await shop.advance(2500);
       yield shop.heal();
@@ -90,20 +137,34 @@ export async function simulate(seed: number, course = randomCourse(seed)): Promi
   const facts: Fact[] = [];
   let [processes, ticks] = [0, 0];
   const shared = { durable, pace: 200, clock: () => ++ticks, write: (fact: Fact) => facts.push(fact) };
-  const shop = await testDomain({
+  const deployment: Deployment = { cap: 5, crashed: [] };
+  const partOf = (name: string) => ({
+    seed: seed * 1000 + ++processes,
+    replica: name !== 'client',
+    cap: deployment.cap,
+    block(millis: number) {
+      const node = shop.node(name);
+      shop.pause(node);
+      schedule(shop.simulation.agenda, shop.now + millis, () => shop.resume(node));
+    },
+    crash() {
+      shop.crash(name);
+      deployment.crashed.push(name);
+    },
+  });
+  const shop: TestDomain<Workload> = await testDomain({
     seed,
     network,
     nodes: [],
     groups: durable ? { directory: 'data' } : {},
-    spawn: (system, name) =>
-      new Workload(system, { ...shared, seed: seed * 1000 + ++processes, replica: name !== 'client' }),
+    spawn: (system, name) => new Workload(system, { ...shared, ...partOf(name) }),
   });
   const all = (step: 'progress' | 'rest' | 'conclude') =>
     shop.until(Promise.all(shop.nodes.map(({ actors }) => actors[step]())), 30_000);
   try {
     for (const name of nodes) await shop.join(name);
     await all('progress');
-    for await (const _ of course.play(shop)) await all('progress');
+    for await (const _ of course.play(shop, deployment)) await all('progress');
     await all('rest');
     await all('conclude');
     await shop.expectConverged();

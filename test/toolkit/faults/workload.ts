@@ -1,6 +1,6 @@
 /** A program that uses every tool without end and writes down what it sees. It runs in the test kit and as a real process. */
 import type { Ref } from 'nact';
-import { domain, environment, GroupWedged, MulticastFailed } from '../../../actors/index.js';
+import { domain, environment, GroupWedged, MulticastFailed, NotAMember } from '../../../actors/index.js';
 import {
   type JobContext,
   jobs,
@@ -12,7 +12,7 @@ import {
   WaitTimedOut,
   whileLeader,
 } from '../../../actors/toolkit/index.js';
-import { between, chance, createRandom } from '../../../transport/simulation/random.js';
+import { between, chance, createRandom, integer } from '../../../transport/simulation/random.js';
 import { type Fact, type Fields, terms } from './facts.js';
 
 /** How a process takes part. */
@@ -23,9 +23,19 @@ export interface Part {
   readonly durable: boolean;
   /** The longest pause between two calls, in milliseconds. */
   readonly pace: number;
+  /** The `maxEntries` that this version of the program gives a map; 0 is none. */
+  readonly cap: number;
+  /** Stands for a job that computes for so many milliseconds. */
+  readonly block: (millis: number) => void;
+  readonly crash: () => void;
   readonly clock: () => number;
   readonly write: (fact: Fact) => void;
 }
+
+/** The data of a job. One that computes does so in every attempt. */
+type Job = 'plain' | 'computes' | 'poison';
+
+const computeMillis = 2500;
 
 /** See the top of this file. */
 export class Workload {
@@ -34,12 +44,14 @@ export class Workload {
   readonly #options;
   readonly #map;
   readonly #brief;
+  readonly #capped;
   readonly #queue;
   readonly #loops: Promise<void>[] = [];
   /** For each loop, those who wait for it to succeed once more. */
   readonly #waiting: (() => void)[][] = [];
   #isOver = false;
   #count = 0;
+  #running = 0;
 
   constructor(
     private readonly system: Ref<never>,
@@ -52,11 +64,13 @@ export class Workload {
     domain(system).views.subscribe(({ number, nodes }) =>
       this.#note('domain', { number, nodes: nodes.map(({ id }) => id) }),
     );
-    this.#env.onStop(() => this.#note('leaving', {}));
     this.#map = sharedMap(system, 'data', { ...options, durable });
     this.#brief = sharedMap<[string, number]>(system, 'brief', { ...options, durable, ttl: terms.ttl });
-    const queueOptions = { ...options, durable, concurrency: 2, attempts: Infinity, backoff: 5, keep: Infinity };
-    this.#queue = jobs(system, 'work', (_: null, job) => this.#work(job), queueOptions);
+    this.#capped = sharedMap(system, 'capped', { ...options, durable, maxEntries: part.cap || undefined });
+    const concurrency = integer(this.#random, 1, 4);
+    const queueOptions = { ...options, durable, concurrency, attempts: Infinity, backoff: 5, keep: Infinity };
+    this.#queue = jobs(system, 'work', (data: Job, job) => this.#work(data, job), queueOptions);
+    this.#queue.repeat('tick', 'plain', { every: 700 }).catch((error: unknown) => this.#judge(error));
     if ('changes' in this.#brief) this.#watch(this.#brief);
     this.#useMaps();
     this.#useLocks();
@@ -70,10 +84,41 @@ export class Workload {
     await Promise.all(this.#waiting.map((waiting) => new Promise<void>((resolve) => waiting.push(resolve))));
   }
 
+  /** Has a job done that stalls each process that begins it. */
+  async compute(): Promise<void> {
+    const job = this.#token();
+    await this.#insist(() => this.#queue.add('computes', { id: job }));
+    this.#note('added', { job });
+    await this.#insist(() => this.#queue.result(job));
+  }
+
+  /** Adds a job that crashes each process that begins it. */
+  async poison(): Promise<void> {
+    const id = this.#token();
+    await this.#insist(() => this.#queue.add('poison', { id }));
+  }
+
+  /** Removes such jobs. */
+  async cure(): Promise<void> {
+    await this.#insist(async () => {
+      const open = await Promise.all([this.#queue.list('running'), this.#queue.waiting()]);
+      for (const { id, data } of open.flat()) if (data === 'poison') await this.#queue.remove(id, { force: true });
+    });
+  }
+
+  /** Finds out which limit the map with a changing one has now. */
+  async fill(): Promise<void> {
+    const tried = 10;
+    await this.#capped.clear();
+    const writes = await Promise.allSettled(Array.from({ length: tried }, (_, n) => this.#capped.set(String(n), n)));
+    const accepted = writes.filter(({ status }) => status === 'fulfilled').length;
+    this.#note('filled', { cap: this.part.cap, tried, accepted });
+  }
+
   /** Makes no more calls. */
   async rest(): Promise<void> {
     this.#isOver = true;
-    await Promise.all(this.#loops);
+    await Promise.all([...this.#loops, this.#insist(() => this.#queue.stopRepeating('tick'))]);
   }
 
   /** Waits until no job is left, and writes down the state. All processes must rest first. */
@@ -143,10 +188,13 @@ export class Workload {
     whileLeader(
       this.system,
       'boss',
-      ({ signal, term }) => {
+      async ({ signal, term }) => {
         const hold = this.#token();
         this.#note('granted', { hold, lock: 'boss', fence: term, permits: 1, asked: 0 });
-        signal.addEventListener('abort', () => this.#note('ended', { hold }));
+        await new Promise((resolve) => signal.addEventListener('abort', resolve));
+        // a leader that is cut off has to stop at once, but one that leaves may finish its step
+        if (this.#env.isLeaving()) await this.#sleep();
+        this.#note('ended', { hold });
       },
       { replica },
     );
@@ -167,16 +215,24 @@ export class Workload {
 
   #useJobs(): void {
     this.#loop(async (job) => {
-      const { done } = await this.#queue.add(null, { id: job, delay: chance(this.#random, 0.2) ? 20 : 0 });
+      const { done } = await this.#queue.add('plain', { id: job, delay: chance(this.#random, 0.2) ? 20 : 0 });
       this.#note('added', { job });
       this.#note('result', { job, attempt: await done });
     });
   }
 
-  async #work({ id: job, attempt, signal }: JobContext): Promise<number> {
+  async #work(data: Job, { id: job, attempt, signal }: JobContext): Promise<number> {
     this.#note('began', { job, attempt });
+    this.#running += 1;
+    if (data === 'computes') this.part.block(computeMillis);
     await this.#sleep();
-    const isSuccess = chance(this.#random, 0.8);
+    this.#running -= 1;
+    if (data === 'poison') {
+      this.#note('crashing', { job, neighbours: this.#running });
+      this.part.crash();
+      await new Promise(() => undefined);
+    }
+    const isSuccess = data === 'computes' || chance(this.#random, 0.8);
     this.#note('returned', { job, attempt, isSuccess, wasAborted: signal.aborted });
     if (!isSuccess) throw new Error('bad luck');
     return attempt;
@@ -223,8 +279,19 @@ export class Workload {
     this.#loops.push(run());
   }
 
+  /** Repeats a call until it succeeds. */
+  async #insist(call: () => Promise<unknown>): Promise<void> {
+    const fails = () =>
+      call().then(
+        () => false,
+        (error: unknown) => (this.#judge(error), true),
+      );
+    while ((await fails()) && !this.#env.isStopped()) await this.#sleep();
+  }
+
   #judge(error: unknown): void {
     if ([GroupWedged, MulticastFailed, WaitTimedOut].some((kind) => error instanceof kind)) return;
+    if (this.#env.isLeaving() && error instanceof NotAMember) return;
     if (!this.#env.isStopped()) this.#note('surprise', { error: String((error as Error).stack) });
   }
 

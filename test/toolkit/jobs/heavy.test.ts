@@ -1,0 +1,54 @@
+/** Jobs that compute, hang or crash, in real processes and threads, with the default options. */
+import { fileURLToPath } from 'node:url';
+import test, { type ExecutionContext } from 'ava';
+import { start } from 'nact';
+import { groups, leaveDomain, memory, memoryHub } from '../../../actors/index.js';
+import { jobs } from '../../../actors/toolkit/index.js';
+import { startEventProcess } from '../../harness/event-process.js';
+import { stageOf } from '../../harness/stage.js';
+import { rememberingLogger } from '../../harness/systems.js';
+import { eventually, freshDomain } from '../../harness/waiting.js';
+import { collect, times } from '../trio.js';
+
+function node(t: ExecutionContext, options: Parameters<typeof groups>[0]) {
+  const system = start({ name: options.domain }, groups({ logger: rememberingLogger().logger, ...options }));
+  t.teardown(() => leaveDomain(system));
+  return system;
+}
+
+test('a job that computes until its process is excluded is done once, and so are many short ones', async (t) => {
+  const domain = freshDomain();
+  const queue = jobs<number, number>(node(t, { domain }), 'reports', { maxCrashes: 1 });
+  await queue.ready();
+  const program = fileURLToPath(new URL('computing-worker.js', import.meta.url));
+  const worker = startEventProcess(stageOf(t), 'worker', process.execPath, [program, domain]);
+  await worker.event(({ event }) => event === 'ready', 'ready');
+  const millis = [2500, ...times(40, () => 50)];
+  t.deepEqual(await Promise.all(millis.map((each) => queue.add(each).done)), millis);
+  worker.child.kill();
+  await worker.exited;
+  await eventually(() => worker.child.stdout?.readableEnded === true, 'its last line');
+  t.is(worker.events.filter(({ event }) => event === 'began').length, millis.length);
+});
+
+for (const isolation of ['process', 'thread'] as const) {
+  test(`a module in a ${isolation} reports progress, and its crash or its endless loop costs only that job`, async (t) => {
+    const system = node(t, { domain: freshDomain(), transport: memory(memoryHub()) });
+    const module = new URL('../pool/job.js', import.meta.url);
+    const queue = jobs<[act: string, value?: unknown]>(system, 'modules', module, { isolation, concurrency: 3 });
+    const events = collect(queue.events);
+    const value = { at: new Date(5), bytes: Buffer.from('tea') };
+    await Promise.all([
+      t.throwsAsync(queue.add(['exit']).done, { name: 'JobFailed', message: /JobCrashed/ }),
+      t.throwsAsync(queue.add(['spin'], { timeLimit: 500 }).done, { name: 'JobFailed', message: /timeLimit/ }),
+      t.throwsAsync(queue.add(['unsendable']).done, { name: 'JobFailed', message: /work is done/ }),
+      queue.add(['echo', value], { id: 'echo' }).done.then((result) => t.deepEqual(result, ['echo', 1, value])),
+    ]);
+    t.like(
+      events.filter(({ id }) => id === 'echo'),
+      [{ kind: 'progress', progress: value }, { kind: 'completed' }],
+    );
+    t.like(await queue.counts(), { done: 2, failed: 2 });
+    await queue.close();
+  });
+}
