@@ -2,6 +2,7 @@
  * What can go wrong when a transport is opened. Once it is open, failures of the network are no exceptions: the transport counts them and
  * tells its `error` handler.
  */
+import { types } from 'node:util';
 
 /**
  * A transport could not be opened as asked. The message names the value at fault and what to do about it.
@@ -21,7 +22,8 @@ export class TransportError extends Error {
 
 /** The system's short name of a failure (`EADDRINUSE`), or the error's own name. */
 export function codeOf(error: unknown): string {
-  if (!(error instanceof Error)) return 'unknown';
+  // under Jest the errors of Node.js belong to another realm
+  if (!(error instanceof Error || types.isNativeError(error))) return 'unknown';
   return 'code' in error && typeof error.code === 'string' ? error.code : error.name;
 }
 

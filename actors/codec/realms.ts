@@ -3,12 +3,17 @@
  * `JSON.parse` and `fetch` return objects and arrays with other prototypes. They are plain data all the same.
  */
 import { types } from 'node:util';
+import { arrayTags } from './wire-format.js';
+
+const datePrototype = Date.prototype;
 
 const containers: readonly (readonly [prototype: object, name: string, is: (value: unknown) => boolean])[] = [
   [Array.prototype, 'Array', Array.isArray],
   [Map.prototype, 'Map', types.isMap],
   [Set.prototype, 'Set', types.isSet],
-  [Date.prototype, 'Date', types.isDate],
+  [datePrototype, 'Date', types.isDate],
+  [ArrayBuffer.prototype, 'ArrayBuffer', types.isArrayBuffer],
+  [DataView.prototype, 'DataView', types.isDataView],
 ];
 
 /**
@@ -20,7 +25,13 @@ export function homePrototype(value: object): unknown {
   if (prototype === null) return null;
   const above = Object.getPrototypeOf(prototype) as object | null;
   if (above === null) return nameOf(prototype) === 'Object' ? Object.prototype : prototype;
-  if (above === Object.prototype || Object.getPrototypeOf(above) !== null) return prototype;
+  // fake timers put a subclass in the place of `Date`
+  if (types.isDate(value) && Object.hasOwn(prototype.constructor, 'isFake')) return datePrototype;
+  // the prototype of all typed arrays has no `BYTES_PER_ELEMENT`, but that of a subclass's parent has
+  if (types.isTypedArray(value) && !('BYTES_PER_ELEMENT' in above)) {
+    return arrayTags.find(([own]) => nameOf(own.prototype) === nameOf(prototype))?.[0].prototype ?? prototype;
+  }
+  if (Object.getPrototypeOf(above) !== null) return prototype;
   const found = containers.find(([, name, is]) => nameOf(prototype) === name && is(value));
   return found?.[0] ?? prototype;
 }

@@ -140,6 +140,15 @@ test('plain data of another realm is accepted, and instances of classes there ar
   t.regex(error?.message ?? '', /message\.price cannot be sent: it is an instance of Price/);
 });
 
+test('bytes of another realm are accepted, but not those of a subclass', (t) => {
+  const made = runInNewContext(
+    '[new Float64Array([0.5]), new ArrayBuffer(2), new DataView(new ArrayBuffer(3))]',
+  ) as object;
+  t.deepEqual(roundTrip(made), [new Float64Array([0.5]), new ArrayBuffer(2), new DataView(new ArrayBuffer(3))]);
+  const subclass = runInNewContext('new (class Int8Array extends globalThis.Int8Array {})(1)') as object;
+  t.throws(() => encodeValue(subclass), { instanceOf: NotEncodable });
+});
+
 test('a Buffer arrives as a Buffer and a Uint8Array as a Uint8Array', (t) => {
   const long = 70_000;
   const cases: unknown[] = [
