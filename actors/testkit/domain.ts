@@ -23,6 +23,7 @@ import type { TestDisk } from './disk.js';
 import { GuaranteeViolated, MembersStopped, Misused, NotInTime, ReplicasDiffer, show } from './errors.js';
 import { Machines } from './machines.js';
 import { seedOf } from './seeds.js';
+import { checkFakeTimers } from './fake-timers.js';
 import { Simulation, type NetworkConditions } from './simulation.js';
 import { begin, createProcess, end, goOn, runtimeOf, transportOf, type Process } from './station.js';
 
@@ -102,6 +103,8 @@ export async function testDomain<Actors>(options: TestDomainOptions<Actors>): Pr
   if (typeof options.spawn !== 'function') {
     throw new Misused(`spawn must be a function that spawns a node's actors, not ${typeof options.spawn}`);
   }
+  const checking = checkFakeTimers();
+  if (checking) await checking;
   const domain = new TestDomain(options);
   for (const name of namesOf(options.nodes ?? 3)) await domain.join(name);
   await domain.until(() => domain.missing() === undefined, withinDefault);
