@@ -191,7 +191,10 @@ mkdirSync('dist', { recursive: true });
 rmSync(resultFile, { force: true });
 removeOrphans();
 
-if (await check('build', 'tsc', ['-b'], { prefix: [] })) {
+const isBuilt =
+  (await check('build', 'tsc', ['-b'], { prefix: [] })) &&
+  (await check('build for Jest', 'node', ['.ci/commonjs.mjs'], { prefix: [] }));
+if (isBuilt) {
   await (process.argv.includes('--core') ? checkCore() : checkAll());
   if (tests === 0) count(false, 'no test has passed');
 }

@@ -1,0 +1,47 @@
+/** Jest loads the library by `require`, and nobody else takes the build that it gets. */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import test from 'ava';
+import { build } from 'esbuild';
+import { run } from '../harness/commands.js';
+import { root } from '../harness/stage.js';
+
+type Conditions = { default: string; require?: Record<string, string> };
+const manifest = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8')) as {
+  exports: Record<string, Conditions | string>;
+};
+const entries = Object.entries(manifest.exports).filter(
+  (entry): entry is [string, Conditions] => typeof entry[1] === 'object',
+);
+const names = entries.map(([key]) => path.posix.join('nact-groups', key));
+
+test('CommonJS tests pass under Jest, and Jest exits', async (t) => {
+  const config = JSON.stringify({ rootDir: 'test/jest', testRegex: 'spec\\.cjs$', testTimeout: 60_000, transform: {} });
+  const args = ['node_modules/jest/bin/jest.js', '--config', config, '--detectOpenHandles'];
+  const { code, stderr } = await run(process.execPath, args, { cwd: root });
+  t.is(code, 0, stderr);
+  t.notRegex(stderr, /did not exit|open handle|has been torn down/);
+});
+
+test('every export has its conditions for `require`', (t) => {
+  for (const [key, { require, default: file }] of entries) {
+    t.like(require, { 'module-sync': file, module: file, bun: file }, `${key}: run node .ci/commonjs.mjs --update`);
+  }
+});
+
+test('`require` gives Node.js and bundlers the same modules as `import`', async (t) => {
+  const files = entries.map(([, conditions]) => path.join(root, conditions.default));
+  const program = `JSON.stringify(${JSON.stringify(names)}.map((name) => require.resolve(name)))`;
+  t.deepEqual(JSON.parse((await run(process.execPath, ['-p', program], { cwd: root })).stdout), files);
+
+  const stdin = { contents: "require('nact-groups/prometheus')", resolveDir: root };
+  const { metafile } = await build({
+    stdin,
+    bundle: true,
+    platform: 'node',
+    write: false,
+    metafile: true,
+    logLevel: 'silent',
+  });
+  t.regex(metafile.inputs['<stdin>']?.imports[0]?.path ?? '', /dist\/actors\//);
+});
