@@ -37,6 +37,8 @@ const operationBytes = 80;
 
 /** Users' functions run in this empty asynchronous context, not in that of the caller who happened to wake the node. */
 const detached = new AsyncResource('nact-groups/toolkit');
+// otherwise Jest reports it as an open handle
+detached.emitDestroy();
 
 /** See the top of this file. */
 export abstract class Link<M extends Machine = Machine> {
