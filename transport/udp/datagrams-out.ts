@@ -10,6 +10,7 @@ import type { Endpoint } from '../addresses.js';
 import { codeOf } from '../errors.js';
 import { afterAwake, Backoff } from '../patience.js';
 import type { Reporter } from '../reporter.js';
+import { withSendQueue } from './send-queue.js';
 
 /**
  * When the system has no buffers, sending rests for 2 ms, then for twice as long each time that there still are none, up to 64 ms: a heartbeat must not
@@ -71,7 +72,8 @@ export interface DatagramsOut {
 
 /** Begins to send over a socket. */
 export function sendOver(options: DatagramsOutOptions): DatagramsOut {
-  const { socket, reporter } = options;
+  const { reporter } = options;
+  const socket = withSendQueue(options.socket);
   const counts = { refused: 0, dropped: 0 };
   let held: { bytes: Uint8Array; to: Endpoint }[] = [];
   let heldBytes = 0;
