@@ -8,7 +8,7 @@ import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { setFlagsFromString } from 'node:v8';
 import { Script } from 'node:vm';
-import { build } from 'esbuild';
+import { build, transform } from 'esbuild';
 
 const folder = path.resolve('dist/bundle');
 const folders = ['lib', 'transport', 'actors', 'bench'];
@@ -25,10 +25,13 @@ const asScript = {
       path: isBuiltin(name) ? name : fileURLToPath(import.meta.resolve(name)),
       external: true,
     }));
-    onLoad({ filter: /\.js$/ }, ({ path: file }) => {
+    onLoad({ filter: /\.js$/ }, async ({ path: file }) => {
       const url = JSON.stringify(pathToFileURL(file));
       const source = readFileSync(file, 'utf8');
-      return { contents: source.replaceAll('import.meta.url', url).replace(/\bimport\(/g, `load(${url}, `) };
+      // not by a search, as error messages name it too
+      const define = { 'import.meta.url': url };
+      const { code } = source.includes('import.meta.url') ? await transform(source, { define }) : { code: source };
+      return { contents: code.replace(/\bimport\(/g, `load(${url}, `) };
     });
   },
 };

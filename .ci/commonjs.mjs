@@ -9,7 +9,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build } from 'esbuild';
+import { build, transform } from 'esbuild';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const folder = 'dist/commonjs';
@@ -58,11 +58,12 @@ const urlOf = (file) => `urlInPackage(${file.endsWith(`${path.sep}copies.js`) ? 
 const asCommonJs = {
   name: 'as-commonjs',
   setup({ onLoad }) {
-    onLoad({ filter: /\.js$/ }, ({ path: file }) => ({
-      contents: readFileSync(file, 'utf8')
-        .replaceAll('import.meta.url', urlOf(file))
-        .replace(instanceOf, 'instanceof $1OfAnyRealm'),
-    }));
+    onLoad({ filter: /\.js$/ }, async ({ path: file }) => {
+      const source = readFileSync(file, 'utf8').replace(instanceOf, 'instanceof $1OfAnyRealm');
+      if (!source.includes('import.meta.url')) return { contents: source };
+      const { code } = await transform(source, { define: { 'import.meta.url': 'ownUrl' } });
+      return { contents: `const ownUrl = ${urlOf(file)};\n${code}` };
+    });
   },
 };
 
