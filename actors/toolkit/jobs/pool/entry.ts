@@ -88,5 +88,9 @@ async function abort(reason: Thrown): Promise<void> {
   await running?.outcome;
 }
 
-if (isMainThread) bindToParent(Number(process.argv.at(-1)));
+if (isMainThread) {
+  bindToParent(Number(process.argv.at(-1)));
+  // Bun has this also in a process, where it leads nowhere. workerpool would take the process for a browser's worker
+  Reflect.deleteProperty(globalThis, 'postMessage');
+}
 workerpool.worker({ run, abort });

@@ -88,7 +88,8 @@ export class Runner {
   /** Says whether the thread or process keeps this program alive. */
   #hold(how: 'ref' | 'unref'): void {
     this.#worker[how]();
-    if ('channel' in this.#worker) this.#worker.channel?.[how]();
+    // Bun's channel has neither method, and follows its process
+    if ('channel' in this.#worker) this.#worker.channel?.[how]?.();
   }
 
   #kill(): void {
