@@ -3,7 +3,12 @@ import type { Socket } from 'node:dgram';
 
 /** What sending needs of a socket. */
 export interface Sender extends Pick<Socket, 'getSendQueueSize' | 'getSendQueueCount'> {
-  send(bytes: Uint8Array | readonly Uint8Array[], port: number, host: string, sent: (error: Error | null) => void): void;
+  send(
+    bytes: Uint8Array | readonly Uint8Array[],
+    port: number,
+    host: string,
+    sent: (error: Error | null) => void,
+  ): void;
 }
 
 /** The socket itself if it counts. Otherwise a datagram counts as waiting until its callback, and so keeps its bytes. */

@@ -15,6 +15,8 @@ import { codeOf, failedTo, TransportError } from '../errors.js';
  */
 export const bufferBytesWanted = 8 * 1024 * 1024;
 const bufferBytesMin = 64 * 1024;
+/** What Linux gives a socket that has not asked: half of `net.core.rmem_default`. */
+const bufferBytesDefault = 104 * 1024;
 
 /** How often to try for a port that is free for both UDP and TCP. A try rarely fails. */
 const portTriesMax = 32;
@@ -133,6 +135,8 @@ export async function checkRoute({ host, port, family }: Endpoint, on: Interface
 
 /** Asks for a buffer. Returns the size that was granted. */
 export function setBuffer(socket: Socket, direction: 'Recv' | 'Send'): number {
+  // Deno only pretends to set it. Flow control that counts on the pretended size would overrun the real one
+  if ('deno' in process.versions) return bufferBytesDefault;
   for (let size = bufferBytesWanted; size >= bufferBytesMin; size /= 2) {
     try {
       socket[`set${direction}BufferSize`](size);
