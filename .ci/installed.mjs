@@ -113,9 +113,7 @@ function check() {
   if (dead.length > 0) throw new Error(`not in the package (see 'files' of package.json):\n${dead.join('\n')}`);
   const file = path.join(project, packed.filename);
   must('publint', bin('publint'), [file, '--strict']);
-  // every version of Node.js that the package supports loads ES modules by `require`
-  const passedOver = ['--ignore-rules', 'cjs-resolves-to-esm'];
-  must('arethetypeswrong', process.execPath, [...shortLived, bin('attw'), file, '--profile', 'node16', ...passedOver]);
+  must('arethetypeswrong', process.execPath, [...shortLived, bin('attw'), file, '--profile', 'strict']);
   write('package.json', JSON.stringify({ name: 'installed', private: true }));
   const types = `@types/node@${devDependencies['@types/node']}`;
   const wanted = [`./${packed.filename}`, `nact@${devDependencies.nact}`, `rxjs@${devDependencies.rxjs}`, types];

@@ -10,6 +10,7 @@
  * - The simulator, its variants and the programs also run with stated voters.
  * - The explorer searches its small worlds and its deployments, and every mutant runs.
  * - The fuzzers try all parsers.
+ * - New NestJS projects test, build and run a service with the packed library, on Node.js 20 and 22.
  * - Ten minutes of everything run with real processes.
  */
 import { spawn } from 'node:child_process';
@@ -52,6 +53,7 @@ const steps = [
   ['deployment-mutants', 'explorer', '--deployment', '--mutants'],
   ['mutants', 'mutants'],
   ['fuzz', 'fuzz', '--seconds', '300'],
+  ['nest', 'jest/nest'],
   ['chaos', 'chaos', '--short'],
   ['soak', 'trials', '--only', 'soak'],
 ];

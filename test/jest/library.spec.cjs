@@ -1,7 +1,7 @@
 /** Tests that Jest runs as CommonJS. jest.test.ts starts it. */
 const { createSocket } = require('node:dgram');
 const { once } = require('node:events');
-const { mkdtempSync, rmSync } = require('node:fs');
+const { mkdtempSync, rmSync, writeFileSync } = require('node:fs');
 const { tmpdir } = require('node:os');
 const path = require('node:path');
 const { promisify } = require('node:util');
@@ -71,6 +71,9 @@ test('tools and adapters work', async () => {
   const system = start(groups(options('tools')));
   expect(await lock(system, 'door').run(() => sharedMap(system, 'visits').increment('tea'))).toBe(1);
   expect(await jobs(system, 'double', (n) => 2 * n).add(4).done).toBe(8);
+  const module = path.join(directory, 'job.cjs');
+  writeFileSync(module, 'module.exports = (map) => map.set(2n, new Date(5));');
+  expect([...(await jobs(system, 'apart', module).add(new Map()).done)]).toEqual([[2n, new Date(5)]]);
   const store = new SessionStore(options('store'));
   await promisify(store.set).call(store, 'id', { cookie: {}, user: 'ann' });
   expect(await promisify(store.get).call(store, 'id')).toMatchObject({ user: 'ann' });
