@@ -11,6 +11,7 @@
  * - The tools meet faults, jobs that compute or crash their processes, and deploys with other options.
  * - The explorer searches its small worlds and its deployments, and every mutant runs.
  * - The fuzzers try all parsers.
+ * - New NestJS projects test, build and run a service with the packed library, on Node.js 20 and 22.
  * - Ten minutes of everything run with real processes.
  */
 import { spawn } from 'node:child_process';
@@ -55,6 +56,7 @@ const steps = [
   ['deployment-mutants', 'explorer', '--deployment', '--mutants'],
   ['mutants', 'mutants'],
   ['fuzz', 'fuzz', '--seconds', '300'],
+  ['nest', 'jest/nest'],
   ['chaos', 'chaos', '--short'],
   ['soak', 'trials', '--only', 'soak'],
 ];
