@@ -1,7 +1,7 @@
 /** A queue of jobs as one user has opened it. */
 import type { Ref } from 'nact';
 import { Observable } from 'rxjs';
-import { domain, NotAMember } from '../../index.js';
+import { domain, environment, NotAMember } from '../../index.js';
 import { checkChoice, checkCount, checkName, invalid } from '../base/checks.js';
 import { needsUpgrade } from '../base/errors.js';
 import { nextNumber } from '../base/numbers.js';
@@ -74,7 +74,7 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
     const pool =
       work === undefined || typeof work === 'function'
         ? undefined
-        : new JobPool(work, isolation ?? 'process', concurrency);
+        : new JobPool(work, isolation ?? 'process', concurrency, () => environment(parent).isLeaving());
     super(kind, parent, name, options, durable);
     this.#terms = terms;
     this.#pool = pool;
@@ -226,6 +226,7 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
   protected override parentStopped(why: Error): void {
     super.parentStopped(why);
     this.#worker?.abort(why);
+    void this.#pool?.close();
   }
 
   protected override async settled(): Promise<void> {

@@ -52,3 +52,25 @@ for (const isolation of ['process', 'thread'] as const) {
     await queue.close();
   });
 }
+
+test('a module that computes has the whole grace of a leave, and is ended after it', async (t) => {
+  const system = node(t, { domain: freshDomain(), transport: memory(memoryHub()) });
+  const queue = jobs(system, 'modules', new URL('../pool/job.js', import.meta.url), { concurrency: 2 });
+  const events = collect(queue.events);
+  void queue.add(['spin']);
+  await eventually(() => events.length === 1, 'the endless job begins');
+  const { done } = queue.add(['compute', 1500]);
+  await eventually(() => events.length === 2, 'the other job begins');
+  const left = leaveDomain(system);
+  t.is(await done, 'timed-out');
+  await left;
+  const { progress: pid } = events[0] as { progress: number };
+  const isGone = () => {
+    try {
+      return !process.kill(pid, 0);
+    } catch {
+      return true;
+    }
+  };
+  await eventually(isGone, 'the endless job is gone');
+});

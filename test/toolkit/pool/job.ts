@@ -35,6 +35,10 @@ const acts = {
     job.progress('tidying');
     return (job.signal.reason as Error).message;
   },
+  compute(job: PoolContext, millis: unknown) {
+    job.progress(process.pid);
+    return Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, millis as number);
+  },
   spin: (job: PoolContext) => spin(job),
   spinWithProgram: (job: PoolContext) => spin(job, spawn('sleep', ['120']).pid),
   exit: () => process.exit(3),

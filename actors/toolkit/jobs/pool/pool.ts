@@ -10,7 +10,7 @@ import { InvalidOption } from '../../../index.js';
 import { checkChoice, checkCount, invalid } from '../../base/checks.js';
 import { summaryOf, unpackThrown, Unsendable, type Outcome, type Task } from './messages.js';
 import { entry, optionsOf, type Isolation } from './options.js';
-import { Runner } from './runner.js';
+import { Runner, type Signals } from './runner.js';
 
 /** What a job's function gets besides its data. */
 export interface PoolContext {
@@ -44,17 +44,18 @@ export class JobPool {
   readonly #runners = new Set<Runner>();
   #idle: Runner[] = [];
   /** The runs that have not settled, each with the means to abort it. */
-  readonly #runs = new Map<AbortController, Promise<unknown>>();
+  readonly #runs = new Map<(why: unknown) => void, Promise<unknown>>();
   /** What lets each waiting run start, the oldest first. */
   readonly #waiting = new Set<() => void>();
   #places: number;
   #closed: Error | undefined;
 
-  /** `size`: how many jobs run at once. Throws {@link InvalidOption}. */
+  /** `size`: how many jobs run at once. While `isPatient` says so, an aborted job may run on until `close`. Throws {@link InvalidOption}. */
   constructor(
     module: URL | string,
     private readonly isolation: Isolation,
     size: number,
+    private readonly isPatient: () => boolean = () => false,
   ) {
     this.#module = locate(module);
     checkChoice('isolation', isolation, ['process', 'thread']);
@@ -71,46 +72,48 @@ export class JobPool {
     if (this.#closed) throw this.#closed;
     const { id, attempt, signal } = context;
     signal.throwIfAborted();
-    const controller = new AbortController();
+    const [controller, force] = [new AbortController(), new AbortController()];
+    const end = (why: unknown): void => [controller, force].forEach((each) => each.abort(why));
     const progress = (value: unknown): void => {
       try {
         context.progress(value);
       } catch (error) {
-        controller.abort(error);
+        end(error);
       }
     };
     const run = this.#runInTurn(
       { module: this.#module, id, attempt, data: serialize(data) },
-      controller.signal,
+      { signal: controller.signal, force: force.signal },
       progress,
     );
-    const abort = (): void => controller.abort(signal.reason);
+    const abort = (): void => (this.isPatient() ? controller.abort(signal.reason) : end(signal.reason));
     signal.addEventListener('abort', abort);
-    this.#runs.set(controller, run);
+    this.#runs.set(end, run);
     try {
       return this.#resultOf(await run);
     } finally {
       signal.removeEventListener('abort', abort);
-      this.#runs.delete(controller);
+      this.#runs.delete(end);
     }
   }
 
   /** Aborts all runs, and resolves when all threads or processes are gone. */
   async close(): Promise<void> {
     this.#closed ??= new Error(`the pool of ${fileURLToPath(this.#module)} is closed`);
-    for (const controller of this.#runs.keys()) controller.abort(this.#closed);
+    for (const end of this.#runs.keys()) end(this.#closed);
     await Promise.allSettled(this.#runs.values());
     await Promise.all([...this.#runners].map((runner) => runner.end()));
   }
 
-  async #runInTurn(task: Task, signal: AbortSignal, progress: (value: unknown) => void): Promise<Outcome> {
+  async #runInTurn(task: Task, signals: Signals, progress: (value: unknown) => void): Promise<Outcome> {
+    const { signal } = signals;
     await this.#takePlace(signal);
     try {
       const { default: workerpool } = await import('workerpool');
       signal.throwIfAborted();
       this.#idle = this.#idle.filter((each) => each.isUsable);
       const runner = this.#idle.pop() ?? this.#add(new Runner(workerpool.pool(entry(), optionsOf(this.isolation))));
-      const outcome = await runner.run(task, signal, progress);
+      const outcome = await runner.run(task, signals, progress);
       // Node.js loads a module once, so only a new runner can load one that has been mended
       if (outcome.kind === 'unloadable' || outcome.kind === 'no-function') await runner.end();
       else this.#idle.push(runner);

@@ -24,6 +24,12 @@ interface Handler {
   exec(method: string, params: unknown[], resolver: undefined, options: object): PromiseLike<unknown>;
 }
 
+/** `signal` reaches the job. `force` aborts with it, or later. */
+export interface Signals {
+  readonly signal: AbortSignal;
+  readonly force: AbortSignal;
+}
+
 const ignore = (): undefined => undefined;
 
 /** See the top of this file. */
@@ -49,16 +55,20 @@ export class Runner {
     return this.#isUsable;
   }
 
-  /** Rejects only when the thread or process is gone: with the signal's reason, or with {@link JobCrashed}. */
-  async run(task: Task, signal: AbortSignal, progress: (value: unknown) => void): Promise<Outcome> {
+  /**
+   * Rejects only when the thread or process is gone: with the signal's reason, or with {@link JobCrashed}. Soon after
+   * `force` has aborted, it is ended by force.
+   */
+  async run(task: Task, { signal, force }: Signals, progress: (value: unknown) => void): Promise<Outcome> {
     const options = { on: (bytes: Uint8Array) => progress(deserialize(bytes)) };
     let timer: NodeJS.Timeout | undefined;
     let aborting: PromiseLike<unknown> | undefined;
     const abort = (): void => {
-      timer = setTimeout(() => this.#kill(), graceMs);
       aborting = this.#handler.exec('abort', [packThrown(signal.reason)], undefined, options).then(ignore, ignore);
     };
+    const killSoon = (): void => void (timer = setTimeout(() => this.#kill(), graceMs));
     signal.addEventListener('abort', abort);
+    force.addEventListener('abort', killSoon);
     this.#hold('ref');
     try {
       return (await this.#handler.exec('run', [task], undefined, options)) as Outcome;
@@ -70,6 +80,7 @@ export class Runner {
     } finally {
       signal.removeEventListener('abort', abort);
       await aborting;
+      force.removeEventListener('abort', killSoon);
       clearTimeout(timer);
       if (this.#isUsable) this.#hold('unref');
     }
