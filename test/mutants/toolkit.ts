@@ -127,7 +127,7 @@ export const toolMutants: readonly Mutant[] = [
     file: '../actors/toolkit/jobs/losses.js',
     find: '!sessions.has(worker.session)',
     replace: '!hit()',
-    foundBy: 'toolkit/simulated',
+    foundBy: 'toolkit/jobs/losses',
   },
   {
     name: 'a known id is added again',

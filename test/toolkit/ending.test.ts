@@ -74,23 +74,23 @@ test.serial('a process that leaves takes no new lead, lock or job', async (t) =>
   let [running, begun] = [0, 0];
   const step = async () => {
     [running, begun] = [running + 1, begun + 1];
-    await sleep(a, 100);
+    await sleep(a, 70 + 30 * (begun % 4));
     running -= 1;
   };
   const queue = jobs(a, 'steps', step);
   for (let n = 0; n < 100; n++) {
-    lock(a, 'till')
+    lock(a, 'till', { permits: 3 })
       .run(step)
       .catch(() => undefined);
     void queue.add(n);
   }
-  await shop.until(() => running === 2);
+  await shop.until(() => running === 4);
   const [since, before] = [shop.now, begun];
   const left = leaveDomain(a);
   whileLeader(a, 'billing', step);
   await now(left);
   t.is(running, 0);
-  t.true(begun - before <= 1);
+  t.true(begun - before <= 6);
   t.true(shop.now - since < 1000);
 });
 

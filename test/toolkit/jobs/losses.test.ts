@@ -110,6 +110,32 @@ test.serial('jobs of a stalled process that had not begun there are cleared with
   t.true(shop.now - since < 1500);
 });
 
+test.serial('partitions do not add up to maxCrashes', async (t) => {
+  const { shop, queue, begun } = await crew(
+    t,
+    ['a'],
+    (_, { signal, attempt }, { system }) => (attempt > 3 ? 'done' : sleep(system, 1e6, signal)),
+    { maxCrashes: 2 },
+  );
+  const { done } = queue.add('import');
+  for (let cuts = 1; cuts <= 3; cuts++) {
+    await shop.until(() => begun.length === cuts);
+    shop.partition(['a']);
+    await shop.advance(2500);
+    shop.heal();
+  }
+  t.is(await shop.until(done), 'done');
+});
+
+test.serial('the crash of one process leaves the jobs of the others alone', async (t) => {
+  const { shop, queue, begun } = await crew(t, ['a', 'b', 'c'], (_, __, { system }) => sleep(system, 6000));
+  const { done } = queue.add('report');
+  await shop.until(() => begun.length === 1);
+  shop.crash('c');
+  await shop.until(done);
+  t.is(begun.length, 1);
+});
+
 /** Crashes the process of each attempt at `poison`, and starts it again after so many milliseconds. */
 async function poisoned(t: ExecutionContext, workers: readonly string[], downMillis: number, options: JobsOptions) {
   const running = new Map<string, Set<string>>();
@@ -141,7 +167,7 @@ for (const maxCrashes of [1, 4]) {
   test.serial(`a job that crashes its process runs again after a pause and alone, up to ${maxCrashes}`, async (t) => {
     const { shop, queue, begun, neighbours } = await poisoned(t, ['a'], 200, { concurrency: 4, maxCrashes });
     const poison = queue.add('poison');
-    const healthy = times(12, (n) => `job ${n}`);
+    const healthy = times(40, (n) => `job ${n}`);
     t.deepEqual(await shop.until(Promise.all(healthy.map((data) => queue.add(data).done))), healthy);
     await t.throwsAsync(shop.until(poison.done), { message: /maxCrashes/ });
     t.deepEqual(neighbours, [3, ...times(Math.max(1, maxCrashes - 1), () => 0)]);

@@ -47,6 +47,19 @@ for (const options of [{ every: 1000 }, { cron: '* * * * * *', timeZone: 'Asia/K
   });
 }
 
+test.serial('the answer of a slow process brings no tick back', async (t) => {
+  const { shop, ticks, gaps } = await repeating(t, { every: 100 });
+  await shop.until(() => ticks.length >= 2);
+  for (let stalls = 0; stalls < 3; stalls++) {
+    shop.pause('c');
+    await shop.advance(450);
+    shop.resume('c');
+    await shop.advance(300);
+  }
+  ticks.sort((one, other) => one.tick - other.tick);
+  t.deepEqual([...new Set(gaps())], [100]);
+});
+
 test.serial('a second call changes a schedule, and stopRepeating ends it', async (t) => {
   const { shop, a, c, now, ticks, gaps } = await repeating(t, { every: 1000 });
   await shop.until(() => ticks.length === 2);
