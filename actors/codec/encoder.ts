@@ -11,7 +11,7 @@
 import { depthMax, itemsMax } from '../../lib/limits.js';
 import { varintBytes } from '../../lib/wire/bytes.js';
 import { copyMessage } from './pool.js';
-import { homePrototype } from './realms.js';
+import { homePrototype, lostKeys } from './realms.js';
 import { unsendable } from './unsendable.js';
 import { Marker, Tag, arrayTags, extraKeys, isWellFormed, longBytes, recordTag, type RefCodec } from './wire-format.js';
 
@@ -463,7 +463,7 @@ const writers = new Map<unknown, (value: never, depth: number) => void>([
 /** Refuses instances with additional properties, which would be lost. */
 function bare<T extends object>(writer: (value: T, depth: number) => void): (value: T, depth: number) => void {
   return (value, depth) => {
-    if (Reflect.ownKeys(value).length > 0) throw refused;
+    if (lostKeys(value).length > 0) throw refused;
     writer(value, depth);
   };
 }

@@ -25,8 +25,7 @@ export function homePrototype(value: object): unknown {
   if (prototype === null) return null;
   const above = Object.getPrototypeOf(prototype) as object | null;
   if (above === null) return nameOf(prototype) === 'Object' ? Object.prototype : prototype;
-  // fake timers put a subclass in the place of `Date`
-  if (types.isDate(value) && Object.hasOwn(prototype.constructor, 'isFake')) return datePrototype;
+  if (isFakeDate(value)) return datePrototype;
   // the prototype of all typed arrays has no `BYTES_PER_ELEMENT`, but that of a subclass's parent has
   if (types.isTypedArray(value) && !('BYTES_PER_ELEMENT' in above)) {
     return arrayTags.find(([own]) => nameOf(own.prototype) === nameOf(prototype))?.[0].prototype ?? prototype;
@@ -34,6 +33,17 @@ export function homePrototype(value: object): unknown {
   if (Object.getPrototypeOf(above) !== null) return prototype;
   const found = containers.find(([, name, is]) => nameOf(prototype) === name && is(value));
   return found?.[0] ?? prototype;
+}
+
+/** Fake timers put a subclass in the place of `Date`. Each of its instances has a property `constructor`. */
+function isFakeDate(value: object): boolean {
+  return types.isDate(value) && Object.hasOwn((Object.getPrototypeOf(value) as object).constructor, 'isFake');
+}
+
+/** The keys of a date or of bytes, which would be lost on the way. */
+export function lostKeys(value: object): (string | symbol)[] {
+  const keys = Reflect.ownKeys(value);
+  return keys.length > 0 && isFakeDate(value) ? keys.filter((key) => key !== 'constructor') : keys;
 }
 
 function nameOf(prototype: object): unknown {

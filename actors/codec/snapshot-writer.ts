@@ -17,6 +17,7 @@ import {
   Tag,
   wholeBytesMax,
 } from './snapshot-format.js';
+import { lostKeys } from './realms.js';
 import { encodeValue } from './values.js';
 import { extraKeys, type RefCodec } from './wire-format.js';
 import { noteAllocated } from './scavenging.js';
@@ -460,7 +461,7 @@ function ownKeys(value: object): number {
 
 /** Refuses objects with additional properties, which would be lost. */
 function checkBare(value: object): void {
-  if (ownKeys(value) > 0) throw refused;
+  if (ownKeys(value) > 0 && lostKeys(value).length > 0) throw refused;
 }
 
 /** Number of entries of a container other than a plain object. */

@@ -1,7 +1,7 @@
 /** Finds out why a value cannot be sent: walks it again, slowly, to find the path to the culprit. */
 import { depthMax, itemsMax } from '../../lib/limits.js';
 import { NotEncodable } from '../types/errors.js';
-import { homePrototype } from './realms.js';
+import { homePrototype, lostKeys } from './realms.js';
 import { arrayTags, extraKeys, isWellFormed, type RefCodec } from './wire-format.js';
 
 const views: ReadonlySet<unknown> = new Set([
@@ -117,7 +117,7 @@ function findSymbol(value: object, path: string): NotEncodable | undefined {
 }
 
 /** An additional property of an instance, which would be lost. */
-function findExtra(value: object, path: string, keys = Reflect.ownKeys(value)): NotEncodable | undefined {
+function findExtra(value: object, path: string, keys = lostKeys(value)): NotEncodable | undefined {
   const name = keys.find((key) => typeof key === 'string');
   if (name === undefined) return findSymbol(value, path);
   return new NotEncodable(keyed(path, name), `a ${classOf(value)} would arrive without this property`);
