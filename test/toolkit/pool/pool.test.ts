@@ -25,6 +25,8 @@ function begin(pool: JobPool, act: Act, value?: unknown) {
   const notes: unknown[] = [];
   const progress = (note: unknown): void => void notes.push(note);
   const result = pool.run([act, value], { id: 'a', attempt: 2, signal: controller.signal, progress });
+  // a test may await another job first
+  result.catch(() => undefined);
   const started = (): Promise<unknown> => eventually(() => notes.length > 0, 'progress').then(() => notes[0]);
   return { result, notes, started, abort: () => controller.abort(new Error('enough')) };
 }

@@ -134,8 +134,13 @@ function endOfProcess(child: ChildProcess): Promise<JobCrashed> {
     child.on('exit', (code, signal) => {
       killGroup(pid);
       const how = signal ? `was ended by ${signal}${hints[signal] ?? ''}` : `exited with code ${String(code)}`;
-      // its last words may still be in the pipe
-      setImmediate(() => resolve(crash ?? new JobCrashed(`the job's process ${how}`)));
+      const end = (): void => {
+        clearTimeout(timer);
+        resolve(crash ?? new JobCrashed(`the job's process ${how}`));
+      };
+      // its last words may still be in the pipe. The timer is for a program of the job that keeps the pipe open
+      const timer = setTimeout(end, graceMs);
+      child.once('close', end);
     });
   });
 }
