@@ -79,7 +79,7 @@ module.exports = {
     {
       ...only(
         'actors',
-        { path: '^actors/', pathNot: '^actors/(tools|inspector/page|telemetry|adapters)/' },
+        { path: '^actors/', pathNot: '^actors/(tools|toolkit|inspector/page|telemetry|adapters)/' },
         ['^actors/', '^lib/', '^transport/', packages('nact', 'rxjs', 'winston', 'cbor-x')],
         { builtins: true },
       ),
