@@ -1,0 +1,67 @@
+/**
+ * `npm run releases -- [--only PACKAGE]`: runs the tests of each adapter against the newest release of its package and
+ * the one before. packages.ts lists them.
+ *
+ * Each release is installed beside a copy of `dist`. The folder above links to this project's `node_modules`, so an
+ * import finds the release first, and all other packages there.
+ */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { copyFileSync, cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { named, readCommandLine, understood } from '../../harness/command-line.js';
+import { openStage, root } from '../../harness/stage.js';
+import { packages, type Tried } from './packages.js';
+import { lastTwo } from './versions.js';
+
+const usage = `npm run releases -- [options]
+  --only PACKAGE   one of ${packages.map(({ name }) => name).join(', ')}
+  --help`;
+
+const privateNetwork = path.join(root, '.ci/private-network');
+/** The tests run in a network of their own where the machine allows that. */
+const network = spawnSync(privateNetwork, ['true']).status === 0 ? [privateNetwork] : [];
+
+function npm(cwd: string, ...args: readonly string[]): string {
+  return execFileSync('npm', args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'], timeout: 300_000 });
+}
+
+function releasesOf({ name, older = [] }: Tried): string[] {
+  const json = npm(root, 'view', name, 'version', 'versions', '--json');
+  const { version, versions } = JSON.parse(json) as { version: string; versions: string[] };
+  return [...lastTwo(versions, version), ...older];
+}
+
+/** Installs a release and runs the tests. Returns the exact version, and whether they passed. */
+function tryRelease({ name, tests, beside }: Tried, release: string): { version: string; isPassed: boolean } {
+  const stage = openStage('releases');
+  const project = path.join(stage.folder, 'project');
+  try {
+    mkdirSync(project);
+    writeFileSync(path.join(project, 'package.json'), '{}');
+    const wanted = [`${name}@${release}`, ...(beside?.(parseInt(release)) ?? [])];
+    npm(project, 'install', '--ignore-scripts', '--legacy-peer-deps', '--no-audit', '--no-fund', ...wanted);
+    symlinkSync(path.join(root, 'node_modules'), path.join(stage.folder, 'node_modules'));
+    cpSync(path.join(root, 'dist'), path.join(project, 'dist'), { recursive: true });
+    for (const file of ['package.json', 'ava.config.js']) copyFileSync(path.join(root, file), path.join(project, file));
+    const manifest = readFileSync(path.join(project, 'node_modules', name, 'package.json'), 'utf8');
+    const ava = [process.execPath, path.join(root, 'node_modules/.bin/ava'), '--concurrency=1'];
+    const [command, ...args] = [...network, ...ava, ...tests.map((file) => `dist/test/${file}`)];
+    const { status } = spawnSync(command as string, args, { cwd: project, stdio: 'inherit' });
+    return { version: (JSON.parse(manifest) as { version: string }).version, isPassed: status === 0 };
+  } finally {
+    stage.clear(false);
+  }
+}
+
+const { only } = readCommandLine(usage, { only: { type: 'string', multiple: true } }).values;
+const chosen = understood(usage, () => named(packages, only));
+const lines: string[] = [];
+for (const tried of chosen) {
+  for (const release of releasesOf(tried)) {
+    console.log(`\n${tried.name}@${release}`);
+    const { version, isPassed } = tryRelease(tried, release);
+    lines.push(`${tried.name} ${version} on Node.js ${process.versions.node}: ${isPassed ? 'passed' : 'FAILED'}`);
+    if (!isPassed) process.exitCode = 1;
+  }
+}
+console.log(`\n${lines.join('\n')}`);
