@@ -9,6 +9,7 @@
  * - Random programs use the public API. Deployments keep one history, as their callers see it.
  * - The simulator, its variants and the programs also run with stated voters.
  * - The explorer searches its small worlds and its deployments, and every mutant runs.
+ * - The adapters run with the newest release of their packages, and the one before.
  * - The fuzzers try all parsers.
  * - Ten minutes of everything run with real processes.
  */
@@ -51,6 +52,7 @@ const steps = [
   ...deployments.map((words) => ['deployment', 'explorer', '--deployment', ...words.split(' ')]),
   ['deployment-mutants', 'explorer', '--deployment', '--mutants'],
   ['mutants', 'mutants'],
+  ['releases', 'adapters/releases'],
   ['fuzz', 'fuzz', '--seconds', '300'],
   ['chaos', 'chaos', '--short'],
   ['soak', 'trials', '--only', 'soak'],
