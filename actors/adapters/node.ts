@@ -5,6 +5,7 @@
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { type Ref, start } from 'nact';
 import { groups, type GroupsOptions, InvalidOption, leaveDomain } from '../index.js';
+import { listenAfter } from './listening.js';
 
 /** A node that an adapter uses. */
 export interface Lease {
@@ -41,10 +42,15 @@ export function leaseNode(where: Ref<never> | GroupsOptions): Lease {
   return lease;
 }
 
-/** Opens something on a node. If that throws, the node is given back, so that it does not keep the process alive. */
+/**
+ * Opens something on a node. If that throws, the node is given back, so that it does not keep the process alive. If it
+ * has `ready`, the servers of a cluster's worker wait for that.
+ */
 export function openOn<T>(lease: Lease, open: (system: Ref<never>) => T): T {
   try {
-    return open(lease.system);
+    const opened = open(lease.system);
+    if (hasReady(opened)) listenAfter(() => opened.ready());
+    return opened;
   } catch (error) {
     void lease.release();
     throw error;
@@ -61,6 +67,10 @@ export function checkOptions(adapter: string, options: unknown, known: readonly 
   }
   const unknown = Object.keys(options).find((key) => !known.includes(key));
   if (unknown !== undefined) throw new InvalidOption(`${adapter} has no option '${unknown}': use ${known.join(', ')}`);
+}
+
+function hasReady(opened: unknown): opened is { ready(): Promise<unknown> } {
+  return typeof (opened as { ready?: unknown } | undefined)?.ready === 'function';
 }
 
 function isRef(where: object): where is Ref<never> {
