@@ -6,8 +6,9 @@
 import session, { type SessionData } from 'express-session';
 import type { Ref } from 'nact';
 import type { GroupsOptions } from '../index.js';
-import { sharedMap, type SharedMap, type SharedMapOptions } from '../toolkit/index.js';
-import { checkOptions, type Lease, leaseNode, mapOptionNames, openOn } from './node.js';
+import type { SharedMapOptions, WaitOptions } from '../toolkit/index.js';
+import { checkOptions } from './node.js';
+import { sessionOptionNames, Sessions, settle } from './sessions.js';
 
 /**
  * Options of {@link SessionStore}.
@@ -26,11 +27,9 @@ export interface SessionStoreOptions extends Omit<SharedMapOptions<string>, 'rep
   readonly ttl?: number | undefined;
 }
 
-const dayMillis = 24 * 60 * 60 * 1000;
-
 /**
  * Keeps sessions in a map that processes share. Each read asks the group, so a login or a logout holds for the very next
- * request, whichever process gets it.
+ * request, whichever process gets it. A session that has ended stays so, even if a slow request saves it.
  *
  * @example
  * ```ts
@@ -41,81 +40,65 @@ const dayMillis = 24 * 60 * 60 * 1000;
  * ```
  */
 export class SessionStore extends session.Store {
-  readonly #lease: Lease;
-  /** Sessions as JSON, by id. */
-  readonly #map: SharedMap<string>;
+  readonly #sessions: Sessions;
 
   /** `where` is an actor system, or the options of `groups`. */
   constructor(where: Ref<never> | GroupsOptions, options: SessionStoreOptions = {}) {
     super();
-    checkOptions('SessionStore', options, ['name', 'ttl', ...mapOptionNames]);
-    const { name = 'sessions', ttl = dayMillis, ...ofMap } = options;
-    this.#lease = leaseNode(where);
-    this.#map = openOn(this.#lease, (system) => sharedMap<string>(system, name, { ...ofMap, ttl }));
+    checkOptions('SessionStore', options, sessionOptionNames);
+    const { name = 'sessions', ...ofMap } = options;
+    this.#sessions = new Sessions(where, name, ofMap);
+  }
+
+  /** Resolves when this process has a copy of the sessions. */
+  ready(options?: WaitOptions): Promise<void> {
+    return this.#sessions.ready(options);
   }
 
   /** Reads a session; null if there is none. */
   get(id: string, done: (error: unknown, data?: SessionData | null) => void): void {
-    settle(done, async () => JSON.parse((await this.#map.fetch(id))?.value ?? 'null') as SessionData | null);
+    settle(done, this.#sessions.get<SessionData>(id));
   }
 
-  /** Writes a session, which ends with its cookie. */
+  /** express-session calls this with each session that it has read, to make `req.session` of it. */
+  override createSession(...args: Parameters<session.Store['createSession']>): session.Session & SessionData {
+    const created = super.createSession(...args);
+    this.#sessions.noteCopy(args[1], created);
+    return created;
+  }
+
+  /** Writes a session, which ends with its cookie. It does nothing if the session was read and has ended since. */
   set(id: string, data: SessionData, done?: (error?: unknown) => void): void {
-    settle(done, () => this.#untilCookieEnds(id, data, (ttl) => this.#map.set(id, JSON.stringify(data), { ttl })));
+    settle(done, this.#sessions.save(id, data));
   }
 
   /** Prolongs a session. It neither changes the data nor brings a destroyed session back. */
   override touch(id: string, data: SessionData, done?: (error?: unknown) => void): void {
-    settle(done, () => this.#untilCookieEnds(id, data, (ttl) => this.#map.touch(id, { ttl })));
+    settle(done, this.#sessions.touch(id, data));
   }
 
   /** Deletes a session. */
   destroy(id: string, done?: (error?: unknown) => void): void {
-    settle(done, async () => void (await this.#map.delete(id)));
+    settle(done, this.#sessions.destroy(id));
   }
 
   /** Reads all sessions, by id. */
   override all(done: (error: unknown, sessions?: Record<string, SessionData>) => void): void {
-    const parse = ([id, json]: [string, string]) => [id, JSON.parse(json) as SessionData] as const;
-    settle(done, async () => Object.fromEntries(Array.from(await this.#latest(), parse)));
+    settle(done, this.#sessions.all<SessionData>());
   }
 
   /** Counts the sessions. */
   override length(done: (error: unknown, length?: number) => void): void {
-    settle(done, async () => (await this.#latest()).size);
+    settle(done, this.#sessions.count());
   }
 
   /** Deletes all sessions. */
   override clear(done?: (error?: unknown) => void): void {
-    settle(done, () => this.#map.clear());
+    settle(done, this.#sessions.clear());
   }
 
   /** Closes the store. The other processes keep the sessions. */
   close(): Promise<void> {
-    return this.#map.close().finally(this.#lease.release);
+    return this.#sessions.close();
   }
-
-  /** Calls `write` with the time that the cookie has left, or deletes the session if that is over. */
-  async #untilCookieEnds(
-    id: string,
-    { cookie }: Partial<SessionData>,
-    write: (ttl: number | undefined) => Promise<unknown>,
-  ): Promise<void> {
-    const ttl = cookie?.expires ? new Date(cookie.expires).getTime() - Date.now() : undefined;
-    await (ttl !== undefined && ttl <= 0 ? this.#map.delete(id) : write(ttl));
-  }
-
-  /** After any read through the group, this replica has all completed writes. */
-  async #latest(): Promise<ReadonlyMap<string, string>> {
-    await this.#map.fetch('');
-    return this.#map;
-  }
-}
-
-/** Passes the outcome of some work to a callback. Without a callback, a failure becomes a warning. */
-function settle<T>(done: ((error: unknown, result?: T) => void) | undefined, work: () => Promise<T>): void {
-  work().then(
-    (result) => done?.(null, result),
-    (error: unknown) => (done ? done(error) : process.emitWarning(`a session was not changed: ${String(error)}`)),
-  );
 }

@@ -1,0 +1,152 @@
+/**
+ * Sessions in a shared map: what the stores for express-session and @fastify/session have in common.
+ *
+ * A request reads its session first and saves it last, and the session may end in between. So only a new session is
+ * simply written. A save of a stored one takes effect only while the map still has it. That needs no record of ended
+ * sessions: the map holds each live session as JSON under its id, and nothing else.
+ */
+import type { Ref } from 'nact';
+import { environment, type GroupsOptions } from '../index.js';
+import { sharedMap, type SharedMap, type SharedMapOptions, type WaitOptions } from '../toolkit/index.js';
+import { type Lease, leaseNode, mapOptionNames, openOn } from './node.js';
+
+/** A session as far as a store looks at it. */
+export interface Session {
+  readonly cookie?: { readonly expires?: Date | string | null | undefined } | undefined;
+}
+
+/** The names of the options that both stores take. */
+export const sessionOptionNames = ['name', 'ttl', ...mapOptionNames];
+
+const dayMillis = 24 * 60 * 60 * 1000;
+/** A touch is left out if it would move the end by less than this, and by less than a hundredth of the `ttl`. */
+const slackMillisMax = 1000;
+/** Thrown to call an update off. */
+const ended = new Error('the session has ended');
+
+/** See the top of this file. */
+export class Sessions {
+  readonly #lease: Lease;
+  readonly #map: SharedMap<string>;
+  readonly #ttl: number;
+  /** The objects that stand for a stored session, with its id. */
+  readonly #stored = new WeakMap<object, string>();
+
+  constructor(
+    where: Ref<never> | GroupsOptions,
+    name: string,
+    { ttl = dayMillis, ...ofMap }: Omit<SharedMapOptions<string>, 'replica'>,
+  ) {
+    this.#ttl = ttl;
+    this.#lease = leaseNode(where);
+    this.#map = openOn(this.#lease, (system) => sharedMap<string>(system, name, { ...ofMap, ttl }));
+  }
+
+  ready(options?: WaitOptions): Promise<void> {
+    return this.#map.ready(options);
+  }
+
+  /** Notes that an object is a copy of a stored session, so that saving it cannot create one. */
+  noteStored(id: string, session: object): void {
+    this.#stored.set(session, id);
+  }
+
+  /** Notes that an object stands for whatever another one does. */
+  noteCopy(original: object, copy: object): void {
+    const id = this.#stored.get(original);
+    if (id !== undefined) this.noteStored(id, copy);
+  }
+
+  async get<Data>(id: string): Promise<Data | null> {
+    const entry = await this.#map.fetch(id);
+    return entry ? this.#parse<Data>(id, entry.value) : null;
+  }
+
+  /** Writes a session, unless it is the copy of one that has ended. */
+  async save(id: string, session: Session): Promise<void> {
+    if (this.#stored.get(session) === id) return void (await this.replace(id, session));
+    const ttl = timeLeft(session) ?? this.#ttl;
+    await (ttl <= 0 ? this.destroy(id) : this.#map.set(id, JSON.stringify(session), { ttl }));
+    // a request may save its new session again. A program may use a plain object as the pattern for many
+    if (Object.getPrototypeOf(session) !== Object.prototype) this.noteStored(id, session);
+  }
+
+  /** Writes a session if the map has one with this id whose JSON `fits`. Says whether it did. */
+  async replace(id: string, session: Session, fits: (json: string) => boolean = () => true): Promise<boolean> {
+    const json = JSON.stringify(session);
+    const ttl = timeLeft(session) ?? this.#ttl;
+    const next = (old: string | undefined) => {
+      if (old === undefined || !fits(old)) throw ended;
+      return json;
+    };
+    try {
+      // the map has no conditional deletion, so a session whose cookie is over first has to win the write
+      await this.#map.update(id, next, { ttl: Math.max(1, ttl) });
+    } catch (error) {
+      if (error === ended) return false;
+      throw error;
+    }
+    if (ttl <= 0) await this.destroy(id);
+    return true;
+  }
+
+  /** Moves the end of a session to that of its cookie. */
+  async touch(id: string, session: Session): Promise<void> {
+    const ttl = timeLeft(session) ?? this.#ttl;
+    if (ttl <= 0) await this.destroy(id);
+    // each touch makes a save under way try again, so a stream of them could hold that up for ever
+    else if (!this.#endsInAbout(id, ttl)) await this.#map.touch(id, { ttl });
+  }
+
+  async destroy(id: string): Promise<void> {
+    await this.#map.delete(id);
+  }
+
+  async all<Data>(): Promise<Record<string, Data>> {
+    return Object.fromEntries(Array.from(await this.#latest(), ([id, json]) => [id, this.#parse<Data>(id, json)]));
+  }
+
+  async count(): Promise<number> {
+    return (await this.#latest()).size;
+  }
+
+  clear(): Promise<void> {
+    return this.#map.clear();
+  }
+
+  close(): Promise<void> {
+    return this.#map.close().finally(this.#lease.release);
+  }
+
+  #parse<Data>(id: string, json: string): Data {
+    const session = JSON.parse(json) as Data;
+    if (typeof session === 'object' && session !== null) this.noteStored(id, session);
+    return session;
+  }
+
+  #endsInAbout(id: string, ttl: number): boolean {
+    const entry = this.#map.status.isCurrent ? this.#map.entry(id) : undefined;
+    if (entry === undefined) return false;
+    const left = (entry.expiresAt ?? Infinity) - environment(this.#lease.system).now();
+    return left === ttl || Math.abs(left - ttl) < Math.min(slackMillisMax, ttl / 100);
+  }
+
+  /** After any read through the group, this replica has all completed writes. */
+  async #latest(): Promise<ReadonlyMap<string, string>> {
+    await this.#map.fetch('');
+    return this.#map;
+  }
+}
+
+/** The milliseconds that the cookie of a session has left; undefined if it has no end. */
+export function timeLeft({ cookie }: Session): number | undefined {
+  return cookie?.expires ? new Date(cookie.expires).getTime() - Date.now() : undefined;
+}
+
+/** Passes the outcome of some work to a callback. Without a callback, a failure becomes a warning. */
+export function settle<T>(done: ((error: unknown, result?: T) => void) | undefined, work: Promise<T>): void {
+  work.then(
+    (result) => done?.(null, result),
+    (error: unknown) => (done ? done(error) : process.emitWarning(`a session was not changed: ${String(error)}`)),
+  );
+}
