@@ -6,8 +6,8 @@
 import { EventEmitter } from 'node:events';
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
-import { type GroupsOptions, InvalidOption } from '../index.js';
-import { sharedMap, type SharedMap, type SharedMapOptions } from '../toolkit/index.js';
+import { environment, type GroupsOptions, InvalidOption } from '../index.js';
+import { type MapEntry, sharedMap, type SharedMap, type SharedMapOptions, type WaitOptions } from '../toolkit/index.js';
 import { checkOptions, type Lease, leaseNode, mapOptionNames, openOn } from './node.js';
 
 /**
@@ -50,6 +50,7 @@ export class KeyvStore extends EventEmitter {
   /** The namespace of each Keyv that uses this store, by the Keyv's number. */
   readonly #namespaces = new Map<number, string>();
   #isShared = false;
+  #isForKeyv6 = false;
   readonly #lease: Lease;
   readonly #map: SharedMap<unknown>;
   readonly #isLinearizable: boolean;
@@ -65,6 +66,20 @@ export class KeyvStore extends EventEmitter {
     this.#isLinearizable = linearizable;
     this.#lease = leaseNode(where);
     this.#map = openOn(this.#lease, (system) => sharedMap(system, name, ofMap));
+  }
+
+  /** Resolves when this process has a copy of the entries. */
+  ready(options?: WaitOptions): Promise<void> {
+    return this.#map.ready(options);
+  }
+
+  /**
+   * Keyv 6 reads this when it takes the store, and no earlier Keyv does. The store declares nothing, and so gets a `ttl`
+   * from every Keyv.
+   */
+  get capabilities(): undefined {
+    this.#isForKeyv6 = true;
+    return undefined;
   }
 
   /** The namespace that a Keyv has set last. */
@@ -84,7 +99,8 @@ export class KeyvStore extends EventEmitter {
   /** The value of a key, as Keyv has serialized it. */
   async get<Value>(key: string): Promise<Value | undefined> {
     const inMap = this.#keyOf(key);
-    return (this.#mayReadLocally() ? this.#map.get(inMap) : (await this.#map.fetch(inMap))?.value) as Value | undefined;
+    return (this.#mayReadLocally() ? this.#localEntry(inMap) : await this.#map.fetch(inMap))?.value as
+      Value | undefined;
   }
 
   /** The values of several keys. */
@@ -121,9 +137,10 @@ export class KeyvStore extends EventEmitter {
     return this.#map.delete(this.#keyOf(key));
   }
 
-  /** Resolves with true if each key had a value. */
-  async deleteMany(keys: readonly string[]): Promise<boolean> {
-    return (await inBatches(keys, (key) => this.delete(key))).every(Boolean);
+  /** Resolves with true if each key had a value. For Keyv 6 it resolves with one such result for each key. */
+  async deleteMany<Result = boolean>(keys: readonly string[]): Promise<Result> {
+    const results = await inBatches(keys, (key) => this.delete(key));
+    return (this.#isForKeyv6 ? results : results.every(Boolean)) as Result;
   }
 
   /** Deletes the entries of this namespace. Rejects if Keyvs with different namespaces share the store. */
@@ -161,6 +178,12 @@ export class KeyvStore extends EventEmitter {
     if (this.#isLinearizable) return false;
     const { asOf, state } = this.#map.status;
     return asOf > 0 && state !== 'left';
+  }
+
+  /** The group removes an entry a moment after its end, and not at all while this process is cut off. */
+  #localEntry(key: string): MapEntry<unknown> | undefined {
+    const entry = this.#map.entry(key);
+    return (entry?.expiresAt ?? Infinity) > environment(this.#lease.system).now() ? entry : undefined;
   }
 
   async #keysWith(prefix: string): Promise<string[]> {
