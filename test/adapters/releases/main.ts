@@ -6,7 +6,7 @@
  * import finds the release first, and all other packages there.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { copyFileSync, cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { named, readCommandLine, understood } from '../../harness/command-line.js';
 import { openStage, root } from '../../harness/stage.js';
@@ -42,10 +42,19 @@ function tryRelease({ name, tests, beside }: Tried, release: string): { version:
     npm(project, 'install', '--ignore-scripts', '--legacy-peer-deps', '--no-audit', '--no-fund', ...wanted);
     symlinkSync(path.join(root, 'node_modules'), path.join(stage.folder, 'node_modules'));
     cpSync(path.join(root, 'dist'), path.join(project, 'dist'), { recursive: true });
-    for (const file of ['package.json', 'ava.config.js']) copyFileSync(path.join(root, file), path.join(project, file));
+    copyFileSync(path.join(root, 'package.json'), path.join(project, 'package.json'));
+    // for the tests that start a released commit
+    if (existsSync(path.join(root, '.git'))) symlinkSync(path.join(root, '.git'), path.join(project, '.git'));
+    const config = {
+      files: tests.map((file) => `dist/test/${file}`),
+      concurrency: 1,
+      workerThreads: false,
+      timeout: '5m',
+    };
+    writeFileSync(path.join(project, 'ava.config.js'), `export default ${JSON.stringify(config)};`);
     const manifest = readFileSync(path.join(project, 'node_modules', name, 'package.json'), 'utf8');
-    const ava = [process.execPath, path.join(root, 'node_modules/.bin/ava'), '--concurrency=1'];
-    const [command, ...args] = [...network, ...ava, ...tests.map((file) => `dist/test/${file}`)];
+    const ava = [process.execPath, path.join(root, 'node_modules/.bin/ava')];
+    const [command, ...args] = [...network, ...ava];
     const { status } = spawnSync(command as string, args, { cwd: project, stdio: 'inherit' });
     return { version: (JSON.parse(manifest) as { version: string }).version, isPassed: status === 0 };
   } finally {

@@ -13,5 +13,14 @@ export interface Tried {
 
 /** See the top of this file. */
 export const packages: readonly Tried[] = [
-  { name: 'express-session', tests: ['adapters/stores.test.js', 'adapters/processes.test.js'] },
+  { name: 'express-session', tests: ['adapters/express-session.test.js', 'adapters/processes.test.js'] },
+  {
+    name: '@fastify/session',
+    tests: ['adapters/fastify-session.test.js'],
+    // the last that saves without `compareAndSet`
+    older: ['11.1'],
+    beside: (major) => (major === 10 ? ['fastify@4', '@fastify/cookie@9'] : []),
+  },
+  { name: 'keyv', tests: ['adapters/keyv-versions.test.js'], older: ['4'] },
+  { name: 'pm2', tests: ['adapters/releases/pm2.js'] },
 ];
