@@ -23,7 +23,7 @@ testSessions(
     const app = Fastify().register(cookies);
     await app.register(session, { store, secret, cookie: { secure: false }, saveUninitialized: false });
     app.get<{ Params: { handler: string } }>('/:handler', async (request) => {
-      await handlers[Number(request.params.handler)]?.(visitOf(request));
+      await handlers[Number(request.params.handler)]?.(visitOf(request, (method) => request.session[method]()));
       return '';
     });
     return {
@@ -59,14 +59,14 @@ test.serial('one of two competing generations wins, and a session ends with its 
   const node = system(t, memoryHub(), 'a');
   const [one, two] = [new FastifySessionStore(node), new FastifySessionStore(node)];
   const swap = (store: FastifySessionStore, from: string, generation: string) =>
-    promisify<string, string, object>(store.compareAndSet.bind(store))('ann', from, {
+    promisify<string, string, object, void>(store.compareAndSet.bind(store))('ann', from, {
       __fastifySessionMetadata: { generation },
     }).then(
       () => 'written',
       ({ code }: { code: string }) => code,
     );
   t.is(await swap(one, 'ann', 'x'), 'ENOENT');
-  await promisify<string, object>(one.set.bind(one))('ann', {});
+  await promisify<string, object, void>(one.set.bind(one))('ann', {});
   t.deepEqual(await Promise.all([swap(one, 'ann', 'x'), swap(two, 'ann', 'y')]), ['written', 'ENOENT']);
   t.deepEqual(await Promise.all([swap(one, 'x', 'y'), swap(one, 'x', 'z')]), ['written', 'ENOENT']);
 

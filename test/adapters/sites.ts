@@ -37,14 +37,12 @@ export type OpenSite = (t: ExecutionContext, node: Ref<never>, options: { durabl
 export const handlers: ((visit: Visit) => unknown)[] = [];
 
 /** The session of a request of either framework. */
-export function visitOf(request: { readonly session: object }): Visit {
-  type Methods = Record<string, (done: (error?: unknown) => void) => void>;
+export function visitOf(request: { readonly session: object }, call: Visit['call']): Visit {
   return {
     get data() {
       return request.session;
     },
-    call: (method) =>
-      promisify((done) => (request.session as Methods)[method]?.(done as () => void))() as Promise<void>,
+    call,
   };
 }
 
@@ -52,7 +50,9 @@ export function visitOf(request: { readonly session: object }): Visit {
 export async function expressSite(t: ExecutionContext, store: session.Store & Site['store']): Promise<Site> {
   const app = express().use(session({ store, secret: 'test', resave: false, saveUninitialized: false }));
   app.get('/:handler', async (req, res) => {
-    await handlers[Number(req.params.handler)]?.(visitOf(req));
+    const call: Visit['call'] = (method) =>
+      promisify((done: (error: unknown) => void) => void req.session[method](done))();
+    await handlers[Number(req.params.handler)]?.(visitOf(req, call));
     res.end();
   });
   const server = app.listen(0, '127.0.0.1');

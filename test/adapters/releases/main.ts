@@ -2,11 +2,19 @@
  * `npm run releases -- [--only PACKAGE]`: runs the tests of each adapter against the newest release of its package and
  * the one before. packages.ts lists them.
  *
- * Each release is installed beside a copy of `dist`. The folder above links to this project's `node_modules`, so an
- * import finds the release first, and all other packages there.
+ * Each release is installed beside a copy of `dist`. All other packages there are links to this project's.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import path from 'node:path';
 import { named, readCommandLine, understood } from '../../harness/command-line.js';
 import { openStage, root } from '../../harness/stage.js';
@@ -31,6 +39,14 @@ function releasesOf({ name, older = [] }: Tried): string[] {
   return [...lastTwo(versions, version), ...older];
 }
 
+/** Links to each package that a folder lacks. */
+function linkMissing(from: string, to: string): void {
+  for (const name of readdirSync(from)) {
+    if (!existsSync(path.join(to, name))) symlinkSync(path.join(from, name), path.join(to, name));
+    else if (name.startsWith('@')) linkMissing(path.join(from, name), path.join(to, name));
+  }
+}
+
 /** Installs a release and runs the tests. Returns the exact version, and whether they passed. */
 function tryRelease({ name, tests, beside }: Tried, release: string): { version: string; isPassed: boolean } {
   const stage = openStage('releases');
@@ -40,7 +56,7 @@ function tryRelease({ name, tests, beside }: Tried, release: string): { version:
     writeFileSync(path.join(project, 'package.json'), '{}');
     const wanted = [`${name}@${release}`, ...(beside?.(parseInt(release)) ?? [])];
     npm(project, 'install', '--ignore-scripts', '--legacy-peer-deps', '--no-audit', '--no-fund', ...wanted);
-    symlinkSync(path.join(root, 'node_modules'), path.join(stage.folder, 'node_modules'));
+    linkMissing(path.join(root, 'node_modules'), path.join(project, 'node_modules'));
     cpSync(path.join(root, 'dist'), path.join(project, 'dist'), { recursive: true });
     copyFileSync(path.join(root, 'package.json'), path.join(project, 'package.json'));
     // for the tests that start a released commit
