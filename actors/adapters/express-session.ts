@@ -72,7 +72,7 @@ export class SessionStore extends session.Store {
     settle(done, this.#sessions.save(id, data));
   }
 
-  /** Prolongs a session. It neither changes the data nor brings a destroyed session back. */
+  /** Prolongs a session and its stored cookie. It neither changes other data nor brings a destroyed session back. */
   override touch(id: string, data: SessionData, done?: (error?: unknown) => void): void {
     settle(done, this.#sessions.touch(id, data));
   }

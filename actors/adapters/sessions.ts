@@ -19,7 +19,7 @@ export interface Session {
 export const sessionOptionNames = ['name', 'ttl', ...mapOptionNames];
 
 const dayMillis = 24 * 60 * 60 * 1000;
-/** A touch is left out if it would move the end by less than this, and by less than a hundredth of the `ttl`. */
+/** A touch is left out if it would move the end by less than this, and by less than a thousandth of the `ttl`. */
 const slackMillisMax = 1000;
 /** Thrown to call an update off. */
 const ended = new Error('the session has ended');
@@ -75,27 +75,22 @@ export class Sessions {
   async replace(id: string, session: Session, fits: (json: string) => boolean = () => true): Promise<boolean> {
     const json = JSON.stringify(session);
     const ttl = timeLeft(session) ?? this.#ttl;
-    const next = (old: string | undefined) => {
-      if (old === undefined || !fits(old)) throw ended;
-      return json;
-    };
-    try {
-      // the map has no conditional deletion, so a session whose cookie is over first has to win the write
-      await this.#map.update(id, next, { ttl: Math.max(1, ttl) });
-    } catch (error) {
-      if (error === ended) return false;
-      throw error;
-    }
-    if (ttl <= 0) await this.destroy(id);
-    return true;
+    // the map has no conditional deletion, so a session whose cookie is over first has to win the write
+    const isWritten = await this.#change(id, Math.max(1, ttl), (old) => (fits(old) ? json : undefined));
+    if (isWritten && ttl <= 0) await this.destroy(id);
+    return isWritten;
   }
 
   /** Moves the end of a session to that of its cookie. */
   async touch(id: string, session: Session): Promise<void> {
-    const ttl = timeLeft(session) ?? this.#ttl;
-    if (ttl <= 0) await this.destroy(id);
+    const left = timeLeft(session);
+    const ttl = left ?? this.#ttl;
+    if (ttl <= 0) return this.destroy(id);
     // each touch makes a save under way try again, so a stream of them could hold that up for ever
-    else if (!this.#endsInAbout(id, ttl)) await this.#map.touch(id, { ttl });
+    if (this.#endsInAbout(id, ttl)) return;
+    if (left === undefined) await this.#map.touch(id, { ttl });
+    // the next request gets the stored cookie. If that kept its first end, a save could end a session that is in use
+    else await this.#change(id, ttl, (old) => withEnd(old, session.cookie?.expires));
   }
 
   async destroy(id: string): Promise<void> {
@@ -118,6 +113,22 @@ export class Sessions {
     return this.#map.close().finally(this.#lease.release);
   }
 
+  /** Changes the JSON of a session, unless there is none or `f` returns nothing. Says whether it did. */
+  async #change(id: string, ttl: number, f: (json: string) => string | undefined): Promise<boolean> {
+    const next = (old: string | undefined) => {
+      const json = old === undefined ? undefined : f(old);
+      if (json === undefined) throw ended;
+      return json;
+    };
+    try {
+      await this.#map.update(id, next, { ttl });
+      return true;
+    } catch (error) {
+      if (error === ended) return false;
+      throw error;
+    }
+  }
+
   #parse<Data>(id: string, json: string): Data {
     const session = JSON.parse(json) as Data;
     if (typeof session === 'object' && session !== null) this.noteStored(id, session);
@@ -128,7 +139,7 @@ export class Sessions {
     const entry = this.#map.status.isCurrent ? this.#map.entry(id) : undefined;
     if (entry === undefined) return false;
     const left = (entry.expiresAt ?? Infinity) - environment(this.#lease.system).now();
-    return left === ttl || Math.abs(left - ttl) < Math.min(slackMillisMax, ttl / 100);
+    return left === ttl || Math.abs(left - ttl) < Math.min(slackMillisMax, ttl / 1000);
   }
 
   /** After any read through the group, this replica has all completed writes. */
@@ -140,7 +151,14 @@ export class Sessions {
 
 /** The milliseconds that the cookie of a session has left; undefined if it has no end. */
 export function timeLeft({ cookie }: Session): number | undefined {
-  return cookie?.expires ? new Date(cookie.expires).getTime() - Date.now() : undefined;
+  const end = cookie?.expires ? new Date(cookie.expires).getTime() : NaN;
+  return Number.isNaN(end) ? undefined : end - Date.now();
+}
+
+/** The JSON of a session with another end of its cookie, if that has one. */
+function withEnd(json: string, expires: unknown): string {
+  const session = JSON.parse(json) as Session;
+  return session.cookie?.expires ? JSON.stringify({ ...session, cookie: { ...session.cookie, expires } }) : json;
 }
 
 /** Passes the outcome of some work to a callback. Without a callback, a failure becomes a warning. */

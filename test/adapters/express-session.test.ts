@@ -41,6 +41,18 @@ test.serial('a program may write an id anew, but not with the copy that it has r
   t.false(map.has('ann'), 'a copy whose cookie is over ends the session');
 });
 
+test.serial('a touch moves the end of the stored cookie, and of nothing that has ended', async (t) => {
+  const store = new SessionStore(system(t, present.memoryHub(), 'a'));
+  const get = promisify(store.get.bind(store));
+  const touch = promisify(store.touch.bind(store));
+  const cookieFor = (millis: number) => ({ originalMaxAge: 60_000, expires: new Date(Date.now() + millis) });
+  await promisify(store.set.bind(store))('ann', { visits: 1, cookie: cookieFor(60_000) });
+  const cookie = cookieFor(120_000);
+  await Promise.all([touch('ann', { visits: 2, cookie }), touch('gone', { cookie })]);
+  t.is(JSON.stringify([await get('ann'), await get('gone')]), JSON.stringify([{ visits: 1, cookie }, null]));
+  await t.notThrowsAsync(touch('ann', { cookie: cookieFor(NaN) }), 'express-session reports an invalid date itself');
+});
+
 test.serial('a store of the previous release shares the sessions', async (t) => {
   const release = previousRelease();
   if ('why' in release) {
