@@ -5,6 +5,7 @@
  * simply written. A save of a stored one takes effect only while the map still has it. That needs no record of ended
  * sessions: the map holds each live session as JSON under its id, and nothing else.
  */
+import { callbackify } from 'node:util';
 import type { Ref } from 'nact';
 import { environment, type GroupsOptions } from '../index.js';
 import { sharedMap, type SharedMap, type SharedMapOptions, type WaitOptions } from '../toolkit/index.js';
@@ -163,8 +164,7 @@ function withEnd(json: string, expires: unknown): string {
 
 /** Passes the outcome of some work to a callback. Without a callback, a failure becomes a warning. */
 export function settle<T>(done: ((error: unknown, result?: T) => void) | undefined, work: Promise<T>): void {
-  work.then(
-    (result) => done?.(null, result),
-    (error: unknown) => (done ? done(error) : process.emitWarning(`a session was not changed: ${String(error)}`)),
-  );
+  const warn = (error: Error | null) => error && process.emitWarning(`a session was not changed: ${String(error)}`);
+  // what a callback throws is then an uncaught exception, as with every store, and no rejection
+  callbackify(() => work)(done ?? warn);
 }
