@@ -19,6 +19,8 @@ interface Asking {
 
 /** After so many milliseconds a server listens anyway: a node without a quorum may wait for ever. */
 const waitMillisMax = 20_000;
+/** PM2's default for `listen_timeout`. */
+const pm2ListenMillis = 3000;
 
 /** One promise for each adapter that waits for its state. None rejects. */
 const awaited = new Set<Promise<unknown>>();
@@ -34,7 +36,21 @@ export function listenAfter(ready: () => Promise<unknown>): void {
 async function untilAllAreReady(): Promise<void> {
   // an adapter may be created just after `listen`, as in `new Server(app.listen(3000), { adapter })`
   await setImmediate();
+  if (awaited.size === 0) return;
   while (awaited.size > 0) await Promise.all(awaited);
+  warnIfLateForPm2();
+}
+
+/** PM2 ends the old worker after `listen_timeout`, whether its successor listens or not. It passes its settings on. */
+function warnIfLateForPm2(): void {
+  const { pm_id, listen_timeout, PM2_GRACEFUL_LISTEN_TIMEOUT } = process.env;
+  const limit = Number(listen_timeout) || Number(PM2_GRACEFUL_LISTEN_TIMEOUT) || pm2ListenMillis;
+  const millis = Math.round(process.uptime() * 1000);
+  if (pm_id === undefined || millis <= limit) return;
+  process.emitWarning(
+    `this worker had the state of its nact-groups adapters after ${millis} ms, but at a reload PM2 ends the old worker ` +
+      `after ${limit} ms, which may lose the state: set listen_timeout to ${Math.max(waitMillisMax, 2 * millis)}`,
+  );
 }
 
 function whenReady(listen: () => void): void {

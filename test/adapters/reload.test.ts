@@ -5,14 +5,14 @@ import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { freePort } from '../harness/ports.js';
 import { kill, stageOf } from '../harness/stage.js';
-import { freshDomain, patience, within } from '../harness/waiting.js';
+import { eventually, freshDomain, patience, within } from '../harness/waiting.js';
 import { visitor } from './visitor.js';
 
 cluster.setupPrimary({
   exec: fileURLToPath(new URL('worker.js', import.meta.url)),
   execArgv: [],
   serialization: 'json',
-  stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+  stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
 });
 
 for (const count of [1, 2]) {
@@ -22,6 +22,7 @@ for (const count of [1, 2]) {
     async function start(ENDING: string): Promise<Worker> {
       const worker = cluster.fork({ DOMAIN, PORT, ENDING });
       stage.defer(() => kill(worker.process));
+      worker.process.stderr?.resume();
       await within(patience, 'a worker listens', once(worker, 'listening'));
       return worker;
     }
@@ -45,3 +46,12 @@ for (const count of [1, 2]) {
     }
   });
 }
+
+test.serial('a worker that starts too slowly for PM2 names the setting', async (t) => {
+  const worker = cluster.fork({ DOMAIN: freshDomain(), PORT: await freePort(), pm_id: 0, listen_timeout: 1 });
+  stageOf(t).defer(() => kill(worker.process));
+  let log = '';
+  worker.process.stderr?.on('data', (chunk) => (log += String(chunk)));
+  await eventually(() => log.includes('listen_timeout'), 'a warning');
+  t.regex(log, /PM2 ends the old worker after 1 ms.*set listen_timeout to \d+/);
+});
