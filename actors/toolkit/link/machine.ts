@@ -13,6 +13,11 @@ export type Operation = readonly [kind: string, ...rest: unknown[]];
 export interface Turn<Notice> {
   /** The group's agreed time. */
   readonly time: number;
+  /**
+   * True while the group has a replica of release 0.2.0 or earlier, and in the logs of those. A machine must then do
+   * exactly what theirs does. Such a replica may join at any view, and gets the state as it was before that view.
+   */
+  readonly isMixed: boolean;
   /** Sends a notice to a session. It arrives once, in order with the session's results. Do not change it afterwards. */
   notify(session: string, notice: Notice): void;
   /** Gives a notice to this replica's own process. Undefined if nothing listens there. */
@@ -29,14 +34,16 @@ export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   due?(): number | undefined;
   /** Takes back what belonged to sessions that have ended. */
   drop?(sessions: ReadonlySet<string>, turn: Turn<Notice>): void;
+  /** Called at a view that changes `isMixed`, before anything else. */
+  changeRules?(turn: Turn<Notice>, sessions: Iterable<string>): void;
   /** True if this replica has applied an operation whose effect outlasts its session. Locks have none. */
   readonly isWritten?: boolean;
   /** What users have stored, in a form that they can read; undefined if there is nothing. */
   contents?(codec: Codec): unknown;
   /** The state as of this call. The machine goes on while the rows are read. */
   save(): Saved;
-  /** Takes the `head` of a saved state. */
-  loadHead(head: never): void;
+  /** Takes the `head` and the `extras` of a saved state. */
+  loadHead(head: never, extras: never): void;
   /** Takes the next row of a saved state. */
   loadRow(row: never): void;
   /** What the inspector and `explain` show. `title` names the one tool that the caller asks about. */
@@ -57,6 +64,8 @@ export interface Divisible<Op extends Operation = Operation, Notice = unknown> e
 export interface Saved {
   readonly head: unknown;
   readonly rows: Iterable<unknown>;
+  /** Goes with the head, but release 0.2.0 does not see it. */
+  readonly extras?: unknown;
 }
 
 /** The result of an operation that would exceed a limit. */

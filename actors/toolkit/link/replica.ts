@@ -64,7 +64,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
       initialStateFunc: () => emptyState(create()),
       onView: (state, view, { time }) => {
         if (view.previous === null) this.close('this process has joined the group anew');
-        this.#step(state, time).view(view);
+        this.#step(state, time).view(view, env.isMixed(view));
         return state;
       },
       snapshot,
@@ -87,6 +87,10 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
       this.#dismissClients();
     });
     this.listeners.add({ failed: () => watching.unsubscribe() });
+  }
+
+  override get isMixed(): boolean {
+    return this.#shared !== undefined && this.#shared.isUpToDate !== true;
   }
 
   get emit(): Outlet['emit'] {
@@ -115,6 +119,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     this.enter(view, shared);
     for (const [session, { ref }] of shared.clients) this.writeTo(session, ref);
     this.#dismissClients();
+    for (const listener of [...this.listeners]) listener.viewed?.();
   }
 
   /** Takes the state of a view, and opens this process's session if it has none. */
