@@ -32,7 +32,7 @@ async function useAll(keyv: Keyv, major: number): Promise<unknown[]> {
   await keyv.set('last', null);
   for await (const entry of keyv.iterator?.(undefined) ?? []) results.push(entry);
   await keyv.clear();
-  return [...results, await keyv.get('last')];
+  return [...results, await keyv.get<unknown>('last')];
 }
 
 for (const [major, Class] of classes) {
