@@ -10,6 +10,7 @@
  * - The simulator, its variants and the programs also run with stated voters.
  * - The tools meet faults, jobs that compute or crash their processes, and deploys with other options.
  * - The explorer searches its small worlds and its deployments, and every mutant runs.
+ * - The adapters run with the newest release of their packages, and the one before.
  * - The fuzzers try all parsers.
  * - New NestJS projects test, build and run a service with the packed library, on Node.js 20 and 22.
  * - Ten minutes of everything run with real processes.
@@ -55,6 +56,7 @@ const steps = [
   ...deployments.map((words) => ['deployment', 'explorer', '--deployment', ...words.split(' ')]),
   ['deployment-mutants', 'explorer', '--deployment', '--mutants'],
   ['mutants', 'mutants'],
+  ['releases', 'adapters/releases'],
   ['fuzz', 'fuzz', '--seconds', '300'],
   ['nest', 'jest/nest'],
   ['chaos', 'chaos', '--short'],
