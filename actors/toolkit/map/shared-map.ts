@@ -1,11 +1,13 @@
 /** `sharedMap`, and the reads of a map with and without a replica. */
 import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
+import { GroupRefused } from '../../index.js';
 import { checkOptions } from '../base/checks.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, none } from '../base/waiting.js';
 import { toolNames } from '../link/handle.js';
 import { changesOf } from './changes.js';
+import type { Entry } from './entry.js';
 import type { MapChange, MapEntry, RemoteMap, SharedMap, SharedMapOptions } from './types.js';
 import { Writer } from './writer.js';
 
@@ -62,19 +64,19 @@ class Local<Value> extends Writer<Value> implements SharedMap<Value> {
   readonly changes: Observable<MapChange<Value>> = changesOf(this);
 
   get size(): number {
-    return this.link.machine?.entries.size ?? 0;
+    return this.#entries?.size ?? 0;
   }
 
   get(key: string): Value | undefined {
-    return this.link.machine?.entries.get(key)?.read(this.env.codec) as Value | undefined;
+    return this.#entries?.get(key)?.read(this.env.codec) as Value | undefined;
   }
 
   has(key: string): boolean {
-    return this.link.machine?.entries.has(key) ?? false;
+    return this.#entries?.has(key) ?? false;
   }
 
   entry(key: string): MapEntry<Value> | undefined {
-    const entry = this.link.machine?.entries.get(key);
+    const entry = this.#entries?.get(key);
     if (!entry) return undefined;
     return {
       value: entry.read(this.env.codec) as Value,
@@ -84,7 +86,7 @@ class Local<Value> extends Writer<Value> implements SharedMap<Value> {
   }
 
   *keys(): MapIterator<string> {
-    yield* this.link.machine?.entries.keys() ?? [];
+    yield* this.#entries?.keys() ?? [];
   }
 
   *values(): MapIterator<Value> {
@@ -92,8 +94,7 @@ class Local<Value> extends Writer<Value> implements SharedMap<Value> {
   }
 
   *entries(): MapIterator<[string, Value]> {
-    for (const entry of this.link.machine?.entries.values() ?? [])
-      yield [entry.key, entry.read(this.env.codec) as Value];
+    for (const entry of this.#entries?.values() ?? []) yield [entry.key, entry.read(this.env.codec) as Value];
   }
 
   [Symbol.iterator](): MapIterator<[string, Value]> {
@@ -102,6 +103,13 @@ class Local<Value> extends Writer<Value> implements SharedMap<Value> {
 
   forEach(f: (value: Value, key: string, map: ReadonlyMap<string, Value>) => void, self?: unknown): void {
     for (const [key, value] of this) f.call(self, value, key, this);
+  }
+
+  /** A map that its group has refused must not look like an empty one. */
+  get #entries(): ReadonlyMap<string, Entry> | undefined {
+    const { machine, over } = this.link;
+    if (!machine && over instanceof GroupRefused) throw over;
+    return machine?.entries;
   }
 }
 

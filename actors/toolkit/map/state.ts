@@ -2,6 +2,7 @@
 import type { Codec, SummaryTable } from '../../index.js';
 import { Heap, place } from '../base/heap.js';
 import { type Packed, sizeOf } from '../base/packing.js';
+import { Claims } from '../link/bounds.js';
 import { dueMax, type Full, type Machine, nextStamp, rowsOf, type Saved, type Turn } from '../link/machine.js';
 import { type Contests, stepOut, wins } from './contests.js';
 import { agePlace, Entry, type Row } from './entry.js';
@@ -34,6 +35,9 @@ export type Change = readonly [
   old?: Entry | undefined,
 ];
 
+const unbounded: Bounds = { maxEntries: Infinity, maxBytes: Infinity, whenFull: 'refuse' };
+const claims = new Claims<Bounds>(unbounded);
+
 /** After a merge two entries may have the same version. */
 const isOlder = (one: Entry, other: Entry) =>
   one.version === other.version ? one.key < other.key : one.version < other.version;
@@ -50,7 +54,7 @@ export class MapState implements Machine<Op, Change> {
   version = 0;
   isSeeded = false;
   contests: Contests = new Map();
-  bounds: Bounds = { maxEntries: Infinity, maxBytes: Infinity, whenFull: 'refuse' };
+  bounds = unbounded;
   /** A snapshot or an observer may still read the entries up to this version, so a write has to replace them. */
   #lent = 0;
   #byEnd = byEnd();
@@ -105,8 +109,12 @@ export class MapState implements Machine<Op, Change> {
         return this.entries.size;
       case 'clear':
         return this.#clear(turn);
-      case 'bound':
-        return this.#bound({ ...this.bounds, ...op[1] });
+      case 'bound': {
+        const [bounds, result] = claims.bind(this.bounds, op[1], session, turn);
+        this.#bound(bounds);
+        if (!turn.isMixed) this.evict(turn);
+        return result;
+      }
     }
   }
 
@@ -122,8 +130,14 @@ export class MapState implements Machine<Op, Change> {
     return this.#byEnd.first?.expiresAt;
   }
 
-  drop(sessions: ReadonlySet<string>, { time }: Turn<Change>): void {
-    for (const key of this.contests.keys()) for (const session of sessions) stepOut(this.contests, key, session, time);
+  drop(sessions: ReadonlySet<string>, turn: Turn<Change>): void {
+    const { contests } = this;
+    for (const key of contests.keys()) for (const session of sessions) stepOut(contests, key, session, turn.time);
+    this.#bound(claims.drop(this.bounds, sessions, turn));
+  }
+
+  changeRules(turn: Turn<Change>, sessions: Iterable<string>): void {
+    this.#bound(claims.changeRules(this.bounds, sessions, turn));
   }
 
   save(): Saved {

@@ -3,7 +3,8 @@ import type { Observable } from 'rxjs';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 
 /**
- * Options of {@link sharedMap}. The limits hold for the whole map; the last process that gives one sets it.
+ * Options of {@link sharedMap}. The limits hold for the whole map. Of the running processes that give one, the last to
+ * open the map sets it.
  *
  * @example
  * ```ts

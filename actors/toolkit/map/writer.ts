@@ -5,6 +5,7 @@ import { checkChoice, checkCount, checkFunction, checkKey, checkMillis, invalid,
 import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, none, type Settler, waitNames } from '../base/waiting.js';
+import { claimBounds } from '../link/bounds.js';
 import { checkedEnvironment, Handle } from '../link/handle.js';
 import type { Full } from '../link/machine.js';
 import type { Row } from './entry.js';
@@ -161,11 +162,8 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
       this.#unseeded = full;
       if (full) this.env.warn('initial entries', `the initial entries of ${this.title} exceed its ${full.option}`);
     };
-    const opened = () => {
-      if (bounds) link.tell(['bound', bounds], 0);
-      if (seed) link.tell(seeding, seed.size, seeded);
-    };
-    this.listen({ opened });
+    claimBounds(link, bounds);
+    if (seed) this.listen({ opened: () => link.tell(seeding, seed.size, seeded) });
   }
 }
 

@@ -1,0 +1,107 @@
+/**
+ * The limits of a map or a queue, when its processes give different ones, as they do during a deploy.
+ *
+ * Each session has a *claim*: the limits that its process gives, perhaps none. For each limit the newest claim that names
+ * it holds, and the default if none does. A claim ends with its session, and keeps its age when its process rejoins.
+ * A group without claims keeps its limits until a process says what it wants.
+ *
+ * The claims are further keys of the bounds, which replicas of earlier releases store without reading them. While the
+ * group has such a replica, the last process that has given a limit sets it, as they expect.
+ */
+import type { Link } from './link.js';
+import { type Machine, nextStamp, timeOf, type Turn } from './machine.js';
+import { onePerLink } from './registry.js';
+
+interface Claim {
+  readonly given: object;
+  /** Orders the claims. */
+  readonly since: number;
+  /** Asks the group to make this claim the newest, whatever the clocks say. */
+  readonly isNew?: boolean;
+}
+
+type Rules = Pick<Turn<never>, 'isMixed'>;
+
+const prefix = 'claim of ';
+
+/** Has the process give these limits in each of its sessions. Every object of a user calls this, also without limits. */
+export function claimBounds<M extends Machine>(link: Link<M>, given: object = {}): void {
+  claimantOf(link)(given);
+}
+
+const claimantOf = onePerLink((link: Link) => {
+  let given: Readonly<Record<string, unknown>> | undefined;
+  let since: number | undefined;
+  const opened = () => {
+    if (link.session === undefined) return;
+    const isNew = since === undefined;
+    since ??= nextStamp(0, timeOf(link));
+    const claim = { given, since, isNew };
+    link.tell(['bound', { ...given, [prefix + link.session]: claim }], link.session.length + 100, (agreed?: number) => {
+      if (claim.given === given) since = agreed ?? since;
+    });
+  };
+  link.listeners.add({ opened });
+  return (more: object) => {
+    if (given && Object.keys(more).length === 0) return;
+    given = { ...given, ...more };
+    since = undefined;
+    opened();
+  };
+});
+
+/** Works out the bounds of a machine. Each method returns the next bounds. Keys that have no default stay as they are. */
+export class Claims<Bounds extends object> {
+  constructor(private readonly defaults: Partial<Bounds>) {}
+
+  /** For the operation `bound`. The second value is the operation's result. */
+  bind(bounds: Bounds, told: Partial<Bounds>, session: string, turn: Rules): [Bounds, number | undefined] {
+    const next = { ...bounds, ...told };
+    if (turn.isMixed) return [next, undefined];
+    const claims = claimsIn(bounds);
+    let claim = claimsIn(told).get(session);
+    if (!claim) {
+      // a client of an earlier release sends only its limits
+      const given = this.#limitsIn(told);
+      if (Object.keys(given).length === 0) return [next, undefined];
+      claim = { given: { ...claims.get(session)?.given, ...given }, since: 0, isNew: true };
+    }
+    const since = Math.max(claim.since, ...(claim.isNew ? [...claims.values()].map((other) => other.since + 1) : []));
+    return [this.#with(next, claims.set(session, { given: claim.given, since })), since];
+  }
+
+  /** For `Machine.drop`. */
+  drop(bounds: Bounds, sessions: ReadonlySet<string>, turn: Rules): Bounds {
+    if (turn.isMixed) return bounds;
+    const claims = claimsIn(bounds);
+    return [...sessions].filter((session) => claims.delete(session)).length > 0 ? this.#with(bounds, claims) : bounds;
+  }
+
+  /** For `Machine.changeRules`. A session without a claim may have given the present limits, so they last while it does. */
+  changeRules(bounds: Bounds, sessions: Iterable<string>, turn: Rules): Bounds {
+    if (turn.isMixed) return bounds;
+    const claims = claimsIn(bounds);
+    const assumed = { given: this.#limitsIn(bounds), since: 0 };
+    return this.#with(bounds, new Map([...sessions].map((session) => [session, claims.get(session) ?? assumed])));
+  }
+
+  #limitsIn(bounds: object): object {
+    return Object.fromEntries(Object.entries(bounds).filter(([key]) => key in this.defaults));
+  }
+
+  #with(bounds: Bounds, claims: ReadonlyMap<string, Claim>): Bounds {
+    const next: Record<string, unknown> = Object.fromEntries(
+      Object.entries(bounds).filter(([key]) => !key.startsWith(prefix)),
+    );
+    if (claims.size > 0) Object.assign(next, this.defaults);
+    const oldestFirst = [...claims].sort(([a, one], [b, other]) => one.since - other.since || (a < b ? -1 : 1));
+    for (const [session, claim] of oldestFirst) Object.assign(next, claim.given, { [prefix + session]: claim });
+    return next as Bounds;
+  }
+}
+
+/** The claims by session. */
+function claimsIn(bounds: object): Map<string, Claim> {
+  const entries = Object.entries(bounds).filter(([key]) => key.startsWith(prefix));
+  return new Map(entries.map(([key, claim]) => [key.slice(prefix.length), claim as Claim]));
+}
