@@ -13,17 +13,17 @@ class Estimates {
 
   constructor(private readonly link: Link<LimitState>) {}
 
-  /** The count as far as this process knows. */
-  count(name: string, key: string, window: number): Count {
-    return this.#countAt(this.#now(), name, key, window);
+  /** The count as far as this process knows. With `isAsStored`, an open window keeps the length that it has. */
+  count(name: string, key: string, window: number, isAsStored: boolean): Count {
+    return this.#countAt(this.#now(), name, key, window, isAsStored);
   }
 
-  #countAt(now: number, name: string, key: string, window: number): Count {
+  #countAt(now: number, name: string, key: string, window: number, isAsStored = false): Count {
     this.#alone.advance({ time: now });
-    const agreed = this.link.machine?.find(name, key, now);
+    const agreed = this.link.machine?.look(name, key, window, { time: now, isMixed: isAsStored || this.link.isMixed });
     const alone = this.#alone.find(name, key, now);
-    const used = (agreed?.used ?? 0) + (alone?.used ?? 0) + (this.#underWay.get(idOf(name, key)) ?? 0);
-    return [used, (agreed ?? alone)?.resetAt ?? (used > 0 ? now + window : now)];
+    const used = (agreed?.[0] ?? 0) + (alone?.used ?? 0) + (this.#underWay.get(idOf(name, key)) ?? 0);
+    return [used, agreed?.[1] ?? alone?.resetAt ?? (used > 0 ? now + window : now)];
   }
 
   /** Decides at once. Returns undefined if the group has to decide, because `slack` or the room for keys is used up. */
@@ -46,7 +46,7 @@ class Estimates {
       const arrived = this.track(op);
       call.settler = { resolve: arrived, reject: arrived };
     } else {
-      const result = this.#alone.take(['take', name, key, cost, Infinity, resetAt - now, maxKeys], now);
+      const result = this.#alone.take(['take', name, key, cost, Infinity, resetAt - now, maxKeys], unmoved(now));
       if ('option' in result) return result;
     }
     return [used + cost, resetAt, true];
@@ -72,8 +72,13 @@ class Estimates {
 
   /** Forgets what this process has allowed alone: for one key, or for all. */
   forget(name: string, key?: string): void {
-    this.#alone.apply(key === undefined ? ['clear', name] : ['reset', name, key], '', { time: 0 });
+    this.#alone.apply(key === undefined ? ['clear', name] : ['reset', name, key], '', unmoved(0));
   }
+}
+
+/** The rules by which an open window keeps its end, whatever length later takes bring. */
+function unmoved(time: number): { readonly time: number; readonly isMixed: true } {
+  return { time, isMixed: true };
 }
 
 function idOf(name: string, key: string): string {

@@ -7,6 +7,7 @@ import { Handle, toolNames } from '../link/handle.js';
 import type { Full } from '../link/machine.js';
 import { estimatesOf } from './estimates.js';
 import { type Count, LimitState, type Take } from './state.js';
+import { noteSwitch } from './switching.js';
 import type { Allowance, RateLimit, RateLimitOptions, TakeOptions } from './types.js';
 
 const inMemory = { noun: 'rate limit', group: 'tools.limits', create: () => new LimitState() };
@@ -32,6 +33,10 @@ export function rateLimit(parent: Ref<never>, name: string, options: RateLimitOp
 class Limit extends Handle<LimitState> implements RateLimit {
   readonly #terms: Readonly<Record<'limit' | 'window' | 'maxKeys' | 'slack', number>>;
   readonly #isExact: boolean;
+  /** An object that only looks or refunds need not repeat the `window`. */
+  readonly #hasWindow: boolean;
+  /** The group of the limits with the other `durable`, until the first take. */
+  #otherGroup: string | undefined;
 
   constructor(parent: Ref<never>, name: string, options: RateLimitOptions) {
     const { limit, window = 60_000, exact = true, slack = limit, maxKeys = 1_000_000, durable = false } = options;
@@ -44,18 +49,30 @@ class Limit extends Handle<LimitState> implements RateLimit {
     super(durable ? onDisk : inMemory, parent, name, options, durable);
     this.#terms = { limit, window, maxKeys, slack: Math.min(slack, limit) };
     this.#isExact = exact;
+    this.#hasWindow = options.window !== undefined;
+    this.#otherGroup = (durable ? inMemory : onDisk).group;
   }
 
   async take(key: string, options: TakeOptions = none): Promise<Allowance> {
     const { limit, window, maxKeys } = this.#terms;
     const op: Take = ['take', this.name, key, costOf('take', key, options), limit, window, maxKeys];
     const count = await (this.#isExact ? this.#ask(op, key, options) : this.#estimate(op, key, options));
+    if (this.#otherGroup) noteSwitch(this, this.#otherGroup);
+    this.#otherGroup = undefined;
     return this.#allowance(count, this.#isExact);
   }
 
   async refund(key: string, options: TakeOptions = none): Promise<Allowance> {
     const cost = costOf('refund', key, options);
-    return this.#allowance(await this.#ask(['refund', this.name, key, cost], key, options), this.#isExact);
+    return this.#lower(key, cost, options);
+  }
+
+  async prolong(key: string, millis: number, options: WaitOptions = none): Promise<Allowance> {
+    checkKey(key);
+    checkMillis('the time of prolong', millis);
+    checkWait('prolong', options);
+    const count = await this.#ask(['prolong', this.name, key, 0, this.#terms.window, millis], key, options);
+    return this.#allowance(count, this.#isExact);
   }
 
   async get(key: string, options: WaitOptions = none): Promise<Allowance> {
@@ -64,8 +81,8 @@ class Limit extends Handle<LimitState> implements RateLimit {
     this.admit('queue');
     const { link, name } = this;
     const isLocal = link.machine !== undefined && !(this.#isExact && link.isCurrent);
-    if (isLocal) return this.#allowance(estimatesOf(link).count(name, key, this.#terms.window), false);
-    return this.#allowance(await this.#ask(['refund', name, key, 0], key, options), this.#isExact);
+    if (!isLocal) return this.#lower(key, 0, options);
+    return this.#allowance(estimatesOf(link).count(name, key, this.#terms.window, !this.#hasWindow), false);
   }
 
   async reset(key: string, options: WaitOptions = none): Promise<void> {
@@ -79,6 +96,12 @@ class Limit extends Handle<LimitState> implements RateLimit {
     checkWait('clear', options);
     await this.#ask(['clear', this.name], '', options);
     estimatesOf(this.link).forget(this.name);
+  }
+
+  async #lower(key: string, cost: number, options: WaitOptions): Promise<Allowance> {
+    const fields = [this.name, key, cost] as const;
+    const op = this.#hasWindow ? (['lower', ...fields, this.#terms.window] as const) : (['refund', ...fields] as const);
+    return this.#allowance(await this.#ask(op, key, options), this.#isExact);
   }
 
   #ask(op: Parameters<LimitState['apply']>[0], key: string, options: WaitOptions): Promise<Count | Full> {

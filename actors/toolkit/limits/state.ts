@@ -1,7 +1,7 @@
 /** The replicated state of all rate limits: a counter for each key whose window is open. */
 import type { SummaryTable } from '../../index.js';
 import { Heap, place } from '../base/heap.js';
-import { dueMax, type Full, type Machine, rowsOf, type Saved } from '../link/machine.js';
+import { dueMax, type Full, type Machine, rowsOf, type Saved, skewMillisMax, type Turn } from '../link/machine.js';
 
 /** A take brings its own terms, so replicas agree even if processes were given different options. */
 export type Take = readonly [
@@ -14,9 +14,12 @@ export type Take = readonly [
   maxKeys: number,
 ];
 
+/** Earlier releases take every kind that they do not know for a refund. So a later kind begins with a refund's fields. */
 type Op =
   | Take
   | readonly ['refund', name: string, key: string, cost: number]
+  | readonly ['lower', name: string, key: string, cost: number, window: number]
+  | readonly ['prolong', name: string, key: string, cost: 0, window: number, millis: number]
   | readonly ['reset', name: string, key: string]
   | readonly ['clear', name: string];
 
@@ -27,13 +30,17 @@ interface Counter {
   readonly name: string;
   readonly key: string;
   used: number;
-  readonly resetAt: number;
+  resetAt: number;
+  /** The length of the window that `resetAt` stands for. 0 if a replica of an earlier release may have held the counter. */
+  window: number;
   /** Orders counters that end at the same time. */
   readonly number: number;
   [place]: number;
 }
 
-type Row = readonly [name: string, key: string, used: number, resetAt: number, number: number];
+type Row = readonly [name: string, key: string, used: number, resetAt: number, number: number, window?: number];
+
+type Moment = Pick<Turn<never>, 'time' | 'isMixed'>;
 
 /** Counters that have ended are only garbage, so an idle group sweeps them this much later, in milliseconds. */
 const sweepMillis = 1000;
@@ -51,14 +58,34 @@ export class LimitState implements Machine<Op, never> {
     return this.opened > 0;
   }
 
-  apply(op: Op, _session: string, { time }: { readonly time: number }): Count | Full | undefined {
-    if (op[0] === 'take') return this.take(op, time);
+  apply(op: Op, _session: string, turn: Moment): Count | Full | undefined {
+    const { time, isMixed } = turn;
+    if (op[0] === 'take') return this.take(op, turn);
     if (op[0] === 'clear') return void this.limits.get(op[1])?.forEach((counter) => this.#remove(counter));
     const counter = this.find(op[1], op[2], time);
     if (!counter) return [0, time];
     if (op[0] === 'reset') return void this.#remove(counter);
     counter.used = Math.max(0, counter.used - op[3]);
+    if (op[0] === 'refund' || isMixed) return [counter.used, counter.resetAt];
+    const end = endOf(counter, op[4], time);
+    if (end <= time) return [0, time];
+    if (op[0] === 'lower') return [counter.used, end];
+    this.#move(counter, Math.max(end, time + op[5]), op[4]);
     return [counter.used, counter.resetAt];
+  }
+
+  /** Replicas of earlier releases do not keep the windows, and any replica may hand the state on. */
+  changeRules({ isMixed }: Moment): void {
+    if (!isMixed) return;
+    for (const counters of this.limits.values()) for (const counter of counters.values()) counter.window = 0;
+  }
+
+  /** What a take with this window would find; undefined if it would open a window. */
+  look(name: string, key: string, window: number, { time, isMixed }: Moment): Count | undefined {
+    const counter = this.find(name, key, time);
+    if (!counter) return undefined;
+    const end = isMixed ? counter.resetAt : endOf(counter, window, time);
+    return end > time ? [counter.used, end] : undefined;
   }
 
   /** The counter of a key, if its window is open at this time. */
@@ -67,9 +94,12 @@ export class LimitState implements Machine<Op, never> {
     return counter && counter.resetAt > time ? counter : undefined;
   }
 
-  take([, name, key, cost, limit, window, maxKeys]: Take, time: number): Count | Full {
+  take([, name, key, cost, limit, window, maxKeys]: Take, { time, isMixed }: Moment): Count | Full {
     const counter = this.find(name, key, time);
-    if (counter) {
+    if (counter && !isMixed && counter.window !== window) {
+      this.#move(counter, endOf(counter, window, time), counter.window && window);
+    }
+    if (counter && counter.resetAt > time) {
       const allowed = counter.used + cost <= limit;
       if (allowed) counter.used += cost;
       return [counter.used, counter.resetAt, allowed];
@@ -80,7 +110,7 @@ export class LimitState implements Machine<Op, never> {
     if (ended) this.#remove(ended);
     if (counters && counters.size >= maxKeys) this.advance({ time });
     if (counters && counters.size >= maxKeys) return { option: 'maxKeys', limit: maxKeys };
-    this.loadRow([name, key, cost, time + window, ++this.opened]);
+    this.loadRow([name, key, cost, time + window, ++this.opened, isMixed ? 0 : window]);
     return [cost, time + window, true];
   }
 
@@ -97,7 +127,16 @@ export class LimitState implements Machine<Op, never> {
   save(): Saved {
     const counters = [...this.limits.values()].flatMap((byKey) => [...byKey.values()]);
     const counts = counters.map(({ used }) => used);
-    const rows = rowsOf(counters, ({ name, key, resetAt, number }, at) => [name, key, counts[at], resetAt, number]);
+    const ends = counters.map(({ resetAt }) => resetAt);
+    const windows = counters.map(({ window }) => window);
+    const rows = rowsOf(counters, ({ name, key, number }, at) => [
+      name,
+      key,
+      counts[at],
+      ends[at],
+      number,
+      windows[at],
+    ]);
     return { head: this.opened, rows };
   }
 
@@ -105,8 +144,8 @@ export class LimitState implements Machine<Op, never> {
     this.opened = opened;
   }
 
-  loadRow([name, key, used, resetAt, number]: Row): void {
-    const counter = { name, key, used, resetAt, number, [place]: -1 };
+  loadRow([name, key, used, resetAt, number, window = 0]: Row): void {
+    const counter = { name, key, used, resetAt, window, number, [place]: -1 };
     this.limits.set(name, (this.limits.get(name) ?? new Map<string, Counter>()).set(key, counter));
     this.#byEnd.add(counter);
   }
@@ -116,10 +155,25 @@ export class LimitState implements Machine<Op, never> {
     return [{ title: 'Rate limits', columns: ['name', 'keys'], rows, total: this.limits.size }];
   }
 
+  #move(counter: Counter, resetAt: number, window: number): void {
+    this.#byEnd.remove(counter);
+    counter.resetAt = resetAt;
+    counter.window = window;
+    this.#byEnd.add(counter);
+  }
+
   #remove(counter: Counter): void {
     const counters = this.limits.get(counter.name);
     counters?.delete(counter.key);
     if (counters?.size === 0) this.limits.delete(counter.name);
     this.#byEnd.remove(counter);
   }
+}
+
+/** The end of an open counter for a caller with this window. Windows of all lengths begin at the same time. */
+function endOf(counter: Counter, window: number, time: number): number {
+  if (counter.window === window) return counter.resetAt;
+  if (counter.window > 0) return counter.resetAt - counter.window + window;
+  // its beginning is unknown. If more than a whole window is left, it was opened for a longer one
+  return counter.resetAt > time + window + skewMillisMax ? time : counter.resetAt;
 }

@@ -13,7 +13,10 @@ import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 export interface RateLimitOptions extends ToolOptions {
   /** How much each key may take in one window. With `Infinity` the tool only counts. */
   readonly limit: number;
-  /** The length of a window in milliseconds. A key's first take opens its window. Default 60,000. */
+  /**
+   * The length of a window in milliseconds. A key's first take opens its window, and a take with another length moves
+   * its end. Default 60,000.
+   */
   readonly window?: number | undefined;
   /** With false, `take` and `get` answer at once from this process's count, also while it is cut off. Default true. */
   readonly exact?: boolean | undefined;
@@ -74,6 +77,8 @@ export interface RateLimit extends Tool {
   take(key: string, options?: TakeOptions): Promise<Allowance>;
   /** Gives the cost back to the key's open window. */
   refund(key: string, options?: TakeOptions): Promise<Allowance>;
+  /** Keeps the key's open window open for at least so many milliseconds from now. Does nothing if none is open. */
+  prolong(key: string, millis: number, options?: WaitOptions): Promise<Allowance>;
   /** Looks without counting. */
   get(key: string, options?: WaitOptions): Promise<Allowance>;
   /** Ends the key's window. */

@@ -55,6 +55,11 @@ export function openLink<M extends Machine>(
   return opened as Opened<M>;
 }
 
+/** The state of a group, if the system holds a replica of it. */
+export function replicaOf<M extends Machine>({ system }: Environment, group: string): M | undefined {
+  return bySystem.get(system)?.get(group)?.link.machine as M | undefined;
+}
+
 /** The group of a tool that has one for each name. A digest stands for what an actor's name cannot hold. */
 export function groupFor(kind: string, name: string): string {
   const plain = name.replace(/[^\w.-]/g, '_').slice(0, 100);
