@@ -97,8 +97,8 @@ function remedyFor(agreed: GroupSettings, wanted: GroupSettings): string {
   if (isDivisible(agreed) !== isDivisible(wanted)) return '; give all members the same whenCut';
   if (isDurable(agreed) === isDurable(wanted)) return '';
   return isDurable(agreed)
-    ? '; give all members durable: true'
-    : '; leave out durable: true here, or use a new group in which all members have it';
+    ? '; give all members durable: true, or go on without the disk under a new name, and copy what you need'
+    : '; leave out durable: true here, or give all members that option under a new name, and copy what you need';
 }
 
 function spell({ kind, order, codec }: GroupSettings): string {
