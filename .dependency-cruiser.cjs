@@ -114,7 +114,7 @@ module.exports = {
       comment: 'a user of one adapter need not install the packages of the others',
       severity: 'error',
       from: { path: '^actors/adapters/([^/]+)' },
-      to: { path: '^actors/adapters/', pathNot: '^actors/adapters/($1|node)' },
+      to: { path: '^actors/adapters/', pathNot: '^actors/adapters/($1|node|limiters)' },
     },
     {
       name: 'nodes-do-not-use-the-toolkit',
