@@ -5,7 +5,16 @@
  */
 import type { Ref } from 'nact';
 import type { GroupsOptions } from '../index.js';
-import { rateLimit, type RateLimit, type RateLimitOptions } from '../toolkit/index.js';
+import {
+  type Allowance,
+  rateLimit,
+  type RateLimit,
+  type RateLimitOptions,
+  type WaitOptions,
+} from '../toolkit/index.js';
+import { FormerCounts } from './limiters/former.js';
+import { textOf } from './limiters/keys.js';
+import { digestOfText, type Origin, originOf, Unnamed } from './limiters/names.js';
 import { checkOptions, type Lease, leaseNode, openOn } from './node.js';
 
 /**
@@ -18,8 +27,8 @@ import { checkOptions, type Lease, leaseNode, openOn } from './node.js';
  */
 export interface RateLimitStoreOptions extends Omit<RateLimitOptions, 'limit' | 'window'> {
   /**
-   * Stores with the same name count together. By default the stores of a process are numbered as it creates them, which
-   * suits processes that run the same program.
+   * Stores with the same name count together. By default a store is named after the `limit` and the `windowMs` of its
+   * limiter, so its counts begin anew when you change those.
    */
   readonly name?: string | undefined;
   /** How many clients may have a count. The request of another one fails. Default 1,000,000. */
@@ -28,8 +37,8 @@ export interface RateLimitStoreOptions extends Omit<RateLimitOptions, 'limit' | 
 
 const optionNames = ['name', 'exact', 'slack', 'maxKeys', 'durable', 'replica', 'whileWedged'];
 
-/** How many stores without a name each system has had. */
-const unnamed = new WeakMap<object, number>();
+const unnamed = new WeakMap<object, Unnamed>();
+let storeCount = 0;
 
 /**
  * Counts the requests of all processes together. Each limiter needs a store of its own.
@@ -42,72 +51,118 @@ const unnamed = new WeakMap<object, number>();
  * ```
  */
 export class RateLimitStore {
-  /** Tells express-rate-limit which stores count together. */
+  /** Tells express-rate-limit which stores of this process count together. */
   readonly prefix: string;
   readonly #lease: Lease;
-  readonly #options: RateLimitOptions;
-  #counts: RateLimit;
+  /** Set if the store has no name. */
+  readonly #unnamed: { readonly all: Unnamed; readonly origin: Origin } | undefined;
+  /** Only joins the group. The counts are opened at their first use, when their name and their window are known. */
+  readonly #opener: RateLimit;
+  #options: RateLimitOptions & { readonly window: number };
+  #name: (() => string) | undefined;
+  #opened: { readonly own: RateLimit; readonly former: FormerCounts | undefined } | undefined;
 
   /** `where` is an actor system, or the options of `groups`. */
   constructor(where: Ref<never> | GroupsOptions, options: RateLimitStoreOptions = {}) {
     checkOptions('RateLimitStore', options, optionNames);
     this.#lease = leaseNode(where);
-    const { name = nextName(this.#lease.system), ...ofLimit } = options;
+    const { name, ...ofLimit } = options;
     // the middleware compares the count with its limit, which may differ for each request
-    this.#options = { ...ofLimit, limit: Infinity };
+    this.#options = { ...ofLimit, limit: Infinity, window: 60_000 };
+    const label = name === undefined ? `express-rate-limit #${++storeCount}` : name;
     // opened before `init`, because the middleware only logs what that throws
-    this.#counts = openOn(this.#lease, (system) => rateLimit(system, name, this.#options));
-    this.prefix = `${name}:`;
+    this.#opener = openOn(this.#lease, (system) => rateLimit(system, label, this.#options));
+    this.prefix = `${label}:`;
+    if (name !== undefined) this.#name = () => name;
+    else this.#unnamed = { all: unnamedOf(this.#lease.system), origin: originOf(new.target as never) };
   }
 
-  /** Takes the length of the window from the middleware. */
-  init({ windowMs }: { readonly windowMs: number }): void {
-    void this.#counts.close();
-    this.#counts = rateLimit(this.#lease.system, this.#counts.name, { ...this.#options, window: windowMs });
+  /** Takes the length of the window from the middleware. A store without a name is named after the middleware's terms. */
+  init(options: { readonly windowMs: number }): void {
+    this.#options = { ...this.#options, window: options.windowMs };
+    this.#opened = undefined;
+    if (this.#unnamed) this.#name = this.#unnamed.all.add(termsOf(options), this.#unnamed.origin);
+    // throws if the window is none
+    void rateLimit(this.#lease.system, this.#opener.name, this.#options).close();
+  }
+
+  /** Resolves when this process has the counts. Requests need not wait for that: their calls do. */
+  ready(options?: WaitOptions): Promise<void> {
+    return this.#opener.ready(options);
   }
 
   /** Counts a request. */
   async increment(key: string): Promise<{ totalHits: number; resetTime: Date }> {
-    const { used, resetAt } = await this.#counts.take(textOf(key));
+    const { used, resetAt } = await this.#count('take', textOf(key));
     return { totalHits: used, resetTime: new Date(resetAt) };
   }
 
   /** The count of a client; undefined if it has none. */
   async get(key: string): Promise<{ totalHits: number; resetTime: Date } | undefined> {
-    const { used, resetAt } = await this.#counts.get(textOf(key));
+    const { used, resetAt } = await this.#count('get', textOf(key));
     return used === 0 ? undefined : { totalHits: used, resetTime: new Date(resetAt) };
   }
 
   /** Takes a request back. */
   decrement(key: string): Promise<void> {
-    return unawaited(this.#counts.refund(textOf(key)));
+    return unawaited(this.#count('refund', textOf(key)));
   }
 
   /** Forgets the count of a client. */
   resetKey(key: string): Promise<void> {
-    return unawaited(this.#counts.reset(textOf(key)));
+    return unawaited(this.#forget(textOf(key), (limit) => limit.reset(textOf(key))));
   }
 
   /** Forgets all counts. */
   resetAll(): Promise<void> {
-    return this.#counts.clear();
+    return this.#forget(undefined, (limit) => limit.clear());
   }
 
   /** Closes the store. The other processes keep the counts. */
   shutdown(): Promise<void> {
-    return this.#counts.close().finally(this.#lease.release);
+    this.#opened = undefined;
+    return this.#opener.close().finally(this.#lease.release);
+  }
+
+  #open(): { readonly own: RateLimit; readonly former: FormerCounts | undefined } {
+    if (this.#opened) return this.#opened;
+    // its calls fail with the reason
+    if (this.#opener.status.state === 'left') return { own: this.#opener, former: undefined };
+    if (!this.#name) this.init({ windowMs: this.#options.window });
+    const { system } = this.#lease;
+    const own = rateLimit(system, (this.#name as () => string)(), this.#options);
+    const isSole = this.#unnamed?.all.size === 1 && this.#options.replica !== false;
+    return (this.#opened = { own, former: isSole ? new FormerCounts(system, this.#options) : undefined });
+  }
+
+  async #count(call: 'take' | 'get' | 'refund', key: string): Promise<Allowance> {
+    const { own, former } = this.#open();
+    const count = await own[call](key);
+    const earlier = await former?.repeat(key, (limit) => limit[call](key));
+    return earlier && earlier.used > count.used ? earlier : count;
+  }
+
+  async #forget(key: string | undefined, forget: (limit: RateLimit) => Promise<void>): Promise<void> {
+    const { own, former } = this.#open();
+    await forget(own);
+    await former?.repeat(key, forget);
   }
 }
 
-function nextName(system: object): string {
-  const number = (unnamed.get(system) ?? 0) + 1;
-  unnamed.set(system, number);
-  return `express-rate-limit-${number}`;
+function unnamedOf(system: Ref<never>): Unnamed {
+  const all = unnamed.get(system) ?? new Unnamed(system, "give each store a name, as in { name: 'logins' }");
+  unnamed.set(system, all);
+  return all;
 }
 
-/** A `keyGenerator` may return a number, nothing, or a client's malformed text. The default store counts those too. */
-function textOf(key: unknown): string {
-  return String(key).replace(/\p{Surrogate}/gu, '\ufffd');
+/** What tells a limiter from others. Texts and default functions are left out: they may differ between processes. */
+function termsOf(options: { readonly windowMs: number }): string {
+  const all: Readonly<Record<string, unknown>> = options;
+  const limit = all['limit'] ?? all['max'];
+  const count = typeof limit === 'function' ? `f${digestOfText(String(limit))}` : Number(limit ?? Infinity);
+  const flags = ['skipFailedRequests', 'skipSuccessfulRequests'].filter((flag) => all[flag]);
+  const policy = typeof all['identifier'] === 'string' ? [digestOfText(all['identifier'])] : [];
+  return [`express-rate-limit: ${count} in ${options.windowMs} ms`, ...flags, ...policy].join(', ');
 }
 
 /** Callers of some methods expect no failure, so a rejection would end their process. It becomes a warning. */

@@ -1,0 +1,97 @@
+/**
+ * A store for `@fastify/rate-limit`.
+ *
+ * @module nact-groups/fastify-rate-limit
+ */
+import type { Ref } from 'nact';
+import type { GroupsOptions } from '../index.js';
+import { rateLimit, type RateLimitOptions, type WaitOptions } from '../toolkit/index.js';
+import { Limiter, shortened, type Source, type Store, type Terms, textOfTerms } from './limiters/fastify.js';
+import { originOf, Unnamed } from './limiters/names.js';
+import { checkOptions, leaseNode, openOn } from './node.js';
+
+export type { CountCallback, Store } from './limiters/fastify.js';
+
+/**
+ * Options of {@link createStore}.
+ *
+ * @example
+ * ```ts
+ * const options: StoreOptions = { name: 'admin', maxKeys: 100_000 };
+ * createStore(system, options);
+ * ```
+ */
+export interface StoreOptions extends Omit<RateLimitOptions, 'limit' | 'window'> {
+  /** Stores with the same name count together. Give each application of a domain its own. Default `fastify`. */
+  readonly name?: string | undefined;
+  /** How many clients may have a count in one limiter. The request of another one fails. Default 1,000,000. */
+  readonly maxKeys?: number | undefined;
+}
+
+/**
+ * The plugin's option `store`.
+ *
+ * @example
+ * ```ts
+ * const store: StoreClass = createStore(system);
+ * await store.ready();
+ * await store.close();
+ * ```
+ */
+export interface StoreClass {
+  new (options: object): Store;
+  /** Resolves when this process has the counts. Requests need not wait for that: their calls do. */
+  ready(options?: WaitOptions): Promise<void>;
+  /** Closes the store. The other processes keep the counts. */
+  close(): Promise<void>;
+}
+
+const optionNames = ['name', 'exact', 'slack', 'maxKeys', 'durable', 'replica', 'whileWedged'];
+const remedy = "give each registration a store with a name of its own, as in { name: 'admin' }";
+
+const unnamed = new WeakMap<object, Unnamed>();
+
+/**
+ * Returns a store that counts the requests of all processes together. `where` is an actor system, or the options of
+ * `groups`.
+ *
+ * @example
+ * ```ts
+ * import Fastify from 'fastify';
+ * import rateLimit from '@fastify/rate-limit';
+ * const store = createStore({ domain: 'shop' });
+ * const app = Fastify().addHook('onClose', () => store.close());
+ * await app.register(rateLimit, { max: 100, timeWindow: '1 minute', store });
+ * ```
+ */
+export function createStore(where: Ref<never> | GroupsOptions, options: StoreOptions = {}): StoreClass {
+  checkOptions('createStore', options, optionNames);
+  const lease = leaseNode(where);
+  const { system } = lease;
+  const { name = 'fastify', ...rest } = options;
+  // the plugin compares the count with its `max`, which may differ for each request
+  const ofLimit = { ...rest, limit: Infinity };
+  const opener = openOn(lease, () => rateLimit(system, name, ofLimit));
+  const source: Source = {
+    system,
+    // the calls of the closed opener fail with the reason
+    open: (full, window) => (opener.status.state === 'left' ? opener : rateLimit(system, full, { ...ofLimit, window })),
+  };
+  // the plugin makes one object for each time that an application registers it
+  const registered = (options.name === undefined && unnamed.get(system)) || new Unnamed(system, remedy);
+  if (options.name === undefined) unnamed.set(system, registered);
+  const origin = originOf(createStore);
+  const prefix = `fastify-rate-limit ${shortened(name)}`;
+  return class extends Limiter {
+    constructor(terms: Terms) {
+      const amongSeveral = registered.add(`${prefix}: ${textOfTerms(terms)}`, origin);
+      super(source, terms, () => (registered.size === 1 ? prefix : amongSeveral()));
+    }
+    static ready(wait?: WaitOptions): Promise<void> {
+      return opener.ready(wait);
+    }
+    static close(): Promise<void> {
+      return opener.close().finally(lease.release);
+    }
+  };
+}
