@@ -4,7 +4,7 @@
  * @module nact-groups/express-rate-limit
  */
 import type { Ref } from 'nact';
-import type { GroupsOptions } from '../index.js';
+import { environment, type GroupsOptions } from '../index.js';
 import {
   type Allowance,
   rateLimit,
@@ -12,7 +12,7 @@ import {
   type RateLimitOptions,
   type WaitOptions,
 } from '../toolkit/index.js';
-import { FormerCounts } from './limiters/former.js';
+import { FormerCounts, skewMillis } from './limiters/former.js';
 import { textOf } from './limiters/keys.js';
 import { digestOfText, type Origin, originOf, Unnamed } from './limiters/names.js';
 import { checkOptions, type Lease, leaseNode, openOn } from './node.js';
@@ -38,6 +38,9 @@ export interface RateLimitStoreOptions extends Omit<RateLimitOptions, 'limit' | 
 const optionNames = ['name', 'exact', 'slack', 'maxKeys', 'durable', 'replica', 'whileWedged'];
 
 const unnamed = new WeakMap<object, Unnamed>();
+/** How many stores each system has had. */
+const storeCounts = new WeakMap<object, number>();
+/** The same for the process. */
 let storeCount = 0;
 
 /**
@@ -72,6 +75,7 @@ export class RateLimitStore {
     const label = name === undefined ? `express-rate-limit #${++storeCount}` : name;
     // opened before `init`, because the middleware only logs what that throws
     this.#opener = openOn(this.#lease, (system) => rateLimit(system, label, this.#options));
+    storeCounts.set(this.#lease.system, (storeCounts.get(this.#lease.system) ?? 0) + 1);
     this.prefix = `${label}:`;
     if (name !== undefined) this.#name = () => name;
     else this.#unnamed = { all: unnamedOf(this.#lease.system), origin: originOf(new.target as never) };
@@ -93,14 +97,13 @@ export class RateLimitStore {
 
   /** Counts a request. */
   async increment(key: string): Promise<{ totalHits: number; resetTime: Date }> {
-    const { used, resetAt } = await this.#count('take', textOf(key));
-    return { totalHits: used, resetTime: new Date(resetAt) };
+    return this.#hitsOf(await this.#count('take', textOf(key)));
   }
 
   /** The count of a client; undefined if it has none. */
   async get(key: string): Promise<{ totalHits: number; resetTime: Date } | undefined> {
-    const { used, resetAt } = await this.#count('get', textOf(key));
-    return used === 0 ? undefined : { totalHits: used, resetTime: new Date(resetAt) };
+    const count = await this.#count('get', textOf(key));
+    return count.used === 0 ? undefined : this.#hitsOf(count);
   }
 
   /** Takes a request back. */
@@ -131,7 +134,7 @@ export class RateLimitStore {
     if (!this.#name) this.init({ windowMs: this.#options.window });
     const { system } = this.#lease;
     const own = rateLimit(system, (this.#name as () => string)(), this.#options);
-    const isSole = this.#unnamed?.all.size === 1 && this.#options.replica !== false;
+    const isSole = this.#unnamed && storeCounts.get(system) === 1 && this.#options.replica !== false;
     return (this.#opened = { own, former: isSole ? new FormerCounts(system, this.#options) : undefined });
   }
 
@@ -140,6 +143,15 @@ export class RateLimitStore {
     const count = await own[call](key);
     const earlier = await former?.repeat(key, (limit) => limit[call](key));
     return earlier && earlier.used > count.used ? earlier : count;
+  }
+
+  /** The group's clock may be a little ahead, which must not add a second to `Retry-After`. */
+  #hitsOf({ used, resetAt }: Allowance): { totalHits: number; resetTime: Date } {
+    const latest = environment(this.#lease.system).now() + this.#options.window;
+    return {
+      totalHits: used,
+      resetTime: new Date(resetAt - latest < skewMillis ? Math.min(resetAt, latest) : resetAt),
+    };
   }
 
   async #forget(key: string | undefined, forget: (limit: RateLimit) => Promise<void>): Promise<void> {

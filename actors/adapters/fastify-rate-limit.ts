@@ -6,22 +6,22 @@
 import type { Ref } from 'nact';
 import type { GroupsOptions } from '../index.js';
 import { rateLimit, type RateLimitOptions, type WaitOptions } from '../toolkit/index.js';
-import { Limiter, shortened, type Source, type Store, type Terms, textOfTerms } from './limiters/fastify.js';
+import { Limiter, shortened, type Source, type LimiterCounts, type Terms, textOfTerms } from './limiters/fastify.js';
 import { originOf, Unnamed } from './limiters/names.js';
 import { checkOptions, leaseNode, openOn } from './node.js';
 
-export type { CountCallback, Store } from './limiters/fastify.js';
+export type { CountCallback, LimiterCounts } from './limiters/fastify.js';
 
 /**
- * Options of {@link createStore}.
+ * Options of {@link rateLimitStore}.
  *
  * @example
  * ```ts
- * const options: StoreOptions = { name: 'admin', maxKeys: 100_000 };
- * createStore(system, options);
+ * const options: FastifyRateLimitOptions = { name: 'admin', maxKeys: 100_000 };
+ * rateLimitStore(system, options);
  * ```
  */
-export interface StoreOptions extends Omit<RateLimitOptions, 'limit' | 'window'> {
+export interface FastifyRateLimitOptions extends Omit<RateLimitOptions, 'limit' | 'window'> {
   /** Stores with the same name count together. Give each application of a domain its own. Default `fastify`. */
   readonly name?: string | undefined;
   /** How many clients may have a count in one limiter. The request of another one fails. Default 1,000,000. */
@@ -33,13 +33,13 @@ export interface StoreOptions extends Omit<RateLimitOptions, 'limit' | 'window'>
  *
  * @example
  * ```ts
- * const store: StoreClass = createStore(system);
+ * const store: FastifyRateLimitStore = rateLimitStore(system);
  * await store.ready();
  * await store.close();
  * ```
  */
-export interface StoreClass {
-  new (options: object): Store;
+export interface FastifyRateLimitStore {
+  new (options: object): LimiterCounts;
   /** Resolves when this process has the counts. Requests need not wait for that: their calls do. */
   ready(options?: WaitOptions): Promise<void>;
   /** Closes the store. The other processes keep the counts. */
@@ -58,14 +58,17 @@ const unnamed = new WeakMap<object, Unnamed>();
  * @example
  * ```ts
  * import Fastify from 'fastify';
- * import rateLimit from '@fastify/rate-limit';
- * const store = createStore({ domain: 'shop' });
+ * import fastifyRateLimit from '@fastify/rate-limit';
+ * const store = rateLimitStore({ domain: 'shop' });
  * const app = Fastify().addHook('onClose', () => store.close());
- * await app.register(rateLimit, { max: 100, timeWindow: '1 minute', store });
+ * await app.register(fastifyRateLimit, { max: 100, timeWindow: '1 minute', store });
  * ```
  */
-export function createStore(where: Ref<never> | GroupsOptions, options: StoreOptions = {}): StoreClass {
-  checkOptions('createStore', options, optionNames);
+export function rateLimitStore(
+  where: Ref<never> | GroupsOptions,
+  options: FastifyRateLimitOptions = {},
+): FastifyRateLimitStore {
+  checkOptions('rateLimitStore', options, optionNames);
   const lease = leaseNode(where);
   const { system } = lease;
   const { name = 'fastify', ...rest } = options;
@@ -80,7 +83,7 @@ export function createStore(where: Ref<never> | GroupsOptions, options: StoreOpt
   // the plugin makes one object for each time that an application registers it
   const registered = (options.name === undefined && unnamed.get(system)) || new Unnamed(system, remedy);
   if (options.name === undefined) unnamed.set(system, registered);
-  const origin = originOf(createStore);
+  const origin = originOf(rateLimitStore);
   const prefix = `fastify-rate-limit ${shortened(name)}`;
   return class extends Limiter {
     constructor(terms: Terms) {

@@ -1,14 +1,22 @@
 /** The stores for express-rate-limit and `@fastify/rate-limit` in the test kit, mostly during deploys. */
+import { createRequire } from 'node:module';
 import fastifyRateLimit, { type RateLimitOptions, type RateLimitPluginOptions } from '@fastify/rate-limit';
 import test, { type ExecutionContext } from 'ava';
 import { type Options, rateLimit } from 'express-rate-limit';
 import Fastify, { type FastifyInstance, type InjectOptions } from 'fastify';
 import type { Ref } from 'nact';
 import { RateLimitStore, type RateLimitStoreOptions } from '../../actors/adapters/express-rate-limit.js';
-import { createStore, type Store, type StoreOptions } from '../../actors/adapters/fastify-rate-limit.js';
+import {
+  rateLimitStore,
+  type LimiterCounts,
+  type FastifyRateLimitOptions,
+} from '../../actors/adapters/fastify-rate-limit.js';
+import { hostOf } from '../../actors/host/registry.js';
 import { memoryHub } from '../../actors/index.js';
 import { system } from '../harness/systems.js';
 import { trio } from '../toolkit/trio.js';
+
+const plugin = createRequire(import.meta.url)('@fastify/rate-limit/package.json') as { version: string };
 
 function limiter(node: Ref<never>, terms: Partial<Options>, options?: RateLimitStoreOptions): RateLimitStore {
   const store = new RateLimitStore(node, options);
@@ -70,19 +78,32 @@ test.serial('Express: a store with a name keeps its counts and follows the new w
   await fails(changed.ready(), 'NotAMember');
 });
 
+test.serial('Express: a clock that is a little ahead adds nothing to the time of a reset', async (t) => {
+  const { shop, a, b, now } = await nodes(t);
+  const [here, ahead] = [limiter(a, {}), limiter(b, {})];
+  const { runtime } = hostOf(b);
+  const wall = runtime.wall.bind(runtime);
+  runtime.wall = () => wall() + 500;
+  await now(ahead.ready());
+  await shop.advance(1000);
+  await now(ahead.increment('ann'));
+  const { resetTime } = await now(here.increment('ann'));
+  t.true(resetTime.getTime() <= hostOf(a).runtime.wall() + 60_000);
+});
+
 test.serial('Fastify: penalties and windows last as the options say', async (t) => {
   const { shop, a, b, now } = await nodes(t);
-  const roots = [a, b].map((node) => new (createStore(node))({}));
+  const roots = [a, b].map((node) => new (rateLimitStore(node))({}));
   const route = (url: string, terms: object) => roots.map((root) => root.child({ ...terms, routeInfo: { url } }));
   /** The counts of requests after these pauses, at the two nodes in turn. */
-  const play = async (stores: Store[], pauses: number[], window = 10_000) => {
+  const play = async (stores: LimiterCounts[], pauses: number[], window = 10_000) => {
     const counts = [];
     for (const [at, pause] of pauses.entries()) {
       await shop.advance(pause * 1000);
       const count = new Promise<string>((resolve, reject) =>
         stores[at % 2]?.incr(
           'ann',
-          (e, n) => (n ? resolve(`${n.current} ${Math.ceil(n.ttl / 1000)}s`) : reject(e as Error)),
+          (e, n) => (n ? resolve(`${n.current} ${Math.ceil(n.ttl / 1000)}s`) : reject(e)),
           window,
           1,
         ),
@@ -106,9 +127,9 @@ test.serial('Fastify: penalties and windows last as the options say', async (t) 
 function servers(t: ExecutionContext) {
   const hub = memoryHub();
   let count = 0;
-  return async (options: RateLimitPluginOptions, ofStore?: StoreOptions) => {
+  return async (options: RateLimitPluginOptions, ofStore?: FastifyRateLimitOptions) => {
     const node = system(t, hub, `n${++count}`);
-    const store = createStore(node, ofStore);
+    const store = rateLimitStore(node, ofStore);
     const app = Fastify().addHook('onClose', () => store.close());
     t.teardown(() => app.close());
     await Promise.all([app.register(fastifyRateLimit, { ...options, timeWindow: '1 hour', store }), store.ready()]);
@@ -150,15 +171,17 @@ test.serial('Fastify: routes and decorators keep their own counts over a deploy'
   app.get('/', ok);
   const post = { method: 'POST', url: '/api' } as const;
   t.is(await left(app, '/', '/api', '/hooked', '/named', post, post, post), '17 3 5 7 0 429 403');
-  t.deepEqual((await app.inject('/check')).json(), [1, 0, 0, 1, 2, 2]);
+  // version 10 neither peeks nor refunds
+  const expected = parseInt(plugin.version) > 10 ? [1, 0, 0, 1, 2, 2] : [1, 0, 0, 0, 0, 0];
+  t.deepEqual((await app.inject('/check')).json(), expected);
   await store.close();
   t.is(await left(app, '/'), '500');
 });
 
 test.serial('Fastify: two registrations count apart, and so do stores with different names', async (t) => {
   const { app, node } = await servers(t)({ max: 3, global: false }, { name: 'outer' });
-  const store = createStore(node);
-  for (const [prefix, each] of Object.entries({ '/a': store, '/b': store, '/c': createStore(node) })) {
+  const store = rateLimitStore(node);
+  for (const [prefix, each] of Object.entries({ '/a': store, '/b': store, '/c': rateLimitStore(node) })) {
     const scope = async (inner: FastifyInstance) => {
       await inner.register(fastifyRateLimit, { max: 3, store: each });
       inner.get('/x', () => 'ok');
@@ -166,5 +189,5 @@ test.serial('Fastify: two registrations count apart, and so do stores with diffe
     await app.register(scope, { prefix });
   }
   t.is(await left(app, '/a/x', '/a/x', '/b/x', '/c/x'), '2 1 2 2');
-  t.throws(() => createStore(node, { max: 1 } as never), { name: 'InvalidOption', message: /no option 'max'/ });
+  t.throws(() => rateLimitStore(node, { max: 1 } as never), { name: 'InvalidOption', message: /no option 'max'/ });
 });

@@ -88,17 +88,20 @@ tried(`replicas of a limit stay equal to an older one, and follow a new window w
   t.like(await first.get('ann'), { used: 1 });
 });
 
-tried(`the counts of an older store go on if it has a name, or is the only one without${note}`, async (t) => {
+tried(`the counts of an older store go on if it has a name, or is the only one${note}`, async (t) => {
   const node = nodes(t);
   const [a, b] = [node(older), node(present)];
   const [oldSole, oldNamed] = [a.store(hour), a.store(hour, { name: 'n' })];
   t.deepEqual([await oldSole(), await oldSole(), await oldNamed()], [1, 2, 1]);
-  const [sole, named] = [b.store(hour), b.store(hour, { name: 'n' })];
+  const [sole, named] = [b.store(hour), node(present).store(hour, { name: 'n' })];
   t.deepEqual([await sole(), await oldSole(), await named()], [3, 4, 2]);
   t.is(await node(present).store(60_000)(), 1, 'a limiter with a shorter window');
   const c = node(present);
   const [added] = [c.store(2 * hour), c.store(hour)];
   t.is(await added(), 1, 'an added limiter');
+  const d = node(present);
+  d.store(hour, { name: 'express-rate-limit-1' });
+  t.is(await d.store(4 * hour)(), 1, 'a limiter beside the one that has got a name');
   await a.store(hour)();
   t.is(await node(present).store(3 * hour)(), 1, 'one of two limiters');
 });

@@ -12,7 +12,7 @@ import { digestOfText, originOf, Unnamed } from './names.js';
  * @example
  * ```ts
  * const show: CountCallback = (error, count) => console.log(error ?? count?.current);
- * new (createStore(system))({}).incr('ann', show, 60_000, 100);
+ * new (rateLimitStore(system))({}).incr('ann', show, 60_000, 100);
  * ```
  */
 export type CountCallback = (error: Error | null, count?: { current: number; ttl: number }) => void;
@@ -22,11 +22,11 @@ export type CountCallback = (error: Error | null, count?: { current: number; ttl
  *
  * @example
  * ```ts
- * const counts: Store = new (createStore(system))({});
+ * const counts: LimiterCounts = new (rateLimitStore(system))({});
  * counts.read('ann', (_, count) => console.log(count?.current), 60_000);
  * ```
  */
-export interface Store {
+export interface LimiterCounts {
   /** Counts a request. */
   incr(key: string, callback: CountCallback, timeWindow?: number, max?: number): void;
   /** Looks without counting. */
@@ -34,7 +34,7 @@ export interface Store {
   /** Takes a request back. */
   decr(key: string, callback: CountCallback, timeWindow?: number): void;
   /** The counts of a route, or of a limiter that `rateLimit` or `createRateLimit` has made. */
-  child(options: object): Store;
+  child(options: object): LimiterCounts;
 }
 
 /** What the plugin tells a store about a limiter. */
@@ -61,7 +61,7 @@ const partMax = 200;
 const remedy = "give each rateLimit() and createRateLimit() a name, as in { groupId: 'logins' }";
 
 /** See the top of this file. */
-export class Limiter implements Store {
+export class Limiter implements LimiterCounts {
   readonly #source: Source;
   readonly #terms: Terms;
   readonly #findName: () => string;
@@ -88,7 +88,7 @@ export class Limiter implements Store {
     answer(callback, this.#ask('refund', textOf(key), timeWindow));
   }
 
-  child(terms: Terms): Store {
+  child(terms: Terms): LimiterCounts {
     const part = this.#partFor(terms);
     return new Limiter(this.#source, terms, () => `${this.#fullName} > ${shortened(part())}`);
   }

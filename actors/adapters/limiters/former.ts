@@ -1,7 +1,8 @@
 /**
  * The counts that release 0.2.0 has made for a limiter without a name. It numbered such limiters as it created them, so
- * a number says nothing certain. An open window goes on only if both programs use one such limiter, and if the window
- * fits. No window is opened under the former name, so that name dies out.
+ * a number says nothing certain. An open window goes on only if this program has no other limiter, if the old one
+ * uses no other number, and if the window fits. No window is opened under the former name, so that
+ * name dies out.
  */
 import type { Ref } from 'nact';
 import { environment } from '../../index.js';
@@ -12,7 +13,7 @@ const numbered = /^express-rate-limit-\d+$/;
 /** The names of the limits are read this often at most, in milliseconds. */
 const lookMillis = 100;
 /** Clocks may differ by this much, in milliseconds. */
-const skewMillis = 1000;
+export const skewMillis = 1000;
 
 /** See the top of this file. */
 export class FormerCounts {
