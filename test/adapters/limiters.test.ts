@@ -103,7 +103,7 @@ test.serial('Fastify: penalties and windows last as the options say', async (t) 
       const count = new Promise<string>((resolve, reject) =>
         stores[at % 2]?.incr(
           'ann',
-          (e, n) => (n ? resolve(`${n.current} ${Math.ceil(n.ttl / 1000)}s`) : reject(e)),
+          (e, n) => (n ? resolve(`${n.current} ${Math.ceil(n.ttl / 1000)}s`) : reject(e ?? new Error('no count'))),
           window,
           1,
         ),

@@ -21,6 +21,8 @@ export const packages: readonly Tried[] = [
     older: ['11.1'],
     beside: (major) => (major === 10 ? ['fastify@4', '@fastify/cookie@9'] : []),
   },
+  { name: 'express-rate-limit', tests: ['adapters/limiters.test.js', 'adapters/processes.test.js'] },
+  { name: '@fastify/rate-limit', tests: ['adapters/limiters.test.js'] },
   { name: 'keyv', tests: ['adapters/keyv-versions.test.js'], older: ['4'] },
   { name: 'pm2', tests: ['adapters/releases/pm2.js'] },
 ];
