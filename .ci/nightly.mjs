@@ -8,9 +8,11 @@
  * - Groups go on at both sides of random cuts.
  * - Random programs use the public API. Deployments keep one history, as their callers see it.
  * - The simulator, its variants and the programs also run with stated voters.
+ * - The tools meet faults, jobs that compute or crash their processes, and deploys with other options.
  * - The explorer searches its small worlds and its deployments, and every mutant runs.
  * - The adapters run with the newest release of their packages, and the one before.
  * - The fuzzers try all parsers.
+ * - New NestJS projects test, build and run a service with the packed library, on Node.js 20 and 22.
  * - Ten minutes of everything run with real processes.
  */
 import { spawn } from 'node:child_process';
@@ -45,6 +47,8 @@ const steps = [
   ['history-minimum', 'history', '--excuse-amnesia', '--setup', 'minimum', '--seed', first, '--seeds', String(twice)],
   ['programs', 'testkit/programs', '--seed', first, '--seeds', String(3 * seeds)],
   ['voters', 'testkit/programs', '--voters', '--seed', first, '--seeds', String(seeds)],
+  ['tools', 'toolkit/faults', '--seed', first, '--seeds', '100'],
+  ['tools-real', 'toolkit/faults', '--real', '24'],
   ['reproduce', 'reproduction', '--seed', first, '--seeds', String(twice)],
   ['explore', 'explorer', '--joins', '1', '--crashes', '1'],
   ['explore-voters', 'explorer', '--joins', '1', '--crashes', '1', '--quick-votes', '--voters'],
@@ -54,6 +58,7 @@ const steps = [
   ['mutants', 'mutants'],
   ['releases', 'adapters/releases'],
   ['fuzz', 'fuzz', '--seconds', '300'],
+  ['nest', 'jest/nest'],
   ['chaos', 'chaos', '--short'],
   ['soak', 'trials', '--only', 'soak'],
 ];
