@@ -119,7 +119,7 @@ module.exports = {
       comment: 'a user of one adapter need not install the packages of the others',
       severity: 'error',
       from: { path: '^actors/adapters/([^/]+)' },
-      to: { path: '^actors/adapters/', pathNot: '^actors/adapters/($1|node|listening|sessions)' },
+      to: { path: '^actors/adapters/', pathNot: '^actors/adapters/($1|node|limiters|listening|sessions)' },
     },
     {
       name: 'nodes-do-not-use-the-toolkit',
