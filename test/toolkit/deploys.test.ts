@@ -2,7 +2,6 @@
 import test, { type ExecutionContext } from 'ava';
 import { Claims } from '../../actors/toolkit/link/bounds.js';
 import {
-  jobs,
   rateLimit,
   type RateLimitOptions,
   type SharedMap,
@@ -120,24 +119,6 @@ test.serial('the limits of a client of an earlier release last while it does, an
   [bounds] = claims.bind(bounds, { max: 3 }, 'later', unmixed);
   t.like((bounds = claims.drop(bounds, new Set(['old']), unmixed)), { max: 3 });
   t.deepEqual(claims.drop(bounds, new Set(['later']), unmixed), { max: 9, paused: true, ...none });
-});
-
-test.serial('a queue has the limits of the newest process that gives them, and keeps its pause', async (t) => {
-  const { shop, a, b, c, now, fails } = await bare(t);
-  const [old, producer] = [jobs(a, 'q', { maxBacklog: 1 }), jobs(c, 'q', { replica: false })];
-  await now(old.pause());
-  await now(producer.add(1));
-  await fails(producer.add(2), 'ToolFull', /maxBacklog is 1/);
-  const raised = jobs(b, 'q', { maxBacklog: 2 });
-  await now(raised.add(2));
-  await fails(producer.add(3), 'ToolFull', /maxBacklog is 2/);
-  await now(raised.close());
-  await fails(producer.add(3), 'ToolFull', /maxBacklog is 1/);
-  await now(jobs(b, 'q', () => 0).ready());
-  await now(old.close());
-  await now(producer.add(3));
-  t.like(await now(producer.counts()), { waiting: 3 });
-  await shop.expectConverged();
 });
 
 test.serial('a changed ttl holds for later writes, and touch gives it to the others', async (t) => {

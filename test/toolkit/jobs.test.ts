@@ -146,7 +146,7 @@ test.serial('the stop of a parent aborts its jobs, and a job that loses too many
   const copy = { ...begun[0] };
   stop(parent);
   t.true(copy.signal?.aborted);
-  await now(sleepers({ keep: 5, maxCrashes: 1 }, begun)(b, 'b').ready());
+  await now(sleepers({ keep: 5 }, begun)(b, 'b').ready());
   await shop.until(() => begun.length === 2);
   shop.crash('b');
   await fails(done, 'JobFailed', /maxCrashes/);

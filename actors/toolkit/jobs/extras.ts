@@ -22,8 +22,6 @@ export interface Suspicion {
   readonly aloneMillis: number;
   /** True if the process that was lost last ran no other job of this queue. */
   readonly wasAlone: boolean;
-  /** The limit at the last loss. The lost process may have been the only one that gave it. */
-  readonly maxCrashes: number;
 }
 
 /** Where a schedule stands. Ticks are times of the workers' clocks; `dueAt` is a time of the group. */

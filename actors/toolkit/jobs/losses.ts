@@ -34,7 +34,6 @@ export function takeBack(queue: Backlog, extras: Extras, sessions: ReadonlySet<s
       processes: Math.max(processes.size, before?.processes ?? 0),
       aloneMillis: 2 * (time - startedAt) + pauseMillis,
       wasAlone,
-      maxCrashes: queue.bounds.maxCrashes,
     });
     job.crashes += 1;
     job.dueAt = time + (isGuilty(queue, job) ? verdictMillis : Math.min(job.crashes, 3) * pauseMillis);

@@ -44,8 +44,7 @@ export function processesOf({ workers }: Backlog): Map<string, Process> {
 
 /** True if a job has lost too many processes. If it had neighbours the last time, it gets one more attempt. */
 export function isGuilty({ bounds, extras }: Backlog, { id, crashes }: JobRecord): boolean {
-  const suspicion = extras?.suspicions.get(id);
-  return crashes >= (suspicion ?? bounds).maxCrashes + (suspicion?.wasAlone ? 0 : 1);
+  return crashes >= bounds.maxCrashes + (extras?.suspicions.get(id)?.wasAlone ? 0 : 1);
 }
 
 /** Fails a job that has lost too many processes. */

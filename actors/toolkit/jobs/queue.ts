@@ -8,7 +8,6 @@ import { nextNumber } from '../base/numbers.js';
 import { pack, sizeOf } from '../base/packing.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, ignore, limited, none, type Settler, waitNames } from '../base/waiting.js';
-import { claimBounds } from '../link/bounds.js';
 import { Handle } from '../link/handle.js';
 import type { Full } from '../link/machine.js';
 import type { Work } from './attempt.js';
@@ -79,7 +78,7 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
     super(kind, parent, name, options, durable);
     this.#terms = terms;
     this.#pool = pool;
-    claimBounds(this.link, bounds);
+    if (bounds) this.listen({ opened: () => this.link.tell(['bound', bounds], 0) });
     this.listen(this.#results);
     this.listen({ viewed: () => this.#warnOfLostPause() });
     planFor(this.link);

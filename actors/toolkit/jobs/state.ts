@@ -1,14 +1,12 @@
 /** The replicated state of one queue of jobs. Every replica gives a job to the same worker, so that takes no message. */
 import type { Codec, SummaryTable } from '../../index.js';
 import { sizeOf, unpack } from '../base/packing.js';
-import { Claims } from '../link/bounds.js';
 import { dueMax, type Full, type Machine, nameOf, type Saved, type Turn } from '../link/machine.js';
 import { Backlog } from './backlog.js';
 import { copyOf, type Extras } from './extras.js';
 import { comeBack, endLate, takeBack } from './losses.js';
 import { convict, noQuarantine, runSuspects } from './quarantine.js';
 import {
-  boundsDefault,
   cancelled,
   type Described,
   type End,
@@ -23,8 +21,6 @@ import {
 } from './records.js';
 import { addTicks, askForTicks, followSchedules, takeTick } from './schedules.js';
 import { bytesOf } from './shelves.js';
-
-const claims = new Claims<Settings>({ ...boundsDefault });
 
 /** The answer to the operation `settings`: the settings, and the next tick of each schedule that has one. */
 export type Standing = readonly [settings: Settings, ticks: ReadonlyMap<string, number | undefined>];
@@ -126,8 +122,6 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
       if (++job.crashes < this.bounds.maxCrashes) this.requeue(job, turn.time);
       else convict(this, job, turn);
     }
-    // last, so that a crash is judged by the limits of the process that has crashed
-    this.bounds = claims.drop(this.bounds, sessions, turn);
   }
 
   changeRules(turn: Turn<Notice>, sessions: Iterable<string>): void {
@@ -138,11 +132,9 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
       for (const job of suspects) this.shelves.put(job, 'delayed');
       return;
     }
-    const all = [...sessions];
-    this.bounds = claims.changeRules(this.bounds, all, turn);
     this.extras = copyOf();
     followSchedules(this, this.extras, {});
-    for (const session of all) turn.notify(session, ['upgraded']);
+    for (const session of sessions) turn.notify(session, ['upgraded']);
     askForTicks(this, this.extras, this.#workerSessions(), turn);
   }
 
@@ -195,15 +187,14 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
     return { ...rowOf(job), details: details.get(job.id), progress: running.get(job.id)?.progress };
   }
 
-  /** Returns nothing if the schedules among the settings have to wait for the last replica of release 0.2.0 to go. */
-  #set(settings: Partial<Settings>, session: string, turn: Turn<Notice>): number | true | undefined {
+  /** Returns true unless the schedules among the settings have to wait for the last replica of release 0.2.0 to go. */
+  #set(settings: Partial<Settings>, session: string, turn: Turn<Notice>): true | undefined {
     const before = this.bounds;
-    const [bounds, since] = claims.bind(before, settings, session, turn);
-    this.bounds = bounds;
+    this.bounds = { ...before, ...settings };
     if (!this.extras) return undefined;
     followSchedules(this, this.extras, before);
     askForTicks(this, this.extras, [session, ...this.#workerSessions()], turn);
-    return since ?? true;
+    return true;
   }
 
   #watch(id: string, session: string, turn: Turn<Notice>): void {

@@ -28,8 +28,7 @@ export interface JobTerms {
 }
 
 /**
- * Options of {@link jobs}. The terms are defaults for `add`. Of the running processes that give a limit, the last to
- * open the queue sets it for all.
+ * Options of {@link jobs}. The terms are defaults for `add`. The last process that gives a limit sets it for all.
  *
  * @example
  * ```ts
