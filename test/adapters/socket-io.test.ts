@@ -119,10 +119,8 @@ test.serial('a server that is cut off serves its own clients, says so, and comes
   t.deepEqual(await newsOf(c.io, [a, c]), [['back'], ['alone', 'back']]);
 });
 
-test.serial('an adapter refuses a second server and a wrong timeout', (t) => {
+test.serial('an adapter refuses a wrong timeout and a wrong size', (t) => {
   const node = system(t, memoryHub(), 'a');
-  const adapter = createAdapter(node);
-  new Server({ adapter });
-  t.throws(() => new Server({ adapter }), { instanceOf: InvalidOption, message: /another name/ });
   t.throws(() => createAdapter(node, { timeout: -1 }), { instanceOf: InvalidOption, message: /not -1/ });
+  t.throws(() => createAdapter(node, { maxBytes: 0.5 }), { instanceOf: InvalidOption, message: /not 0.5/ });
 });

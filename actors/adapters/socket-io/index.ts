@@ -8,7 +8,8 @@ import type { Ref } from 'nact';
 import type { Adapter } from 'socket.io-adapter';
 import { type GroupsOptions, InvalidOption } from '../../index.js';
 import { checkOptions, type Lease, leaseNode, openOn } from '../node.js';
-import { type Command, type Namespace, NamespaceAdapter } from './namespace.js';
+import { Link, type Server } from './link.js';
+import { type Namespace, NamespaceAdapter } from './namespace.js';
 import { Servers } from './servers.js';
 
 /**
@@ -22,23 +23,41 @@ import { Servers } from './servers.js';
 export interface AdapterOptions {
   /** The name of the group. Servers with the same name act as one. Default `socket-io`. */
   readonly name?: string | undefined;
-  /** How long `fetchSockets` and `serverSideEmit` wait for the other servers, in milliseconds. Default 5000. */
+  /** How long `fetchSockets`, `serverSideEmit` and a recovery wait for the other servers, in milliseconds. Default 5000. */
   readonly timeout?: number | undefined;
+  /** How much each server keeps for `connectionStateRecovery`, in bytes. Default 64 MiB. */
+  readonly maxBytes?: number | undefined;
 }
 
-/** What the namespaces of one server share. */
-interface Link {
-  readonly server: object;
+/**
+ * What {@link createAdapter} returns: a value for Socket.IO's option `adapter`.
+ *
+ * @example
+ * ```ts
+ * const adapter: ServerAdapter = createAdapter({ domain: 'shop' });
+ * await adapter.ready();
+ * ```
+ */
+export type ServerAdapter = typeof Adapter & {
+  /**
+   * Resolves when the adapter is in its group, and rejects if it never will be. Clients wait for that by themselves.
+   * Before the first server, this call starts the node.
+   */
+  ready(): Promise<void>;
+};
+
+/** One use of a node's member. */
+interface Seat {
   readonly lease: Lease;
-  readonly servers: Servers<Command>;
-  readonly adapters: Map<string, NamespaceAdapter>;
+  readonly servers: Servers;
 }
 
 const timeoutMax = 2 ** 31 - 1;
 
 /**
- * Makes the adapter for one Socket.IO server. Broadcasts, rooms, acknowledgements, `fetchSockets` and `serverSideEmit`
- * then reach all processes. `where` is an actor system, or the options of `groups`. `io.close()` closes the adapter.
+ * Makes an adapter for Socket.IO servers. Broadcasts, rooms, acknowledgements, `fetchSockets`, `serverSideEmit` and
+ * connection state recovery then reach all servers, in this process and in others. `where` is an actor system, or the
+ * options of `groups`. `io.close()` closes the adapter.
  *
  * A server that is cut off from the majority reaches only its own clients, and its adapter emits `error`.
  *
@@ -49,43 +68,54 @@ const timeoutMax = 2 ** 31 - 1;
  * io.to('kitchen').emit('order', { sku: 'tea' });
  * ```
  */
-export function createAdapter(where: Ref<never> | GroupsOptions, options: AdapterOptions = {}): typeof Adapter {
-  checkOptions('createAdapter', options, ['name', 'timeout']);
-  const { name = 'socket-io', timeout = 5000 } = options;
+export function createAdapter(where: Ref<never> | GroupsOptions, options: AdapterOptions = {}): ServerAdapter {
+  checkOptions('createAdapter', options, ['name', 'timeout', 'maxBytes']);
+  const { name = 'socket-io', timeout = 5000, maxBytes = 64 * 1024 * 1024 } = options;
   if (!Number.isInteger(timeout) || timeout < 1 || timeout > timeoutMax) {
     throw new InvalidOption(`timeout must be from 1 to ${timeoutMax} milliseconds, not ${inspect(timeout)}`);
   }
-  let link: Link | undefined;
+  if (!Number.isSafeInteger(maxBytes) || maxBytes < 1) {
+    throw new InvalidOption(`maxBytes must be a whole number of bytes from 1, not ${inspect(maxBytes)}`);
+  }
+  const opened = new Map<Server, { readonly link: Link; readonly lease: Lease }>();
+  /** The seat that `ready` has taken for the first server. */
+  let reserved: Seat | undefined;
+  let latest: Servers | undefined;
+
+  function linkOf(server: Server): Link {
+    const known = opened.get(server);
+    if (known) return known.link;
+    const { lease, servers } = reserved ?? takeSeat(where, name);
+    const link = new Link(lease.system, servers, server, { timeout, maxBytes });
+    opened.set(server, { link, lease });
+    [reserved, latest] = [undefined, servers];
+    return link;
+  }
+
   return class extends NamespaceAdapter {
+    static async ready(): Promise<void> {
+      await (latest ?? (reserved ??= takeSeat(where, name)).servers).ready;
+    }
+
     constructor(namespace: Namespace) {
-      link ??= openLink(leaseNode(where), name, namespace.server);
-      if (link.server !== namespace.server) {
-        throw new InvalidOption(`the adapter '${name}' has a server already: create another one with another name`);
-      }
-      super(namespace, link.servers, timeout);
+      const link = linkOf(namespace.server);
+      super(namespace, link);
       link.adapters.set(namespace.name, this);
     }
 
     override async close(): Promise<void> {
-      if (link?.adapters.get(this.nsp.name) !== this) return;
-      const { adapters, servers, lease } = link;
-      adapters.delete(this.nsp.name);
-      if (adapters.size > 0) return;
-      link = undefined;
-      await servers.close().finally(lease.release);
+      const { name: namespace, server } = this.nsp;
+      const open = opened.get(server);
+      if (open?.link.adapters.get(namespace) !== this) return;
+      open.link.adapters.delete(namespace);
+      if (open.link.adapters.size > 0) return;
+      opened.delete(server);
+      await open.link.close(open.lease.release);
     }
   };
 }
 
-function openLink(lease: Lease, name: string, server: object): Link {
-  const adapters = new Map<string, NamespaceAdapter>();
-  const servers = openOn(lease, (system) => {
-    return new Servers<Command>(system, name, (command, answering) => {
-      const adapter = adapters.get(command.namespace);
-      // a dynamic namespace exists only where a client has entered it
-      if (adapter === undefined) answering.count(0);
-      else adapter.obey(command, answering);
-    });
-  });
-  return { server, lease, servers, adapters };
+function takeSeat(where: Ref<never> | GroupsOptions, name: string): Seat {
+  const lease = leaseNode(where);
+  return { lease, servers: openOn(lease, (system) => Servers.open(system, name)) };
 }

@@ -2,37 +2,25 @@
  * The adapter of one Socket.IO namespace. Each operation acts on the local sockets at once, as without this adapter,
  * and goes to the other servers as a command. Rooms stay with the server that has the socket.
  */
-import { Adapter, type BroadcastFlags, type BroadcastOptions, type Room } from 'socket.io-adapter';
-import type { Answering, Servers } from './servers.js';
+import { Adapter, type BroadcastOptions, type Room, type Session } from 'socket.io-adapter';
+import type { Command, Operation, Packet } from './commands.js';
+import type { Link, Server } from './link.js';
+import type { Socket } from './recovery/recovery.js';
+import type { Answering } from './servers.js';
 
 /** The parts of Socket.IO's namespace that an adapter uses. */
 export interface Namespace {
   readonly name: string;
-  readonly server: object;
-  readonly sockets: ReadonlyMap<string, { readonly acks: Map<unknown, unknown> }>;
+  readonly server: Server;
+  readonly sockets: ReadonlyMap<string, Socket & { readonly acks: Map<unknown, unknown> }>;
+  use(middleware: (socket: unknown, next: (error?: unknown) => void) => void): unknown;
   _onServerSideEmit(args: readonly unknown[]): void;
 }
 
-/** The sockets that an operation is for. */
-interface Target {
-  readonly rooms: readonly Room[];
-  readonly except: readonly Room[];
-  readonly flags: BroadcastFlags;
+/** The method by which Socket.IO's adapter visits the local sockets of a broadcast. Its types call it private. */
+interface Visiting {
+  apply(options: BroadcastOptions, visit: (socket: Socket) => void): void;
 }
-
-interface Packet {
-  readonly id?: number;
-}
-
-type Operation =
-  | { readonly kind: 'broadcast' | 'broadcast-with-ack'; readonly packet: Packet }
-  | { readonly kind: 'join' | 'leave'; readonly rooms: Room[] }
-  | { readonly kind: 'disconnect'; readonly close: boolean }
-  | { readonly kind: 'fetch' }
-  | { readonly kind: 'emit' | 'emit-with-ack'; readonly args: readonly unknown[] };
-
-/** What one server wants of the others. */
-export type Command = Operation & { readonly namespace: string; readonly target: Target };
 
 interface LocalSocket {
   readonly id: string;
@@ -48,23 +36,67 @@ const everybody: BroadcastOptions = { rooms: new Set() };
 /** An adapter that reaches the sockets of all servers. */
 export class NamespaceAdapter extends Adapter {
   declare readonly nsp: Namespace;
-  readonly #servers: Servers<Command>;
-  readonly #timeout: number;
+  readonly #link: Link;
+  /** The sockets whose connection recovery has been told of. */
+  readonly #connected = new WeakSet<Socket>();
   #isFailing = false;
 
-  constructor(namespace: Namespace, servers: Servers<Command>, timeout: number) {
+  constructor(namespace: Namespace, link: Link) {
     super(namespace);
-    this.#servers = servers;
-    this.#timeout = timeout;
+    this.#link = link;
+    namespace.use((_socket, next) => {
+      const { obstacle } = link;
+      if (obstacle) obstacle.then(() => next(), next);
+      else next();
+    });
+  }
+
+  /** Resolves when the server is in its group. */
+  ready(): Promise<void> {
+    return this.#link.servers.ready;
   }
 
   override serverCount(): Promise<number> {
-    return Promise.resolve(this.#servers.size);
+    return Promise.resolve(this.#link.servers.size);
+  }
+
+  /** Socket.IO has a socket join the room of its id when it connects, just before it tells the client. */
+  override addAll(id: string, rooms: Set<Room>): void {
+    const { recovery } = this.#link;
+    const socket = recovery && this.nsp.sockets.get(id);
+    if (socket) for (const room of rooms) if (!socket.rooms.has(room)) recovery.noteChange(socket, room, true);
+    const isNew = socket !== undefined && !this.#connected.has(socket);
+    if (isNew) {
+      this.#connected.add(socket);
+      // before listeners for `join-room` can emit to it
+      recovery?.connect(id, socket);
+    }
+    void super.addAll(id, rooms);
+  }
+
+  override del(id: string, room: Room): void {
+    const socket = this.nsp.sockets.get(id);
+    if (socket?.rooms.has(room)) this.#link.recovery?.noteChange(socket, room, false);
+    void super.del(id, room);
+  }
+
+  override delAll(id: string): void {
+    this.#link.recovery?.disconnect(id, this.nsp.sockets.get(id));
+    super.delAll(id);
+  }
+
+  override persistSession(session: Omit<Session, 'missedPackets'>): void {
+    this.#link.recovery?.persist(session);
+  }
+
+  /** Socket.IO takes null or a rejection to mean that the client is not recovered. */
+  override async restoreSession(pid: string, offset: string): Promise<Session> {
+    await this.#link.obstacle;
+    return (await this.#link.recovery?.restore(this.nsp.name, pid, offset)) as Session;
   }
 
   override broadcast(packet: Packet, options: BroadcastOptions): void {
-    this.#tell({ kind: 'broadcast', packet }, options);
-    super.broadcast(packet, options);
+    this.#broadcast(packet, options, this.#tell({ kind: 'broadcast', packet }, options));
   }
 
   override addSockets(options: BroadcastOptions, rooms: Room[]): void {
@@ -93,7 +125,7 @@ export class NamespaceAdapter extends Adapter {
     count: (clients: number) => void,
     ack: (response: unknown) => void,
   ): void {
-    const { size } = this.#servers;
+    const { size } = this.#link.servers;
     let clients = 0;
     const gathered = this.#gather({ kind: 'broadcast-with-ack', packet }, options, (response) => {
       clients += 1;
@@ -118,7 +150,7 @@ export class NamespaceAdapter extends Adapter {
   }
 
   override serverSideEmit(args: unknown[]): void {
-    if (typeof args.at(-1) !== 'function') return this.#tell({ kind: 'emit', args }, everybody);
+    if (typeof args.at(-1) !== 'function') return void this.#tell({ kind: 'emit', args }, everybody);
     const ack = args.at(-1) as (error: unknown, responses: unknown[]) => void;
     const responses: unknown[] = [];
     this.#gather({ kind: 'emit-with-ack', args: args.slice(0, -1) }, everybody, (each) => responses.push(each)).then(
@@ -128,12 +160,12 @@ export class NamespaceAdapter extends Adapter {
   }
 
   /** Applies the command of another server to the local sockets. */
-  obey(command: Command, answering: Answering): void {
+  obey(command: Command, answering: Answering, position: number | undefined): void {
     const { rooms, except, flags } = command.target;
     const options = { rooms: new Set(rooms), except: new Set(except), flags };
     switch (command.kind) {
       case 'broadcast':
-        return super.broadcast(command.packet, options);
+        return this.#broadcast(command.packet, options, position);
       case 'broadcast-with-ack':
         return this.#askClients(command.packet, options, answering);
       case 'join':
@@ -151,6 +183,15 @@ export class NamespaceAdapter extends Adapter {
     }
   }
 
+  /** Broadcasts to local clients. An event with a position in the journal gets its offset. */
+  #broadcast(packet: Packet, options: BroadcastOptions, position: number | undefined): void {
+    const { recovery } = this.#link;
+    if (!recovery || position === undefined) return super.broadcast(packet, options);
+    const now = performance.now();
+    (this as unknown as Visiting).apply(options, (socket) => recovery.noteEvent(socket, position, now));
+    super.broadcast(recovery.withOffset(packet, position), options);
+  }
+
   /** Broadcasts to local clients, and forgets those that have not acknowledged when the asker stops waiting. */
   #askClients(packet: Packet, options: BroadcastOptions, { give, count }: Answering): void {
     let missing = 0;
@@ -162,7 +203,7 @@ export class NamespaceAdapter extends Adapter {
       give(response);
     };
     super.broadcastWithAck(packet, options, (clients) => count((missing = clients)), ack);
-    if (missing > 0) setTimeout(forget, options.flags?.timeout ?? this.#timeout).unref();
+    if (missing > 0) setTimeout(forget, options.flags?.timeout ?? this.#link.timeout).unref();
   }
 
   #commandOf(operation: Operation, { rooms, except, flags = {} }: BroadcastOptions): Command {
@@ -173,15 +214,17 @@ export class NamespaceAdapter extends Adapter {
     };
   }
 
-  async #gather(operation: Operation, options: BroadcastOptions, take: (result: unknown) => void): Promise<void> {
-    if (options.flags?.local) return;
-    await this.#servers.gather(this.#commandOf(operation, options), options.flags?.timeout ?? this.#timeout, take);
+  #gather(operation: Operation, options: BroadcastOptions, take: (result: unknown) => void): Promise<void> {
+    return this.#link.gather(this.#commandOf(operation, options), take);
   }
 
-  /** The caller cannot learn of a failure. So a listener for `error` gets it, or else the first of a series is printed. */
-  #tell(operation: Operation, options: BroadcastOptions): void {
-    if (options.flags?.local) return;
-    this.#servers.tell(this.#commandOf(operation, options)).then(
+  /**
+   * Returns the command's position in the journal. The caller cannot learn of a failure. So a listener for `error` gets
+   * it, or else the first of a series is printed.
+   */
+  #tell(operation: Operation, options: BroadcastOptions): number | undefined {
+    const { position, sent } = this.#link.tell(this.#commandOf(operation, options));
+    sent?.then(
       () => (this.#isFailing = false),
       (error: unknown) => {
         if (this.listenerCount('error') > 0) this.emit('error', error);
@@ -189,13 +232,15 @@ export class NamespaceAdapter extends Adapter {
         this.#isFailing = true;
       },
     );
+    return position;
   }
 }
 
 function giveSockets(sockets: readonly LocalSocket[], { give, count }: Answering): void {
   // session middleware puts its store into the handshake
   const details = sockets.map(({ id, handshake, rooms, data }) => {
-    return { id, handshake: { ...handshake, sessionStore: undefined }, rooms: [...rooms], data };
+    const sent = Object.entries(handshake).filter(([key]) => key !== 'sessionStore');
+    return { id, handshake: Object.fromEntries(sent), rooms: [...rooms], data };
   });
   for (let at = 0; at < details.length; at += batch) give(details.slice(at, at + batch));
   count(Math.ceil(details.length / batch));

@@ -4,75 +4,183 @@
  *
  * A server sends its results straight to the asker, and replies with their number. So results may be larger than a reply
  * can be, and may come later, as the acknowledgements of clients do.
+ *
+ * A node has one member of a group. Its servers share that member, and reach each other without the network.
+ * Commands and results reach every server in causal order, through the queue of microtasks. So listeners of the program
+ * run outside the actor: they may ask the group, and their errors do not stop the member.
  */
 import { dispatch, type Ref } from 'nact';
-import { ask, type Context, type GroupRef, leave, multicast, type Replies, spawnMember } from '../../index.js';
-import { pack, type Packed, unpack } from './values.js';
+import {
+  ask,
+  type Context,
+  environment,
+  type GroupRef,
+  leave,
+  multicast,
+  read,
+  type Replies,
+  spawnMember,
+  type View,
+  views,
+} from '../../index.js';
+import { nothing, owned, type Parcel, type Result } from './format.js';
+
+/** The name of a command, equal at all servers. The commands of one origin arrive with rising numbers. */
+export interface Stamp {
+  readonly origin: string;
+  readonly number: number;
+}
+
+/** A command on its way. `isExact` asks for exact results. */
+export interface Request extends Parcel {
+  readonly stamp: Stamp;
+  readonly isExact: boolean;
+}
 
 /** How a server answers a question. */
-export interface Answering {
+export interface Answering<T = unknown> {
   /** Sends one result. */
-  readonly give: (result: unknown) => void;
+  readonly give: (result: T) => void;
   /** Says how many results this server gives in all. */
   readonly count: (results: number) => void;
 }
 
-interface Message {
-  readonly command: Packed;
-  /** The number of the question at its sender; 0 if the sender wants no results. */
-  readonly question: number;
+/** A result, or the reason why a server could not send it. */
+export type Answer = Result | { readonly fault: string };
+
+/** A server of this node. */
+export interface Listener {
+  /** Gets the commands of all other servers. */
+  obey(request: Request, answering: Answering<Answer>): void;
+  /** Learns that the node was out of the group, and may have missed commands. */
+  noteGap(): void;
 }
 
-/** A result, or the reason why a server could not send it. */
-type Letter = { readonly question: number } & ({ readonly result: Packed } | { readonly fault: string });
+/** Release 0.2.0 sends only `command` and `question`, and reads no more. */
+interface Message extends Parcel, Partial<Pick<Request, 'stamp' | 'isExact'>> {
+  /** The number of the question at its sender; 0 if the sender wants no results. */
+  readonly question: number;
+  /** The number of servers on the sender's node. */
+  readonly servers?: number;
+}
 
-/** This server's link to the others. */
-export class Servers<Command> {
-  /** The number of servers, this one included. */
-  size = 1;
+type Letter = { readonly question: number } & Answer;
+
+const unheard: Answering<Answer> = { give: () => undefined, count: () => undefined };
+
+/** The members that adapters have spawned, by system and name. */
+const members = new WeakMap<object, Map<string, Servers>>();
+
+/** A node's link to all servers. */
+export class Servers {
+  /** Resolves when the node is in the group. Rejects if it never will be. */
+  readonly ready: Promise<void>;
   readonly #group: GroupRef<Message, null, number>;
-  readonly #questions = new Map<number, (letter: Letter, from: string) => void>();
+  readonly #forget: () => void;
+  readonly #listeners = new Set<Listener>();
+  readonly #questions = new Map<number, (answer: Answer, from: string) => void>();
+  /** For each member of the view: its servers, and how many messages without a stamp it has sent in this view. */
+  #rows = new Map<string, { servers: number; unstamped: number }>();
+  #view: View | undefined;
+  #users = 0;
   #asked = 0;
 
-  /** Joins the group `name`. `obey` gets the commands of the other servers. */
-  constructor(system: Ref<never>, name: string, obey: (command: Command, answering: Answering) => void) {
-    // Listeners of the program run outside the actor: they may ask the group, and their errors must not stop the member.
-    const take = (state: null, { command, question }: Message, ctx: Context<Message, number>): null => {
+  /** Joins the group `name`, unless the node has. Each call needs its `close`. */
+  static open(parent: Ref<never>, name: string): Servers {
+    const { system } = environment(parent);
+    const byName = members.get(system) ?? new Map<string, Servers>();
+    const forget = (): void => void (byName.get(name) === servers && byName.delete(name));
+    const servers: Servers = byName.get(name) ?? new Servers(parent, name, forget);
+    members.set(system, byName.set(name, servers));
+    servers.#users += 1;
+    return servers;
+  }
+
+  private constructor(parent: Ref<never>, name: string, forget: () => void) {
+    this.#forget = forget;
+    const take = (state: null, message: Message, ctx: Context<Message, number>): null => {
       if (ctx.from.id === ctx.me.id) ctx.reply(0);
-      else queueMicrotask(() => obey(unpack(command) as Command, answering(question, ctx)));
+      else this.#take(message, ctx);
       return state;
     };
-    this.#group = spawnMember(system, take, name, {
+    this.#group = spawnMember(parent, take, name, {
       initialState: null,
       order: 'causal',
-      onView: (_state, { members }) => void (this.size = members.length),
+      onView: (_state, view) => this.#takeView(view),
       onDirect: (_state, letter, { from }) =>
-        this.#questions.get((letter as Letter).question)?.(letter as Letter, from.id),
+        queueMicrotask(() => this.#questions.get((letter as Letter).question)?.(letter as Letter, from.id)),
     });
+    this.ready = new Promise((resolve, reject) => {
+      const complete = (): void => {
+        forget();
+        // the read of a member that has ended says why it has
+        read(this.#group, () => undefined).catch(reject);
+      };
+      views(this.#group).subscribe({ next: () => resolve(), complete });
+    });
+    this.ready.catch(() => undefined);
+  }
+
+  /** Whether the node has been in the group. */
+  get isReady(): boolean {
+    return this.#view !== undefined;
+  }
+
+  /** The number of servers, those of this node included. */
+  get size(): number {
+    let size = this.#listeners.size;
+    for (const { servers } of this.#rows.values()) size += servers;
+    return Math.max(size, 1);
+  }
+
+  /** Adds a server of this node. */
+  add(listener: Listener): void {
+    this.#listeners.add(listener);
+    if (this.isReady) this.#announce();
   }
 
   /** Sends a command to the other servers. Rejects if it could not be sent. */
-  async tell(command: Command): Promise<void> {
-    await multicast(this.#group, { command: pack(command), question: 0 }).accepted;
+  async tell(from: Listener, request: Request): Promise<void> {
+    for (const sibling of this.#siblingsOf(from)) this.#pass(sibling, owned(request), unheard);
+    await multicast(this.#group, { ...request, question: 0 }).accepted;
   }
 
   /** Sends a command, and passes each result to `take`. Resolves when all are there, and rejects after `timeout`. */
-  gather(command: Command, timeout: number, take: (result: unknown) => void): Promise<void> {
+  gather(from: Listener, request: Request, timeout: number, take: (result: Result) => void): Promise<void> {
     const question = ++this.#asked;
+    const siblings = this.#siblingsOf(from);
     const received = new Map<string, number>();
+    const here = 'a server of this process';
+    let countHere = siblings.length === 0 ? 0 : Infinity;
     let counts: Replies<number> | undefined;
     let timer: NodeJS.Timeout | undefined;
     return new Promise<void>((resolve, reject) => {
+      const has = (member: string, count: number): boolean => (received.get(member) ?? 0) >= count;
       const check = (): void => {
-        if (counts?.every(({ member, value }) => (received.get(member.id) ?? 0) >= value)) resolve();
+        if (has(here, countHere) && counts?.every(({ member, value }) => has(member.id, value))) resolve();
       };
-      this.#questions.set(question, (letter, from) => {
-        if ('fault' in letter) return reject(new Error(`${from} cannot send its result: ${letter.fault}`));
-        received.set(from, (received.get(from) ?? 0) + 1);
-        take(unpack(letter.result));
+      this.#questions.set(question, (answer, member) => {
+        if ('fault' in answer) return reject(new Error(`${member} cannot send its result: ${answer.fault}`));
+        received.set(member, (received.get(member) ?? 0) + 1);
+        try {
+          take(answer);
+        } catch (error) {
+          return reject(error instanceof Error ? error : new Error(String(error)));
+        }
         check();
       });
-      ask(this.#group, { command: pack(command), question }, { replies: 'all', timeout }).then((replies) => {
+      const answering = summing(siblings.length, {
+        give: (answer) => {
+          const copy = owned(answer);
+          queueMicrotask(() => this.#questions.get(question)?.(copy, here));
+        },
+        count(results) {
+          countHere = results;
+          check();
+        },
+      });
+      for (const sibling of siblings) this.#pass(sibling, owned(request), answering);
+      ask(this.#group, { ...request, question }, { replies: 'all', timeout }).then((replies) => {
         counts = replies;
         check();
       }, reject);
@@ -83,21 +191,75 @@ export class Servers<Command> {
     });
   }
 
-  /** Leaves the group. */
-  close(): Promise<void> {
-    return leave(this.#group);
+  /** Ends one use, and that of its server. The last one leaves the group. */
+  async close(listener?: Listener): Promise<void> {
+    if (listener) this.#listeners.delete(listener);
+    if (--this.#users > 0) return listener && this.isReady ? this.#announce() : undefined;
+    this.#forget();
+    await leave(this.#group);
+  }
+
+  #siblingsOf(listener: Listener): Listener[] {
+    return [...this.#listeners].filter((other) => other !== listener);
+  }
+
+  #pass(listener: Listener, request: Request, answering: Answering<Answer>): void {
+    queueMicrotask(() => listener.obey(request, answering));
+  }
+
+  #take({ question, servers, ...message }: Message, ctx: Context<Message, number>): void {
+    const row = this.#rows.get(ctx.from.id) ?? { servers: 1, unstamped: 0 };
+    if (servers !== undefined) return void (row.servers = servers);
+    if (this.#listeners.size === 0) return ctx.reply(0);
+    // all members deliver a sender's messages in the same view and order, so they count alike
+    const { stamp = { origin: `${ctx.view.id} ${ctx.from.id}`, number: ++row.unstamped }, isExact = false } = message;
+    const answering = summing(this.#listeners.size, {
+      give: (answer) => give(ctx.from.ref, { question, ...answer }),
+      count: (results) => ctx.reply(results),
+    });
+    const request = { ...message, stamp, isExact };
+    const isShared = this.#listeners.size > 1;
+    for (const listener of this.#listeners) this.#pass(listener, isShared ? owned(request) : request, answering);
+  }
+
+  #takeView(view: View): void {
+    const me = view.members[view.rank]?.id;
+    const last = this.#view;
+    if (last && (view.previous !== last.id || me !== last.members[last.rank]?.id)) {
+      for (const listener of this.#listeners) queueMicrotask(() => listener.noteGap());
+    }
+    this.#view = view;
+    const others = view.members.filter(({ id }) => id !== me);
+    this.#rows = new Map(others.map(({ id }) => [id, { servers: this.#rows.get(id)?.servers ?? 1, unstamped: 0 }]));
+    if (this.#listeners.size !== 1) queueMicrotask(() => this.#announce());
+  }
+
+  /** Tells the others how many servers this node has. They assume one. A failure only makes `size` wrong for a view. */
+  #announce(): void {
+    try {
+      multicast(this.#group, { command: nothing, question: 0, servers: this.#listeners.size });
+    } catch {
+      // cut off, or leaving
+    }
   }
 }
 
-function answering(question: number, ctx: Context<Message, number>): Answering {
+/** Makes one count of those of several servers. */
+function summing(servers: number, { give, count }: Answering<Answer>): Answering<Answer> {
+  let [missing, sum] = [servers, 0];
   return {
-    count: (results) => ctx.reply(results),
-    give(result) {
-      try {
-        dispatch(ctx.from.ref, { question, result: pack(result) } satisfies Letter);
-      } catch (error) {
-        dispatch(ctx.from.ref, { question, fault: String(error) } satisfies Letter);
-      }
+    give,
+    count(results) {
+      sum += results;
+      if (--missing === 0) count(sum);
     },
   };
+}
+
+function give(to: Ref<unknown>, letter: Letter): void {
+  try {
+    dispatch(to, letter);
+  } catch (error) {
+    dispatch(to, { question: letter.question, fault: String(error) } satisfies Letter);
+  }
 }

@@ -43,6 +43,7 @@ function isBinary(value: unknown): value is ArrayBuffer | ArrayBufferView {
   return value instanceof ArrayBuffer || ArrayBuffer.isView(value);
 }
 
-function bufferOf(data: ArrayBuffer | ArrayBufferView): Buffer {
+/** The same bytes as a Buffer. */
+export function bufferOf(data: ArrayBuffer | ArrayBufferView): Buffer {
   return ArrayBuffer.isView(data) ? Buffer.from(data.buffer, data.byteOffset, data.byteLength) : Buffer.from(data);
 }

@@ -1,0 +1,45 @@
+/** What one Socket.IO server wants of the others. */
+import type { BroadcastFlags, Room } from 'socket.io-adapter';
+
+/** The sockets that an operation is for. */
+export interface Target {
+  readonly rooms: readonly Room[];
+  readonly except: readonly Room[];
+  readonly flags: BroadcastFlags;
+}
+
+/** A packet of Socket.IO. It has an id if it wants an acknowledgement. */
+export interface Packet {
+  readonly type: number;
+  readonly data: readonly unknown[];
+  readonly id?: number;
+}
+
+/** The types of packets, as Socket.IO's protocol numbers them. */
+export const packetTypes = { event: 2, ack: 3 } as const;
+
+/** What a program can do with a namespace. */
+export type Operation =
+  | { readonly kind: 'broadcast' | 'broadcast-with-ack'; readonly packet: Packet }
+  | { readonly kind: 'join' | 'leave'; readonly rooms: Room[] }
+  | { readonly kind: 'disconnect'; readonly close: boolean }
+  | { readonly kind: 'fetch' }
+  | { readonly kind: 'emit' | 'emit-with-ack'; readonly args: readonly unknown[] };
+
+/** An operation on the sockets of one namespace. */
+export type Command = Operation & { readonly namespace: string; readonly target: Target };
+
+/** What servers ask each other for connection state recovery. `heir` and `owner` are ids of servers. */
+export type Errand =
+  | { readonly kind: 'claim'; readonly within: string; readonly pid: string; readonly offset: string }
+  | { readonly kind: 'find-heirs' }
+  | { readonly kind: 'adopt'; readonly heir: string; readonly owner: string }
+  | { readonly kind: 'hand-over'; readonly owner: string };
+
+/** No namespace has this name. So a server of release 0.2.0 answers an errand with no results, and does nothing. */
+export const noNamespace = { namespace: '' } as const;
+
+/** Tells an errand from a command. */
+export function isErrand(request: Command | Errand): request is Errand {
+  return (request as Command).namespace === noNamespace.namespace;
+}

@@ -1,0 +1,150 @@
+/**
+ * How a server packs commands and results. With Socket.IO's own parser that is JSON with binary data.
+ *
+ * A custom parser may keep what JSON loses. Then a program's values travel *exactly*, in one of two forms:
+ *
+ * - As the parser's frames. A broadcast goes so if the parser writes the same frames again from what it reads in them.
+ * - By the library's codec. What that refuses, such as instances of classes, goes as frames too.
+ *
+ * A command also has its JSON, which is all that a server of release 0.2.0 reads.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { Codec } from '../../index.js';
+import { type Command, type Errand, noNamespace, packetTypes } from './commands.js';
+import { bufferOf, pack, type Packed, unpack } from './values.js';
+
+/** A list of values, exactly. */
+export type Exact = { readonly bytes: Uint8Array } | { readonly frames: Packed };
+
+/** A packed command. `rest` is the command without its values. */
+export interface Parcel {
+  readonly command: Packed;
+  readonly exact?: { readonly rest: Packed; readonly values: Exact };
+}
+
+/** A packed result. */
+export type Result = { readonly result: Packed } | { readonly exact: Exact };
+
+/** Socket.IO's option `parser`. */
+export interface Parser {
+  readonly Encoder: new () => { encode(packet: object): unknown[] };
+  readonly Decoder: new () => {
+    on(event: 'decoded', listener: (packet: { readonly data: unknown[] }) => void): unknown;
+    add(frame: unknown): void;
+    destroy(): void;
+  };
+}
+
+/** A command that no server acts on. */
+export const nothing = pack(noNamespace);
+
+const eventHead = { type: packetTypes.event, nsp: '/' };
+const ackHead = { type: packetTypes.ack, nsp: '/', id: 0 };
+
+/** Room for the rest of a message, in bytes. */
+const overheadBytes = 1024;
+
+/** The format of one server. */
+export class Format {
+  readonly #parser: Parser | undefined;
+  readonly #codec: Codec;
+  readonly #bytesMax: number;
+
+  constructor(parser: Parser | undefined, codec: Codec, messageBytesMax: number) {
+    this.#parser = parser;
+    this.#codec = codec;
+    this.#bytesMax = messageBytesMax - overheadBytes;
+  }
+
+  /** Whether this server has a custom parser. */
+  get isExact(): boolean {
+    return this.#parser !== undefined;
+  }
+
+  /** Packs a command. Throws if its values cannot be sent. */
+  pack(command: Command): Parcel {
+    const exactly = this.isExact && this.#valuesIn(command);
+    if (!exactly) return { command: pack(command) };
+    const exact = { rest: pack(withValues(command, [])), values: exactly };
+    const both = { command: attempt(() => pack(command)) ?? nothing, exact };
+    return bytesOf(both) > this.#bytesMax ? { command: nothing, exact } : both;
+  }
+
+  /** Unpacks a command. Values that another parser than this server's has written come as JSON. */
+  unpack({ command, exact }: Parcel): Command | Errand {
+    const values = exact && attempt(() => this.#valuesOf(exact.values));
+    return values ? withValues(unpack(exact.rest) as Command, values) : (unpack(command) as Command | Errand);
+  }
+
+  /** Packs a result, `isExact` if the asker has a custom parser. Throws if it cannot be sent. */
+  packResult(value: unknown, isExact: boolean): Result {
+    const exact = isExact && this.#exactly([value], ackHead);
+    return exact ? { exact } : { result: pack(value) };
+  }
+
+  /** Unpacks a result. Throws if another parser than this server's has written it. */
+  unpackResult(result: Result): unknown {
+    return 'exact' in result ? this.#valuesOf(result.exact)[0] : unpack(result.result);
+  }
+
+  #valuesIn(command: Command): Exact | undefined {
+    if ('args' in command) return this.#exactly(command.args, eventHead);
+    if (!('packet' in command)) return undefined;
+    const { data } = command.packet;
+    const framed = this.#framed(data, eventHead);
+    const again = framed && attempt(() => this.#framed(this.#valuesOf(framed), eventHead));
+    const isRepeatable = again && isDeepStrictEqual(unpack(again.frames), unpack(framed.frames));
+    return isRepeatable ? framed : this.#exactly(data, eventHead);
+  }
+
+  #exactly(data: readonly unknown[], head: object): Exact | undefined {
+    return attempt(() => ({ bytes: this.#codec.encode(data) })) ?? this.#framed(data, head);
+  }
+
+  #framed(data: readonly unknown[], head: object): { readonly frames: Packed } | undefined {
+    const parser = this.#parser;
+    return parser && attempt(() => ({ frames: pack(new parser.Encoder().encode({ ...head, data })) }));
+  }
+
+  #valuesOf(exact: Exact): unknown[] {
+    // copies, because decoded binaries may share their memory, and a program may change them
+    if ('bytes' in exact) return this.#codec.decode(Buffer.from(bufferOf(exact.bytes))) as unknown[];
+    const decoder = this.#parser && new this.#parser.Decoder();
+    let values: unknown[] | undefined;
+    decoder?.on('decoded', ({ data }) => (values = data));
+    for (const frame of unpack(owned(exact.frames)) as unknown[]) decoder?.add(frame);
+    decoder?.destroy();
+    if (values === undefined) throw new Error("cannot read another server's value: give all servers the same parser");
+    return values;
+  }
+}
+
+/** About how many bytes packed data holds. */
+export function bytesOf(packed: unknown): number {
+  if (typeof packed === 'string') return Buffer.byteLength(packed);
+  if (ArrayBuffer.isView(packed)) return packed.byteLength;
+  if (typeof packed !== 'object' || packed === null) return 8;
+  return Object.values(packed).reduce((sum: number, part) => sum + bytesOf(part), 32);
+}
+
+/** A copy of packed data that shares no bytes with a program's buffers, and keeps no larger buffer alive. */
+export function owned<T>(packed: T): T {
+  if (packed instanceof Uint8Array) return new Uint8Array(packed) as T;
+  if (typeof packed !== 'object' || packed === null) return packed;
+  if (Array.isArray(packed)) return packed.map(owned) as T;
+  return Object.fromEntries(Object.entries(packed).map(([key, part]) => [key, owned(part)])) as T;
+}
+
+/** What `run` returns, or undefined if it throws. */
+export function attempt<T>(run: () => T): T | undefined {
+  try {
+    return run();
+  } catch {
+    return undefined;
+  }
+}
+
+function withValues(command: Command, values: readonly unknown[]): Command {
+  if ('packet' in command) return { ...command, packet: { ...command.packet, data: values } };
+  return 'args' in command ? { ...command, args: values } : command;
+}

@@ -1,0 +1,136 @@
+/** What the namespaces of one Socket.IO server share: its place among the servers, its format, and its sessions. */
+import { randomBytes } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
+import type { Ref } from 'nact';
+import { environment } from '../../index.js';
+import { type Command, type Errand, isErrand, noNamespace } from './commands.js';
+import { Format, type Parcel, type Parser } from './format.js';
+import { Recovery } from './recovery/recovery.js';
+import type { Answer, Answering, Listener, Request, Servers } from './servers.js';
+import { pack } from './values.js';
+
+/** The parts of Socket.IO's server that an adapter uses. */
+export interface Server {
+  readonly opts: {
+    readonly parser?: Parser;
+    readonly connectionStateRecovery?: { readonly maxDisconnectionDuration: number };
+    readonly pingInterval?: number;
+    readonly pingTimeout?: number;
+  };
+}
+
+/** The options of an adapter, with their defaults. */
+export interface Settings {
+  readonly timeout: number;
+  readonly maxBytes: number;
+}
+
+/** The adapter of a namespace. `position` is the command's place in the journal, if it has one. */
+export interface Obeying {
+  obey(command: Command, answering: Answering, position: number | undefined): void;
+}
+
+/** One server among the others. */
+export class Link implements Listener {
+  /** The adapters of the server, by namespace. */
+  readonly adapters = new Map<string, Obeying>();
+  readonly servers: Servers;
+  readonly timeout: number;
+  /** Undefined without `connectionStateRecovery`. */
+  readonly recovery: Recovery | undefined;
+  readonly #id = randomBytes(6).toString('base64url');
+  readonly #format: Format;
+  #sent = 0;
+  #closing: Promise<void> | undefined;
+
+  constructor(system: Ref<never>, servers: Servers, { opts }: Server, { timeout, maxBytes }: Settings) {
+    const { codec, messageBytesMax } = environment(system);
+    // the defaults of Engine.IO
+    const { parser, connectionStateRecovery, pingInterval = 25_000, pingTimeout = 20_000 } = opts;
+    this.servers = servers;
+    this.timeout = timeout;
+    this.#format = new Format(parser, codec, messageBytesMax);
+    this.recovery = connectionStateRecovery
+      ? new Recovery(this.#id, this.#format, (errand, take) => this.#run(errand, take), {
+          maxBytes,
+          awayMillis: connectionStateRecovery.maxDisconnectionDuration,
+          unnoticedMillis: pingInterval + pingTimeout + timeout,
+        })
+      : undefined;
+    servers.add(this);
+  }
+
+  /**
+   * What a client that connects now has to wait for, if anything. Before the server is in the group, the client would
+   * miss broadcasts. While the server closes, the client would lose its session: Socket.IO drops the connection instead.
+   */
+  get obstacle(): Promise<void> | undefined {
+    if (this.#closing) return this.#closing.then(() => setImmediate());
+    return this.servers.isReady ? undefined : this.servers.ready;
+  }
+
+  /** Sends a command, unless it is local. Returns its position in the journal; `sent` rejects if it was not sent. */
+  tell(command: Command): { readonly position?: number | undefined; readonly sent?: Promise<void> } {
+    const { local } = command.target.flags;
+    if (local && !this.recovery) return {};
+    let request: Request;
+    try {
+      request = this.#requestOf(this.#format.pack(command), false);
+    } catch (error) {
+      const position = this.recovery?.record(command, undefined);
+      return local ? { position } : { position, sent: Promise.reject(error as Error) };
+    }
+    const position = this.recovery?.record(command, request);
+    return local ? { position } : { position, sent: this.servers.tell(this, request) };
+  }
+
+  /** Sends a command, unless it is local, and passes each result to `take`. Resolves when all are there. */
+  async gather(command: Command, take: (result: unknown) => void): Promise<void> {
+    const { local, timeout = this.timeout } = command.target.flags;
+    if (local) return;
+    await this.#gather(this.#requestOf(this.#format.pack(command), this.#format.isExact), timeout, take);
+  }
+
+  obey(request: Request, { give, count }: Answering<Answer>): void {
+    const answering = { give: (result: unknown) => give(this.#answerOf(result, request.isExact)), count };
+    const command = this.#format.unpack(request);
+    if (isErrand(command)) return this.recovery ? this.recovery.serve(command, answering) : count(0);
+    const position = this.recovery?.record(command, request);
+    const adapter = this.adapters.get(command.namespace);
+    // a dynamic namespace exists only where a client has entered it
+    if (adapter === undefined) count(0);
+    else adapter.obey(command, answering, position);
+  }
+
+  noteGap(): void {
+    this.recovery?.forget();
+  }
+
+  /** Hands the sessions to another server, leaves, and gives the node back by `release`. */
+  async close(release: () => Promise<void>): Promise<void> {
+    const leave = (): Promise<void> => this.servers.close(this).finally(release);
+    const closed = this.recovery ? this.recovery.close().then(leave) : leave();
+    this.#closing = closed.catch(() => undefined);
+    await closed;
+  }
+
+  #run(errand: Errand, take: (result: unknown) => void): Promise<void> {
+    return this.#gather(this.#requestOf({ command: pack({ ...errand, ...noNamespace }) }, false), this.timeout, take);
+  }
+
+  #gather(request: Request, timeout: number, take: (result: unknown) => void): Promise<void> {
+    return this.servers.gather(this, request, timeout, (result) => take(this.#format.unpackResult(result)));
+  }
+
+  #requestOf(parcel: Parcel, isExact: boolean): Request {
+    return { ...parcel, stamp: { origin: this.#id, number: ++this.#sent }, isExact };
+  }
+
+  #answerOf(result: unknown, isExact: boolean): Answer {
+    try {
+      return this.#format.packResult(result, isExact);
+    } catch (error) {
+      return { fault: String(error) };
+    }
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * Connection state recovery at one server. A client that comes back gets all that it has missed, once and in order, or
+ * it is not recovered.
+ *
+ * A session stays with the server that lost the client, since only that one knows what it has sent, and in which order.
+ * So recovery adds nothing to the traffic between servers until a client comes back or a server closes.
+ */
+import { randomUUID } from 'node:crypto';
+import type { Room, Session } from 'socket.io-adapter';
+import { type Command, type Errand, type Packet, packetTypes } from '../commands.js';
+import { attempt, bytesOf, type Format, owned, type Parcel } from '../format.js';
+import type { Answering, Request } from '../servers.js';
+import { Archive, type Limits } from './archive.js';
+import { type Claimed, Handover, type Run } from './handover.js';
+import { type Effect, follow, unseen } from './journal.js';
+import { beginTrail, noteChange, noteEvent, offsetAt, replayOffset, type Trail } from './trail.js';
+
+/** The parts of Socket.IO's socket that recovery uses. */
+export interface Socket {
+  pid: string;
+  recovered: boolean;
+  readonly nsp: { readonly name: string };
+  readonly rooms: ReadonlySet<Room>;
+  readonly handshake: { readonly auth: { readonly offset?: unknown } };
+  readonly conn: { close(discard?: boolean): void };
+  join(rooms: Room[]): unknown;
+  leave(room: Room): unknown;
+  packet(packet: Packet): void;
+  _onclose(reason: string): void;
+}
+
+/** What an entry takes beyond its content, in bytes. */
+const entryBytes = 512;
+const expiryMillis = 1000;
+/** No offset of this adapter is longer. */
+const offsetLengthMax = 64;
+
+/** The sessions of one server. */
+export class Recovery {
+  readonly #archive: Archive;
+  readonly #handover: Handover;
+  readonly #format: Format;
+  readonly #timer: NodeJS.Timeout;
+  /** The connected clients, by their private ids. */
+  readonly #connected = new Map<string, { readonly socket: Socket; readonly trail: Trail }>();
+  /** Sessions on their way through the middlewares, by the ids of their sockets. */
+  readonly #arriving = new Map<string, Claimed & { readonly at: number }>();
+
+  constructor(id: string, format: Format, run: Run, limits: Limits) {
+    this.#archive = new Archive(id, limits);
+    this.#handover = new Handover(this.#archive, run, (within, pid) => this.#drop(within, pid));
+    this.#format = format;
+    const expire = (): void => {
+      this.#archive.expire();
+      const oldest = performance.now() - limits.unnoticedMillis;
+      for (const [sid, { at }] of this.#arriving) if (at < oldest) this.#arriving.delete(sid);
+    };
+    this.#timer = setInterval(expire, expiryMillis).unref();
+  }
+
+  /** Writes a command into the journal if an absent client needs it, and returns its position. */
+  record(command: Command, request: Request | undefined): number | undefined {
+    const effect = effectOf(command, request);
+    if (!effect) return undefined;
+    const { namespace, target } = command;
+    const bytes = entryBytes + bytesOf(effect) + bytesOf(target);
+    return this.#archive.add({ effect, namespace, target, stamp: request?.stamp, at: performance.now(), bytes });
+  }
+
+  /** The event at a position with its offset, which Socket.IO's client takes from the end of the arguments. */
+  withOffset(packet: Packet, position: number): Packet {
+    return { ...packet, data: [...packet.data, offsetAt(this.#archive.own.id, position)] };
+  }
+
+  /** Notes that a client is sent the event at a position. */
+  noteEvent({ pid }: Socket, position: number, now: number): void {
+    const trail = this.#connected.get(pid)?.trail;
+    if (trail) noteEvent(trail, position, now);
+  }
+
+  /** Notes that a client joins or leaves a room. */
+  noteChange({ pid }: Socket, room: Room, isIn: boolean): void {
+    const trail = this.#connected.get(pid)?.trail;
+    if (trail) noteChange(trail, this.#archive.own, room, isIn);
+  }
+
+  /**
+   * Finds the session of a client. The missed events wait for {@link connect}: a middleware may still refuse the client,
+   * and more events may come while it decides.
+   */
+  async restore(within: string, pid: string, offset: string): Promise<Session | null> {
+    if (pid.length > offsetLengthMax || offset.length > offsetLengthMax) return null;
+    const claimed = await this.#handover.claim(within, pid, offset);
+    if (!claimed) return null;
+    const { sid, rooms, live, data } = claimed;
+    const session = { sid, pid, rooms: [...rooms], data: live ? live.data : data && this.#format.unpackResult(data) };
+    this.#arriving.set(sid, { ...claimed, at: performance.now() });
+    return { ...session, missedPackets: [] };
+  }
+
+  /** Begins the trail of a client, and sends it what it has missed. Socket.IO then tells it that it is connected. */
+  connect(sid: string, socket: Socket): void {
+    const missed = socket.recovered ? this.#catchUp(sid, socket) : [];
+    const packets = missed && attempt(() => missed.map((parcel) => this.#format.unpack(parcel)));
+    if (!missed || !packets?.every((command) => 'packet' in command)) return startAnew(socket);
+    const { offset } = socket.handshake.auth;
+    const base = typeof offset === 'string' && offset.length <= offsetLengthMax ? offset : undefined;
+    const trail = beginTrail(socket.nsp.name, this.#archive.own, base, missed.length);
+    this.#connected.set(socket.pid, { socket, trail });
+    this.#archive.keepReplay(trail, missed);
+    for (const [i, { packet }] of packets.entries()) {
+      socket.packet({ type: packetTypes.event, data: [...packet.data, replayOffset(trail, i + 1)] });
+    }
+  }
+
+  /** Keeps the session of a client whose connection is lost. */
+  persist({ sid, pid, rooms, data }: Omit<Session, 'missedPackets'>): void {
+    const trail = this.#connected.get(pid)?.trail;
+    if (!trail) return;
+    const packed = attempt(() => owned(this.#format.packResult(data, true)));
+    const end = this.#archive.own.next;
+    this.#archive.keep({ sid, pid, rooms, data: packed, live: { data }, trail, end, at: performance.now() });
+  }
+
+  /** Forgets a socket that has ended. It is undefined if it has never been connected. */
+  disconnect(sid: string, socket: Socket | undefined): void {
+    this.#arriving.delete(sid);
+    if (socket) this.#connected.delete(socket.pid);
+  }
+
+  /** Answers the errand of another server. */
+  serve(errand: Errand, answering: Answering): void {
+    this.#handover.serve(errand, answering);
+  }
+
+  /** Gives up all histories, since this server may have missed commands. */
+  forget(): void {
+    this.#archive.clear();
+    for (const { trail } of this.#connected.values()) trail.floor = this.#archive.own.next;
+  }
+
+  /** Hands the sessions to another server. If none takes them, their clients are not recovered. */
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    await this.#handover.close().catch(() => undefined);
+    this.#archive.clear();
+  }
+
+  /** Adds what has happened since the claim. Undefined if the client cannot be recovered after all. */
+  #catchUp(sid: string, socket: Socket): Parcel[] | undefined {
+    const claimed = this.#arriving.get(sid);
+    this.#arriving.delete(sid);
+    const entries = claimed && this.#archive.own.slice(claimed.cut.position);
+    if (!entries) return undefined;
+    const rooms = new Set(socket.rooms);
+    if (!follow(unseen(entries, claimed.cut.seen), socket.nsp.name, rooms, claimed.missed)) return undefined;
+    for (const room of [...socket.rooms]) if (!rooms.has(room)) socket.leave(room);
+    socket.join([...rooms]);
+    return claimed.missed;
+  }
+
+  #drop(within: string, pid: string): void {
+    const socket = this.#connected.get(pid)?.socket;
+    if (socket?.nsp.name !== within) return;
+    socket._onclose('transport close');
+    socket.conn.close(true);
+  }
+}
+
+/** Packets that are volatile or want an acknowledgement are not kept, as in Socket.IO's own adapters. */
+function effectOf(command: Command, request: Request | undefined): Effect | undefined {
+  if (command.kind === 'join' || command.kind === 'leave') return { kind: command.kind, changed: [...command.rooms] };
+  if (command.kind === 'disconnect') return { kind: 'disconnect' };
+  if (command.kind !== 'broadcast' || command.target.flags.volatile) return undefined;
+  if (command.packet.type !== packetTypes.event || command.packet.id !== undefined) return undefined;
+  if (!request) return { kind: 'event' };
+  return { kind: 'event', parcel: owned({ command: request.command, ...(request.exact && { exact: request.exact }) }) };
+}
+
+/**
+ * Takes a recovery back. Another private id tells the client so. The socket has its old id, rooms and data, so its
+ * connection ends, and the client comes again as a new one.
+ */
+function startAnew(socket: Socket): void {
+  socket.recovered = false;
+  socket.pid = randomUUID();
+  process.nextTick(() => socket.conn.close());
+}

@@ -1,0 +1,121 @@
+/**
+ * The trail of one connection through its server's journal. A server notices a lost connection late, and does not know
+ * what has arrived. From the trail and the client's last offset it computes what it has sent since.
+ */
+import type { Room } from 'socket.io-adapter';
+import type { Parcel } from '../format.js';
+import { type Entry, isFor, type Journal } from './journal.js';
+
+/** Plain data, since it goes to the heir of its server. */
+export interface Trail {
+  readonly namespace: string;
+  readonly journal: string;
+  /** The position before the connection began. */
+  readonly origin: number;
+  /** The offset with which the client came. */
+  readonly base: string | undefined;
+  /** How many missed events the client got when it came. */
+  readonly replayed: number;
+  /** The position of the last event for this client, and its time. */
+  last: number;
+  lastAt: number;
+  /** The positions of the events before and after each recent pause. So a quiet client's offset outlasts its entry. */
+  readonly pauses: [before: number, after: number][];
+  /** Recent changes of rooms, each with the first position for which it holds. */
+  readonly changes: [position: number, room: Room, isIn: boolean][];
+  /** The rooms are known from this position on. */
+  known: number;
+  /** An earlier offset is refused, since the server has missed commands after it. */
+  floor: number;
+}
+
+/** A trail forgets older pauses and changes. A client that needs one of them is not recovered. */
+const pausesMax = 16;
+const changesMax = 256;
+/** Events that are closer to each other leave the journal at about the same time. */
+const pauseMillis = 1000;
+
+/** The trail of a client that connects now. */
+export function beginTrail(namespace: string, journal: Journal, base: string | undefined, replayed: number): Trail {
+  const origin = journal.next - 1;
+  const positions = { origin, last: origin, known: origin, floor: origin };
+  return { namespace, journal: journal.id, base, replayed, ...positions, lastAt: -Infinity, pauses: [], changes: [] };
+}
+
+/** The offset of the event at a position. */
+export function offsetAt(journal: string, position: number): string {
+  return `${journal}.${position}`;
+}
+
+/** The offset of a missed event that a client gets when it comes, from 1. */
+export function replayOffset({ journal, origin }: Trail, number: number): string {
+  return `${journal}.${origin}+${number}`;
+}
+
+/** Notes that the client was sent the event at this position. */
+export function noteEvent(trail: Trail, position: number, now: number): void {
+  if (now - trail.lastAt >= pauseMillis && trail.pauses.push([trail.last, position]) > pausesMax) trail.pauses.shift();
+  trail.last = position;
+  trail.lastAt = now;
+}
+
+/** Notes that the client has joined or left a room. */
+export function noteChange(trail: Trail, journal: Journal, room: Room, isIn: boolean): void {
+  const { changes } = trail;
+  changes.push([journal.next, room, isIn]);
+  while (changes[0] && (changes.length > changesMax || changes[0][0] <= journal.first)) {
+    trail.known = changes[0][0];
+    changes.shift();
+  }
+}
+
+/** A connection that has ended: its trail, the journal's next position and its rooms at that time. */
+export interface Ended {
+  readonly trail: Trail;
+  readonly end: number;
+  readonly rooms: readonly Room[];
+}
+
+/**
+ * The events that the client was sent after the one with this offset. Undefined if that is not known. `replay` has
+ * those that it got when it came, if they are still kept.
+ */
+export function sentAfter(ended: Ended, offset: string, journal: Journal, replay?: Parcel[]): Parcel[] | undefined {
+  const { trail, end } = ended;
+  const place = placeOf(trail, offset);
+  if (!place || place.position < trail.floor) return undefined;
+  const unreplayed = place.replayed === trail.replayed ? [] : replay?.slice(place.replayed);
+  if (!unreplayed || place.position === trail.last) return unreplayed;
+  const from = trail.pauses.find(([before]) => before === place.position)?.[1] ?? place.position + 1;
+  const entries = from < trail.known ? undefined : journal.slice(from, end);
+  const later = entries && eventsOf(ended, entries, from);
+  return later && [...unreplayed, ...later];
+}
+
+/** How far a client with this offset has come. Undefined if it cannot have got the offset in this connection. */
+function placeOf(trail: Trail, offset: string): { position: number; replayed: number } | undefined {
+  const { origin, replayed } = trail;
+  if (offset === trail.base) return { position: origin, replayed: 0 };
+  const number = Number(/\d+$/.exec(offset.slice(-20))?.[0]);
+  if (offset === replayOffset(trail, number) && number <= replayed) return { position: origin, replayed: number };
+  const isSent = offset === offsetAt(trail.journal, number) && number > origin && number <= trail.last;
+  return isSent ? { position: number, replayed } : undefined;
+}
+
+/** Picks the client's events by the rooms that it had at each. It goes backwards, and undoes the changes. */
+function eventsOf({ trail, rooms: last }: Ended, entries: readonly Entry[], from: number): Parcel[] | undefined {
+  const rooms = new Set(last);
+  const changes = [...trail.changes];
+  const events: Parcel[] = [];
+  for (const [index, entry] of [...entries.entries()].reverse()) {
+    for (let change = changes.at(-1); change && change[0] > from + index; change = changes.at(-1)) {
+      changes.pop();
+      if (change[2]) rooms.delete(change[1]);
+      else rooms.add(change[1]);
+    }
+    if (entry.effect.kind !== 'event' || !isFor(entry, trail.namespace, rooms)) continue;
+    if (!entry.effect.parcel) return undefined;
+    events.push(entry.effect.parcel);
+  }
+  return events.reverse();
+}
