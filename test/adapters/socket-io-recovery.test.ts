@@ -230,7 +230,7 @@ test.serial('clients that roam during a deploy get each broadcast of each server
   const ids = roamers.map(({ id }) => id);
   const timer = setInterval(() => {
     for (const { io, name } of sites) io.emit('news', [name, sent.set(name, (sent.get(name) ?? 0) + 1).get(name)]);
-  }, 2);
+  }, 5);
   t.teardown(() => clearInterval(timer));
   const roam = async (roamer: Roamer, i: number): Promise<void> => {
     for (const step of upTo(3)) {

@@ -1,5 +1,4 @@
 /** Socket.IO servers that start, that share a process, and that have a parser of their own. */
-import { createRequire } from 'node:module';
 import v8 from 'node:v8';
 import { EventEmitter } from 'node:events';
 import test, { type ExecutionContext } from 'ava';
@@ -8,9 +7,7 @@ import { createAdapter } from '../../actors/adapters/socket-io/index.js';
 import { leaveDomain, memory, memoryHub, NotAMember } from '../../actors/index.js';
 import { patient, rememberingLogger, system } from '../harness/systems.js';
 import { eventually, freshDomain, patience } from '../harness/waiting.js';
-import { listen, lose, Roamer, settle, type Site, siteOn, socketOf } from './socket-io-stage.js';
-
-const msgpack = createRequire(import.meta.url)('socket.io-msgpack-parser') as object;
+import { listen, lose, msgpack, Roamer, settle, type Site, siteOn, socketOf } from './socket-io-stage.js';
 
 async function clientOf(t: ExecutionContext, { url }: Site, parser?: object): Promise<Roamer> {
   const roamer = new Roamer(t, parser && { parser });

@@ -1,6 +1,7 @@
 /** Socket.IO servers in one process, and clients that lose their connections and come back to any of them. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import type { ExecutionContext } from 'ava';
 import { Server, type ServerOptions, type Socket } from 'socket.io';
@@ -9,6 +10,9 @@ import { type AdapterOptions, createAdapter } from '../../actors/adapters/socket
 import type { MemoryHub } from '../../actors/index.js';
 import { patient, system } from '../harness/systems.js';
 import { patience } from '../harness/waiting.js';
+
+/** Socket.IO's parser for MessagePack. It has no types. */
+export const msgpack = createRequire(import.meta.url)('socket.io-msgpack-parser') as object;
 
 /** A server that listens. */
 export interface Site {

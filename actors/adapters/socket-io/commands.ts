@@ -32,9 +32,9 @@ export type Command = Operation & { readonly namespace: string; readonly target:
 /** What servers ask each other for connection state recovery. `heir` and `owner` are ids of servers. */
 export type Errand =
   | { readonly kind: 'claim'; readonly within: string; readonly pid: string; readonly offset: string }
-  | { readonly kind: 'find-heirs' }
-  | { readonly kind: 'adopt'; readonly heir: string; readonly owner: string }
-  | { readonly kind: 'hand-over'; readonly owner: string };
+  | { readonly kind: 'roll-call' }
+  | { readonly kind: 'adopt' | 'back-up'; readonly heir: string; readonly owner: string }
+  | { readonly kind: 'hand-over' | 'copy'; readonly owner: string };
 
 /** No namespace has this name. So a server of release 0.2.0 answers an errand with no results, and does nothing. */
 export const noNamespace = { namespace: '' } as const;

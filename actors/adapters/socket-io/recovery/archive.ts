@@ -1,15 +1,17 @@
 /**
- * What a server keeps for clients that may come back: their sessions, its own journal, and the journals of servers that
- * have closed. Everything ends by age, or earlier by size, the oldest first. Who needs what is gone is not recovered.
+ * What a server keeps for clients that may come back: their sessions, its own journal, the journals of servers that
+ * have closed, and copies of other servers' sessions. Everything ends by age, or earlier by size, the oldest first. Who
+ * needs what is gone is not recovered.
  */
 import type { Room } from 'socket.io-adapter';
-import { bytesOf, type Parcel, type Result } from '../format.js';
+import type { Parcel, Result } from '../format.js';
 import { type Cut, type Entry, follow, Journal, type Seen, unseen } from './journal.js';
-import { type Ended, sentAfter, type Trail } from './trail.js';
+import { Shelf } from './shelf.js';
+import { type Ended, sentAfter, tailOf, type Trail } from './trail.js';
 
 /** How much an archive keeps. */
 export interface Limits {
-  /** Half of it is for journals, a quarter for sessions, and a quarter for replays. */
+  /** Half of it is for journals, a quarter for sessions, and an eighth each for replays and copies. */
   readonly maxBytes: number;
   /** How long a client may be away. */
   readonly awayMillis: number;
@@ -30,7 +32,18 @@ export interface Session extends Ended {
 export interface Found extends Pick<Session, 'sid' | 'data' | 'live'> {
   readonly rooms: readonly Room[];
   readonly missed: Parcel[];
+  /** Set if this comes from a copy: the server that had the session. */
+  readonly owner?: string | undefined;
 }
+
+/** A session for the case that its server dies. A client that comes with `offsets[i]` needs `missed` from `i` on. */
+export interface Copy extends Omit<Found, 'live' | 'owner'>, Pick<Session, 'pid' | 'at'> {
+  readonly within: string;
+  readonly offsets: readonly string[];
+}
+
+/** What a copy holds of the events that its client was sent last, and has probably got. */
+const tailBytesMax = 8 * 1024;
 
 /** A piece of an archive on its way to the heir. Entries follow their journal. Times are ages, as negative numbers. */
 export type Piece =
@@ -38,44 +51,15 @@ export type Piece =
   | { readonly entry: Entry }
   | { readonly session: Session };
 
-/** Values in the order of their coming, up to a size. */
-class Shelf<Key, Value> {
-  readonly items = new Map<Key, { readonly value: Value; readonly bytes: number }>();
-  #bytes = 0;
-
-  constructor(readonly maxBytes: number) {}
-
-  put(key: Key, value: Value): void {
-    this.take(key);
-    const bytes = bytesOf(value);
-    if (bytes > this.maxBytes) return;
-    this.items.set(key, { value, bytes });
-    this.#bytes += bytes;
-    if (this.#bytes <= this.maxBytes) return;
-    for (const oldest of this.items.keys()) {
-      this.take(oldest);
-      if (this.#bytes <= this.maxBytes) return;
-    }
-  }
-
-  take(key: Key): Value | undefined {
-    const item = this.items.get(key);
-    this.items.delete(key);
-    this.#bytes -= item?.bytes ?? 0;
-    return item?.value;
-  }
-}
-
 /** The archive of one server. */
 export class Archive {
   readonly own: Journal;
   readonly #limits: Limits;
   readonly #journals = new Map<string, { readonly journal: Journal; readonly at: number }>();
-  readonly #sessions: Shelf<string, Session>;
-  /** The objects of the programs, apart from what is measured. */
-  readonly #live = new WeakMap<Session, Session['live']>();
+  readonly #sessions: Shelf<string, Session, Session['live']>;
   /** The missed events that clients got when they came. A client may be lost again before it has them all. */
   readonly #replays: Shelf<Trail, { readonly parcels: Parcel[]; readonly at: number }>;
+  readonly #copies: Shelf<string, Copy & { readonly owner: string }, Cut>;
   readonly #seen = new Map<string, { readonly number: number; readonly at: number }>();
 
   constructor(id: string, limits: Limits) {
@@ -83,7 +67,8 @@ export class Archive {
     this.#limits = limits;
     this.#journals.set(id, { journal: this.own, at: Infinity });
     this.#sessions = new Shelf(limits.maxBytes / 4);
-    this.#replays = new Shelf(limits.maxBytes / 4);
+    this.#replays = new Shelf(limits.maxBytes / 8);
+    this.#copies = new Shelf(limits.maxBytes / 8);
   }
 
   /** Whether a client may still come back. */
@@ -106,19 +91,20 @@ export class Archive {
 
   /** Keeps a session. */
   keep({ live, ...session }: Session): void {
-    this.#sessions.put(session.pid, session);
-    this.#live.set(session, live);
+    this.#sessions.put(session.pid, session, live);
   }
 
   /** Keeps the missed events that a client gets now. */
   keepReplay(trail: Trail, parcels: Parcel[]): void {
-    if (parcels.length > 0) this.#replays.put(trail, { parcels, at: performance.now() });
+    if (parcels.length > 0) this.#replays.put(trail, { parcels, at: performance.now() }, undefined);
   }
 
   /** Gives a session out, once. Undefined if it is not here, or if some of what the client has missed is not. */
   take(within: string, pid: string, offset: string): Found | undefined {
-    if (this.#sessions.items.get(pid)?.value.trail.namespace !== within) return undefined;
-    const session = this.#sessions.take(pid) as Session;
+    const item = this.#sessions.items.get(pid);
+    if (item?.value.trail.namespace !== within) return undefined;
+    this.#sessions.take(pid);
+    const { value: session, extra: live } = item;
     const { trail, end, sid, data } = session;
     const replay = this.#replays.take(trail)?.parcels;
     const journal = this.#journals.get(trail.journal)?.journal;
@@ -127,7 +113,41 @@ export class Archive {
     const later = this.#entriesFrom(journal, end);
     const rooms = new Set(session.rooms);
     if (!missed || !later || !follow(later, within, rooms, missed)) return undefined;
-    return { sid, data, live: this.#live.get(session), rooms: [...rooms], missed };
+    return { sid, data, live, rooms: [...rooms], missed };
+  }
+
+  /** A copy of a session, if it is still here. Its time is its age, as a negative number. */
+  copy(pid: string): Copy | undefined {
+    const session = this.#sessions.items.get(pid)?.value;
+    const later = session && this.own.slice(session.end);
+    if (!later || !session.data || session.trail.journal !== this.own.id) return undefined;
+    const { trail, sid, data, at } = session;
+    const { offsets, events: missed } = tailOf(trail, this.own, tailBytesMax);
+    const rooms = new Set(session.rooms);
+    if (!follow(later, trail.namespace, rooms, missed)) return undefined;
+    return { sid, pid, within: trail.namespace, data, rooms: [...rooms], offsets, missed, at: at - performance.now() };
+  }
+
+  /** Keeps the copies that the server `owner` has made at the time `at`. */
+  keepCopies(owner: string, copies: readonly Copy[], cut: Cut, at: number): void {
+    for (const copy of copies) this.#copies.put(copy.pid, { ...copy, at: copy.at + at, owner }, cut);
+  }
+
+  /** Gives a copy out, once. Every claim must come by here, so that no copy outlasts its session. */
+  takeCopy(within: string, pid: string, offset: string): Found | undefined {
+    const item = this.#copies.items.get(pid);
+    if (item?.value.within !== within) return undefined;
+    this.#copies.take(pid);
+    const { sid, data, owner, offsets, at, ...copy } = item.value;
+    const later = this.#entriesAfter(item.extra);
+    if (!later || !offsets.includes(offset) || performance.now() - at > this.#limits.awayMillis) return undefined;
+    const [rooms, missed] = [new Set(copy.rooms), copy.missed.slice(offsets.indexOf(offset))];
+    return follow(later, within, rooms, missed) ? { sid, data, rooms: [...rooms], missed, owner } : undefined;
+  }
+
+  /** Drops the copies of a server that closes. Its heir knows better. */
+  dropCopies(owner: string): void {
+    for (const [pid, { value }] of this.#copies.items) if (value.owner === owner) this.#copies.take(pid);
   }
 
   /** Drops what is too old. */
@@ -136,6 +156,7 @@ export class Archive {
     const now = performance.now();
     const isOld = ({ at }: { readonly at: number }): boolean => now - at > awayMillis + unnoticedMillis;
     for (const [pid, { value }] of this.#sessions.items) if (now - value.at > awayMillis) this.#sessions.take(pid);
+    for (const [pid, { value }] of this.#copies.items) if (now - value.at > awayMillis) this.#copies.take(pid);
     for (const [trail, { value }] of this.#replays.items) if (isOld(value)) this.#replays.take(trail);
     for (const [origin, last] of this.#seen) if (isOld(last)) this.#seen.delete(origin);
     for (const [id, kept] of this.#journals) {
@@ -147,8 +168,7 @@ export class Archive {
 
   /** Drops all sessions and entries. */
   clear(): void {
-    for (const pid of this.#sessions.items.keys()) this.#sessions.take(pid);
-    for (const trail of this.#replays.items.keys()) this.#replays.take(trail);
+    for (const shelf of [this.#sessions, this.#replays, this.#copies]) shelf.clear();
     for (const id of this.#journals.keys()) if (id !== this.own.id) this.#journals.delete(id);
     this.own.interrupt();
   }
@@ -180,14 +200,19 @@ export class Archive {
     this.#shrink();
   }
 
-  /** The entries from a position to the present. What an heir does only to its own clients is not among them. */
+  /** The entries from a position to the present. */
   #entriesFrom(journal: Journal, position: number): Entry[] | undefined {
     const entries = journal.slice(position);
     if (!entries || !journal.sequel) return entries;
-    const { journal: id, position: cut, seen } = journal.sequel;
-    const sequel = this.#journals.get(id)?.journal;
-    const later = sequel && this.#entriesFrom(sequel, cut);
-    return later && entries.concat(unseen(later, seen).filter(({ target }) => !target.flags.local));
+    const later = this.#entriesAfter(journal.sequel);
+    return later && entries.concat(later);
+  }
+
+  /** The entries from a cut to the present. What a server does only to its own clients is not among them. */
+  #entriesAfter({ journal: id, position, seen }: Cut): Entry[] | undefined {
+    const journal = this.#journals.get(id)?.journal;
+    const entries = journal && this.#entriesFrom(journal, position);
+    return entries && unseen(entries, seen).filter(({ target }) => !target.flags.local);
   }
 
   #shrink(): void {

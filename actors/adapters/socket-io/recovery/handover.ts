@@ -1,40 +1,56 @@
 /**
- * How sessions move between servers. One server has a session at a time, and gives it out once.
+ * How sessions move between servers. One server owns a session at a time, and gives it out once.
  *
  * - The server to which a client comes back *claims* the session from all others.
  * - A server that closes asks the youngest other one to *adopt* its sessions. That heir fetches them.
+ * - A server that has lost clients asks another one to *back up* their sessions. That one fetches copies. A copy counts
+ *   only if its owner has died, and every claim ends it.
  *
- * A claim never falls between the two. If the heir gets it before it fetches, then so does the owner, in causal order.
- * Otherwise the heir answers when it has the sessions.
+ * A claim never falls between two servers. If the heir gets it before it fetches, then so does the owner, in causal
+ * order. Otherwise the heir answers when it has fetched.
  */
-import { setImmediate } from 'node:timers/promises';
+import { randomInt, randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Errand } from '../commands.js';
-import { bytesOf, owned, type Parcel } from '../format.js';
+import type { Parcel } from '../format.js';
 import type { Answering } from '../servers.js';
-import type { Archive, Found, Piece } from './archive.js';
+import type { Archive, Copy, Found, Piece } from './archive.js';
 import type { Cut, Seen } from './journal.js';
-
-/** Sends an errand to the other servers, and passes each result to `take`. Resolves when all are there. */
-export type Run = (errand: Errand, take: (result: unknown) => void) => Promise<void>;
+import { fetchLists, giveList, type Run } from './parts.js';
 
 /** A session, and where its history goes on in this server's journal. */
 export interface Claimed extends Found {
   readonly cut: Cut;
 }
 
-/** A long list travels in parts, and its head comes last. So a list without its head is not complete. */
-type Part<Item, Head> = { readonly items: Item[] } | { readonly head: Head };
+/** A server's answer to a roll call. */
+interface Peer {
+  readonly id: string;
+  readonly process: string;
+  readonly startedAt: number;
+}
 
-/** The size of one part. Packing it takes a few milliseconds. */
-const partBytes = 256 * 1024;
+type Claim = Extract<Errand, { kind: 'claim' }>;
+type Head = Omit<Found, 'missed'> & { readonly seen: Seen };
+
+const thisProcess = randomUUID();
+/** The pause between two backups, so that one serves many clients. */
+const backupMillis = 200;
 
 /** One server's side of the protocol. */
 export class Handover {
   readonly #archive: Archive;
   readonly #run: Run;
   readonly #drop: (within: string, pid: string) => void;
-  readonly #adoptions = new Set<Promise<unknown>>();
-  readonly #startedAt = Date.now();
+  readonly #me: Peer;
+  readonly #fetches = new Set<Promise<unknown>>();
+  /** The private ids of the sessions that wait for a backup. */
+  readonly #uncopied = new Set<string>();
+  /** This server's own claims. The others have had them, so a copy made now would outlast its session. */
+  readonly #claims = new Set<Claim>();
+  /** The server that has taken the last backup. */
+  #keeper: string | undefined;
+  #isBackingUp = false;
   #isClosing = false;
 
   /** `drop` ends the connection of a client that has come back before this server has noticed its loss. */
@@ -42,103 +58,152 @@ export class Handover {
     this.#archive = archive;
     this.#run = run;
     this.#drop = drop;
+    this.#me = { id: archive.own.id, process: thisProcess, startedAt: Date.now() };
   }
 
   /**
    * Finds a session at any server. Also for a session of its own it asks the others: only their answers show that this
    * server has every broadcast. Rejects if they do not answer.
    */
-  async claim(within: string, pid: string, offset: string): Promise<Claimed | undefined> {
+  claim(within: string, pid: string, offset: string): Promise<Claimed | undefined> {
+    const errand = { kind: 'claim', within, pid, offset } as const;
+    this.#claims.add(errand);
+    return this.#claim(errand).finally(() => this.#claims.delete(errand));
+  }
+
+  async #claim(errand: Claim): Promise<Claimed | undefined> {
     const { own } = this.#archive;
     const position = own.next;
-    const errand = { kind: 'claim', within, pid, offset } as const;
-    const { items, head } = await this.#fetch<Parcel, Omit<Found, 'missed'> & { seen: Seen }>(errand);
-    if (head) return { ...head, missed: items, cut: { journal: own.id, position, seen: head.seen } };
-    await Promise.all(this.#adoptions);
-    const found = this.#take(errand);
-    return found && { ...found, cut: { journal: own.id, position: own.next, seen: [] } };
+    const lists = await fetchLists<Parcel, Head>(this.#run, errand);
+    const all = lists.map(({ items, head: { seen, ...head } }): Claimed => {
+      return { ...head, missed: items, cut: { journal: own.id, position, seen } };
+    });
+    await Promise.all(this.#fetches);
+    const here = this.#take(errand);
+    if (here) all.push({ ...here, cut: { journal: own.id, position: own.next, seen: [] } });
+    const best = all.find(({ owner }) => owner === undefined) ?? all[0];
+    if (best?.owner === undefined) return best;
+    return [this.#me, ...(await this.#peers())].some(({ id }) => id === best.owner) ? undefined : best;
+  }
+
+  /** Has another server keep a copy of a session, soon. */
+  backUp(pid: string): void {
+    this.#uncopied.add(pid);
+    if (!this.#isBackingUp) void this.#backUpAll();
   }
 
   /** Has another server adopt the sessions. Rejects if the others do not answer. */
   async close(): Promise<void> {
     this.#isClosing = true;
-    await Promise.all(this.#adoptions);
+    await Promise.all(this.#fetches);
     if (!this.#archive.hasSessions) return;
-    const heirs: [startedAt: number, id: string][] = [];
-    await this.#run({ kind: 'find-heirs' }, (heir) => heirs.push(heir as [number, string]));
     // a deploy stops the youngest last
-    for (const [, heir] of heirs.sort(([one], [other]) => other - one)) {
-      await this.#run({ kind: 'adopt', heir, owner: this.#archive.own.id }, () => undefined);
+    for (const { id } of (await this.#peers()).sort((one, other) => other.startedAt - one.startedAt)) {
+      await this.#run({ kind: 'adopt', heir: id, owner: this.#me.id }, () => undefined);
       if (!this.#archive.hasSessions) return;
     }
   }
 
   /** Answers the errand of another server. */
   serve(errand: Errand, answering: Answering): void {
-    const { id } = this.#archive.own;
-    if (errand.kind === 'claim') {
-      if (this.#adoptions.size === 0) this.#giveSession(errand, answering);
-      else void Promise.all(this.#adoptions).then(() => this.#giveSession(errand, answering));
-    } else if (errand.kind === 'find-heirs' && !this.#isClosing) {
-      answering.give([this.#startedAt, id]);
-      answering.count(1);
-    } else if (errand.kind === 'adopt' && errand.heir === id && !this.#isClosing) {
-      // the sessions of an owner that fails meanwhile are lost
-      const adoption = this.#adopt(errand.owner).catch(() => undefined);
-      this.#adoptions.add(adoption);
-      void adoption.then(() => {
-        this.#adoptions.delete(adoption);
-        answering.count(0);
-      });
-    } else if (errand.kind === 'hand-over' && errand.owner === id) {
-      void giveInParts(this.#archive.bequeath(), this.#archive.seen, answering);
-    } else answering.count(0);
+    const { id } = this.#me;
+    switch (errand.kind) {
+      case 'claim':
+        if (this.#fetches.size === 0) return this.#giveSession(errand, answering);
+        return void Promise.all(this.#fetches).then(() => this.#giveSession(errand, answering));
+      case 'roll-call':
+        answering.give(this.#me);
+        return answering.count(1);
+      case 'adopt':
+      case 'back-up':
+        if (errand.kind === 'adopt') void Promise.all(this.#fetches).then(() => this.#archive.dropCopies(errand.owner));
+        if (errand.heir !== id || this.#isClosing) break;
+        return this.#fetch(errand.kind, errand.owner, answering);
+      case 'hand-over':
+      case 'copy': {
+        if (errand.owner !== id) break;
+        const items: (Piece | Copy)[] = errand.kind === 'copy' ? this.#copies() : this.#archive.bequeath();
+        return void giveList(id, { items, head: this.#archive.seen }, answering);
+      }
+    }
+    answering.count(0);
   }
 
-  #take({ within, pid, offset }: Errand & { kind: 'claim' }): Found | undefined {
+  async #peers(): Promise<Peer[]> {
+    const peers: Peer[] = [];
+    await this.#run({ kind: 'roll-call' }, (peer) => peers.push(peer as Peer));
+    return peers;
+  }
+
+  #take({ within, pid, offset }: Claim): Found | undefined {
     this.#drop(within, pid);
-    return this.#archive.take(within, pid, offset);
+    const copy = this.#archive.takeCopy(within, pid, offset);
+    return this.#archive.take(within, pid, offset) ?? copy;
   }
 
-  #giveSession(errand: Errand & { kind: 'claim' }, answering: Answering): void {
+  #giveSession(errand: Claim, answering: Answering): void {
     const found = this.#take(errand);
     if (!found?.data) return answering.count(0);
-    const { sid, rooms, data, missed } = found;
-    void giveInParts(missed, { sid, rooms, data, seen: this.#archive.seen }, answering);
+    const { sid, rooms, data, owner, missed } = found;
+    const head: Head = { sid, rooms, data, owner, seen: this.#archive.seen };
+    void giveList(this.#me.id, { items: missed, head }, answering);
   }
 
-  async #adopt(owner: string): Promise<void> {
+  /** Fetches sessions or copies. Those of an owner that fails meanwhile are lost. */
+  #fetch(kind: 'adopt' | 'back-up', owner: string, answering: Answering): void {
     const { id: journal, next: position } = this.#archive.own;
     const at = performance.now();
-    const { items, head: seen } = await this.#fetch<Piece, Seen>({ kind: 'hand-over', owner });
-    if (seen) this.#archive.inherit(items, { journal, position, seen }, at);
+    const errand = { kind: kind === 'adopt' ? 'hand-over' : 'copy', owner } as const;
+    const fetch = fetchLists<unknown, Seen>(this.#run, errand)
+      .then((lists) => {
+        for (const { items, head: seen } of lists) {
+          if (kind === 'adopt') this.#archive.inherit(items as Piece[], { journal, position, seen }, at);
+          else this.#archive.keepCopies(owner, items as Copy[], { journal, position, seen }, at);
+        }
+      })
+      .catch(() => undefined)
+      .then(() => {
+        this.#fetches.delete(fetch);
+        answering.give(true);
+        answering.count(1);
+      });
+    this.#fetches.add(fetch);
   }
 
-  async #fetch<Item, Head>(errand: Errand): Promise<{ items: Item[]; head?: Head }> {
-    const fetched: { items: Item[]; head?: Head } = { items: [] };
-    await this.#run(errand, (result) => {
-      const part = owned(result) as Part<Item, Head>;
-      if ('head' in part) fetched.head = part.head;
-      else for (const item of part.items) fetched.items.push(item);
-    });
-    return fetched;
+  #copies(): Copy[] {
+    for (const { pid } of this.#claims) this.#uncopied.delete(pid);
+    const pids = [...this.#uncopied];
+    this.#uncopied.clear();
+    return pids.flatMap((pid) => this.#archive.copy(pid) ?? []);
+  }
+
+  async #backUpAll(): Promise<void> {
+    this.#isBackingUp = true;
+    // a server that closes loses all its clients in one turn, and needs no backup
+    await sleep(0, undefined, { ref: false });
+    while (this.#uncopied.size > 0 && !this.#isClosing) {
+      const hadKeeper = this.#keeper !== undefined;
+      this.#keeper = await this.#backUpAt(this.#keeper).catch(() => undefined);
+      if (this.#keeper === undefined && hadKeeper) continue;
+      // nobody takes copies: these sessions end if this process dies
+      if (this.#keeper === undefined) this.#uncopied.clear();
+      await sleep(backupMillis, undefined, { ref: false });
+    }
+    this.#isBackingUp = false;
+  }
+
+  /** Makes one backup, at this server or at any. Resolves with the server that has taken it. */
+  async #backUpAt(keeper: string | undefined): Promise<string | undefined> {
+    const heir = keeper ?? anyOf(await this.#peers());
+    let taker: string | undefined;
+    if (heir !== undefined) await this.#run({ kind: 'back-up', heir, owner: this.#me.id }, () => (taker = heir));
+    return taker;
   }
 }
 
-/** Lets the event loop turn between the parts, so that the node keeps its heartbeat. */
-async function giveInParts<Item, Head>(all: readonly Item[], head: Head, { give, count }: Answering): Promise<void> {
-  let [items, bytes, parts]: [Item[], number, number] = [[], 0, 0];
-  for (const item of all) {
-    const size = bytesOf(item);
-    if (items.length > 0 && bytes + size > partBytes) {
-      give({ items } satisfies Part<Item, Head>);
-      [items, bytes, parts] = [[], 0, parts + 1];
-      await setImmediate();
-    }
-    items.push(item);
-    bytes += size;
-  }
-  give({ items } satisfies Part<Item, Head>);
-  give({ head } satisfies Part<Item, Head>);
-  count(parts + 2);
+/** Picks a server, if possible of another process. */
+function anyOf(peers: readonly Peer[]): string | undefined {
+  const distant = peers.filter(({ process }) => process !== thisProcess);
+  const choice = distant.length > 0 ? distant : peers;
+  return choice[randomInt(Math.max(choice.length, 1))]?.id;
 }

@@ -3,7 +3,7 @@
  * it is not recovered.
  *
  * A session stays with the server that lost the client, since only that one knows what it has sent, and in which order.
- * So recovery adds nothing to the traffic between servers until a client comes back or a server closes.
+ * So recovery adds nothing to the traffic between servers while no client is lost.
  */
 import { randomUUID } from 'node:crypto';
 import type { Room, Session } from 'socket.io-adapter';
@@ -11,8 +11,9 @@ import { type Command, type Errand, type Packet, packetTypes } from '../commands
 import { attempt, bytesOf, type Format, owned, type Parcel } from '../format.js';
 import type { Answering, Request } from '../servers.js';
 import { Archive, type Limits } from './archive.js';
-import { type Claimed, Handover, type Run } from './handover.js';
+import { type Claimed, Handover } from './handover.js';
 import { type Effect, follow, unseen } from './journal.js';
+import type { Run } from './parts.js';
 import { beginTrail, noteChange, noteEvent, offsetAt, replayOffset, type Trail } from './trail.js';
 
 /** The parts of Socket.IO's socket that recovery uses. */
@@ -120,6 +121,7 @@ export class Recovery {
     const packed = attempt(() => owned(this.#format.packResult(data, true)));
     const end = this.#archive.own.next;
     this.#archive.keep({ sid, pid, rooms, data: packed, live: { data }, trail, end, at: performance.now() });
+    this.#handover.backUp(pid);
   }
 
   /** Forgets a socket that has ended. It is undefined if it has never been connected. */

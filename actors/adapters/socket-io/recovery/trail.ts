@@ -3,7 +3,7 @@
  * what has arrived. From the trail and the client's last offset it computes what it has sent since.
  */
 import type { Room } from 'socket.io-adapter';
-import type { Parcel } from '../format.js';
+import { bytesOf, type Parcel } from '../format.js';
 import { type Entry, isFor, type Journal } from './journal.js';
 
 /** Plain data, since it goes to the heir of its server. */
@@ -16,8 +16,8 @@ export interface Trail {
   readonly base: string | undefined;
   /** How many missed events the client got when it came. */
   readonly replayed: number;
-  /** The position of the last event for this client, and its time. */
-  last: number;
+  /** The positions of the latest events for this client, at first after `origin`; and the time of the last. */
+  readonly recent: number[];
   lastAt: number;
   /** The positions of the events before and after each recent pause. So a quiet client's offset outlasts its entry. */
   readonly pauses: [before: number, after: number][];
@@ -29,8 +29,9 @@ export interface Trail {
   floor: number;
 }
 
-/** A trail forgets older pauses and changes. A client that needs one of them is not recovered. */
+/** A trail forgets older pauses, events and changes. A client that needs one of them is not recovered. */
 const pausesMax = 16;
+const recentMax = 32;
 const changesMax = 256;
 /** Events that are closer to each other leave the journal at about the same time. */
 const pauseMillis = 1000;
@@ -38,7 +39,7 @@ const pauseMillis = 1000;
 /** The trail of a client that connects now. */
 export function beginTrail(namespace: string, journal: Journal, base: string | undefined, replayed: number): Trail {
   const origin = journal.next - 1;
-  const positions = { origin, last: origin, known: origin, floor: origin };
+  const positions = { origin, recent: [origin], known: origin, floor: origin };
   return { namespace, journal: journal.id, base, replayed, ...positions, lastAt: -Infinity, pauses: [], changes: [] };
 }
 
@@ -54,8 +55,9 @@ export function replayOffset({ journal, origin }: Trail, number: number): string
 
 /** Notes that the client was sent the event at this position. */
 export function noteEvent(trail: Trail, position: number, now: number): void {
-  if (now - trail.lastAt >= pauseMillis && trail.pauses.push([trail.last, position]) > pausesMax) trail.pauses.shift();
-  trail.last = position;
+  if (now - trail.lastAt >= pauseMillis && trail.pauses.push([lastOf(trail), position]) > pausesMax)
+    trail.pauses.shift();
+  if (trail.recent.push(position) > recentMax) trail.recent.shift();
   trail.lastAt = now;
 }
 
@@ -85,11 +87,33 @@ export function sentAfter(ended: Ended, offset: string, journal: Journal, replay
   const place = placeOf(trail, offset);
   if (!place || place.position < trail.floor) return undefined;
   const unreplayed = place.replayed === trail.replayed ? [] : replay?.slice(place.replayed);
-  if (!unreplayed || place.position === trail.last) return unreplayed;
+  if (!unreplayed || place.position === lastOf(trail)) return unreplayed;
   const from = trail.pauses.find(([before]) => before === place.position)?.[1] ?? place.position + 1;
   const entries = from < trail.known ? undefined : journal.slice(from, end);
   const later = entries && eventsOf(ended, entries, from);
   return later && [...unreplayed, ...later];
+}
+
+/** The last events that a client was sent. One that comes with `offsets[i]` has missed those from `events[i]` on. */
+export function tailOf(trail: Trail, journal: Journal, bytesMax: number): { offsets: string[]; events: Parcel[] } {
+  const offsets: string[] = [];
+  const events: Parcel[] = [];
+  let bytes = 0;
+  for (const position of trail.recent.toReversed()) {
+    const first = trail.replayed > 0 ? replayOffset(trail, trail.replayed) : trail.base;
+    const offset = position === trail.origin ? first : offsetAt(trail.journal, position);
+    if (offset === undefined || position < trail.floor) break;
+    offsets.unshift(offset);
+    const entry = position === trail.origin ? undefined : journal.slice(position, position + 1)?.[0];
+    if (entry?.effect.kind !== 'event' || !entry.effect.parcel || (bytes += bytesOf(entry.effect)) > bytesMax) break;
+    events.unshift(entry.effect.parcel);
+  }
+  // no offset is known before the earliest event
+  return { offsets, events: events.slice(events.length - offsets.length + 1) };
+}
+
+function lastOf({ recent, origin }: Trail): number {
+  return recent.at(-1) ?? origin;
 }
 
 /** How far a client with this offset has come. Undefined if it cannot have got the offset in this connection. */
@@ -98,7 +122,7 @@ function placeOf(trail: Trail, offset: string): { position: number; replayed: nu
   if (offset === trail.base) return { position: origin, replayed: 0 };
   const number = Number(/\d+$/.exec(offset.slice(-20))?.[0]);
   if (offset === replayOffset(trail, number) && number <= replayed) return { position: origin, replayed: number };
-  const isSent = offset === offsetAt(trail.journal, number) && number > origin && number <= trail.last;
+  const isSent = offset === offsetAt(trail.journal, number) && number > origin && number <= lastOf(trail);
   return isSent ? { position: number, replayed } : undefined;
 }
 
