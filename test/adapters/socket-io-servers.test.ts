@@ -70,7 +70,9 @@ for (const way of ['the same options', 'one system', 'one class'] as const) {
       t.is(await io.sockets.adapter.serverCount(), 3);
     }
     for (const { news } of clients) t.deepEqual(news, [0, 1, 2]);
-    await a.io.close();
+    a.io.on('last', () => void a.io.close());
+    b.io.on('last', (ack: (index: number) => void) => ack(1));
+    t.deepEqual(await far.io.serverSideEmitWithAck('last'), [1], 'a question does not wait for a server that closes');
     t.deepEqual(await far.io.serverSideEmitWithAck('who'), [1]);
     t.deepEqual(await b.io.serverSideEmitWithAck('who'), [2]);
     await eventually(async () => (await far.io.sockets.adapter.serverCount()) === 2, 'the new count');

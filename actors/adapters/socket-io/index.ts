@@ -94,7 +94,7 @@ export function createAdapter(where: Ref<never> | GroupsOptions, options: Adapte
 
   return class extends NamespaceAdapter {
     static async ready(): Promise<void> {
-      await (latest ?? (reserved ??= takeSeat(where, name)).servers).ready;
+      await (latest ?? (reserved ??= takeSeat(where, name)).servers).ready();
     }
 
     constructor(namespace: Namespace) {

@@ -66,7 +66,7 @@ export class Link implements Listener {
    */
   get obstacle(): Promise<void> | undefined {
     if (this.#closing) return this.#closing.then(() => setImmediate());
-    return this.servers.isReady ? undefined : this.servers.ready;
+    return this.servers.isReady ? undefined : this.servers.ready();
   }
 
   /** Sends a command, unless it is local. Returns its position in the journal; `sent` rejects if it was not sent. */

@@ -53,7 +53,7 @@ export class NamespaceAdapter extends Adapter {
 
   /** Resolves when the server is in its group. */
   ready(): Promise<void> {
-    return this.#link.servers.ready;
+    return this.#link.servers.ready();
   }
 
   override serverCount(): Promise<number> {

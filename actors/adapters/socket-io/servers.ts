@@ -68,16 +68,19 @@ type Letter = { readonly question: number } & Answer;
 
 const unheard: Answering<Answer> = { give: () => undefined, count: () => undefined };
 
+/** A program need not answer. If a server closes, the askers of older questions than these get their timeout. */
+const unansweredMax = 256;
+
 /** The members that adapters have spawned, by system and name. */
 const members = new WeakMap<object, Map<string, Servers>>();
 
 /** A node's link to all servers. */
 export class Servers {
-  /** Resolves when the node is in the group. Rejects if it never will be. */
-  readonly ready: Promise<void>;
+  readonly #ready: Promise<void>;
   readonly #group: GroupRef<Message, null, number>;
   readonly #forget: () => void;
-  readonly #listeners = new Set<Listener>();
+  /** The servers of this node, each with the questions that it has not answered. */
+  readonly #listeners = new Map<Listener, Set<Answering<Answer>>>();
   readonly #questions = new Map<number, (answer: Answer, from: string) => void>();
   /** For each member of the view: its servers, and how many messages without a stamp it has sent in this view. */
   #rows = new Map<string, { servers: number; unstamped: number }>();
@@ -110,7 +113,7 @@ export class Servers {
       onDirect: (_state, letter, { from }) =>
         queueMicrotask(() => this.#questions.get((letter as Letter).question)?.(letter as Letter, from.id)),
     });
-    this.ready = new Promise((resolve, reject) => {
+    this.#ready = new Promise((resolve, reject) => {
       const complete = (): void => {
         forget();
         // the read of a member that has ended says why it has
@@ -118,7 +121,12 @@ export class Servers {
       };
       views(this.#group).subscribe({ next: () => resolve(), complete });
     });
-    this.ready.catch(() => undefined);
+    this.#ready.catch(() => undefined);
+  }
+
+  /** Resolves when the node is in the group. Rejects if it never will be. */
+  ready(): Promise<void> {
+    return this.#ready;
   }
 
   /** Whether the node has been in the group. */
@@ -135,7 +143,7 @@ export class Servers {
 
   /** Adds a server of this node. */
   add(listener: Listener): void {
-    this.#listeners.add(listener);
+    this.#listeners.set(listener, new Set());
     if (this.isReady) this.#announce();
   }
 
@@ -193,18 +201,34 @@ export class Servers {
 
   /** Ends one use, and that of its server. The last one leaves the group. */
   async close(listener?: Listener): Promise<void> {
-    if (listener) this.#listeners.delete(listener);
+    if (listener) {
+      // the member may stay for other servers, so no view tells the askers
+      for (const { count } of this.#listeners.get(listener) ?? []) count(0);
+      this.#listeners.delete(listener);
+    }
     if (--this.#users > 0) return listener && this.isReady ? this.#announce() : undefined;
     this.#forget();
     await leave(this.#group);
   }
 
   #siblingsOf(listener: Listener): Listener[] {
-    return [...this.#listeners].filter((other) => other !== listener);
+    return [...this.#listeners.keys()].filter((other) => other !== listener);
   }
 
   #pass(listener: Listener, request: Request, answering: Answering<Answer>): void {
-    queueMicrotask(() => listener.obey(request, answering));
+    if (answering === unheard) return queueMicrotask(() => listener.obey(request, unheard));
+    const open = this.#listeners.get(listener);
+    let isCounted = false;
+    const once: Answering<Answer> = {
+      give: answering.give,
+      count(results) {
+        open?.delete(once);
+        if (!isCounted) answering.count(results);
+        isCounted = true;
+      },
+    };
+    if (open && open.add(once).size > unansweredMax) open.delete(open.values().next().value as typeof once);
+    queueMicrotask(() => listener.obey(request, once));
   }
 
   #take({ question, servers, ...message }: Message, ctx: Context<Message, number>): void {
@@ -219,14 +243,15 @@ export class Servers {
     });
     const request = { ...message, stamp, isExact };
     const isShared = this.#listeners.size > 1;
-    for (const listener of this.#listeners) this.#pass(listener, isShared ? owned(request) : request, answering);
+    for (const listener of this.#listeners.keys())
+      this.#pass(listener, isShared ? owned(request) : request, question === 0 ? unheard : answering);
   }
 
   #takeView(view: View): void {
     const me = view.members[view.rank]?.id;
     const last = this.#view;
     if (last && (view.previous !== last.id || me !== last.members[last.rank]?.id)) {
-      for (const listener of this.#listeners) queueMicrotask(() => listener.noteGap());
+      for (const listener of this.#listeners.keys()) queueMicrotask(() => listener.noteGap());
     }
     this.#view = view;
     const others = view.members.filter(({ id }) => id !== me);
