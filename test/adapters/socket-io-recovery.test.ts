@@ -111,7 +111,7 @@ test('a session is given out once, in its namespace, and for a true offset', asy
   const visits = await Promise.all([a, b].map(({ url }) => new Roamer(t).visit(url, memory).catch(() => false)));
   t.true(visits.includes(true));
   t.is((await a.io.fetchSockets()).filter(({ id }) => id === roamer.id).length, 1);
-  for (const offset of ['', 'tea', `${memory._lastOffset}999`, 'x'.repeat(1000)]) {
+  for (const offset of ['', 'tea', `${String(memory._lastOffset)}999`, 'x'.repeat(1000)]) {
     const other = await arrive(t, a);
     t.false(await other.visit(b.url, { ...other.memory, _lastOffset: offset }));
   }
@@ -170,11 +170,7 @@ test('beyond maxBytes a client is not recovered, unless it has missed nothing', 
 });
 
 test('a client is not recovered if its events are dropped while a middleware decides', async (t) => {
-  const { a, b, roamer } = await begin(
-    t,
-    { connectionStateRecovery: { skipMiddlewares: false } },
-    { maxBytes: 20_000 },
-  );
+  const { b, roamer } = await begin(t, { connectionStateRecovery: { skipMiddlewares: false } }, { maxBytes: 20_000 });
   b.io.use((socket, next) => {
     if (socket.recovered) upTo(20).forEach(() => b.io.emit('news', 'x'.repeat(1000)));
     next();
@@ -207,8 +203,8 @@ test.serial('a server that was cut off recovers nobody who may have missed a bro
     await arrive(t, c),
     await arrive(t, c),
   ];
-  await Promise.all([during, elsewhere, after].map((each) => lose(c, each)));
-  deaf.deafen();
+  await Promise.all([during, after].map((each) => lose(c, each)));
+  for (const each of [elsewhere, deaf]) each.deafen();
   cut(c.node);
   await eventually(() => !isWritable(c.node), 'the cut is noticed');
   t.deepEqual(await Promise.all([during.visit(c.url), elsewhere.visit(a.url)]), [false, false]);

@@ -78,7 +78,9 @@ export class Link implements Listener {
       request = this.#requestOf(this.#format.pack(command), false);
     } catch (error) {
       const position = this.recovery?.record(command, undefined);
-      return local ? { position } : { position, sent: Promise.reject(error as Error) };
+      return local
+        ? { position }
+        : { position, sent: Promise.reject(error instanceof Error ? error : new Error(String(error))) };
     }
     const position = this.recovery?.record(command, request);
     return local ? { position } : { position, sent: this.servers.tell(this, request) };
