@@ -33,10 +33,10 @@ function npm(cwd: string, ...args: readonly string[]): string {
   return execFileSync('npm', args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'], timeout: 300_000 });
 }
 
-function releasesOf({ name, older = [] }: Tried): string[] {
+function releasesOf({ name, older = [], isByMinor }: Tried): string[] {
   const json = npm(root, 'view', name, 'version', 'versions', '--json');
   const { version, versions } = JSON.parse(json) as { version: string; versions: string[] };
-  return [...lastTwo(versions, version), ...older];
+  return [...lastTwo(versions, version, isByMinor), ...older];
 }
 
 /** Links to each package that a folder lacks. */

@@ -7,12 +7,19 @@ export interface Tried {
   readonly tests: readonly string[];
   /** Releases to try besides the newest and the one before, as npm's ranges. */
   readonly older?: readonly string[];
+  /** The release before is the minor version before, since the last major version is long gone. */
+  readonly isByMinor?: boolean;
   /** What a release needs beside it, as arguments of `npm install`. All else comes from this project. */
   readonly beside?: (major: number) => readonly string[];
 }
 
 /** See the top of this file. */
 export const packages: readonly Tried[] = [
+  {
+    name: 'socket.io',
+    tests: ['', '-servers', '-recovery', '-processes'].map((part) => `adapters/socket-io${part}.test.js`),
+    isByMinor: true,
+  },
   { name: 'express-session', tests: ['adapters/express-session.test.js', 'adapters/processes.test.js'] },
   {
     name: '@fastify/session',
