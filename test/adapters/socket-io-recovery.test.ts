@@ -211,7 +211,7 @@ test.serial('a server that was cut off recovers nobody who may have missed a bro
   a.io.emit('news', 'missed');
   await a.io.fetchSockets();
   for (const end of heal) end();
-  await eventually(async () => (await a.io.fetchSockets()).length === 3, 'the return');
+  await eventually(async () => (await a.io.fetchSockets()).length === 4, 'the return');
   t.deepEqual([await after.visit(c.url), await deaf.visit(a.url)], [false, false]);
   t.true(await (await arrive(t, c)).visit(a.url));
 });
