@@ -1,0 +1,225 @@
+/**
+ * What a server keeps for clients that may come back: their sessions, its own journal, the journals of servers that
+ * have closed, and copies of other servers' sessions. Everything ends by age, or earlier by size, the oldest first. Who
+ * needs what is gone is not recovered.
+ */
+import type { Room } from 'socket.io-adapter';
+import type { Parcel, Result } from '../format.js';
+import { type Cut, type Entry, follow, Journal, type Seen, unseen } from './journal.js';
+import { Shelf } from './shelf.js';
+import { type Ended, sentAfter, tailOf, type Trail } from './trail.js';
+
+/** How much an archive keeps. */
+export interface Limits {
+  /** Half of it is for journals, a quarter for sessions, and an eighth each for replays and copies. */
+  readonly maxBytes: number;
+  /** How long a client may be away. */
+  readonly awayMillis: number;
+  /** How long a lost connection may go unnoticed. */
+  readonly unnoticedMillis: number;
+}
+
+/** The state of a client that is away. `data` is missing if it cannot be sent; `live` is the object itself. */
+export interface Session extends Ended {
+  readonly sid: string;
+  readonly pid: string;
+  readonly data: Result | undefined;
+  readonly live?: { readonly data: unknown } | undefined;
+  readonly at: number;
+}
+
+/** A session, brought up to the present. */
+export interface Found extends Pick<Session, 'sid' | 'data' | 'live'> {
+  readonly rooms: readonly Room[];
+  readonly missed: Parcel[];
+  /** Set if this comes from a copy: the server that had the session. */
+  readonly owner?: string | undefined;
+}
+
+/** A session for the case that its server dies. A client that comes with `offsets[i]` needs `missed` from `i` on. */
+export interface Copy extends Omit<Found, 'live' | 'owner'>, Pick<Session, 'pid' | 'at'> {
+  readonly within: string;
+  readonly offsets: readonly string[];
+}
+
+/** What a copy holds of the events that its client was sent last, and has probably got. */
+const tailBytesMax = 8 * 1024;
+
+/** A piece of an archive on its way to the heir. Entries follow their journal. Times are ages, as negative numbers. */
+export type Piece =
+  | { readonly journal: Pick<Journal, 'id' | 'first' | 'sequel'> }
+  | { readonly entry: Entry }
+  | { readonly session: Session };
+
+/** The archive of one server. */
+export class Archive {
+  readonly own: Journal;
+  readonly #limits: Limits;
+  readonly #journals = new Map<string, { readonly journal: Journal; readonly at: number }>();
+  readonly #sessions: Shelf<string, Session, Session['live']>;
+  /** The missed events that clients got when they came. A client may be lost again before it has them all. */
+  readonly #replays: Shelf<Trail, { readonly parcels: Parcel[]; readonly at: number }>;
+  readonly #copies: Shelf<string, Copy & { readonly owner: string }, Cut>;
+  readonly #seen = new Map<string, { readonly number: number; readonly at: number }>();
+
+  constructor(id: string, limits: Limits) {
+    this.own = new Journal(id);
+    this.#limits = limits;
+    this.#journals.set(id, { journal: this.own, at: Infinity });
+    this.#sessions = new Shelf(limits.maxBytes / 4);
+    this.#replays = new Shelf(limits.maxBytes / 8);
+    this.#copies = new Shelf(limits.maxBytes / 8);
+  }
+
+  /** Whether a client may still come back. */
+  get hasSessions(): boolean {
+    return this.#sessions.items.size > 0;
+  }
+
+  /** The commands that this server has had. */
+  get seen(): Seen {
+    return [...this.#seen].map(([origin, { number }]) => [origin, number]);
+  }
+
+  /** Adds an entry to the server's own journal, and returns its position. */
+  add(entry: Entry): number {
+    if (entry.stamp) this.#seen.set(entry.stamp.origin, { number: entry.stamp.number, at: entry.at });
+    const position = this.own.add(entry);
+    this.#shrink();
+    return position;
+  }
+
+  /** Keeps a session. */
+  keep({ live, ...session }: Session): void {
+    this.#sessions.put(session.pid, session, live);
+  }
+
+  /** Keeps the missed events that a client gets now. */
+  keepReplay(trail: Trail, parcels: Parcel[]): void {
+    if (parcels.length > 0) this.#replays.put(trail, { parcels, at: performance.now() }, undefined);
+  }
+
+  /** Gives a session out, once. Undefined if it is not here, or if some of what the client has missed is not. */
+  take(within: string, pid: string, offset: string): Found | undefined {
+    const item = this.#sessions.items.get(pid);
+    if (item?.value.trail.namespace !== within) return undefined;
+    this.#sessions.take(pid);
+    const { value: session, extra: live } = item;
+    const { trail, end, sid, data } = session;
+    const replay = this.#replays.take(trail)?.parcels;
+    const journal = this.#journals.get(trail.journal)?.journal;
+    if (!journal || performance.now() - session.at > this.#limits.awayMillis) return undefined;
+    const missed = sentAfter(session, offset, journal, replay);
+    const later = this.#entriesFrom(journal, end);
+    const rooms = new Set(session.rooms);
+    if (!missed || !later || !follow(later, within, rooms, missed)) return undefined;
+    return { sid, data, live, rooms: [...rooms], missed };
+  }
+
+  /** A copy of a session, if it is still here. Its time is its age, as a negative number. */
+  copy(pid: string): Copy | undefined {
+    const session = this.#sessions.items.get(pid)?.value;
+    const later = session && this.own.slice(session.end);
+    if (!later || !session.data || session.trail.journal !== this.own.id) return undefined;
+    const { trail, sid, data, at } = session;
+    const { offsets, events: missed } = tailOf(trail, this.own, tailBytesMax);
+    const rooms = new Set(session.rooms);
+    if (!follow(later, trail.namespace, rooms, missed)) return undefined;
+    return { sid, pid, within: trail.namespace, data, rooms: [...rooms], offsets, missed, at: at - performance.now() };
+  }
+
+  /** Keeps the copies that the server `owner` has made at the time `at`. */
+  keepCopies(owner: string, copies: readonly Copy[], cut: Cut, at: number): void {
+    for (const copy of copies) this.#copies.put(copy.pid, { ...copy, at: copy.at + at, owner }, cut);
+  }
+
+  /** Gives a copy out, once. Every claim must come by here, so that no copy outlasts its session. */
+  takeCopy(within: string, pid: string, offset: string): Found | undefined {
+    const item = this.#copies.items.get(pid);
+    if (item?.value.within !== within) return undefined;
+    this.#copies.take(pid);
+    const { sid, data, owner, offsets, at, ...copy } = item.value;
+    const later = this.#entriesAfter(item.extra);
+    if (!later || !offsets.includes(offset) || performance.now() - at > this.#limits.awayMillis) return undefined;
+    const [rooms, missed] = [new Set(copy.rooms), copy.missed.slice(offsets.indexOf(offset))];
+    return follow(later, within, rooms, missed) ? { sid, data, rooms: [...rooms], missed, owner } : undefined;
+  }
+
+  /** Drops the copies of a server that closes. Its heir knows better. */
+  dropCopies(owner: string): void {
+    for (const [pid, { value }] of this.#copies.items) if (value.owner === owner) this.#copies.take(pid);
+  }
+
+  /** Drops what is too old. */
+  expire(): void {
+    const { awayMillis, unnoticedMillis } = this.#limits;
+    const now = performance.now();
+    const isOld = ({ at }: { readonly at: number }): boolean => now - at > awayMillis + unnoticedMillis;
+    for (const [pid, { value }] of this.#sessions.items) if (now - value.at > awayMillis) this.#sessions.take(pid);
+    for (const [pid, { value }] of this.#copies.items) if (now - value.at > awayMillis) this.#copies.take(pid);
+    for (const [trail, { value }] of this.#replays.items) if (isOld(value)) this.#replays.take(trail);
+    for (const [origin, last] of this.#seen) if (isOld(last)) this.#seen.delete(origin);
+    for (const [id, kept] of this.#journals) {
+      const { journal } = kept;
+      while (journal.oldest && isOld(journal.oldest)) journal.shift();
+      if (isOld(kept)) this.#journals.delete(id);
+    }
+  }
+
+  /** Drops all sessions and entries. */
+  clear(): void {
+    for (const shelf of [this.#sessions, this.#replays, this.#copies]) shelf.clear();
+    for (const id of this.#journals.keys()) if (id !== this.own.id) this.#journals.delete(id);
+    this.own.interrupt();
+  }
+
+  /** Gives all sessions out, with the journals that they need. */
+  bequeath(): Piece[] {
+    const now = performance.now();
+    const journals = [...this.#journals.values()].flatMap(({ journal }): Piece[] => [
+      { journal: { id: journal.id, first: journal.first, sequel: journal.sequel } },
+      ...(journal.slice(journal.first) ?? []).map((entry) => ({ entry: { ...entry, at: entry.at - now } })),
+    ]);
+    const sessions = [...this.#sessions.items.values()].map(({ value }) => ({ ...value, at: value.at - now }));
+    this.clear();
+    return [...journals, ...sessions.map((session) => ({ session }))];
+  }
+
+  /** Takes what another server has bequeathed at the time `at`. That server's own journal goes on at the cut. */
+  inherit(pieces: readonly Piece[], cut: Cut, at: number): void {
+    let journal: Journal | undefined;
+    for (const piece of pieces) {
+      if ('entry' in piece) journal?.add({ ...piece.entry, at: piece.entry.at + at });
+      else if ('session' in piece) this.keep({ ...piece.session, at: piece.session.at + at });
+      else {
+        journal = new Journal(piece.journal.id, piece.journal.first);
+        journal.sequel = piece.journal.sequel ?? cut;
+        this.#journals.set(journal.id, { journal, at });
+      }
+    }
+    this.#shrink();
+  }
+
+  /** The entries from a position to the present. */
+  #entriesFrom(journal: Journal, position: number): Entry[] | undefined {
+    const entries = journal.slice(position);
+    if (!entries || !journal.sequel) return entries;
+    const later = this.#entriesAfter(journal.sequel);
+    return later && entries.concat(later);
+  }
+
+  /** The entries from a cut to the present. What a server does only to its own clients is not among them. */
+  #entriesAfter({ journal: id, position, seen }: Cut): Entry[] | undefined {
+    const journal = this.#journals.get(id)?.journal;
+    const entries = journal && this.#entriesFrom(journal, position);
+    return entries && unseen(entries, seen).filter(({ target }) => !target.flags.local);
+  }
+
+  #shrink(): void {
+    const journals = [...this.#journals.values()].map(({ journal }) => journal);
+    const ageOf = ({ oldest }: Journal): number => oldest?.at ?? Infinity;
+    while (journals.reduce((sum, { bytes }) => sum + bytes, 0) > this.#limits.maxBytes / 2) {
+      journals.reduce((one, other) => (ageOf(other) < ageOf(one) ? other : one)).shift();
+    }
+  }
+}
