@@ -31,7 +31,19 @@ const within = (folder, room) => (room === '.' ? `^${folder}/[^/]+$` : `^${folde
 
 module.exports = {
   forbidden: [
-    ...upwards('actors', ['types', 'disk', 'codec', 'queues', 'host', 'messages', 'member', 'node', 'inspector', '.']),
+    ...upwards('actors', [
+      'types',
+      'disk',
+      'codec',
+      'queues',
+      'host',
+      'messages',
+      'member',
+      'operating',
+      'node',
+      'inspector',
+      '.',
+    ]),
     ...upwards('lib', [
       ...['wire', 'membership', 'keying', 'trace', 'links', 'multicasts'],
       ...['state', 'letters', 'requests', 'durable', 'group', 'looking', 'node', 'sides'],

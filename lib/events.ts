@@ -4,6 +4,7 @@
  * `step(node, event, now)` is deterministic. The bytes of a received datagram belong to the core from then on. The
  * bytes of an effect belong to whoever carries it out.
  */
+import type { Errand } from './looking/errands.js';
 import type { Found } from './membership/found.js';
 import type {
   DomainId,
@@ -469,6 +470,8 @@ export type Effect =
     }
   /** Bytes from the program that runs another node of the domain. */
   | { readonly kind: 'remote'; readonly from: NodeId; readonly payload: Uint8Array }
+  /** A message of an operator to this node, or of another node to an operator within this one. */
+  | { readonly kind: 'errand'; readonly source: Incarnation; readonly from: string; readonly errand: Errand }
   /** The domain's state as of a decree. */
   | { readonly kind: 'domain'; readonly state: DomainState }
   /** The node has joined the domain, was refused for good, or has left of its own accord (`left`). */

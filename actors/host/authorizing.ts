@@ -53,6 +53,25 @@ export function mayEnter({ options: { authorize } }: Host, { metadata, ...looker
   }
 }
 
+/**
+ * The reason to refuse an operator; null to go on. An operator may do what it could do as a member, so an `authorize`
+ * that knows no operations keeps it out of the same groups as any node.
+ */
+export function objectionToOperator(
+  host: Host,
+  { metadata, ...operator }: Looker,
+  about: Pick<AuthorizeRequest, 'operation'> = {},
+  group?: string,
+): string | null {
+  const claims = claimsFrom(metadata);
+  if (claims === null) return 'its metadata and groups are malformed';
+  const node = { ...operator, ...claims };
+  const why = decide(host, { kind: 'join', node, ...about });
+  if (why !== null || group === undefined) return why;
+  if (claims.groups?.includes(group) === false) return `it said that it enters only ${claims.groups.join(', ')}`;
+  return decide(host, { kind: 'group', node, group, ...about });
+}
+
 /** Asks the user's `authorize`. Returns the reason for a refusal, or null. */
 function decide(host: Host, request: AuthorizeRequest): string | null {
   const { authorize } = host.options;
@@ -74,7 +93,9 @@ function decide(host: Host, request: AuthorizeRequest): string | null {
   if (verdict === true) return null;
   const why = typeof verdict === 'string' && verdict !== '' ? verdict : 'authorize said no';
   const what = request.kind === 'join' ? 'the domain' : `group '${request.group}'`;
-  const denied = 'force' in request ? 'may not force the domain on' : `is not let into ${what}`;
+  const action =
+    'force' in request ? 'force the domain on' : request.operation && `do ${request.operation.action} in ${what}`;
+  const denied = action === undefined ? `is not let into ${what}` : `may not ${action}`;
   host.notes.note('warn', `authorize ${request.kind}`, `${request.node.id} ${denied}: ${why}`, fields);
   return why;
 }

@@ -1,5 +1,14 @@
 /** Runs an onlooker on a transport: sends its questions when they are due, and gives it what arrives. */
-import { type Onlooker, addressesOf, ask, createOnlooker, overhearPacket } from '../../lib/looking/onlooker.js';
+import { shownKeptFor } from '../../lib/limits.js';
+import {
+  type Onlooker,
+  addressesOf,
+  ask,
+  createOnlooker,
+  errandTo,
+  overhearPacket,
+} from '../../lib/looking/onlooker.js';
+import { hearsNode } from '../../lib/looking/operator.js';
 import { versions } from '../../lib/membership/protocol.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import type { Transport } from '../../transport/transport.js';
@@ -7,6 +16,8 @@ import { type HeldKeys, holdKeys } from '../host/keys.js';
 import { resolveOptions } from '../host/options.js';
 import { systemRuntime } from '../host/runtime.js';
 import { openTransport } from '../node/transport-opening.js';
+import { type Line, Operator } from '../operating/operator.js';
+import { RequestFailed } from '../operating/requests.js';
 import type { GroupsOptions } from '../types/options.js';
 import type { Vantage } from './vantage.js';
 
@@ -16,6 +27,8 @@ const tickMillis = 50;
 /** An onlooker that runs. */
 export interface Lookout {
   readonly onlooker: Onlooker;
+  /** Asks the nodes to read or change data. */
+  readonly operator: Operator;
   readonly phase: () => Vantage['phase'];
   /** The onlooker's clock. */
   readonly now: () => number;
@@ -45,10 +58,15 @@ export function openLookout(given: GroupsOptions, { isOperator = false, ...user 
   let phase: Vantage['phase'] = 'opening';
   let timer: NodeJS.Timeout | undefined;
   let reached = '';
+  const operator = new Operator({
+    ...knowledgeOf(onlooker, runtime),
+    send: ({ address, incarnation }, message) => transport?.stream(address, errandTo(onlooker, incarnation, message)),
+  });
 
   function take(bytes: Uint8Array, from: string): void {
     user.packet?.(bytes);
     if (overhearPacket(onlooker, bytes, from, runtime.now()) && onlooker.state !== null) user.state?.(onlooker.state);
+    for (const { source, errand } of onlooker.errands.splice(0)) operator.take(source, errand);
   }
 
   function tick(): void {
@@ -81,14 +99,42 @@ export function openLookout(given: GroupsOptions, { isOperator = false, ...user 
   opened.catch(() => (phase = 'refused'));
   return {
     onlooker,
+    operator,
     phase: () => phase,
     now: () => runtime.now(),
     opened,
     async close() {
       phase = 'left';
       clearInterval(timer);
+      operator.close();
       keys?.close();
       await transport?.close();
+    },
+  };
+}
+
+/** What an operator learns of the domain from an onlooker. */
+function knowledgeOf(onlooker: Onlooker, clock: Line['clock']): Omit<Line, 'send'> {
+  const { domain, name, metadata } = onlooker.options;
+  return {
+    identity: { name, metadata },
+    clock,
+    state: () => onlooker.state,
+    whyUnknown() {
+      if (onlooker.refusal !== null)
+        return new RequestFailed('refused', `the nodes' authorize refuses this command: ${onlooker.refusal}`);
+      const [code, why] = hearsNode(onlooker)
+        ? ([
+            'outdated',
+            'its nodes wait to form it, or run an older version of nact-groups, which ignores this request',
+          ] as const)
+        : (['silent', 'does one run, with the same transport and key?'] as const);
+      return new RequestFailed(code, `no node of domain '${domain}' answers: ${why}`);
+    },
+    distance({ incarnation }) {
+      const node = onlooker.nodes.get(incarnation);
+      if (!node?.shown || clock.now() - node.shownAt > shownKeptFor) return 2;
+      return node.shown.lack === '' ? 0 : 3;
     },
   };
 }

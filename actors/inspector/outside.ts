@@ -8,6 +8,7 @@ import type { Hearing } from '../../lib/looking/inspect.js';
 import { shownKeptFor } from '../../lib/limits.js';
 import { type Onlooker, shownBy, summariesBy } from '../../lib/looking/onlooker.js';
 import { readSummaries } from '../host/summaries.js';
+import type { Operator } from '../operating/operator.js';
 import type { GroupsOptions } from '../types/options.js';
 import type { MemberWaits } from './format.js';
 import { openLookout } from './lookout.js';
@@ -16,6 +17,8 @@ import type { Told, Vantage } from './vantage.js';
 /** A domain that is observed from outside. */
 export interface Outside {
   readonly vantage: Vantage;
+  /** Asks the nodes to read or change data. */
+  readonly operator: Operator;
   /** Resolves when the transport is open. Rejects if it cannot be opened, as `ready` does. */
   readonly opened: Promise<void>;
   /** True if any node was heard, even if it does not answer. */
@@ -28,7 +31,7 @@ export interface Outside {
  */
 export function lookFromOutside(given: GroupsOptions): Outside {
   let told: Told | undefined;
-  const { onlooker, phase, now, opened, close } = openLookout(given, {
+  const { onlooker, operator, phase, now, opened, close } = openLookout(given, {
     packet: (bytes) => told?.packet(bytes),
     state: (state) => told?.state(state),
   });
@@ -43,6 +46,7 @@ export function lookFromOutside(given: GroupsOptions): Outside {
         return () => (told = undefined);
       },
     }),
+    operator,
     opened,
     isHeard: () => onlooker.nodes.size > 0,
     close,

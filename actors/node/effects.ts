@@ -9,6 +9,7 @@ import { enqueue } from '../member/group-actor.js';
 import { finish } from '../member/leave.js';
 import { followDomain, receiveRemote } from '../messages/remote.js';
 import { noteEnded } from '../messages/requesting.js';
+import { takeErrand } from '../operating/station.js';
 import { noteAnswer } from '../queues/requests.js';
 import { CannotForce, DomainRefused, GroupRefused } from '../types/errors.js';
 import { endForcing } from './forcing.js';
@@ -114,6 +115,9 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         break;
       case 'remote':
         receiveRemote(host, effect.from, effect.payload);
+        break;
+      case 'errand':
+        takeErrand(host, effect);
         break;
       case 'confirm':
         if (host.runtime.isDead(effect.process)) tell(host, { kind: 'death', who: effect.who });

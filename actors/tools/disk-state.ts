@@ -22,8 +22,9 @@ import { contextOf } from '../member/context.js';
 import { restoreChunk } from '../member/restore.js';
 import { viewOf } from '../member/views.js';
 import { decodePayload, isInternal, takeInternal } from '../messages/payload.js';
+import { ShownRef } from '../operating/values.js';
 import { builtInFunction, type Apply, type Functions } from './disk-functions.js';
-import { LoggedRef, printLine } from './disk-json.js';
+import { printLine } from './disk-json.js';
 import type { WholeLog } from './disk-survey.js';
 import { printable } from './terminal.js';
 
@@ -36,7 +37,7 @@ function memberWithoutNode({ group, cursor }: WholeLog, { restore, codec }: Func
     behavior: { restore },
     codec: codec ?? { decode: (bytes: Uint8Array) => bytes },
     membership: { ...firstMembership(cursor.codec !== codecName), isRecovering: true, isLater: true },
-    host: { refs: { ...noRefs, unpack: (packed: unknown) => new LoggedRef(packed) }, beingSent: new Set() },
+    host: { refs: { ...noRefs, unpack: (packed: unknown) => new ShownRef(packed) }, beingSent: new Set() },
     ref: nobody,
     actor: { name: group, path: { parts: [group] }, parent: { reference: nobody }, childReferences: [] },
     log: new Proxy({}, { get: () => () => undefined }),

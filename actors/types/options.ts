@@ -117,7 +117,9 @@ export interface ClaimingNode {
  * What a node asks permission for: to join the domain (`join`), to join a group (`group`), or to send a request to a
  * group without being its member (`request`).
  *
- * The command `nact-groups force` asks as a node that wants to join, with `force: true`.
+ * The command `nact-groups force` asks as a node that wants to join, with `force: true`. An operator who reads or
+ * changes data asks twice for each request: to join the domain, and to join the group. Both questions have an
+ * `operation`, whose `action` is a name such as `map.set`.
  *
  * @example
  * ```ts
@@ -126,9 +128,10 @@ export interface ClaimingNode {
  * start(groups({ domain: 'shop', authorize: mayEnter }));
  * ```
  */
-export type AuthorizeRequest =
+export type AuthorizeRequest = (
   | { readonly kind: 'join'; readonly node: ClaimingNode; readonly force?: true }
-  | { readonly kind: 'group' | 'request'; readonly node: ClaimingNode; readonly group: string };
+  | { readonly kind: 'group' | 'request'; readonly node: ClaimingNode; readonly group: string }
+) & { readonly operation?: { readonly action: string; readonly changes: boolean } };
 
 /**
  * Options of `groups`.

@@ -13,6 +13,7 @@ import { controlMessage, domainTag } from '../membership/membership.js';
 import type { ControlMessage } from '../membership/messages.js';
 import { type Versions, speaks } from '../membership/protocol.js';
 import type { DomainState, LeaveCause } from '../membership/state.js';
+import { type Errand, errand, errandPacket } from './errands.js';
 import { type Order, type Situation, instruction } from './orders.js';
 import { type Shown, answer, question } from './showing.js';
 import { Malformed, Reader, Writer } from '../wire/bytes.js';
@@ -79,6 +80,8 @@ export interface Onlooker {
   askAt: Millis;
   /** An operator's order, and the node to which it goes with each question. */
   order: (Order & { readonly to: Incarnation }) | null;
+  /** What nodes have said about errands. The runner takes it out. */
+  readonly errands: { readonly source: Incarnation; readonly errand: Errand }[];
 }
 
 /** An onlooker that has heard nothing yet. */
@@ -94,6 +97,7 @@ export function createOnlooker(options: OnlookerOptions, now: Millis): Onlooker 
     version: options.versions.least,
     askAt: now,
     order: null,
+    errands: [],
   };
 }
 
@@ -134,6 +138,13 @@ function questionOf(onlooker: Onlooker, destination: Incarnation, proof: number)
   question.write(w, { name, metadata, founding, number: state?.number ?? 0, proof });
   endSection(w, at);
   return w.take();
+}
+
+/** The packet for a message of an errand to one node. */
+export function errandTo(onlooker: Onlooker, destination: Incarnation, message: Omit<Errand, 'proof'>): Uint8Array {
+  const { options, tag, version, nodes } = onlooker;
+  const header = { version, domain: tag, source: options.incarnation, destination, founding: 0, number: 0 };
+  return errandPacket(header, { ...message, proof: nodes.get(destination)?.proof ?? 0 });
 }
 
 /** Takes in a packet, from wherever it came. True if the onlooker knows another state of the domain by it. */
@@ -186,6 +197,7 @@ function hearSection(
 ): void {
   if (kind === Section.control) hearControl(onlooker, node, controlMessage.read(r));
   else if (kind === Section.shown) take(onlooker, node, answer.read(r), now);
+  else if (kind === Section.errand) onlooker.errands.push({ source, errand: errand.read(r) });
   else if (kind === Section.piece) {
     const whole = takePiece(onlooker.pieces, source, r, now);
     if (whole?.kind === Section.shown) take(onlooker, node, answer.read(new Reader(whole.body)), now);

@@ -11,7 +11,7 @@ import { receiveNak } from '../group/repair.js';
 import { linkTo } from '../letters/sending.js';
 import { receiveLetter } from './letters.js';
 import { takeEcho } from './measuring.js';
-import { obey } from './obeying.js';
+import { obey, takeErrand } from './obeying.js';
 import { nextLinkMessage, takeLinkAck } from '../links/link.js';
 import { controlMessage, heard, isLasting, isWelcome, receive as receiveControl } from '../membership/membership.js';
 import { speaks } from '../membership/protocol.js';
@@ -75,6 +75,7 @@ function receiveSection(node: Node, header: PacketHeader, from: string, kind: nu
   }
   if (kind === Section.question) return show(node, header, from, r);
   if (kind === Section.instruction) return obey(node, header, from, r);
+  if (kind === Section.errand) return takeErrand(node, header, from, r);
   if (kind === Section.control) {
     // one welcome goes to all for several joiners, and holds the whole state
     if (header.destination === 0 && node.membership.phase.kind !== 'joining' && isWelcome(r)) return;

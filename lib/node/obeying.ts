@@ -6,6 +6,7 @@
  */
 import { nodeId } from '../ids.js';
 import { showEvery } from '../limits.js';
+import { errand } from '../looking/errands.js';
 import { type Order, type Situation, instruction, orderHoldsFor } from '../looking/orders.js';
 import { provenOnlooker, reply } from '../looking/showing.js';
 import { situationOf } from '../looking/situation.js';
@@ -51,4 +52,16 @@ function take(node: Node, { id, address }: Looker, order: Order, situation: Situ
     carryOut(node);
   }
   return taken.refusal;
+}
+
+/** Hands a message of an errand to the runner, once its sender has shown that it is at its address. */
+export function takeErrand(node: Node, { source, destination }: PacketHeader, from: string, r: Reader): void {
+  const message = errand.read(r);
+  r.mustEnd();
+  // a request to all would be carried out by each
+  if (destination === 0) return;
+  const id = node.sources.get(source);
+  const address =
+    id === undefined ? provenOnlooker(node, source, from, message.proof)?.address : node.addresses.get(id);
+  if (address !== undefined) node.lastEffects.push({ kind: 'errand', source, from: address, errand: message });
 }

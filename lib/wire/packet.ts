@@ -37,6 +37,8 @@ export const Section = {
   echo: 14,
   /** A question or an order of an operator outside the domain: see `looking/orders.ts`. The answer is `shown`. */
   instruction: 15,
+  /** An operator's request to one node, or the answer: see `looking/errands.ts`. */
+  errand: 16,
 } as const;
 
 /** Who speaks, to whom, in which state. */

@@ -6,7 +6,7 @@ import test from 'ava';
 import { leaveDomain, memoryHub, multicast, spawnReplicated } from '../../actors/index.js';
 import { apply, copy, emptyBoard } from '../../actors/tools/demo-board.js';
 import { builtInFunction, loadFunctions } from '../../actors/tools/disk-functions.js';
-import { jsonPieces } from '../../actors/tools/disk-json.js';
+import { jsonPieces } from '../../actors/operating/json.js';
 import { survey } from '../../actors/tools/disk-survey.js';
 import { runCli, run } from '../harness/commands.js';
 import { isActive, startMember } from '../harness/member-process.js';

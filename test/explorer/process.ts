@@ -179,6 +179,7 @@ function carryOut(process: Process, effect: Effect, inbox: NodeEvent[], outcome:
     case 'votes':
     case 'forced':
     case 'force-refused':
+    case 'errand':
     case 'confirm':
     case 'log':
     case 'tether':

@@ -358,6 +358,7 @@ function carryOut(net: Network, member: Member, effect: Effect, answers: NodeEve
     case 'votes':
     case 'forced':
     case 'force-refused':
+    case 'errand':
     case 'confirm':
     case 'left':
     case 'restart':

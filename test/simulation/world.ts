@@ -548,6 +548,7 @@ function carryOut(world: World, process: Process, effect: Effect): void {
       return dropStreams(world, process);
     case 'confirm':
       return confirmDeath(world, process, effect.who);
+    case 'errand':
     case 'votes':
     case 'forced':
     case 'force-refused':

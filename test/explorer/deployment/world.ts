@@ -277,6 +277,7 @@ function carryOut(world: World, machine: Machine, process: Process, effect: Effe
     case 'trace':
     case 'domain':
     case 'joined':
+    case 'errand':
     case 'confirm':
     case 'forced':
     case 'force-refused':

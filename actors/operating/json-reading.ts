@@ -1,0 +1,153 @@
+/** Reads the JSON that `json.ts` writes, or that a person has. It refuses whatever it could only read wrongly. */
+import { jsonOf } from './json.js';
+import { ShownRef } from './values.js';
+
+/** A text is no value. The message says why, and what to write instead. */
+export class NoValue extends Error {}
+
+/** No message holds more levels, and each may take three in JSON. */
+const depthMax = 320;
+
+/** The value of a text. Throws {@link NoValue}. */
+export function valueIn(text: string): unknown {
+  return revive(jsonIn(text));
+}
+
+/** Parses JSON, and leaves its tags as they are. Throws {@link NoValue}. */
+export function jsonIn(text: string): unknown {
+  let json: unknown;
+  try {
+    json = JSON.parse(text);
+  } catch (error) {
+    throw new NoValue(`it is not JSON: ${(error as Error).message}`, { cause: error });
+  }
+  checkTokens(text);
+  return json;
+}
+
+/** Finds in valid JSON what `JSON.parse` changes in silence: numbers that it rounds, and keys that come twice. */
+function checkTokens(text: string): void {
+  const token = /["{}]|-?\d[\d.eE+-]*/g;
+  const colon = /\s*:/y;
+  const objects: Set<string>[] = [];
+  for (let found = token.exec(text); found; found = token.exec(text)) {
+    if (found[0] === '{') objects.push(new Set());
+    else if (found[0] === '}') objects.pop();
+    else if (found[0] !== '"') checkNumber(found[0]);
+    else {
+      colon.lastIndex = token.lastIndex = endOfString(text, found.index);
+      if (colon.test(text)) addKey(objects.at(-1), text.slice(found.index, token.lastIndex));
+    }
+  }
+}
+
+function endOfString(text: string, start: number): number {
+  for (let at = text.indexOf('"', start + 1); ; at = text.indexOf('"', at + 1)) {
+    let before = at - 1;
+    while (text[before] === '\\') before -= 1;
+    if ((at - before) % 2 === 1) return at + 1;
+  }
+}
+
+function addKey(keys: Set<string> | undefined, quoted: string): void {
+  const key = quoted.includes('\\') ? (JSON.parse(quoted) as string) : quoted.slice(1, -1);
+  if (keys?.has(key)) throw new NoValue(`an object has the field ${cut(quoted)} twice: keep one`);
+  keys?.add(key);
+}
+
+function checkNumber(digits: string): void {
+  const number = Number(digits);
+  if (Number.isSafeInteger(number) && (number !== 0 || !/^[^eE]*[1-9]/.test(digits))) return;
+  if (!Number.isFinite(number) || number === 0)
+    throw new NoValue(`the number ${cut(digits)} is out of range: write it as a string`);
+  const whole = /^(-?\d+)(?:\.0+)?$/.exec(digits)?.[1];
+  // an export writes the shortest digits that give the same number
+  if (whole === undefined || String(number) === whole || BigInt(number) === BigInt(whole)) return;
+  throw new NoValue(
+    `the integer ${cut(digits)} would become ${String(number)}: write it as a string, or as {"$bigint":"${cut(whole)}"}`,
+  );
+}
+
+function cut(text: string): string {
+  return text.length > 60 ? `${text.slice(0, 60)}…` : text;
+}
+
+/** Turns parsed JSON into the value for which it stands. Throws {@link NoValue}. */
+export function revive(json: unknown, depth = 0): unknown {
+  if (typeof json !== 'object' || json === null) return json;
+  if (depth > depthMax) throw new NoValue('it has more levels than a message can hold');
+  if (Array.isArray(json)) return json.map((item) => revive(item, depth + 1));
+  const fields = Object.entries(json);
+  const tag = fields.find(([key]) => key.startsWith('$') && !key.startsWith('$$'));
+  if (tag === undefined)
+    return Object.fromEntries(fields.map(([key, item]) => [key.replace(/^\$/, ''), revive(item, depth + 1)]));
+  const kind = fields.length === 1 ? tags.get(tag[0].slice(1)) : undefined;
+  if (kind === undefined)
+    throw new NoValue(
+      `the field ${cut(jsonOf(tag[0]))} names no type here: write ${cut(jsonOf(`$${tag[0]}`))} for a field of that name`,
+    );
+  const value = kind.read(revive(tag[1], depth + 1));
+  if (value === wrong) throw new NoValue(`${tag[0]} takes ${kind.takes}, not ${cut(JSON.stringify(tag[1]))}`);
+  return value;
+}
+
+/** A time in the form of ISO 8601 with its zone, in milliseconds since 1970; NaN for anything else. */
+export function timeIn(text: string): number {
+  const [, day] = /^((?:[+-]\d\d)?\d{4}-\d\d-\d\d)T\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d)$/.exec(text) ?? [];
+  // Date.parse takes the 31st of any month
+  return day !== undefined && new Date(day).getUTCDate() === Number(day.slice(-2)) ? Date.parse(text) : NaN;
+}
+
+const wrong = Symbol('wrong');
+
+interface Tag {
+  readonly takes: string;
+  readonly read: (contents: unknown) => unknown;
+}
+
+function ofText(takes: string, fits: (text: string) => boolean, read: (text: string) => unknown): Tag {
+  return { takes, read: (text) => (typeof text === 'string' && fits(text) ? read(text) : wrong) };
+}
+
+function ofBytes(size: number, read: (bytes: ArrayBuffer) => unknown): Tag {
+  return {
+    takes: size === 1 ? 'base64' : `base64 of a multiple of ${size} bytes`,
+    read(text) {
+      const bytes = typeof text === 'string' ? Buffer.from(text, 'base64') : undefined;
+      // Buffer.from skips what it cannot read
+      if (bytes === undefined || bytes.toString('base64') !== text || bytes.length % size !== 0) return wrong;
+      return read(new Uint8Array(bytes).buffer);
+    },
+  };
+}
+
+const date = ofText(
+  'a time with its zone, such as "2030-01-31T12:00:00Z"',
+  (text) => !Number.isNaN(timeIn(text)),
+  (text) => new Date(text),
+);
+const isPair = (item: unknown): item is [unknown, unknown] => Array.isArray(item) && item.length === 2;
+const arrays = [
+  ...[Uint8Array, Uint8ClampedArray, Uint16Array, Uint32Array, BigUint64Array],
+  ...[Int8Array, Int16Array, Int32Array, BigInt64Array, Float32Array, Float64Array],
+] as readonly { readonly name: string; readonly BYTES_PER_ELEMENT: number; new (bytes: ArrayBuffer): unknown }[];
+
+const tags = new Map<string, Tag>([
+  ['undefined', { takes: 'true', read: (contents) => (contents === true ? undefined : wrong) }],
+  ['bigint', ofText('digits in a string', (text) => /^-?\d+$/.test(text), BigInt)],
+  ['number', ofText('"NaN", "Infinity" or "-Infinity"', (text) => /^(?:NaN|-?Infinity)$/.test(text), Number)],
+  ['Date', { ...date, read: (text) => (text === null ? new Date(NaN) : date.read(text)) }],
+  [
+    'Map',
+    {
+      takes: 'a list of [key, value]',
+      read: (list) => (Array.isArray(list) && list.every(isPair) ? new Map(list) : wrong),
+    },
+  ],
+  ['Set', { takes: 'a list', read: (list) => (Array.isArray(list) ? new Set(list) : wrong) }],
+  ['ref', { takes: 'a list, as an export has it', read: (list) => (Array.isArray(list) ? new ShownRef(list) : wrong) }],
+  ['Buffer', ofBytes(1, (bytes) => Buffer.from(bytes))],
+  ['ArrayBuffer', ofBytes(1, (bytes) => bytes)],
+  ['DataView', ofBytes(1, (bytes) => new DataView(bytes))],
+  ...arrays.map((Kind) => [Kind.name, ofBytes(Kind.BYTES_PER_ELEMENT, (bytes) => new Kind(bytes))] as const),
+]);

@@ -1,0 +1,183 @@
+/**
+ * An operator: it chooses a node for each request, and gets the answer. It works alike outside a domain and within a
+ * node, since it knows of the domain only through a {@link Line}.
+ *
+ * It never gives a change to a second node if the first may have got it.
+ */
+import type { Incarnation } from '../../lib/ids.js';
+import type { Errand } from '../../lib/looking/errands.js';
+import { traitsOf } from '../../lib/membership/restart/marks.js';
+import { type DomainState, type NodeInfo, nodeOf } from '../../lib/membership/state.js';
+import { type Action, type Answer, failures, reads, type Request, RequestFailed, type Requests } from './requests.js';
+import { type Clock, type Identity, Session } from './session.js';
+import { decodeShown, encodeShown } from './values.js';
+
+/** How long an operator waits by default, in milliseconds. */
+const waitMillis = 20_000;
+/** A node gets this long to answer a greeting before the next one is asked, in milliseconds. */
+const greetingMillis = 2000;
+/** Time between two looks at the domain, in milliseconds. */
+const lookMillis = 25;
+/** A session that was unused for this long is not used again, since the node may forget it any time. In milliseconds. */
+const staleMillis = 20_000;
+
+/** An operator's way to a domain. */
+export interface Line {
+  readonly identity: Identity;
+  readonly clock: Clock;
+  /** The latest state of the domain that is known here. */
+  state(): DomainState | null;
+  /** Why no state is known. `refused` ends the wait for one. */
+  whyUnknown(): RequestFailed;
+  /** Nodes with lower numbers are asked first. */
+  distance(node: NodeInfo): number;
+  send(to: NodeInfo, message: Omit<Errand, 'proof'>): void;
+}
+
+/** Options of a request. */
+export interface AskOptions {
+  /** How long to wait for a node, and then for its answer, in milliseconds. Default 20,000. */
+  readonly wait?: number;
+}
+
+/** See the top of this file. */
+export class Operator {
+  readonly #sessions = new Map<Incarnation, { readonly number: number; readonly session: Session; usedAt: number }>();
+  /** The end of the last call to each node. */
+  readonly #turns = new Map<Incarnation, Promise<unknown>>();
+  /** The node that has answered last. Asking it first keeps the pages of a list at one node. */
+  #last: Incarnation | undefined;
+  #opened = 0;
+  #isClosed = false;
+
+  constructor(private readonly line: Line) {}
+
+  /** Asks a node that has the group for an action. Rejects with {@link RequestFailed}. */
+  ask<A extends Action>(
+    group: string | null,
+    action: A,
+    args: Requests[A]['args'],
+    options?: AskOptions,
+  ): Promise<Requests[A]['answer']> {
+    return this.send({ group, action, args }, options) as Promise<Requests[A]['answer']>;
+  }
+
+  /** As {@link ask}, for any action. */
+  async send(request: Request, { wait = waitMillis }: AskOptions = {}): Promise<unknown> {
+    const { clock } = this.line;
+    await this.domain(wait);
+    for (const end = clock.now() + wait; ; await this.#pause()) {
+      const errors: RequestFailed[] = [];
+      for (const node of this.#nodesFor(await this.domain(wait), request)) {
+        try {
+          return await this.sendTo(node, request, { wait });
+        } catch (error) {
+          if (!(error instanceof RequestFailed) || (error.code !== 'missing' && error.code !== 'silent')) throw error;
+          errors.push(error);
+          if (clock.now() >= end) break;
+        }
+      }
+      const silence = errors.find(({ code }) => code === 'silent');
+      if (!silence || clock.now() >= end || this.#isClosed) throw silence ?? (errors[0] as RequestFailed);
+    }
+  }
+
+  /** Sends a request to one node, after the earlier ones to that node. */
+  sendTo(node: NodeInfo, request: Request, { wait = waitMillis }: AskOptions = {}): Promise<unknown> {
+    const { incarnation } = node;
+    const call = () => this.#call(node, request, wait);
+    const turn = (this.#turns.get(incarnation) ?? Promise.resolve()).then(call, call);
+    this.#turns.set(incarnation, turn);
+    return turn.finally(() => this.#turns.get(incarnation) === turn && this.#turns.delete(incarnation));
+  }
+
+  /** Resolves with the state of the domain, as soon as one is known. Rejects with {@link RequestFailed}. */
+  async domain(wait = waitMillis): Promise<DomainState> {
+    const { line } = this;
+    for (const end = line.clock.now() + wait; ; await this.#pause()) {
+      const state = line.state();
+      if (state !== null) return state;
+      const why = line.whyUnknown();
+      if (why.code === 'refused' || line.clock.now() >= end || this.#isClosed) throw why;
+    }
+  }
+
+  /** Takes in a message of a node. */
+  take(source: Incarnation, { session, said }: Errand): void {
+    const known = this.#sessions.get(source);
+    if (known?.number === session) known.session.take(said);
+  }
+
+  /** Ends all sessions. Requests that are under way fail. */
+  close(): void {
+    this.#isClosed = true;
+    for (const { session } of this.#sessions.values()) session.close();
+    this.#sessions.clear();
+  }
+
+  #pause(): Promise<void> {
+    return new Promise((resolve) => this.line.clock.after(lookMillis, resolve));
+  }
+
+  /** The nodes that may take a request, the best first. Throws if there are none. */
+  #nodesFor(state: DomainState, { group, action }: Request): NodeInfo[] {
+    const members = (state.groups.get(group ?? '')?.members ?? []).flatMap(({ node }) => nodeOf(state, node) ?? []);
+    const able = group === null || (action === 'group.delete' && members.length === 0) ? state.nodes : members;
+    if (able.length === 0) throw new RequestFailed('missing', `no node has a member of '${group}'`);
+    const later = able.filter((node) => traitsOf(node) !== null);
+    if (later.length === 0) throw outdated(able);
+    const rank = (node: NodeInfo): number => this.line.distance(node) - (node.incarnation === this.#last ? 0.5 : 0);
+    return later.sort((one, other) => rank(one) - rank(other));
+  }
+
+  async #call(node: NodeInfo, request: Request, wait: number): Promise<unknown> {
+    const session = await this.#sessionWith(node, Math.min(wait, greetingMillis));
+    const bytes = await session.call(encodeShown(request), wait).catch((error: unknown) => {
+      if (!(error instanceof RequestFailed) || error.code !== 'uncertain') throw error;
+      if (reads.has(request.action)) throw new RequestFailed('silent', error.message);
+      throw new RequestFailed(
+        'uncertain',
+        `${error.message}; it may have made the change, so look before you repeat it`,
+      );
+    });
+    const answer = answerIn(bytes);
+    if (!answer.ok) throw new RequestFailed(answer.code, answer.why);
+    this.#last = node.incarnation;
+    return answer.value;
+  }
+
+  async #sessionWith(node: NodeInfo, millis: number): Promise<Session> {
+    const { line } = this;
+    if (this.#isClosed) throw new RequestFailed('silent', 'the operator has ended');
+    for (const [other, { session, usedAt }] of this.#sessions) {
+      const isFree = other === node.incarnation || !this.#turns.has(other);
+      if (isFree && (session.isOver || line.clock.now() - usedAt > staleMillis)) this.#sessions.delete(other);
+    }
+    const known = this.#sessions.get(node.incarnation);
+    if (known) {
+      known.usedAt = line.clock.now();
+      return known.session;
+    }
+    const number = this.#opened++;
+    const session = new Session(node.id, line.clock, (said) => line.send(node, { session: number, said }));
+    this.#sessions.set(node.incarnation, { number, session, usedAt: line.clock.now() });
+    await session.open(line.identity, millis);
+    return session;
+  }
+}
+
+/** The error for nodes that ignore operators. */
+export function outdated(nodes: readonly NodeInfo[]): RequestFailed {
+  const who = `${nodes.map(({ id }) => id).join(', ')} ${nodes.length === 1 ? 'runs' : 'run'}`;
+  return new RequestFailed(
+    'outdated',
+    `${who} an older version of nact-groups, which ignores this request: upgrade first`,
+  );
+}
+
+function answerIn(bytes: Uint8Array): Answer {
+  const answer = decodeShown(bytes) as Answer | null;
+  if (answer?.ok === true) return answer;
+  // a later release may know more codes
+  return { ok: false, code: failures.find((code) => code === answer?.code) ?? 'failed', why: String(answer?.why) };
+}

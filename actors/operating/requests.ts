@@ -1,0 +1,174 @@
+/**
+ * What an operator can ask for, and the answers. The tools answer in `toolkit/operating/`, the node in `serving.ts`.
+ *
+ * Users' values travel encoded, so that each may be as large and as deep as a message: see `values.ts`. Times are in
+ * milliseconds since 1970.
+ */
+
+/** A user's value in the library's codec. */
+export type Encoded = Uint8Array;
+
+/** An entry of a map. `expiresAt` is null for never. */
+export type EntryRow = readonly [key: string, value: Encoded, expiresAt: number | null];
+
+/** False in `isCurrent`: the node is cut off, so the answer may be out of date. */
+interface Read {
+  readonly isCurrent: boolean;
+}
+
+/** The states of a job. */
+export const jobStates = ['waiting', 'delayed', 'running', 'done', 'failed'] as const;
+
+/** The state of a job. */
+export type JobState = (typeof jobStates)[number];
+
+/** A job. A list leaves out a value that is large, and gives only its size in bytes. */
+export interface JobRow {
+  readonly id: string;
+  readonly state: JobState;
+  readonly attempt: number;
+  readonly priority: number;
+  readonly addedAt: number;
+  readonly dueAt: number;
+  readonly error: string | null;
+  readonly stack: string | null;
+  readonly data: Encoded | number;
+  readonly result: Encoded | number;
+  readonly cause: Encoded | number;
+  readonly progress: Encoded | number;
+}
+
+/** A lock or a lead that somebody holds. */
+export interface LockRow {
+  /** Such as `lock 'till'` or `leader 'clock'`. */
+  readonly title: string;
+  readonly holders: readonly { readonly node: string; readonly fence: number; readonly since: number }[];
+  /** The names of the nodes that wait, the next one first. */
+  readonly waiting: readonly string[];
+}
+
+/** The arguments and the answer of each action. */
+export interface Requests {
+  /** The durable groups that a node knows of, also those without members. It needs no group. */
+  'groups.stored': { args: null; answer: readonly string[] };
+
+  'map.describe': {
+    args: null;
+    answer: Read & {
+      readonly name: string;
+      readonly entries: number;
+      readonly bytes: number;
+      /** The largest entry that one write takes, in bytes. */
+      readonly entryBytesMax: number;
+      /** The number of entries at which the map refuses more. */
+      readonly entriesMax: number;
+    };
+  };
+  /** Keys in the order of their UTF-16 units, beginning behind `after`. A page may be shorter than `limit`. */
+  'map.keys': {
+    args: { readonly prefix: string; readonly after: string | null; readonly limit: number };
+    answer: Read & { readonly keys: readonly string[]; readonly hasMore: boolean };
+  };
+  'map.get': {
+    args: { readonly key: string };
+    answer: Read & {
+      readonly entry: { readonly value: Encoded; readonly version: number; readonly expiresAt: number | null } | null;
+    };
+  };
+  /** The entries as of one moment, a page at a time. `cursor` is null for the first page, and in the answer to the last. */
+  'map.export': {
+    args: { readonly prefix: string; readonly cursor: string | null };
+    answer: Read & { readonly rows: readonly EntryRow[]; readonly cursor: string | null };
+  };
+  /** `ttl` is in milliseconds, and null for never. */
+  'map.set': { args: { readonly key: string; readonly value: Encoded; readonly ttl: number | null }; answer: null };
+  /** Answers false if there was no entry. */
+  'map.delete': { args: { readonly key: string }; answer: boolean };
+  'map.clear': { args: null; answer: null };
+  /** Leaves out entries whose time is up. `refusal` says why the map has not taken the first that it has refused. */
+  'map.import': {
+    args: { readonly rows: readonly EntryRow[] };
+    answer: { readonly written: number; readonly expired: number; readonly refusal: string | null };
+  };
+
+  'jobs.describe': {
+    args: null;
+    answer: Read & {
+      readonly name: string;
+      readonly counts: Readonly<Record<JobState, number>>;
+      readonly isPaused: boolean;
+    };
+  };
+  /** The first `limit` jobs in a state, without the first `offset` of them. A page may be shorter than that. */
+  'jobs.list': {
+    args: { readonly state: JobState; readonly offset: number; readonly limit: number };
+    answer: Read & { readonly jobs: readonly JobRow[]; readonly hasMore: boolean };
+  };
+  'jobs.get': { args: { readonly id: string }; answer: Read & { readonly job: JobRow | null } };
+  /** Each of these three answers with the ids of the jobs for which it has had an effect. */
+  'jobs.retry': { args: { readonly ids: readonly string[] }; answer: readonly string[] };
+  /** Removes a running job only with `force`. */
+  'jobs.remove': { args: { readonly ids: readonly string[]; readonly force: boolean }; answer: readonly string[] };
+  'jobs.cancel': { args: { readonly ids: readonly string[] }; answer: readonly string[] };
+  'jobs.pause': { args: null; answer: null };
+  'jobs.resume': { args: null; answer: null };
+
+  'locks.list': { args: null; answer: Read & { readonly locks: readonly LockRow[] } };
+  /** Answers with the names of the nodes that held it. */
+  'locks.release': { args: { readonly title: string }; answer: readonly string[] };
+
+  /** Deletes the group with its files, and answers with the names of the nodes whose members have ended. */
+  'group.delete': { args: null; answer: readonly string[] };
+}
+
+/** The name of an action. */
+export type Action = keyof Requests;
+
+/** The actions that change nothing. An operator may repeat them at another node. */
+export const reads: ReadonlySet<string> = new Set<Action>([
+  'groups.stored',
+  'map.describe',
+  'map.keys',
+  'map.get',
+  'map.export',
+  'jobs.describe',
+  'jobs.list',
+  'jobs.get',
+  'locks.list',
+]);
+
+/** A request as it travels. */
+export interface Request {
+  readonly group: string | null;
+  readonly action: string;
+  readonly args: unknown;
+}
+
+/**
+ * Why a request has failed.
+ *
+ * - `refused`: `authorize` has said no.
+ * - `missing`: no node has the group, or none offers the action.
+ * - `outdated`: only nodes of earlier releases have the group.
+ * - `silent`: no node has answered, and nothing has changed.
+ * - `uncertain`: a node has got a change, and has not said what became of it.
+ * - `failed`: the action has thrown.
+ */
+export const failures = ['refused', 'missing', 'outdated', 'silent', 'uncertain', 'failed'] as const;
+
+/** An answer as it travels. */
+export type Answer =
+  | { readonly ok: true; readonly value: unknown }
+  | { readonly ok: false; readonly code: (typeof failures)[number]; readonly why: string };
+
+/** A request of an operator has failed. The message is for the operator. */
+export class RequestFailed extends Error {
+  override readonly name = 'RequestFailed';
+
+  constructor(
+    readonly code: (typeof failures)[number],
+    message: string,
+  ) {
+    super(message);
+  }
+}

@@ -1,0 +1,105 @@
+/** Carries out an operator's request at a node: finds the action, asks `authorize`, writes the log, and runs it. */
+import { inspect } from 'node:util';
+import type { Looker } from '../../lib/state/options.js';
+import { decodeValue, encodeValue } from '../codec/values.js';
+import { objectionToOperator } from '../host/authorizing.js';
+import type { Host } from '../host/host.js';
+import { InvalidOption, MulticastFailed } from '../types/errors.js';
+import type { OperatorAction } from '../types/operating.js';
+import { type Answer, type Request, RequestFailed } from './requests.js';
+
+type Actions = Readonly<Record<string, OperatorAction>>;
+
+/** An action that every node has. It gets the request's group, which need not exist. */
+export type NodeAction = (group: string | null) => OperatorAction;
+
+/** What is on offer at each node, by group. The oldest offer of an action serves. */
+const offers = new WeakMap<Host, Map<string, Set<{ readonly actions: Actions }>>>();
+
+/** Offers actions until the result is called. Throws {@link InvalidOption}. */
+export function offer(host: Host, group: string, actions: Actions): () => void {
+  if (typeof group !== 'string') throw new InvalidOption(`serveOperators needs a group's name, not ${inspect(group)}`);
+  for (const [name, action] of Object.entries(actions as Readonly<Record<string, OperatorAction | undefined>>)) {
+    if (typeof action?.run !== 'function' || !['function', 'undefined'].includes(typeof action.changes))
+      throw new InvalidOption(`the action '${name}' needs a function run, and may have a function changes`);
+  }
+  const groups = offers.get(host) ?? new Map<string, Set<{ readonly actions: Actions }>>();
+  const all = groups.get(group) ?? new Set();
+  const own = { actions };
+  offers.set(host, groups.set(group, all.add(own)));
+  return () => void (all.delete(own) && all.size === 0 && groups.delete(group));
+}
+
+/** Serves an encoded request. Never rejects. */
+export async function serve(
+  host: Host,
+  own: ReadonlyMap<string, NodeAction>,
+  operator: Looker,
+  bytes: Uint8Array,
+): Promise<Uint8Array> {
+  try {
+    // the node's turn has to end first
+    await Promise.resolve();
+    const request = requestIn(decodeValue(bytes, host.refs));
+    const action = own.get(request.action)?.(request.group) ?? offered(host, request);
+    return encodeValue(
+      { ok: true, value: await carryOut(host, operator, request, action) } satisfies Answer,
+      host.refs,
+    );
+  } catch (error) {
+    const code =
+      error instanceof RequestFailed ? error.code : error instanceof MulticastFailed ? 'uncertain' : 'failed';
+    // the round trip mends half a surrogate pair, which no message can hold
+    return encodeValue({ ok: false, code, why: Buffer.from(messageOf(error)).toString() } satisfies Answer);
+  }
+}
+
+function requestIn(value: unknown): Request {
+  const { group, action, args } = (value ?? {}) as Partial<Request>;
+  if (typeof action === 'string' && (group === null || typeof group === 'string')) return { group, action, args };
+  throw new RequestFailed('failed', 'the request is malformed');
+}
+
+function offered(host: Host, { group, action }: Request): OperatorAction {
+  const all = group !== null && host.members.has(group) ? offers.get(host)?.get(group) : undefined;
+  for (const { actions } of all ?? []) if (Object.hasOwn(actions, action)) return actions[action] as OperatorAction;
+  throw new RequestFailed('missing', `${host.life.id} offers no action '${action}' in '${group}'`);
+}
+
+async function carryOut(
+  host: Host,
+  operator: Looker,
+  { group, action, args }: Request,
+  { changes, run }: OperatorAction,
+) {
+  const operation = { action, changes: changes !== undefined };
+  const why = objectionToOperator(host, operator, { operation }, group ?? undefined);
+  if (why !== null) throw new RequestFailed('refused', `the nodes' authorize refuses ${action}: ${why}`);
+  const fields = {
+    operator: oneLine(operator.id),
+    address: oneLine(operator.address),
+    action,
+    group: oneLine(group ?? ''),
+  };
+  if (changes === undefined) {
+    host.log.info(`operator ${fields.operator} reads`, fields);
+    return run(args as never);
+  }
+  // the line comes first, since the process may not live to see the end
+  host.log.warn(`operator ${fields.operator} ${oneLine(changes(args as never))}`, fields);
+  try {
+    return await run(args as never);
+  } catch (error) {
+    host.log.warn(`the change of operator ${fields.operator} has failed: ${oneLine(messageOf(error))}`, fields);
+    throw error;
+  }
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : inspect(error);
+}
+
+/** An operator chooses these texts, and must not be able to forge lines of the log with them. */
+function oneLine(text: string): string {
+  return text.replace(/\p{Cc}/gu, (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`);
+}

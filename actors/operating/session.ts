@@ -1,0 +1,109 @@
+/** An operator's end of a session with one node: see `lib/looking/errands.ts`. */
+import type { Said } from '../../lib/looking/errands.js';
+import { drawShare } from '../../transport/sealing/key-agreement.js';
+import type { Runtime } from '../host/runtime.js';
+import { RequestFailed } from './requests.js';
+import { Arrival, partOf, seal, sessionKey, unseal } from './sealing.js';
+
+/** The time after which an operator repeats a message, in milliseconds. It doubles up to the second. */
+const repeatMillis = { least: 250, most: 2000 };
+
+/** A clock and its timers. */
+export type Clock = Pick<Runtime, 'now' | 'after' | 'cancel'>;
+
+/** Who the operator says it is. `metadata` is in the form of a node's claims. */
+export interface Identity {
+  readonly name: string;
+  readonly metadata: string;
+}
+
+/** One session. It takes one call at a time, and is over after any failure. */
+export class Session {
+  isOver = false;
+  #key: Uint8Array | undefined;
+  #number = 0;
+  #hear: ((said: Said) => void) | undefined;
+
+  constructor(
+    private readonly node: string,
+    private readonly clock: Clock,
+    private readonly send: (said: Said) => void,
+  ) {}
+
+  /** Takes in a message of the node. */
+  take(said: Said): void {
+    this.#hear?.(said);
+  }
+
+  /** Greets the node. Rejects with {@link RequestFailed}. */
+  async open(identity: Identity, millis: number): Promise<void> {
+    const own = drawShare();
+    const hello: Said = { kind: 'hello', ...identity, share: own.bytes };
+    while (this.#key === undefined) {
+      const said = await this.#exchange(hello, millis, 'silent', ({ kind }) => kind === 'welcome');
+      if (said.kind === 'welcome') this.#key = sessionKey(own, said.share) ?? this.#fail('silent', 'has sent no key');
+    }
+  }
+
+  /** Sends a request and resolves with the answer. Gives up when nothing has moved for so many milliseconds. */
+  async call(bytes: Uint8Array, millis: number): Promise<Uint8Array> {
+    const [key, number] = [this.#key as Uint8Array, this.#number++];
+    const request = seal(key, 'request', number, bytes);
+    const answer = new Arrival();
+    for (let at = 0; ;) {
+      const part = partOf(request, at);
+      const isNews = (said: Said): boolean =>
+        said.kind === 'reply' &&
+        said.number === number &&
+        (said.length > 0 ? said.at === answer.has : said.has > at && said.has < request.length);
+      const code = at + part.bytes.length < request.length ? 'silent' : 'uncertain';
+      const reply = await this.#exchange({ kind: 'call', number, has: answer.has, ...part }, millis, code, isNews);
+      if (reply.kind !== 'reply') continue;
+      const [had, sealed] = [answer.has, answer.take(reply)];
+      const whole = sealed && unseal(key, 'answer', number, sealed);
+      if (whole) return whole;
+      if (sealed || (reply.length > 0 && answer.has === had)) this.#fail('uncertain', 'has sent a malformed answer');
+      at = reply.has;
+    }
+  }
+
+  /** Ends the session and the call that is under way. */
+  close(): void {
+    if (!this.isOver) this.send({ kind: 'bye' });
+    this.isOver = true;
+    this.#hear?.({ kind: 'gone' });
+  }
+
+  #fail(code: RequestFailed['code'], what: string): never {
+    this.isOver = true;
+    throw new RequestFailed(code, `${this.node} ${what}`);
+  }
+
+  /** Repeats a message until the node says something new. Fails with `code` if it does not. */
+  async #exchange(
+    message: Said,
+    millis: number,
+    code: RequestFailed['code'],
+    isNews: (said: Said) => boolean,
+  ): Promise<Said> {
+    const { clock } = this;
+    const end = clock.now() + millis;
+    let timer: object | undefined;
+    const said = await new Promise<Said | undefined>((resolve) => {
+      this.#hear = (heard) =>
+        void ((heard.kind === 'gone' || heard.kind === 'refused' || isNews(heard)) && resolve(heard));
+      const repeat = (pause: number): void => {
+        if (this.isOver || clock.now() >= end) return resolve(undefined);
+        timer = clock.after(Math.min(pause, end - clock.now()), () => repeat(Math.min(2 * pause, repeatMillis.most)));
+        this.send(message);
+      };
+      repeat(repeatMillis.least);
+    });
+    clock.cancel(timer);
+    this.#hear = undefined;
+    if (said === undefined) this.#fail(code, 'has not answered in time');
+    if (said.kind === 'gone') this.#fail(code, 'has ended the session');
+    if (said.kind === 'refused') this.#fail('refused', `refuses: ${said.why}`);
+    return said;
+  }
+}
