@@ -5,6 +5,7 @@ import { checkOptions } from '../base/checks.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, none } from '../base/waiting.js';
 import { toolNames } from '../link/handle.js';
+import { serveMap } from '../operating/map.js';
 import { changesOf } from './changes.js';
 import type { MapChange, MapEntry, RemoteMap, SharedMap, SharedMapOptions } from './types.js';
 import { Writer } from './writer.js';
@@ -55,7 +56,10 @@ export function sharedMap<Value>(
   options: SharedMapOptions<Value> = {},
 ): SharedMap<Value> | RemoteMap<Value> {
   checkOptions('sharedMap', options, optionNames);
-  return options.replica === false ? new Remote(parent, name, options) : new Local(parent, name, options);
+  if (options.replica === false) return new Remote(parent, name, options);
+  const map = new Local(parent, name, options);
+  serveMap(map as Writer<unknown>);
+  return map;
 }
 
 class Local<Value> extends Writer<Value> implements SharedMap<Value> {

@@ -1,0 +1,172 @@
+/** What an operator can do to a map. The actions use an object that the program has opened, and so change no setting. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { serveOperators } from '../../index.js';
+import { checkCount, checkKey, checkMillis } from '../base/checks.js';
+import { nextNumber } from '../base/numbers.js';
+import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
+import type { Full } from '../link/machine.js';
+import { timeOf } from '../link/machine.js';
+import type { Row } from '../map/entry.js';
+import type { MapState } from '../map/state.js';
+import type { Writer } from '../map/writer.js';
+import { caughtUp, pageBytes, patience, quoted } from './reading.js';
+
+type Shared = Writer<unknown>;
+type EntryRow = readonly [key: string, value: Uint8Array, expiresAt: number | null];
+
+/** The most keys or entries of one answer. */
+const pageRows = 10_000;
+/** A search lets the process do its other work after so many entries. */
+const stride = 50_000;
+/** So many exports may be under way at once. Each holds a list of all entries. One more ends the oldest. */
+const exportsMax = 4;
+/** An export ends if its operator has not asked for so long, in milliseconds. */
+const exportMillis = 10 * 60_000;
+/** What a message needs around one entry. */
+const envelopeBytes = 1024;
+
+/** Answers operators for as long as the map is open. */
+export function serveMap(map: Shared): void {
+  const { env, link, title } = map;
+  const exports = new Exports(map);
+  const end = serveOperators(env.system, link.group, {
+    'map.describe': { run: () => describe(map) },
+    'map.keys': { run: (args: Parameters<typeof keysOf>[1]) => keysOf(map, args) },
+    'map.get': { run: ({ key }: { key: string }) => entryOf(map, key) },
+    'map.export': { run: (args: Parameters<Exports['page']>[0]) => exports.page(args) },
+    'map.set': {
+      changes: ({ key }: { key: string }) => `sets the key ${quoted(key)} of ${title}`,
+      run: ({ key, value, ttl }: { key: string; value: Uint8Array; ttl: number | null }) =>
+        map.set(key, env.codec.decode(value), { ...patience, ttl: ttl ?? Infinity }).then(() => null),
+    },
+    'map.delete': {
+      changes: ({ key }: { key: string }) => `deletes the key ${quoted(key)} of ${title}`,
+      run: ({ key }: { key: string }) => map.delete(key, patience),
+    },
+    'map.clear': { changes: () => `clears ${title}`, run: () => map.clear(patience).then(() => null) },
+    'map.import': {
+      changes: ({ rows }: { rows: readonly EntryRow[] }) =>
+        `imports ${rows.length} entries into ${title}, from ${quoted(rows[0]?.[0])} to ${quoted(rows.at(-1)?.[0])}`,
+      run: ({ rows }: { rows: readonly EntryRow[] }) => importRows(map, rows),
+    },
+  });
+  map.during(end);
+}
+
+function stateOf({ link, title }: Shared): MapState {
+  if (link.machine) return link.machine;
+  throw new Error(`this process does not have the entries of ${title} yet`);
+}
+
+function encoded({ env: { codec } }: Shared, data: Packed): Uint8Array {
+  return typeof data === 'object' ? data : codec.encode(unpack(codec, data));
+}
+
+/** The end of an entry by this process's clock. */
+function endOf({ link }: Shared, expiresAt: number): number | null {
+  return expiresAt === 0 ? null : expiresAt - link.lead;
+}
+
+async function describe(map: Shared) {
+  const read = await caughtUp(map);
+  const { entries, bytes, bounds } = stateOf(map);
+  const entryBytesMax = map.env.messageBytesMax - envelopeBytes;
+  const entriesMax = bounds.whenFull === 'refuse' ? bounds.maxEntries : Infinity;
+  return { ...read, name: map.name, entries: entries.size, bytes, entryBytesMax, entriesMax };
+}
+
+async function entryOf(map: Shared, key: string) {
+  checkKey(key);
+  const read = await caughtUp(map);
+  const entry = stateOf(map).entries.get(key);
+  if (!entry) return { ...read, entry: null };
+  const { data, version, expiresAt } = entry;
+  return { ...read, entry: { value: encoded(map, data), version, expiresAt: endOf(map, expiresAt) } };
+}
+
+/** The least keys. It keeps no more than twice the page, so it never sorts a large map in one go. */
+async function keysOf(map: Shared, { prefix, after, limit }: { prefix: string; after: string | null; limit: number }) {
+  checkKey(prefix);
+  checkKey(after ?? '');
+  checkCount('limit', limit);
+  const read = await caughtUp(map);
+  const wanted = Math.min(limit, pageRows);
+  const found: string[] = [];
+  let [bound, seen]: [string | undefined, number] = [undefined, 0];
+  for (const key of stateOf(map).entries.keys()) {
+    if (++seen % stride === 0) await nextTurn();
+    if ((after !== null && key <= after) || (bound !== undefined && key >= bound) || !key.startsWith(prefix)) continue;
+    if (found.push(key) > 2 * wanted) bound = found.sort().splice(wanted)[0];
+  }
+  let bytes = 0;
+  // a key that was deleted and set again meanwhile came twice
+  const sorted = [...new Set(found.sort())];
+  const keys = sorted.slice(0, wanted).filter((key) => (bytes += key.length) - key.length < pageBytes);
+  return { ...read, keys, hasMore: bound !== undefined || keys.length < sorted.length };
+}
+
+/** The exports that are under way. */
+class Exports {
+  readonly #open = new Map<string, { readonly rows: Iterator<unknown>; readonly cancel: () => void }>();
+
+  constructor(private readonly map: Shared) {}
+
+  async page({ prefix, cursor }: { prefix: string; cursor: string | null }) {
+    const { map } = this;
+    checkKey(prefix);
+    const read = cursor === null ? await caughtUp(map) : { isCurrent: map.status.isCurrent };
+    const source = cursor === null ? stateOf(map).save().rows[Symbol.iterator]() : this.#take(cursor);
+    const rows: EntryRow[] = [];
+    for (let [bytes, seen] = [0, 0]; bytes < pageBytes && rows.length < pageRows && seen < stride; seen++) {
+      const next = source.next() as IteratorResult<Row | readonly [string, unknown], undefined>;
+      // other kinds of rows follow the entries
+      if (next.value?.length !== 4) return { ...read, rows, cursor: null };
+      const [key, data, , expiresAt] = next.value;
+      if (!key.startsWith(prefix)) continue;
+      rows.push([key, encoded(map, data), endOf(map, expiresAt)]);
+      bytes += key.length + sizeOf(data);
+    }
+    return { ...read, rows, cursor: this.#keep(source) };
+  }
+
+  #take(cursor: string): Iterator<unknown> {
+    const found = this.#open.get(cursor);
+    if (!found) throw new Error(`the export of ${this.map.title} was interrupted at its node: begin it again`);
+    this.#open.delete(cursor);
+    found.cancel();
+    return found.rows;
+  }
+
+  /** A cursor serves once and at one node, so a page that is lost cannot leave a gap. */
+  #keep(rows: Iterator<unknown>): string {
+    const { env, link } = this.map;
+    const cursor = `${link.session} ${nextNumber(env)}`;
+    this.#open.set(cursor, { rows, cancel: env.after(exportMillis, () => this.#open.delete(cursor)) });
+    for (const oldest of this.#open.keys()) if (this.#open.size > exportsMax) this.#take(oldest);
+    return cursor;
+  }
+}
+
+async function importRows(map: Shared, rows: readonly EntryRow[]) {
+  const { codec } = map.env;
+  const entries = rows.map(([key, value, expiresAt]) => {
+    checkKey(key);
+    if (expiresAt !== null) checkMillis('expiresAt', expiresAt, 0);
+    return [key, pack(codec, codec.decode(value)), expiresAt === null ? Infinity : expiresAt + map.link.lead] as const;
+  });
+  const now = timeOf(map.link);
+  const living = entries.filter(([, , end]) => end > now);
+  const results = await map.within(patience, Promise.all(living.map((entry) => write(map, ...entry))));
+  const at = results.findIndex((full) => full !== undefined);
+  const full = results[at];
+  return {
+    written: results.filter((result) => result === undefined).length,
+    expired: entries.length - living.length,
+    refusal: full ? `at the key ${quoted(living[at]?.[0])}: ${map.fullError(full).message}` : null,
+  };
+}
+
+function write(map: Shared, key: string, data: Packed, end: number): Promise<Full | undefined> {
+  const ttl = end === Infinity ? 0 : Math.max(1, end - timeOf(map.link));
+  return map.link.call(['set', key, data, ttl], key.length + sizeOf(data), map.mode);
+}

@@ -1,0 +1,20 @@
+/** What the tools' answers to operators have in common. Their forms are in `actors/operating/requests.ts`. */
+import { inspect } from 'node:util';
+import type { Tool } from '../base/types.js';
+
+/** An answer ends with the item that takes it beyond so many bytes. */
+export const pageBytes = 1024 * 1024;
+
+/** An action gives up its wait for the group after this time. */
+export const patience = { timeout: 15_000 } as const;
+
+/** Waits until the replica has all that the group has done so far. One that is cut off answers from what it has. */
+export async function caughtUp(tool: Tool): Promise<{ readonly isCurrent: boolean }> {
+  if (tool.status.state !== 'wedged') await tool.ready(patience);
+  return { isCurrent: tool.status.isCurrent };
+}
+
+/** Keys or ids for the log. */
+export function quoted(value: unknown): string {
+  return inspect(value, { maxStringLength: 200, maxArrayLength: 20, breakLength: Infinity, compact: true });
+}
