@@ -9,6 +9,7 @@ import { InvalidOption } from '../types/errors.js';
 import { noteEncrypted, streamDown, take } from './input.js';
 import { endHost } from './leave-domain.js';
 import { restart, startVoting } from './lives.js';
+import { keepNameplate } from './nameplates.js';
 import { startCore } from './starting.js';
 import { openTransport } from './transport-opening.js';
 import { openDisk } from './folder.js';
@@ -47,6 +48,7 @@ export async function openHost(host: Host): Promise<void> {
     host.transport = transport;
     host.phase = 'running';
     host.log.info(`${host.life.id} opens domain '${host.options.domain}': ${transport.description}`);
+    keepNameplate(host);
     startCore(host);
     startVoting(host);
     wake(host);

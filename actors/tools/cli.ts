@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * The command line: `nact-groups demo | member | watch | force | bench | keys | check | disk | completion`. Exit status: 0 for success, 1 if the
- * command failed, 2 if its arguments are wrong.
+ * The command line: `nact-groups COMMAND`. Exit status: 0 for success, 1 if the command failed, 2 if its arguments are
+ * wrong, 3 if an operator's change may or may not have been made.
  *
  * Commands that run a node load its code themselves: loading takes longer than all the work of the other commands.
  */
@@ -18,6 +18,7 @@ import type { runForce } from './force.js';
 import { addKeyCommands } from './key-commands.js';
 import type { runMember } from './member.js';
 import { addMemberFlags, addNatsFlags, addNodeFlags, directoryPath } from './node-flags.js';
+import { addOperatorCommands } from './operator-commands.js';
 import { misplacedFlag, type TransportFlags } from './transport-flags.js';
 import type { runWatch } from './watch.js';
 
@@ -41,12 +42,13 @@ function program(done: Done): Command {
   addMember(cli, done);
   addWatch(cli, done);
   addForce(cli, done);
+  addOperatorCommands(cli, done);
   const bench = addBench(cli, done);
-  const keys = addKeyCommands(cli, done);
+  addKeyCommands(cli, done);
   addCheck(cli, done);
   addDisk(cli, done);
   addCompletion(cli, bench, done);
-  for (const command of [cli, ...cli.commands, ...keys.commands]) {
+  for (const command of [cli, ...cli.commands, ...cli.commands.flatMap(({ commands }) => commands)]) {
     // commander then throws errors instead of ending the process
     command.exitOverride();
     command.allowExcessArguments();

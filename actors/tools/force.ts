@@ -2,12 +2,12 @@
  * `nact-groups force`: lets a domain go on without what it waits for. It works from outside, as `watch` does: it asks
  * all nodes how things stand, shows what would be given up, and then gives one node the order.
  */
-import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { lookEvery } from '../../lib/limits.js';
 import { giveOrder, hearsNode, planOf, progressOf } from '../../lib/looking/operator.js';
 import { type Situation, orderHoldsFor } from '../../lib/looking/orders.js';
 import { type Lookout, openLookout } from '../inspector/lookout.js';
+import { whyUnconfirmed } from './confirming.js';
 import { lossesIn, planText, situationText, waitsIn } from './force-text.js';
 import type { NodeFlags } from './node-flags.js';
 import { outsideOptions } from './outside-options.js';
@@ -72,18 +72,8 @@ function choose({ onlooker, now }: Lookout, named: readonly string[]): Situation
 
 /** Has the operator type the domain's name. Throws at anything else. */
 async function confirm(domain: string): Promise<void> {
-  process.stderr.write(`To give this up, type the name of the domain (${domain}): `);
-  const lines = createInterface({ input: process.stdin, terminal: false });
-  const answer = await new Promise<string | undefined>((resolve) => {
-    lines.once('line', resolve).once('close', resolve);
-  });
-  lines.close();
-  // an open pipe would keep the process alive
-  process.stdin.destroy();
-  if (answer === undefined || !process.stdin.isTTY) process.stderr.write('\n');
-  if (answer?.trim() === domain) return;
-  const why = answer === undefined ? 'nobody has answered; in a script, add --yes' : `'${answer}' is not its name`;
-  throw new Error(`domain '${domain}' is not forced on: ${why}`);
+  const why = await whyUnconfirmed('To give this up, type the name of the domain', domain);
+  if (why !== null) throw new Error(`domain '${domain}' is not forced on: ${why}`);
 }
 
 /** Gives the order, and waits until the domain goes on. Throws if it does not. */

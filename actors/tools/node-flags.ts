@@ -17,10 +17,13 @@ export interface NodeFlags extends TransportFlags {
   readonly minimumWeight?: number;
 }
 
-/** Adds the flags that `member`, `watch` and `force` share. */
-export function addNodeFlags(command: Command): Command {
+/** Adds the flags of all commands that reach a domain. */
+export function addNodeFlags(
+  command: Command,
+  nameHelp = 'name of this node (default: host name and process id)',
+): Command {
   command
-    .option('--name <NAME>', 'name of this node (default: host name and process id)')
+    .option('--name <NAME>', nameHelp)
     .addOption(
       new Option('--transport <KIND>', 'how nodes reach each other: UDP multicast, a mesh of TCP connections, or NATS')
         .choices(['udp', 'tcp', 'nats'])

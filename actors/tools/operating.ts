@@ -1,0 +1,115 @@
+/** What the operator's commands share: the way to the domain, the names of tools, and the output. */
+import { once } from 'node:events';
+import { hostname, userInfo } from 'node:os';
+import type { DomainState } from '../../lib/membership/state.js';
+import { digestOf } from '../digest-of.js';
+import { openLookout } from '../inspector/lookout.js';
+import { jsonOf } from '../operating/json.js';
+import type { Operator } from '../operating/operator.js';
+import { type Action, RequestFailed, type Requests } from '../operating/requests.js';
+import type { NodeFlags } from './node-flags.js';
+import { outsideOptions } from './outside-options.js';
+import { columns, printable } from './terminal.js';
+
+/** The options of each such command. */
+export interface OperatorFlags extends NodeFlags {
+  /** In seconds. */
+  readonly wait: number;
+  readonly metadata?: Readonly<Record<string, string>>;
+  readonly json?: boolean;
+}
+
+/** A command's way to its domain. */
+export interface Hands {
+  readonly operator: Operator;
+  /** The domain as the command has first seen it. */
+  readonly state: DomainState;
+  readonly flags: OperatorFlags;
+  readonly ask: <A extends Action>(
+    group: string | null,
+    action: A,
+    args: Requests[A]['args'],
+  ) => Promise<Requests[A]['answer']>;
+  /** Prints a text for people, or with `--json` an object. */
+  readonly say: (text: string, object: object) => Promise<void>;
+}
+
+/** Runs a command with a way to the domain, and closes that afterwards. */
+export async function withHands(flags: OperatorFlags, run: (hands: Hands) => Promise<void>): Promise<void> {
+  const { metadata, name = ownName(), json = false } = flags;
+  const wait = flags.wait * 1000;
+  const { operator, opened, close } = openLookout({ ...outsideOptions({ ...flags, name }), metadata }, {});
+  let hasWarned = false;
+  const ask: Hands['ask'] = async (group, action, args) => {
+    const answer = await operator.ask(group, action, args, { wait });
+    if (!hasWarned && (answer as { isCurrent?: boolean } | null)?.isCurrent === false) {
+      hasWarned = true;
+      process.stderr.write('warning: the node that answers is cut off from the others, so this may be out of date\n');
+    }
+    return answer;
+  };
+  const say: Hands['say'] = (text, object) => print(`${json ? jsonOf(object) : printable(text)}\n`);
+  try {
+    await opened;
+    await run({ operator, state: await operator.domain(wait), flags, ask, say });
+  } finally {
+    await close();
+  }
+}
+
+/** The nodes' logs show this name. */
+function ownName(): string {
+  let user = 'operator';
+  try {
+    user = userInfo().username;
+  } catch {
+    // a container may run under a user id that has no name
+  }
+  return `${user.slice(0, 20)}@${hostname().slice(0, 40)}`.replace(/[^\w.@-]/g, '_');
+}
+
+/** Prints, and waits if the reader is behind. */
+export async function print(text: string): Promise<void> {
+  if (!process.stdout.write(text)) await once(process.stdout, 'drain');
+}
+
+/** Prints a table, or with `--json` an object for each row. */
+export async function printTable<Row extends object>(
+  { json }: Pick<OperatorFlags, 'json'>,
+  rows: readonly Row[],
+  cells: Readonly<Record<string, (row: Row) => string | number>>,
+  ifEmpty: string,
+): Promise<void> {
+  const table = rows.map((row) => Object.values(cells).map((cell) => printable(String(cell(row)))));
+  const text = rows.length === 0 ? [printable(ifEmpty)] : columns([Object.keys(cells), ...table], { right: new Set() });
+  await print((json ? rows.map(jsonOf) : text).map((line) => `${line}\n`).join(''));
+}
+
+/** A number with its noun. */
+export function counted(count: number, one: string, many = `${one}s`): string {
+  return `${count} ${count === 1 ? one : many}`;
+}
+
+/** The group of a map or a queue. The toolkit names it so, and files on disk have the name, so it never changes. */
+export function groupOfTool(kind: string, name: string): string {
+  const plain = name.replace(/[^\w.-]/g, '_').slice(0, 100);
+  return `tools.${kind}.${plain}${plain === name ? '' : `$${digestOf(name).slice(0, 24)}`}`;
+}
+
+/** The kind of tool that a group belongs to, and the tool's name as far as the group shows it; undefined for other groups. */
+export function toolOfGroup(group: string): { readonly kind: string; readonly name: string } | undefined {
+  const [, kind, name = ''] = /^tools\.(\w+)(?:\.([\w.-]+)(?:\$\w+)?)?$/.exec(group) ?? [];
+  return kind === undefined ? undefined : { kind, name };
+}
+
+/** The group of a map or a queue that a process has open. Throws for any other, and so creates none. */
+export function openGroup({ state, flags }: Hands, kind: 'map' | 'jobs', name: string): string {
+  const group = groupOfTool(kind, name);
+  if (state.groups.has(group)) return group;
+  const noun = kind === 'map' ? 'map' : 'queue';
+  const names = [...state.groups.keys()]
+    .map(toolOfGroup)
+    .flatMap((tool) => (tool?.kind === kind ? `'${tool.name}'` : []));
+  const others = names.length === 0 ? `none holds any ${noun}` : `they hold ${names.sort().slice(0, 20).join(', ')}`;
+  throw new RequestFailed('missing', `no process of domain '${flags.domain}' holds a ${noun} '${name}'; ${others}`);
+}
