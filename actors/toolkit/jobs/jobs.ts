@@ -3,6 +3,7 @@ import type { Ref } from 'nact';
 import { checkOptions, invalid } from '../base/checks.js';
 import { none } from '../base/waiting.js';
 import { toolNames } from '../link/handle.js';
+import { serveJobs } from '../operating/jobs.js';
 import type { Work } from './attempt.js';
 import { termsDefault } from './options.js';
 import { Queue } from './queue.js';
@@ -65,5 +66,7 @@ export function jobs(
   if (f !== undefined && typeof f !== 'function' && !isModule)
     throw invalid('the third argument of jobs', 'a function, or the URL of a module', f);
   checkOptions('jobs', options, optionNames);
-  return new Queue(parent, name, f as Work | URL | string | undefined, options);
+  const queue = new Queue(parent, name, f as Work | URL | string | undefined, options);
+  if (options.replica !== false) serveJobs(queue);
+  return queue;
 }

@@ -22,6 +22,8 @@ export interface Kind<M extends Machine> {
   readonly group?: string;
   readonly create: () => M;
   readonly sides?: Sides<M>;
+  /** Offers the actions of a shared group to operators. Called for each object that has a replica. */
+  readonly serve?: (link: Link<M>) => void;
 }
 
 /** Returns the surroundings of a tool's parent, after checking the arguments that all tools take. */
@@ -51,7 +53,7 @@ export class Handle<M extends Machine> implements Tool {
   #isSettled = false;
 
   constructor(
-    { noun, group, create, sides }: Kind<M>,
+    { noun, group, create, sides, serve }: Kind<M>,
     parent: Ref<never>,
     readonly name: string,
     options: ToolOptions,
@@ -69,6 +71,7 @@ export class Handle<M extends Machine> implements Tool {
     if (this.env.isStopped()) throw new NotAMember(groupName, `the parent of ${this.title} has stopped`);
     const opened = openLink(this.env, groupName, replica ? create : undefined, durable, sides);
     this.link = opened.link;
+    if (replica) serve?.(this.link);
     this.#owned = group === undefined ? opened : undefined;
     if (this.#owned) this.during(ignore);
   }

@@ -11,10 +11,16 @@ import type { Kind } from '../link/handle.js';
 import type { Link } from '../link/link.js';
 import type { Listener } from '../link/listener.js';
 import { onePerLink } from '../link/registry.js';
+import { serveLocks } from '../operating/locks.js';
 import { LockState, type Notice, reading } from './state.js';
 
 /** Locks and leaders share a group. */
-export const lockKind: Kind<LockState> = { noun: 'lock', group: 'tools.locks', create: () => new LockState() };
+export const lockKind: Kind<LockState> = {
+  noun: 'lock',
+  group: 'tools.locks',
+  create: () => new LockState(),
+  serve: serveLocks,
+};
 
 /** What a caller wants. The settler gets undefined if a try is refused. */
 export interface Wish {

@@ -16,9 +16,9 @@ export interface Bounds {
 /** Keys with their values. */
 export type Pairs = readonly (readonly [key: string, data: Packed])[];
 
-/** A `ttl` of 0 means for ever; null keeps the entry's end. */
+/** A `ttl` of 0 means for ever; null keeps the entry's end. An `end` is exact, but release 0.2.0 goes by the `ttl`. */
 export type Op =
-  | readonly ['set', key: string, data: Packed, ttl: number]
+  | readonly ['set', key: string, data: Packed, ttl: number, end?: number]
   | readonly ['replace' | 'update', key: string, data: Packed, ttl: number | null, version: number]
   | readonly ['add', key: string, by: number, ttl: number]
   | readonly ['touch', key: string, ttl: number]
@@ -71,8 +71,10 @@ export class MapState implements Machine<Op, Change> {
 
   apply(op: Op, session: string, turn: Turn<Change>): unknown {
     switch (op[0]) {
-      case 'set':
-        return this.#write(op[1], op[2], endOf(op[3], turn), this.#find(op[1], turn), turn);
+      case 'set': {
+        const end = op[4] === undefined || turn.isMixed ? endOf(op[3], turn) : op[4];
+        return this.#write(op[1], op[2], end, this.#find(op[1], turn), turn);
+      }
       case 'yield':
         return stepOut(this.contests, op[1], session, turn.time);
       case 'update':

@@ -1,15 +1,13 @@
 /** What an operator can do to a map. The actions use an object that the program has opened, and so change no setting. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { serveOperators } from '../../index.js';
+import { NotAMember, serveOperators } from '../../index.js';
 import { checkCount, checkKey, checkMillis } from '../base/checks.js';
 import { nextNumber } from '../base/numbers.js';
 import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
-import type { Full } from '../link/machine.js';
-import { timeOf } from '../link/machine.js';
+import { type Full, timeOf } from '../link/machine.js';
 import type { Row } from '../map/entry.js';
-import type { MapState } from '../map/state.js';
 import type { Writer } from '../map/writer.js';
-import { caughtUp, pageBytes, patience, quoted } from './reading.js';
+import { caughtUp, pageBytes, patience, quoted, stateOf } from './reading.js';
 
 type Shared = Writer<unknown>;
 type EntryRow = readonly [key: string, value: Uint8Array, expiresAt: number | null];
@@ -50,12 +48,16 @@ export function serveMap(map: Shared): void {
       run: ({ rows }: { rows: readonly EntryRow[] }) => importRows(map, rows),
     },
   });
-  map.during(end);
-}
-
-function stateOf({ link, title }: Shared): MapState {
-  if (link.machine) return link.machine;
-  throw new Error(`this process does not have the entries of ${title} yet`);
+  // reads come from memory, and must not go on finding what was deleted
+  const failed = (why: Error): void => {
+    if (why instanceof NotAMember && why.why.startsWith('an operator has deleted')) link.machine = undefined;
+  };
+  const listener = { failed };
+  link.listeners.add(listener);
+  map.during(() => {
+    link.listeners.delete(listener);
+    end();
+  });
 }
 
 function encoded({ env: { codec } }: Shared, data: Packed): Uint8Array {
@@ -167,6 +169,6 @@ async function importRows(map: Shared, rows: readonly EntryRow[]) {
 }
 
 function write(map: Shared, key: string, data: Packed, end: number): Promise<Full | undefined> {
-  const ttl = end === Infinity ? 0 : Math.max(1, end - timeOf(map.link));
-  return map.link.call(['set', key, data, ttl], key.length + sizeOf(data), map.mode);
+  const ends = end === Infinity ? ([0] as const) : ([Math.max(1, end - timeOf(map.link)), end] as const);
+  return map.link.call(['set', key, data, ...ends], key.length + sizeOf(data), map.mode);
 }

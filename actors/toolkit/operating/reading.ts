@@ -1,6 +1,8 @@
 /** What the tools' answers to operators have in common. Their forms are in `actors/operating/requests.ts`. */
 import { inspect } from 'node:util';
 import type { Tool } from '../base/types.js';
+import type { Handle } from '../link/handle.js';
+import type { Machine } from '../link/machine.js';
 
 /** An answer ends with the item that takes it beyond so many bytes. */
 export const pageBytes = 1024 * 1024;
@@ -12,6 +14,12 @@ export const patience = { timeout: 15_000 } as const;
 export async function caughtUp(tool: Tool): Promise<{ readonly isCurrent: boolean }> {
   if (tool.status.state !== 'wedged') await tool.ready(patience);
   return { isCurrent: tool.status.isCurrent };
+}
+
+/** The state at this process. Throws while it has none. */
+export function stateOf<M extends Machine>({ link, title }: Handle<M>): M {
+  if (link.machine) return link.machine;
+  throw new Error(`this process does not have the state of ${title} yet`);
 }
 
 /** Keys or ids for the log. */

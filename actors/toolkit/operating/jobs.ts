@@ -1,0 +1,92 @@
+/** What an operator can do to a queue. The actions use an object that the program has opened, and so change no setting. */
+import { serveOperators } from '../../index.js';
+import { checkChoice, checkCount, checkName } from '../base/checks.js';
+import { infoOf } from '../jobs/describing.js';
+import type { Queue } from '../jobs/queue.js';
+import type { Described, Stage } from '../jobs/records.js';
+import type { JobInfo } from '../jobs/types.js';
+import { caughtUp, pageBytes, patience, quoted, stateOf } from './reading.js';
+
+type Jobs = Queue<unknown, unknown>;
+interface Chosen {
+  readonly ids: readonly string[];
+  readonly force?: boolean;
+}
+
+const stages: readonly Stage[] = ['delayed', 'waiting', 'running', 'done', 'failed'];
+/** The most jobs of one answer. */
+const pageRows = 2000;
+/** A list has only the size of a larger value. */
+const listedBytesMax = 16 * 1024;
+
+/** Answers operators for as long as the queue is open. */
+export function serveJobs(queue: Jobs): void {
+  const { env, link, title } = queue;
+  const forEach = (verb: string, change: (id: string, force: boolean) => Promise<boolean>) => ({
+    changes: ({ ids, force }: Chosen) => `${verb} ${quoted(ids)} in ${title}${force ? ', also if they run' : ''}`,
+    async run({ ids, force = false }: Chosen): Promise<string[]> {
+      for (const id of ids) checkName('id', id);
+      const changed = await Promise.all(ids.map((id) => change(id, force)));
+      return ids.filter((_, at) => changed[at]);
+    },
+  });
+  const end = serveOperators(env.system, link.group, {
+    'jobs.describe': { run: () => describe(queue) },
+    'jobs.list': { run: (args: Parameters<typeof list>[1]) => list(queue, args) },
+    'jobs.get': { run: ({ id }: { id: string }) => get(queue, id) },
+    'jobs.retry': forEach('retries', (id) => queue.retry(id, patience)),
+    'jobs.remove': forEach('removes', (id, force) => queue.remove(id, { ...patience, force })),
+    'jobs.cancel': forEach('cancels', (id) => queue.cancel(id, patience)),
+    'jobs.pause': { changes: () => `pauses ${title}`, run: () => queue.pause(patience).then(() => null) },
+    'jobs.resume': { changes: () => `resumes ${title}`, run: () => queue.resume(patience).then(() => null) },
+  });
+  queue.during(end);
+}
+
+async function describe(queue: Jobs) {
+  const read = await caughtUp(queue);
+  return { ...read, name: queue.name, counts: await queue.counts(patience), isPaused: await queue.isPaused(patience) };
+}
+
+async function get(queue: Jobs, id: string) {
+  const read = await caughtUp(queue);
+  const job = await queue.get(id, patience);
+  return { ...read, job: job ? rowOf(queue, job, Infinity) : null };
+}
+
+/** Decodes only the jobs of the page. */
+async function list(queue: Jobs, { state, offset, limit }: { state: Stage; offset: number; limit: number }) {
+  checkChoice('the state of a list', state, stages);
+  checkCount('offset', offset, 0);
+  checkCount('limit', limit);
+  const read = await caughtUp(queue);
+  const machine = stateOf(queue);
+  const jobs: ReturnType<typeof rowOf>[] = [];
+  let bytes = 0;
+  for (const { id } of machine.shelves.list([state], offset + Math.min(limit, pageRows)).slice(offset)) {
+    const job = machine.query(['get', id]) as Described;
+    const row = rowOf(queue, infoOf(queue.link, job), listedBytesMax);
+    jobs.push(row);
+    for (const text of [row.id, row.error, row.stack]) bytes += text?.length ?? 0;
+    // a value that is left out has cost its decoding
+    for (const value of [row.data, row.result, row.cause, row.progress])
+      bytes += typeof value === 'number' ? value : value.length;
+    if (bytes > pageBytes) break;
+  }
+  return { ...read, jobs, hasMore: offset + jobs.length < machine.shelves.counts[state] };
+}
+
+function rowOf({ env: { codec } }: Jobs, job: JobInfo<unknown, unknown>, bytesMax: number) {
+  const { id, state, attempt, priority, addedAt, dueAt, error = null, stack = null } = job;
+  const encoded = (value: unknown): Uint8Array | number => {
+    const bytes = codec.encode(value);
+    return bytes.length > bytesMax ? bytes.length : bytes;
+  };
+  const [data, result, cause, progress] = [
+    encoded(job.data),
+    encoded(job.result),
+    encoded(job.cause),
+    encoded(job.progress),
+  ];
+  return { id, state, attempt, priority, addedAt, dueAt, error, stack, data, result, cause, progress };
+}
