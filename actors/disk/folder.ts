@@ -2,13 +2,14 @@
 import { dirname, join } from 'node:path';
 import { DiskFailed } from '../types/disk-failed.js';
 import { checkDirectory, nodeFolders, votesIn } from './directory.js';
+import { discardLogs } from './discarding.js';
 import { codeOf, failure, guarded, ifPossible, vanished } from './failures.js';
 import type { FileSystem, Lock } from './file-system.js';
 import { checkDomain } from './format.js';
 import { logFile } from './log-file.js';
 import { Writer, type Home } from './log-writer.js';
 import { directoryLock, escapeName, folderLock, freePath, isVotes, logName, parseLogName, votesName } from './names.js';
-import type { Folder, InheritedVotes, LogFile, LogWriter } from './store.js';
+import type { Discarding, Folder, InheritedVotes, LogFile, LogWriter } from './store.js';
 import { Heir, releaseFolder, removeDrafts } from './taking-over.js';
 import { createVotes, readVotes, replaceVotes, secureVotes, type FoundVotes, type Votes } from './votes.js';
 
@@ -220,6 +221,10 @@ class OpenFolder implements Folder, Home {
         logFile(this, join(this.path, name), { domain: this.domain, group, life: lifeOf(name) }),
       ),
     );
+  }
+
+  discardLogs(discarding: Discarding): Promise<readonly string[]> {
+    return discardLogs(this, this.#heir, this.domain, discarding);
   }
 
   createLog(group: string, life: number): LogWriter {

@@ -20,10 +20,24 @@ export interface Folder {
    * `along` names other groups that are about to ask. Their logs move too, since each visit to a folder takes long.
    */
   inheritLogs(groups: readonly string[], along?: () => readonly string[]): (readonly LogFile[])[];
+  /** Removes logs here and in the folders of dead nodes. Resolves with the paths of those that it has set aside instead. */
+  discardLogs(discarding: Discarding): Promise<readonly string[]>;
   /** Begins a log for one life of this node. It does not count before `publish`. */
   createLog(group: string, life: number): LogWriter;
   /** Waits for the writers that are closing, closes the others, and gives up the lock. Never rejects. */
   close(): Promise<void>;
+}
+
+/** What becomes of a log of a deleted group. */
+export type Fate = 'keep' | 'remove' | 'aside';
+
+/** Which logs to discard. */
+export interface Discarding {
+  readonly groups: readonly string[];
+  /** True to remove the groups' files that were set aside too. */
+  readonly withAside: boolean;
+  /** Judges a log. It may only read the file. */
+  fateOf(group: string, file: LogFile): Promise<Fate>;
 }
 
 /** The votes that a look at the directory has found. */

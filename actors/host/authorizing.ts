@@ -5,6 +5,7 @@
  * itself to some groups when it joined, the others keep it out of all other groups.
  */
 import type { Authorize } from '../../lib/membership/authorizing.js';
+import { markedBy } from '../../lib/membership/restart/tombstones.js';
 import type { Looker } from '../../lib/state/options.js';
 import type { AuthorizeRequest } from '../types/options.js';
 import { claimsFrom } from './claims.js';
@@ -23,7 +24,7 @@ export function authorizeFor(host: Host): Authorize {
     if (host.options.authorize === undefined && claims.groups === undefined) unlimited = claim.metadata;
     const node = { name, id, address, ...claims };
     if (claim.kind === 'join') return decide(host, { kind: 'join', node, ...(claim.force && { force: true }) });
-    const { group } = claim;
+    const group = markedBy(claim.group) ?? claim.group;
     if (claims.groups?.includes(group) === false) return `it said that it enters only ${claims.groups.join(', ')}`;
     return decide(host, { kind: 'group', node, group });
   };

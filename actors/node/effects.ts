@@ -9,6 +9,7 @@ import { enqueue } from '../member/group-actor.js';
 import { finish } from '../member/leave.js';
 import { followDomain, receiveRemote } from '../messages/remote.js';
 import { noteEnded } from '../messages/requesting.js';
+import { followDeletions } from '../operating/deleting.js';
 import { takeErrand } from '../operating/station.js';
 import { noteAnswer } from '../queues/requests.js';
 import { CannotForce, DomainRefused, GroupRefused } from '../types/errors.js';
@@ -88,6 +89,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         host.life.shortcut?.neighbours.follow(state.nodes);
         transport.setNodes(state.nodes.map(({ address }) => address));
         warnOfSetup(host, state, host.domain.value);
+        followDeletions(host, state, host.domain.value);
         host.domain.next(state);
         break;
       case 'joined':

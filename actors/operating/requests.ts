@@ -119,6 +119,8 @@ export interface Requests {
 
   /** Deletes the group with its files, and answers with the names of the nodes whose members have ended. */
   'group.delete': { args: null; answer: readonly string[] };
+  /** Answers when the node that is asked has removed its files of a deleted group. Use `sendTo`. */
+  'group.confirm': { args: null; answer: null };
 }
 
 /** The name of an action. */
@@ -135,6 +137,7 @@ export const reads: ReadonlySet<string> = new Set<Action>([
   'jobs.list',
   'jobs.get',
   'locks.list',
+  'group.confirm',
 ]);
 
 /** A request as it travels. */

@@ -5,6 +5,7 @@ import { type Errand, errandPacket, isOfOperator } from '../../lib/looking/erran
 import { objectionToOperator } from '../host/authorizing.js';
 import type { Host } from '../host/host.js';
 import type { Life } from '../host/life.js';
+import { confirmDeletion, deleteGroup, storedGroups } from './deleting.js';
 import { Desk } from './desk.js';
 import { Operator } from './operator.js';
 import { RequestFailed } from './requests.js';
@@ -56,7 +57,12 @@ function deskOf(host: Host): Desk {
   const known = desks.get(host);
   if (known) return known;
   const own = new Map<string, NodeAction>([
-    ['groups.stored', () => ({ run: () => [...(host.life.core?.membership.ledger.rolls.keys() ?? [])] })],
+    ['groups.stored', () => ({ run: () => storedGroups(host) })],
+    [
+      'group.delete',
+      (group) => ({ changes: () => `deletes the group '${group}'`, run: () => deleteGroup(host, group ?? '') }),
+    ],
+    ['group.confirm', (group) => ({ run: () => confirmDeletion(host, group ?? '') })],
   ]);
   const desk = new Desk({
     runtime: host.runtime,

@@ -7,6 +7,7 @@ import { incarnationOf } from '../../lib/ids.js';
 import { founderOf } from '../../lib/membership/control.js';
 import { emptyRoll, type Ledger } from '../../lib/membership/restart/ledger.js';
 import { isDurable } from '../../lib/membership/restart/marks.js';
+import { isBefore, tombstoneOf } from '../../lib/membership/restart/tombstones.js';
 import { readVotes as decodeVotes, type Votes } from '../../lib/membership/restart/votes-form.js';
 import type { DomainState, GroupMember } from '../../lib/membership/state.js';
 import { Malformed } from '../../lib/wire/bytes.js';
@@ -149,6 +150,9 @@ function checkComplete({ path, folders, votes, faults }: Survey, paths: readonly
   const logged = new Set(paths.map((file) => parseLogName(basename(file))?.escaped));
   for (const { path: file, ...own } of votes) {
     for (const [name, members] of keepersOf(own)) {
+      // a node that was down has not heard of a deletion
+      const deletion = tombstoneOf(own.ledger, name);
+      if (votes.some(({ ledger }) => isBefore(deletion, tombstoneOf(ledger, name)))) continue;
       const life = members.map(({ node }) => incarnationOf(node)).findLast((one) => own.lives.includes(one));
       if (life === undefined || logged.has(escapeName(name))) continue;
       faults.push(new DiskFailed(join(file, '..', logName(name, life)), `the log is missing; ${remedy}`));

@@ -1,11 +1,12 @@
 /** `nact-groups tools` and `nact-groups group`: what a domain has, and what an operator can do to a whole group. */
 import { nameOf } from '../../lib/ids.js';
-import { isDurable } from '../../lib/membership/restart/marks.js';
+import { hasFolder, isDurable } from '../../lib/membership/restart/marks.js';
 import type { GroupState } from '../../lib/membership/state.js';
 import { valueIn } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';
 import { RequestFailed } from '../operating/requests.js';
 import { whyUnconfirmed } from './confirming.js';
+import { errorText } from './error-text.js';
 import { counted, type Hands, print, printTable, toolOfGroup } from './operating.js';
 import { printable } from './terminal.js';
 
@@ -93,8 +94,21 @@ export async function deleteGroup(hands: Hands, group: string, yes = false): Pro
     if (why !== null) throw new Error(`'${group}' is not deleted: ${why}`);
   }
   const ended = await hands.ask(group, 'group.delete', null);
+  if (found.durable) await awaitDisks(hands, group);
   const members = ended.length === 0 ? '' : ` Its members at ${ended.join(', ')} have ended.`;
   await hands.say(`Deleted '${group}'.${members}`, { event: 'deleted', domain, group, ended });
+}
+
+/** Waits until each node with a directory has removed the files. Throws if one has not said so. */
+async function awaitDisks({ operator, flags }: Hands, group: string): Promise<void> {
+  const request = { group, action: 'group.confirm', args: null };
+  const { nodes } = await operator.domain();
+  const asked = nodes.filter(hasFolder).map((node) => operator.sendTo(node, request, { wait: flags.wait * 1000 }));
+  const whys = (await Promise.allSettled(asked)).flatMap((end) =>
+    end.status === 'rejected' ? errorText(end.reason) : [],
+  );
+  if (whys.length > 0)
+    throw new Error(`'${group}' is deleted, but some files may stay until their node starts again: ${whys.join('; ')}`);
 }
 
 /** Asks for an action that a program offers, and prints its result as JSON. */

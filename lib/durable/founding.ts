@@ -1,5 +1,6 @@
 /** What the founder of a group begins with: the initial state or, in a durable group, one of its logs. */
 import type { GroupItem } from '../events.js';
+import { tombstoneOf } from '../membership/restart/tombstones.js';
 import { forgetGone, takeServed } from '../requests/serving.js';
 import type { Group } from '../state/group.js';
 import { trace, type Node } from '../state/node.js';
@@ -20,7 +21,7 @@ export function founding(node: Node, group: Group, target: View, { durable, loud
     from: copy?.owner.node ?? null,
     fromView: copy && String(copy.end.view),
     fromDom: copy?.end.domain ?? null,
-    forced: history.forced === history.generation,
+    forced: history.forced === history.generation || (copy === null && followsDeletion(node, group)),
   });
   if (copy === null) return { kind: 'found', loud };
   const served = group.keeping?.logs?.find((found) => isSameLog(found.copy, copy))?.served ?? [];
@@ -29,6 +30,11 @@ export function founding(node: Node, group: Group, target: View, { durable, loud
   }
   forgetGone(group, target.nodes);
   return { kind: 'resume', copy };
+}
+
+/** True if a group has had no member since an operator has deleted it. */
+function followsDeletion({ membership: { ledger } }: Node, { name }: Group): boolean {
+  return tombstoneOf(ledger, name) !== undefined && ledger.rolls.get(name)?.isWhole === true;
 }
 
 /** True if both describe the same log. A restored backup may put two logs of one life into a directory. */

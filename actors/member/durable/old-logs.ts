@@ -12,6 +12,7 @@ import type { LogFile } from '../../disk/store.js';
 import { tell, type Member } from '../../host/host.js';
 import type { Journal, OldLog } from '../../host/journal.js';
 import { DiskFailed } from '../../types/disk-failed.js';
+import { deletionOf, isDeadLog, sweepLogs } from './dead-logs.js';
 import { stopNode } from './failing.js';
 import { lookForLogs } from './looks.js';
 
@@ -23,6 +24,7 @@ export function survey(member: Member, journal: Journal, domain: DomainId): void
   journal.isSurveying = true;
   journal.later(async () => {
     const { group, life, old } = journal;
+    if (deletionOf(member.host, group)) await sweepLogs(member.host, [group]);
     const files = await lookForLogs(must(member.host.disk, 'the disk of a durable member'), journal, domain);
     journal.isSurveying = files !== undefined;
     if (!files) return;
@@ -33,11 +35,19 @@ export function survey(member: Member, journal: Journal, domain: DomainId): void
   });
 }
 
-async function readOld({ log, group }: Member, file: LogFile): Promise<OldLog> {
+async function readOld({ host, log, group }: Member, file: LogFile): Promise<OldLog> {
   const cursor = createCursor();
   try {
     for await (const batch of file.read()) for (const bytes of batch) advance(cursor, readRecord(bytes));
-    return { file, cursor, found: foundAt(cursor, file.life), damage: undefined };
+    const found = foundAt(cursor, file.life);
+    // its node may have died between the sweep and the look
+    const isDead = isDeadLog(cursor, deletionOf(host, group));
+    return {
+      file,
+      cursor,
+      found: isDead ? { ...found, domain: null, copy: null, served: [] } : found,
+      damage: undefined,
+    };
   } catch (error) {
     const damage =
       error instanceof Malformed

@@ -9,6 +9,7 @@ import type { DecreeNumber, DomainId, ViewId } from '../../ids.js';
 import { endedDomainsMax, formerMembersMax, formerMembersMin, groupsMax, ledgerEntriesMax } from '../../limits.js';
 import { membershipIn, type DomainState, type GroupMember } from '../state.js';
 import { isDurable } from './marks.js';
+import { buriedBy, bury, isBefore, markedBy, momentOf, tombstoneOf } from './tombstones.js';
 
 /** A member that is out of its group. */
 export interface FormerMember extends GroupMember {
@@ -47,7 +48,7 @@ export function isBlank({ rolls, ended }: Ledger): boolean {
   return rolls.size === 0 && ended.length === 0;
 }
 
-/** Notes the durable groups of the next state, and the members that they have lost. */
+/** Notes the durable groups of the next state, the members that they have lost, and those that are deleted. */
 export function followInLedger({ rolls }: Ledger, before: DomainState, state: DomainState): void {
   for (const [name, roll] of rolls) {
     const group = before.groups.get(name);
@@ -59,6 +60,9 @@ export function followInLedger({ rolls }: Ledger, before: DomainState, state: Do
   }
   for (const [name, { settings }] of state.groups) {
     if (isDurable(settings) && !rolls.has(name) && rolls.size < groupsMax) rolls.set(name, emptyRoll);
+    const marked = markedBy(name);
+    if (marked !== undefined && rolls.has(marked) && !state.groups.has(marked))
+      bury({ rolls }, marked, momentOf(state.id, state.number));
   }
 }
 
@@ -89,12 +93,23 @@ export function noteEnded(ledger: Ledger, ended: readonly DomainId[]): void {
 /**
  * Adds what only the other ledger knows; true if there is anything. That ledger may have missed views, so its members
  * count as those of another founding. A roll that seems whole may lack its beginning: release 0.1.0 passes on no ledger.
+ *
+ * Of a deleted group, only the ledger with the later tombstone counts. But a ledger that `isRunning` keeps its groups: its
+ * domain has gone on without the deletion.
  */
-export function addUnknown(ledger: Ledger, other: Ledger): boolean {
+export function addUnknown(ledger: Ledger, other: Ledger, isRunning = false): boolean {
   const { rolls } = ledger;
   noteEnded(ledger, other.ended);
   let isNews = false;
+  for (const group of [...other.rolls.keys()].flatMap((name) => buriedBy(name) ?? [])) {
+    const theirs = tombstoneOf(other, group);
+    const mayTake = rolls.has(group) ? !isRunning : rolls.size < groupsMax;
+    if (!theirs || !mayTake || !isBefore(tombstoneOf(ledger, group), theirs)) continue;
+    bury(ledger, group, theirs);
+    isNews = true;
+  }
   for (const [name, { former, isWhole, forcedAt }] of other.rolls) {
+    if (buriedBy(name) !== undefined || isBefore(tombstoneOf(other, name), tombstoneOf(ledger, name))) continue;
     const own = rolls.get(name);
     if (own === undefined ? rolls.size >= groupsMax : !own.isWhole) continue;
     const known = own?.former ?? [];

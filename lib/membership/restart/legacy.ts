@@ -36,7 +36,7 @@ function enterWith(m: Membership, { state, decrees, ledger }: Legacy, now: Milli
   const { estate } = m;
   if (estate?.state) followInLedger(m.ledger, estate.state, state);
   if (estate && [...ledger.rolls.values()].some(({ isWhole }) => !isWhole)) estate.hasLostVotes = false;
-  const isNews = addUnknown(ledger, m.ledger);
+  const isNews = addUnknown(ledger, m.ledger, true);
   m.ledger = ledger;
   enter(m, state, decrees, now, out);
   if (isNews) spread(m, ledger, out);
@@ -53,7 +53,7 @@ function spread({ state, id }: Membership, ledger: Ledger, out: Outputs): void {
 function takeAsMember(m: Membership, { state, decrees, ledger }: Legacy, now: Millis, out: Outputs): void {
   if (m.state?.id !== state.id) return;
   onDecrees(m, decrees, now, out);
-  addUnknown(m.ledger, ledger);
+  addUnknown(m.ledger, ledger, true);
   if (decrees.length > 0 && !m.quorate)
     onForgotten(m, { kind: 'forgotten', domain: state.id, number: state.number, member: 'out' }, out);
 }

@@ -1,0 +1,55 @@
+/** Removes the logs of deleted groups from a node's folder, and from the folders of dead nodes. It moves no other log. */
+import { basename, dirname, join } from 'node:path';
+import { nodeFolders } from './directory.js';
+import { guarded, ifPossible } from './failures.js';
+import { logFile } from './log-file.js';
+import type { Home } from './log-writer.js';
+import { escapeName, folderLock, isEscaped, parseLogName } from './names.js';
+import type { Discarding, LogFile } from './store.js';
+import type { Heir } from './taking-over.js';
+
+/** See `Folder.discardLogs`. */
+export async function discardLogs(home: Home, heir: Heir, domain: string, discarding: Discarding): Promise<string[]> {
+  const { files } = home;
+  const groups = new Map<string | undefined, string>(discarding.groups.map((group) => [escapeName(group), group]));
+  const isFree = (path: string): boolean => path === home.path || !files.seemsLocked(join(path, folderLock));
+  const setAside: string[] = [];
+  if (discarding.withAside) removeAside(home, groups);
+  for (const { path: folder, names } of nodeFolders(files, dirname(home.path), isFree)) {
+    for (const name of names) {
+      const { escaped, life = 0 } = parseLogName(name) ?? {};
+      const group = groups.get(escaped);
+      if (group === undefined) continue;
+      const at = (path: string): LogFile => logFile(home, path, { domain, group, life });
+      const fate = await discarding.fateOf(group, at(join(folder, name)));
+      const path = fate === 'keep' ? undefined : bringHome(home, heir, folder, name);
+      if (path === undefined) continue;
+      if (fate === 'remove') await at(path).remove();
+      else setAside.push(await at(path).setAside());
+    }
+  }
+  return setAside;
+}
+
+/** Moves a log into the node's folder, under the lock of its own. Undefined if another node has it by now. */
+function bringHome(home: Home, heir: Heir, folder: string, name: string): string | undefined {
+  let path = folder === home.path ? join(folder, name) : undefined;
+  if (path !== undefined) return path;
+  home.checkHeld();
+  heir.take({
+    wants: (from, each) => from === folder && each === name,
+    rename: (_, n) => basename((path = join(home.path, name.replace(/(-\d+)?\.log$/, `-${n + 1}.log`)))),
+  });
+  return path;
+}
+
+/** No node uses a file that was set aside, so this needs no lock. */
+function removeAside({ files, path: own }: Home, groups: ReadonlyMap<string | undefined, string>): void {
+  const directory = dirname(own);
+  for (const folder of guarded(directory, () => files.list(directory)).filter(isEscaped)) {
+    for (const name of ifPossible(() => files.list(join(directory, folder))) ?? []) {
+      const log = /^(.+)\.\d+\.aside$/.exec(name)?.[1] ?? '';
+      if (groups.has(parseLogName(log)?.escaped)) ifPossible(() => files.remove(join(directory, folder, name)));
+    }
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * The logs of deleted groups: see `lib/membership/restart/tombstones.ts`.
+ *
+ * Invariant: a log that goes on behind its group's tombstone is never touched. A new member of the group writes its
+ * first file only after the dead ones are gone, since that file may get the name of one.
+ */
+import { advance, createCursor, type Cursor } from '../../../lib/durable/cursor.js';
+import { readRecord } from '../../../lib/durable/records.js';
+import { isBefore, type Moment, momentOf, tombstoneOf } from '../../../lib/membership/restart/tombstones.js';
+import type { Fate, LogFile } from '../../disk/store.js';
+import type { Host } from '../../host/host.js';
+import type { Disk } from '../../host/journal.js';
+
+/** The end of the last sweep of each disk. One runs at a time. */
+const sweeps = new WeakMap<Disk, Promise<unknown>>();
+
+/** When a group was last deleted, as far as this node knows. */
+export function deletionOf({ life }: Host, group: string): Moment | undefined {
+  return life.core && tombstoneOf(life.core.membership.ledger, group);
+}
+
+/** True if a log, as far as it was read, ends before a deletion. */
+export function isDeadLog({ view }: Cursor, deletion: Moment | undefined): boolean {
+  return view !== null && isBefore(momentOf(view.domain, view.id), deletion);
+}
+
+/**
+ * Removes the dead logs of these groups that this node can reach, after `before` has ended. `isWitness`: the node was
+ * there at the deletion. Then the files that it cannot judge go too, since the operator has meant them. Rejects with
+ * `DiskFailed`.
+ */
+export function sweepLogs(
+  host: Host,
+  groups: readonly string[],
+  isWitness = false,
+  before?: Promise<unknown>,
+): Promise<void> {
+  const { disk } = host;
+  const deletions = new Map(groups.map((group) => [group, deletionOf(host, group)]));
+  const deleted = groups.filter((group) => deletions.get(group) !== undefined);
+  if (!disk || deleted.length === 0) return Promise.resolve();
+  const sweep = async (): Promise<void> => {
+    await before;
+    const fateOf = (group: string, file: LogFile) =>
+      judge(host, group, deletions.get(group) as Moment, file, isWitness);
+    for (const path of await disk.folder.discardLogs({ groups: deleted, withAside: isWitness, fateOf }))
+      host.log.warn(`a log of a deleted group is from an earlier founding of the domain, and was set aside as ${path}`);
+  };
+  const done = (sweeps.get(disk) ?? Promise.resolve()).then(sweep, sweep);
+  sweeps.set(disk, done);
+  return done;
+}
+
+async function judge(host: Host, group: string, deletion: Moment, file: LogFile, isWitness: boolean): Promise<Fate> {
+  const cursor = createCursor();
+  let isWhole = true;
+  try {
+    for await (const batch of file.read()) {
+      for (const bytes of batch) advance(cursor, readRecord(bytes));
+      if (cursor.view !== null && !isDeadLog(cursor, deletion)) return 'keep';
+    }
+  } catch {
+    isWhole = false;
+  }
+  if (cursor.view !== null) {
+    if (!isDeadLog(cursor, deletion)) return 'keep';
+    return isWitness || momentOf(cursor.view.domain, 0).founder === deletion.founder ? 'remove' : 'aside';
+  }
+  // a log without a state may speak for a member of the new group
+  const isAnew = host.members.has(group) || host.life.core?.membership.ledger.rolls.has(group) !== false;
+  return !isAnew && (isWhole || isWitness) ? 'remove' : 'keep';
+}
