@@ -93,9 +93,10 @@ export function revive(json: unknown, depth = 0): unknown {
 
 /** A time in the form of ISO 8601 with its zone, in milliseconds since 1970; NaN for anything else. */
 export function timeIn(text: string): number {
-  const [, day] = /^((?:[+-]\d\d)?\d{4}-\d\d-\d\d)T\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d)$/.exec(text) ?? [];
+  const form = /^((?:[+-]\d\d)?\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:Z|([+-]\d\d)(?::?(\d\d))?)$/;
+  const [, day = '', time = '', hours = '+00', minutes = '00'] = form.exec(text) ?? [];
   // Date.parse takes the 31st of any month
-  return day !== undefined && new Date(day).getUTCDate() === Number(day.slice(-2)) ? Date.parse(text) : NaN;
+  return new Date(day).getUTCDate() === Number(day.slice(-2)) ? Date.parse(`${day}T${time}${hours}:${minutes}`) : NaN;
 }
 
 const wrong = Symbol('wrong');
@@ -124,7 +125,7 @@ function ofBytes(size: number, read: (bytes: ArrayBuffer) => unknown): Tag {
 const date = ofText(
   'a time with its zone, such as "2030-01-31T12:00:00Z"',
   (text) => !Number.isNaN(timeIn(text)),
-  (text) => new Date(text),
+  (text) => new Date(timeIn(text)),
 );
 const isPair = (item: unknown): item is [unknown, unknown] => Array.isArray(item) && item.length === 2;
 const arrays = [

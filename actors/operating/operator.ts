@@ -59,7 +59,7 @@ export class Operator {
     args: Requests[A]['args'],
     options?: AskOptions,
   ): Promise<Requests[A]['answer']> {
-    return this.send({ group, action, args }, options) as Promise<Requests[A]['answer']>;
+    return this.send({ group, action, args }, options);
   }
 
   /** As {@link ask}, for any action. */
@@ -123,7 +123,7 @@ export class Operator {
   #nodesFor(state: DomainState, { group, action }: Request): NodeInfo[] {
     const members = (state.groups.get(group ?? '')?.members ?? []).flatMap(({ node }) => nodeOf(state, node) ?? []);
     const able = group === null || (action === 'group.delete' && members.length === 0) ? state.nodes : members;
-    if (able.length === 0) throw new RequestFailed('missing', `no node has a member of '${group}'`);
+    if (able.length === 0) throw new RequestFailed('missing', `no node has a member of '${String(group)}'`);
     const later = able.filter((node) => traitsOf(node) !== null);
     if (later.length === 0) throw outdated(able);
     const rank = (node: NodeInfo): number => this.line.distance(node) - (node.incarnation === this.#last ? 0.5 : 0);

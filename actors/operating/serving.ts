@@ -63,7 +63,7 @@ function requestIn(value: unknown): Request {
 function offered(host: Host, { group, action }: Request): OperatorAction {
   const all = group !== null && host.members.has(group) ? offers.get(host)?.get(group) : undefined;
   for (const { actions } of all ?? []) if (Object.hasOwn(actions, action)) return actions[action] as OperatorAction;
-  throw new RequestFailed('missing', `${host.life.id} offers no action '${action}' in '${group}'`);
+  throw new RequestFailed('missing', `${host.life.id} offers no action '${action}' in '${String(group)}'`);
 }
 
 async function carryOut(

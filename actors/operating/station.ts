@@ -60,7 +60,7 @@ function deskOf(host: Host): Desk {
     ['groups.stored', () => ({ run: () => storedGroups(host) })],
     [
       'group.delete',
-      (group) => ({ changes: () => `deletes the group '${group}'`, run: () => deleteGroup(host, group ?? '') }),
+      (group) => ({ changes: () => `deletes the group '${String(group)}'`, run: () => deleteGroup(host, group ?? '') }),
     ],
     ['group.confirm', (group) => ({ run: () => confirmDeletion(host, group ?? '') })],
   ]);

@@ -99,7 +99,7 @@ export function groupOfTool(kind: string, name: string): string {
 /** The kind of tool that a group belongs to, and the tool's name as far as the group shows it; undefined for other groups. */
 export function toolOfGroup(group: string): { readonly kind: string; readonly name: string } | undefined {
   const [, kind, name = ''] = /^tools\.(\w+)(?:\.([\w.-]+)(?:\$\w+)?)?$/.exec(group) ?? [];
-  return kind === undefined ? undefined : { kind, name };
+  return kind === undefined ? undefined : { kind, name: kind === 'map' || kind === 'jobs' ? name : '' };
 }
 
 /** The group of a map or a queue that a process has open. Throws for any other, and so creates none. */

@@ -23,6 +23,7 @@ import { answer, question } from '../../lib/looking/showing.js';
 import { check } from '../../lib/trace/check.js';
 import { parseTrace } from '../../lib/trace/parse.js';
 import { formatReport } from '../../lib/trace/report.js';
+import { operatingTargets } from './operating.js';
 import { orders } from './orders.js';
 import { rosters } from './rosters.js';
 import { Malformed, Reader, Writer } from '../../lib/wire/bytes.js';
@@ -545,4 +546,5 @@ export const targets: readonly Target[] = [
   natsPieces,
   ...durableTargets,
   ...cutTargets,
+  ...operatingTargets,
 ];

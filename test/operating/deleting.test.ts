@@ -1,7 +1,9 @@
 /** An operator deletes a group. */
 import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
+import { hostOf } from '../../actors/host/registry.js';
 import { domain, multicast, read, spawnReplicated } from '../../actors/index.js';
+import { operatorWithin } from '../../actors/operating/station.js';
 import { type TestDomain, testDomain, type TestDomainOptions } from '../../actors/testkit/index.js';
 import { sharedMap } from '../../actors/toolkit/index.js';
 import { askingAt } from './asking.js';
@@ -45,8 +47,8 @@ for (const [where, options] of Object.entries({ apart, together })) {
     t.deepEqual(await entriesAt('b'), []);
     await shop.until(open('c').set('gin', 1));
     shop.losePower();
-    for (const name of ['c', 'b', 'a']) shop.start(name);
-    t.deepEqual(await Promise.all(['a', 'b', 'c'].map(open)).then(() => entriesAt('a')), [['gin', 1]]);
+    for (const name of ['c', 'b', 'a']) open(shop.start(name).name);
+    t.deepEqual(await entriesAt('a'), [['gin', 1]]);
     t.is((await shop.until(shop.node('a').actors.fetch('rum')))?.value, 1);
     t.true(shop.check().ok);
   });
@@ -99,11 +101,9 @@ test.serial('deleting: a power cut at any moment leaves the whole state or none'
   const outcomes = new Set<string>();
   for (const millis of [0, 4, 8, 12, 16, 24, 60]) {
     const { shop, ask, open, entriesAt } = await filled(t, { ...apart, seed: millis + 1 });
-    void askingAt({ node: (name: string) => shop.node(name), until: (asked: unknown) => asked } as typeof shop, 'a')(
-      group,
-      'group.delete',
-      null,
-    ).catch(() => undefined);
+    operatorWithin(hostOf(shop.node('a').system))
+      .ask(group, 'group.delete', null)
+      .catch(() => undefined);
     await shop.advance(millis);
     shop.losePower();
     for (const name of ['c', 'b', 'a']) open(shop.start(name).name);

@@ -58,7 +58,7 @@ export function sharedMap<Value>(
   checkOptions('sharedMap', options, optionNames);
   if (options.replica === false) return new Remote(parent, name, options);
   const map = new Local(parent, name, options);
-  serveMap(map as Writer<unknown>);
+  serveMap(map);
   return map;
 }
 

@@ -1,6 +1,6 @@
 /** What an operator can do to a map. The actions use an object that the program has opened, and so change no setting. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { NotAMember, serveOperators } from '../../index.js';
+import { domain, NotAMember, serveOperators } from '../../index.js';
 import { checkCount, checkKey, checkMillis } from '../base/checks.js';
 import { nextNumber } from '../base/numbers.js';
 import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
@@ -141,8 +141,8 @@ class Exports {
 
   /** A cursor serves once and at one node, so a page that is lost cannot leave a gap. */
   #keep(rows: Iterator<unknown>): string {
-    const { env, link } = this.map;
-    const cursor = `${link.session} ${nextNumber(env)}`;
+    const { env } = this.map;
+    const cursor = `${domain(env.system).self} ${nextNumber(env)}`;
     this.#open.set(cursor, { rows, cancel: env.after(exportMillis, () => this.#open.delete(cursor)) });
     for (const oldest of this.#open.keys()) if (this.#open.size > exportsMax) this.#take(oldest);
     return cursor;
