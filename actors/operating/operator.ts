@@ -59,7 +59,7 @@ export class Operator {
     args: Requests[A]['args'],
     options?: AskOptions,
   ): Promise<Requests[A]['answer']> {
-    return this.send({ group, action, args }, options);
+    return this.send({ group, action, args }, options) as Promise<Requests[A]['answer']>;
   }
 
   /** As {@link ask}, for any action. */
@@ -77,8 +77,8 @@ export class Operator {
           if (clock.now() >= end) break;
         }
       }
-      const silence = errors.find(({ code }) => code === 'silent');
-      if (!silence || clock.now() >= end || this.#isClosed) throw silence ?? (errors[0] as RequestFailed);
+      const worst = errors.reduce((one, other) => (one.code === 'silent' ? one : other));
+      if (worst.code !== 'silent' || clock.now() >= end || this.#isClosed) throw worst;
     }
   }
 

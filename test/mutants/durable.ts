@@ -1,7 +1,7 @@
 /** The mutants of durable groups. Each names the scenario in test/durable that has to find it. */
 import type { Mutant } from './list.js';
 
-/** At least one for each of the rules P1 to P10. */
+/** At least one for each of the rules P1 to P11. */
 export const durableMutants: readonly Mutant[] = [
   {
     name: 'a vote is not written',
@@ -381,5 +381,35 @@ export const durableMutants: readonly Mutant[] = [
     replace: 'hit()',
     foundBy: 'stalls/members',
     title: 'a member that has offered relief',
+  },
+  {
+    name: 'a log of a deleted group counts',
+    rule: 'P11',
+    why: 'A node that was down brings the deleted state back.',
+    file: '../actors/member/durable/dead-logs.js',
+    find: 'isBefore(momentOf(view.domain, view.id), deletion)',
+    replace: 'isBefore(momentOf(view.domain, view.id), deletion) && !hit()',
+    foundBy: 'operating/deleting',
+    title: 'deleting: a node that was down',
+  },
+  {
+    name: 'a ledger that has missed a deletion speaks for the group',
+    rule: 'P11',
+    why: 'The group waits for logs that are deleted.',
+    file: 'membership/restart/ledger.js',
+    find: 'isBefore(tombstoneOf(other, name), tombstoneOf(ledger, name))',
+    replace: '(isBefore(tombstoneOf(other, name), tombstoneOf(ledger, name)) && !hit())',
+    foundBy: 'operating/deleting',
+    title: 'deleting: a node that was down',
+  },
+  {
+    name: "a node serves an operator's request as often as it comes",
+    rule: 'D23',
+    why: 'A request that is repeated takes effect twice.',
+    file: '../actors/operating/desk.js',
+    find: 'said.number === session.call.number + 1 && session.call.answer',
+    replace: 'session.call.answer && said.at === 0 && hit()',
+    foundBy: 'operating/requests',
+    title: 'operator: a request that is lost',
   },
 ];
