@@ -6,6 +6,7 @@ import { checkOptions } from '../base/checks.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, none } from '../base/waiting.js';
 import { toolNames } from '../link/handle.js';
+import { serveMap } from '../operating/map.js';
 import { changesOf } from './changes.js';
 import type { Entry } from './entry.js';
 import type { MapChange, MapEntry, RemoteMap, SharedMap, SharedMapOptions } from './types.js';
@@ -57,7 +58,10 @@ export function sharedMap<Value>(
   options: SharedMapOptions<Value> = {},
 ): SharedMap<Value> | RemoteMap<Value> {
   checkOptions('sharedMap', options, optionNames);
-  return options.replica === false ? new Remote(parent, name, options) : new Local(parent, name, options);
+  if (options.replica === false) return new Remote(parent, name, options);
+  const map = new Local(parent, name, options);
+  serveMap(map);
+  return map;
 }
 
 class Local<Value> extends Writer<Value> implements SharedMap<Value> {
