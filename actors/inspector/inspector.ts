@@ -9,6 +9,9 @@ import { InvalidOption } from '../types/errors.js';
 import { hosts } from '../host/registry.js';
 import type { Host } from '../host/host.js';
 import type { NactSystem } from '../host/nact-internals.js';
+import { RequestFailed } from '../operating/requests.js';
+import { chooseToken, type Data } from './asking.js';
+import { answerPage } from './data.js';
 import { listenAt, type Listening, type ServerOptions } from './server.js';
 import type { Viewer } from './streams.js';
 import { type Vantage, vantageOf } from './vantage.js';
@@ -26,12 +29,19 @@ export interface InspectorOptions {
   /** Port to listen on; default 0: a free port, see `url`. */
   readonly port?: number | undefined;
   /**
-   * Address to listen on; default 127.0.0.1. The page has no password. Whoever reaches it sees the names of nodes and
-   * groups, their metadata and summaries, and who waits for whom, but no messages.
+   * Address to listen on; default 127.0.0.1. Whoever reaches it sees the names of nodes and groups, their metadata and
+   * summaries, and who waits for whom. Keys, values and jobs need the `token`.
    */
   readonly host?: string | undefined;
   /** Names by which browsers may call the server, besides `localhost` and addresses; needed behind a proxy. */
   readonly names?: readonly string[] | undefined;
+  /**
+   * The secret with which the page shows keys, values, jobs and locks: 16 to 512 ASCII characters without spaces.
+   * Default: the variable `NACT_GROUPS_INSPECTOR_TOKEN`, or else a random one, see `privateUrl`.
+   */
+  readonly token?: string | undefined;
+  /** Lets whoever has the token change keys and jobs and release locks, as far as `authorize` agrees; default false. */
+  readonly allowChanges?: boolean | undefined;
 }
 
 /**
@@ -51,18 +61,22 @@ export interface Inspector extends Plugin {
    * cannot be used.
    */
   readonly url: Promise<string>;
+  /** The same address with the token. There the page also shows keys, values, jobs and locks. Keep it secret. */
+  readonly privateUrl: Promise<string>;
   /** Closes the page. This happens by itself when all its systems have left their domains. */
   readonly close: () => void;
 }
 
-const known = ['port', 'host', 'names'] as const satisfies readonly (keyof InspectorOptions)[];
+const known = ['port', 'host', 'names', 'token', 'allowChanges'] as const satisfies readonly (keyof InspectorOptions)[];
 
 /**
  * Serves a page for the browser that shows a node's domain live: nodes and their health, groups and views, which
  * messages each member has received, who waits for whom, rates and latencies. If several systems of a process get the
  * same inspector, the page shows all of them.
  *
- * The page is read-only, and costs nothing while nobody has it open. Throws {@link InvalidOption}; `start` throws it
+ * At `privateUrl` it also shows the keys of maps, jobs and locks. It changes them only with `allowChanges`.
+ *
+ * The page costs nothing while nobody has it open. Throws {@link InvalidOption}; `start` throws it
  * too if `groups` does not come before the inspector.
  *
  * @example
@@ -73,7 +87,7 @@ const known = ['port', 'host', 'names'] as const satisfies readonly (keyof Inspe
  * ```
  */
 export function inspector(options: InspectorOptions = {}): Inspector {
-  const { url, show, close } = openInspector(options);
+  const { url, privateUrl, show, close } = openInspector(options);
   const plugin = (system: unknown): void => {
     const host = hostOfSystem(system as NactSystem);
     show(vantageOf(host));
@@ -82,13 +96,14 @@ export function inspector(options: InspectorOptions = {}): Inspector {
       (error: unknown) => host.log.error(error instanceof Error ? error.message : String(error)),
     );
   };
-  return Object.assign(plugin, { url, close });
+  return Object.assign(plugin, { url, privateUrl, close });
 }
 
 /** A running inspector. */
 export interface OpenInspector {
   /** See {@link Inspector}. */
   readonly url: Promise<string>;
+  readonly privateUrl: Promise<string>;
   /**
    * Adds a place to observe from. Throws {@link InvalidOption} if another inspector observes there or if this one is
    * closed.
@@ -97,8 +112,20 @@ export interface OpenInspector {
   readonly close: () => void;
 }
 
+/** What the page tells its user to do. That depends on how the inspector was started. */
+export interface Advice {
+  readonly forToken: string;
+  readonly forChanges: string;
+}
+
+const inProgram: Advice = {
+  forToken: "Open the address in the inspector's privateUrl, or enter its option token or NACT_GROUPS_INSPECTOR_TOKEN.",
+  forChanges: 'To change data, start it as inspector({ allowChanges: true }).',
+};
+
 /** Opens the page, which shows nothing yet. Throws {@link InvalidOption}. */
-export function openInspector(options: InspectorOptions): OpenInspector {
+export function openInspector(options: InspectorOptions, advice = inProgram): OpenInspector {
+  const where = checked(options);
   let listening: Listening | undefined;
   let isClosed = false;
   const close = (): void => {
@@ -114,19 +141,38 @@ export function openInspector(options: InspectorOptions): OpenInspector {
       rates: (rates) => send('rates', rates),
       records: (records) => send('records', records),
     });
-  const url = listenAt(checked(options), { files: new Map(), open }).then((server) => {
+  const data = dataOf(watching, options, advice);
+  const url = listenAt(where, { files: new Map(), open, data }).then((server) => {
     listening = server;
     if (isClosed) server.close();
     return server.url;
   });
+  const privateUrl = url.then((address) => `${address}#token=${encodeURIComponent(data.token)}`);
   // callers learn of the error through `url`; without a caller it must not end the process
-  url.catch(() => undefined);
+  privateUrl.catch(() => undefined);
   const show = (from: Vantage): void => {
     if (isClosed)
       throw new InvalidOption('this inspector is closed, or its systems have left their domains: create a new one');
     watching.add(from);
   };
-  return { url, show, close };
+  return { url, privateUrl, show, close };
+}
+
+function dataOf(watching: Watching, { token, allowChanges = false }: InspectorOptions, advice: Advice): Data {
+  if (typeof allowChanges !== 'boolean')
+    throw new InvalidOption(`allowChanges must be true or false, not ${inspect(allowChanges, { depth: 0 })}`);
+  const whyReadOnly = allowChanges ? null : `This inspector only reads. ${advice.forChanges}`;
+  return {
+    token: chooseToken(token, process.env),
+    tokenAdvice: advice.forToken,
+    async answer(request) {
+      const from = watching.vantage(request.node);
+      // another system of the process may be in another domain, with a map of the same name
+      if (from === undefined || (request.node !== null && from.id !== request.node))
+        throw new RequestFailed('missing', `the inspector does not look from ${request.node ?? 'any node'} now`);
+      return answerPage(from.operator(), whyReadOnly, request);
+    },
+  };
 }
 
 function hostOfSystem(system: NactSystem): Host {

@@ -40,6 +40,7 @@ export function lookFromOutside(given: GroupsOptions): Outside {
       id: `${onlooker.options.name} (outside)`,
       phase: () => (onlooker.refusal === null ? phase() : 'refused'),
       now,
+      operator: () => operator,
       look(to) {
         told = to;
         if (onlooker.state !== null) to.state(onlooker.state);
@@ -57,13 +58,14 @@ interface Place {
   readonly id: string;
   readonly phase: () => Vantage['phase'];
   readonly now: () => number;
+  readonly operator: Vantage['operator'];
   readonly look: Vantage['look'];
 }
 
 /** The id of this process in records: empty, as it is not a node. */
 const nobody = '' as NodeId;
 
-function vantageOn(onlooker: Onlooker, { id, phase, now, look }: Place): Vantage {
+function vantageOn(onlooker: Onlooker, { id, phase, now, operator, look }: Place): Vantage {
   return {
     id,
     node: nobody,
@@ -90,6 +92,7 @@ function vantageOn(onlooker: Onlooker, { id, phase, now, look }: Place): Vantage
       return groups.map((group) => byNode.find((each) => each.has(group))?.get(group) ?? []);
     },
     matrix: () => null,
+    operator,
     look,
   };
 }

@@ -1,6 +1,6 @@
 /**
- * The inspector's server: the page, and a stream of events for each open page. It is read-only: it answers GET and
- * HEAD, accepts no body and sets no cookie.
+ * The inspector's server: the page, and a stream of events for each open page. It answers GET and HEAD, and sets no
+ * cookie. Users' data has one address of its own, which takes only POST with a token: see `asking.ts`.
  *
  * The stream is a WebSocket. A browser opens only six HTTP/1.1 connections to a server, for all its tabs together. If
  * streams used them, the seventh tab would not load. Where a proxy does not let WebSockets through, the same events are
@@ -14,6 +14,7 @@
 import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
 import { isIP, type AddressInfo, type Socket } from 'node:net';
 import { InvalidOption } from '../types/errors.js';
+import { type Data, replyTo } from './asking.js';
 import { pageFile } from './files.js';
 import { openStream, type Shown, type Streams, viewersMax } from './streams.js';
 import { isForSocket, openSocket, spellFrame } from './web-socket.js';
@@ -116,11 +117,12 @@ function answer(
       'The inspector does not know this host name. Open it by its address, or add the name to its option `names`.',
     );
   }
+  const url = new URL(request.url ?? '/', 'http://inspector');
+  if (url.pathname === '/ask' && shown.data) return answerAsking(shown.data, request, response);
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     response.setHeader('allow', 'GET, HEAD');
-    return refuse(response, 405, 'The inspector is read-only: it answers GET and HEAD.');
+    return refuse(response, 405, 'This address answers only GET and HEAD.');
   }
-  const url = new URL(request.url ?? '/', 'http://inspector');
   if (url.pathname === '/events') return sendEvents(shown, streams, url, request, response);
   if (url.pathname === '/files') return json(response, [...shown.files.keys()]);
   if (url.pathname === '/file') {
@@ -134,6 +136,22 @@ function answer(
   if (file === null) return refuse(response, 404, 'This page does not exist.');
   response.setHeader('content-type', file.type);
   response.end(file.body);
+}
+
+/** A page of another site is refused even if it has the token. */
+function answerAsking(data: Data, request: IncomingMessage, response: ServerResponse): void {
+  if (request.method !== 'POST') {
+    response.setHeader('allow', 'POST');
+    return refuse(response, 405, 'This address answers only POST.');
+  }
+  // the browser's own verdict also holds behind a proxy that changes the Host header
+  const site = request.headers['sec-fetch-site'];
+  if (site === undefined ? !isOwnPage(request) : site !== 'same-origin')
+    return refuse(response, 403, 'Only pages of this inspector may ask it. A proxy must pass on the Host header.');
+  void replyTo(request, data).then(({ status, text }) => {
+    if (status === 200) response.writeHead(status, { 'content-type': 'application/json' }).end(text);
+    else refuse(response, status, text);
+  });
 }
 
 /** True if the Host header names this server: see the top of this file. */

@@ -3,6 +3,7 @@
  * for a slow page are limited.
  */
 import type { Writable } from 'node:stream';
+import type { Data } from './asking.js';
 
 /** An open page. */
 export interface Viewer {
@@ -19,6 +20,8 @@ export interface Shown {
   readonly open: (viewer: Viewer) => () => void;
   /** Trace files as text, by name. */
   readonly files: ReadonlyMap<string, () => string>;
+  /** Maps, queues and locks, if it shows a domain. */
+  readonly data?: Data;
 }
 
 /** The open connections. */

@@ -10,6 +10,8 @@ import { coreOf } from '../../lib/state/node.js';
 import { InvalidOption } from '../types/errors.js';
 import type { Host, Watcher } from '../host/host.js';
 import { summaryOf } from '../host/summaries.js';
+import type { Operator } from '../operating/operator.js';
+import { operatorWithin } from '../operating/station.js';
 import type { ShownTable } from '../types/summary.js';
 import type { MemberWaits, OwnMember, Snapshot } from './format.js';
 
@@ -57,6 +59,8 @@ export interface Vantage {
   summaries(groups: readonly string[]): readonly (readonly ShownTable[])[];
   /** The stability matrix of a group, or null. */
   matrix(group: string): Matrix | null;
+  /** Asks the nodes to read or change data. Call it anew for each request. */
+  operator(): Operator;
   /**
    * Observes the domain until the result is called. Throws {@link InvalidOption} if another observer is active here.
    */
@@ -110,6 +114,7 @@ export function vantageOf(host: Host): Vantage {
     own: (group) => ownMember(host, group),
     summaries: (groups) => groups.map((group) => host.members.get(group)).map((own) => (own ? summaryOf(own) : [])),
     matrix: (group) => inCore((core) => matrixOf(coreOf(core, group), group), null),
+    operator: () => operatorWithin(host),
     look: (told) => lookFrom(host, told),
   };
 }

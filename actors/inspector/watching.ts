@@ -82,6 +82,11 @@ export class Watching {
     };
   }
 
+  /** The place with this id, else the first. */
+  vantage(node: string | null): Vantage | undefined {
+    return this.#observerOf({ node })?.from;
+  }
+
   /** Stops observing. */
   close(): void {
     this.#end();
@@ -148,7 +153,7 @@ export class Watching {
     }
   }
 
-  #observerOf({ node }: Spectator): Observer | undefined {
+  #observerOf({ node }: Pick<Spectator, 'node'>): Observer | undefined {
     const observers = this.#observers();
     return observers.find(({ from }) => from.id === node) ?? observers[0];
   }

@@ -146,7 +146,9 @@ function addMember(cli: Command, done: Done): void {
 const watchHelp = `
 The command is not a node of the domain and does not count in a quorum. It hears what the nodes send, and asks each node for its
 view, so it also works in a domain without a quorum. End it with q, control-C or SIGTERM.
-Without a terminal it prints one line for each change. The page of --web is served to this machine only, unless --host says otherwise.`;
+Without a terminal it prints one line for each change. The page of --web is served to this machine only, unless --host says otherwise.
+The page shows keys, values, jobs and locks only with a token. The command prints a second address with a random one to standard
+error, unless NACT_GROUPS_INSPECTOR_TOKEN sets the token.`;
 
 function addWatch(cli: Command, done: Done): void {
   const watch = cli
@@ -160,7 +162,13 @@ function addWatch(cli: Command, done: Done): void {
         .argParser(wholeNumber(0, 65_535))
         .default(0),
     )
-    .option('--host <ADDR>', 'web: address to listen on; the page has no password', '127.0.0.1');
+    .option('--host <ADDR>', 'web: address to listen on; only keys, jobs and locks need the token', '127.0.0.1')
+    .option('--allow-changes', 'web: let whoever has the token change keys and jobs, and release locks')
+    .addOption(
+      new Option('--metadata <JSON>', "what the nodes' authorize gets as the metadata of this command")
+        .env('NACT_GROUPS_METADATA')
+        .argParser(metadataIn),
+    );
   addNodeFlags(watch)
     .option('--json', 'print one JSON object for each change')
     .addHelpText('after', watchHelp)

@@ -1,12 +1,13 @@
 /**
- * `nact-groups watch`: shows a domain in the terminal or in the browser. It looks from outside: it is not a node and
- * does not influence the domain.
+ * `nact-groups watch`: shows a domain in the terminal or in the browser. It looks from outside: it is not a node.
+ * Only its page can change data, and only with `--allow-changes`.
  */
 import path from 'node:path';
 import { Writable } from 'node:stream';
 import winston from 'winston';
 import { readShown } from '../../lib/trace/shown.js';
-import { openInspector } from '../inspector/inspector.js';
+import { tokenVariable } from '../inspector/asking.js';
+import { type Advice, openInspector } from '../inspector/inspector.js';
 import { lookFromOutside, type Outside } from '../inspector/outside.js';
 import { listenAt } from '../inspector/server.js';
 import type { Vantage } from '../inspector/vantage.js';
@@ -22,6 +23,8 @@ export interface WatchCommand extends Omit<NodeFlags, 'domain'> {
   readonly web?: boolean;
   readonly port: number;
   readonly host: string;
+  readonly allowChanges?: boolean;
+  readonly metadata?: Readonly<Record<string, string>>;
   readonly json?: boolean;
 }
 
@@ -30,7 +33,9 @@ const silenceMillis = 3000;
 
 /** Watches until it is told to end. Returns the exit status. Throws if the options contradict each other. */
 export async function runWatch(traces: readonly string[], options: WatchCommand): Promise<number> {
-  const { domain, web = false } = options;
+  const { domain, metadata, web = false } = options;
+  if (options.allowChanges && (!web || domain === undefined))
+    throw new Error('--allow-changes is for the page of a domain: give it with --web and --domain NAME');
   if (traces.length > 0) {
     if (domain !== undefined) throw new Error('give either traces or --domain, not both');
     if (!web)
@@ -47,7 +52,7 @@ export async function runWatch(traces: readonly string[], options: WatchCommand)
     // log lines would overwrite the tables
     const logger = isScreen ? { logger: loggerTo(output.say) } : {};
     return await watchDomain(
-      lookFromOutside({ ...outsideOptions({ ...options, domain }), ...logger }),
+      lookFromOutside({ ...outsideOptions({ ...options, domain }), metadata, ...logger }),
       output,
       ended.promise,
       options,
@@ -147,14 +152,22 @@ async function showTraces(traces: readonly string[], { port, host, json }: Watch
   return code;
 }
 
-function tellUrl(url: string, json = false): void {
+/** Scripts take the standard output for the address and pass it on, so the token is not in it. */
+function tellUrl(url: string, json = false, privateUrl?: string): void {
   process.stdout.write(json ? `${JSON.stringify({ event: 'listening', url })}\n` : `${url}\n`);
+  if (privateUrl !== undefined) process.stderr.write(`with keys, jobs and locks (keep it secret): ${privateUrl}\n`);
 }
 
-async function showPage(from: Vantage, { port, host, json }: WatchCommand): Promise<() => void> {
-  const look = openInspector({ port, host });
+const advice: Advice = {
+  forToken: 'Open the second address that nact-groups watch has printed, or enter NACT_GROUPS_INSPECTOR_TOKEN.',
+  forChanges: 'To change data, start nact-groups watch with --allow-changes.',
+};
+
+async function showPage(from: Vantage, { port, host, allowChanges, json }: WatchCommand): Promise<() => void> {
+  const look = openInspector({ port, host, allowChanges }, advice);
   look.show(from);
-  tellUrl(await look.url, json);
+  // whoever has set the token knows it, and wants it in no log
+  tellUrl(await look.url, json, process.env[tokenVariable] ? undefined : await look.privateUrl);
   return look.close;
 }
 

@@ -6,6 +6,7 @@ import type { Rates, Records, Snapshot } from '../format.js';
 import { formatUntraced } from '../../../lib/trace/report.js';
 import type { TraceText } from '../../../lib/trace/shown.js';
 import { formatTextFault, readUserText } from '../../../lib/user-text.js';
+import { DataPanel } from './data-panel.js';
 import { detailOf } from './detail.js';
 import { DiagramView } from './diagram.js';
 import { byId, el, fill, setText } from './dom.js';
@@ -79,6 +80,7 @@ const page: Page = {
 };
 
 const plots = new Plots();
+const dataPanel = new DataPanel();
 const diagram = new DiagramView(byId('diagram'), choose);
 const overview = new Overview(byId('overview'), (middle) => {
   const { from, to } = shownTime();
@@ -149,6 +151,7 @@ function takeSnapshot(snapshot: Snapshot): void {
   document.body.classList.toggle('outside', snapshot.isOutside);
   plots.lookFrom(snapshot.isOutside);
   showSnapshot(snapshot, page.group, page.rates);
+  dataPanel.follow(snapshot);
   setText(byId('provenance'), provenanceOf(snapshot));
 }
 

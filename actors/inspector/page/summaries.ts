@@ -1,6 +1,7 @@
 /** The tables in which groups describe their states: locks, jobs, maps, and those of the user's own actors. */
 import type { ShownTable } from '../../types/summary.js';
 import type { GroupSeen } from '../format.js';
+import { hasContents } from './data-panel.js';
 import { byId, el, fill } from './dom.js';
 
 const figure = new Intl.NumberFormat('en', { maximumSignificantDigits: 16 });
@@ -23,6 +24,8 @@ function tableOf(group: string, { title, columns, rows, total }: ShownTable): HT
     body.push(el('tr', {}, el('td', { colspan: columns.length, class: 'soft' }, note)));
   }
   const caption = el('caption', {}, el('span', { class: 'name' }, title), ' ', el('span', { class: 'soft' }, group));
+  const show = { type: 'button', 'data-contents': group, 'aria-label': `Show the contents of ${group}` };
+  if (hasContents(group)) caption.append(' ', el('button', show, 'Show'));
   return el(
     'div',
     { class: 'scroll bounded', tabindex: 0, role: 'region', 'aria-label': `${title} of ${group}` },

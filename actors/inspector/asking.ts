@@ -1,0 +1,84 @@
+/**
+ * `POST /ask`: the only way to users' data, for reading and for changing.
+ *
+ * It needs the inspector's token, on every address. Loopback proves nothing: other users of the machine reach it, and
+ * so does everybody behind a proxy or a tunnel. The token travels in a header of its own. Unlike a cookie, no browser
+ * adds that by itself, or shows it to another port. Unlike `Authorization`, it leaves room for a proxy's login.
+ */
+import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import { RequestFailed } from '../operating/requests.js';
+import { InvalidOption } from '../types/errors.js';
+import type { PageRequest } from './data-format.js';
+
+/** A server's way to users' data. */
+export interface Data {
+  readonly token: string;
+  /** How the user gets the token. */
+  readonly tokenAdvice: string;
+  /** Rejects with words for the user. */
+  readonly answer: (request: PageRequest) => Promise<unknown>;
+}
+
+/** JSON with status 200, otherwise words for the user. */
+export interface Reply {
+  readonly status: number;
+  readonly text: string;
+}
+
+/** The variable of the environment that sets the token. */
+export const tokenVariable = 'NACT_GROUPS_INSPECTOR_TOKEN';
+/** The largest body of a request. It bounds the memory, and is more than anybody pastes into a page. */
+const bodyBytesMax = 16 * 1024 * 1024;
+
+/** The given token, else that of the environment, else a random one. Throws {@link InvalidOption}. */
+export function chooseToken(given: unknown, env: NodeJS.ProcessEnv): string {
+  const token = given ?? (env[tokenVariable] || randomBytes(24).toString('base64url'));
+  // a header holds only these characters unchanged; the error must not show a secret
+  if (typeof token === 'string' && /^[!-~]{16,512}$/.test(token)) return token;
+  throw new InvalidOption(
+    `${token === given ? 'token' : tokenVariable} must be 16 to 512 ASCII characters without spaces: ` +
+      '`openssl rand -hex 24` makes one',
+  );
+}
+
+/** Answers a request from one of the server's own pages, or from a program. Never rejects. */
+export async function replyTo(request: IncomingMessage, { token, tokenAdvice, answer }: Data): Promise<Reply> {
+  if (!isSame(String(request.headers['x-inspector-token'] ?? ''), token))
+    return { status: 401, text: `Keys, jobs and locks need the inspector's token. ${tokenAdvice}` };
+  try {
+    const body = await bodyOf(request);
+    if (body === null) return { status: 413, text: `The inspector takes at most ${bodyBytesMax / 2 ** 20} MiB.` };
+    const asked = requestIn(body);
+    if (asked === null) return { status: 400, text: 'The request must be JSON with an action, a group and args.' };
+    return { status: 200, text: JSON.stringify((await answer(asked)) ?? null) };
+  } catch (error) {
+    // no status from 500 on, since proxies replace the words of those
+    const status = error instanceof RequestFailed && error.code === 'refused' ? 403 : 422;
+    return { status, text: error instanceof Error ? error.message : String(error) };
+  }
+}
+
+/** Compares in a time that tells nothing about the token. */
+function isSame(given: string, token: string): boolean {
+  const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
+  return timingSafeEqual(digest(given), digest(token));
+}
+
+/** Null if it is too large. It reads on to the end, since a browser takes no answer while it sends. */
+async function bodyOf(request: AsyncIterable<Buffer>): Promise<string | null> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of request) if ((bytes += chunk.length) <= bodyBytesMax) chunks.push(chunk);
+  return bytes > bodyBytesMax ? null : Buffer.concat(chunks).toString();
+}
+
+function requestIn(body: string): PageRequest | null {
+  const isName = (value: unknown): value is string | null => value === null || typeof value === 'string';
+  try {
+    const { node = null, group = null, action, args = null } = JSON.parse(body) as Record<string, unknown>;
+    return isName(node) && isName(group) && typeof action === 'string' ? { node, group, action, args } : null;
+  } catch {
+    return null;
+  }
+}

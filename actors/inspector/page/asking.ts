@@ -1,0 +1,67 @@
+/**
+ * Asks the server about maps, queues and locks.
+ *
+ * The token arrives in the address's fragment, which no server or proxy gets. The page takes it out of the address at
+ * once, and keeps it in the tab's storage, which no other origin can read.
+ */
+import type { PageAction, PageRequests } from '../data-format.js';
+
+/** The server wants a token, or another one. The message says where to get it. */
+export class TokenNeeded extends Error {}
+
+const storageKey = 'token';
+let token = '';
+
+/** Uses this token from now on. Also takes a whole address with a token. */
+export function useToken(text: string): void {
+  token = text.includes('#token=') ? (new URLSearchParams(text.slice(text.indexOf('#') + 1)).get('token') ?? '') : text;
+  try {
+    sessionStorage.setItem(storageKey, token);
+  } catch {
+    // a browser that forbids storage needs the token again after a reload
+  }
+}
+
+/** Takes the token from the page's address, or else the one that this tab has had. */
+export function findToken(): void {
+  if (location.hash.startsWith('#token=')) {
+    useToken(location.hash);
+    return history.replaceState(null, '', location.pathname + location.search);
+  }
+  try {
+    token = sessionStorage.getItem(storageKey) ?? '';
+  } catch {
+    // as above
+  }
+}
+
+/** Asks for an action in one group. Rejects with words for the user. */
+export type Ask = <A extends PageAction>(
+  action: A,
+  args: PageRequests[A]['args'],
+) => Promise<PageRequests[A]['answer']>;
+
+const noAnswer = 'The inspector does not answer. If you asked for a change, it may have been made: look first.';
+
+/** The way to a group through a node of the inspector's process. */
+export function askerOf(node: string | null, group: string | null): Ask {
+  return async (action, args) => {
+    const { status, text } = await post(JSON.stringify({ node, group, action, args })).catch((cause: unknown) => {
+      throw new Error(noAnswer, { cause });
+    });
+    if (status === 200) return JSON.parse(text) as never;
+    throw status === 401 ? new TokenNeeded(text) : new Error(status >= 500 ? noAnswer : text);
+  };
+}
+
+async function post(body: string): Promise<{ readonly status: number; readonly text: string }> {
+  const response = await fetch('/ask', {
+    method: 'POST',
+    // a header cannot hold other characters, and no token has them
+    headers: { 'content-type': 'application/json', 'x-inspector-token': token.replace(/[^!-~]/g, ' ') },
+    // under the page's own policy some browsers name no origin
+    referrerPolicy: 'same-origin',
+    body,
+  });
+  return { status: response.status, text: (await response.text()).trim() };
+}
