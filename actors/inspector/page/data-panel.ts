@@ -93,7 +93,7 @@ export class DataPanel {
     const tools = await askerOf(this.#node, null)('tools', null);
     const isOther = tools.whyReadOnly !== this.#tools?.whyReadOnly;
     this.#showTools(tools, tools.whyReadOnly ?? 'This page can change data. The nodes log each change.');
-    if (isOther) await this.#choose(this.#group);
+    if (isOther || this.#group === '') await this.#choose(this.#group || (tools.groups[0] ?? ''));
   }
 
   #showTools(tools: PageRequests['tools']['answer'] | null, note: string): void {
@@ -106,7 +106,7 @@ export class DataPanel {
       const kind = kindOf(group);
       return kind ? [el('option', { value: group }, `${kind.word} ${group.slice(kind.prefix.length)}`.trim())] : [];
     });
-    fill(this.#select, [el('option', { value: '' }, 'Choose …'), ...options]);
+    fill(this.#select, options);
     this.#select.value = this.#group;
   }
 

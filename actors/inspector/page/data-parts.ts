@@ -70,7 +70,10 @@ export function replace(element: HTMLElement, children: readonly Node[], otherwi
 export function confirmed(question: string, verb: string): Promise<boolean> {
   const dialog = byId<HTMLDialogElement>('question');
   byId('question-text').textContent = question;
-  byId('question-yes').textContent = verb;
+  const yes = byId('question-yes');
+  yes.textContent = verb;
+  // the second half of a double click may land here
+  yes.onclick = ({ detail }) => detail < 2;
   dialog.returnValue = '';
   dialog.showModal();
   return new Promise((resolve) => {

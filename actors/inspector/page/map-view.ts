@@ -130,8 +130,11 @@ export class MapView implements DataView {
       el('label', {}, 'Expires in seconds', seconds),
       el('div', { class: 'tools' }, el('button', {}, 'Save'), button('Cancel', back)),
     );
-    this.#browser.showDetail(key, key === null ? 'New key' : labelOf(key, titleLettersMax), [this.#editor]);
-    (key === null ? name : json).focus();
+    // an entry that is still on its way must not take the form's place
+    void this.#latestEntry(Promise.resolve(this.#editor), (editor) => {
+      this.#browser.showDetail(key, key === null ? 'New key' : labelOf(key, titleLettersMax), [editor]);
+      (key === null ? name : json).focus();
+    });
   }
 
   /** `version` is that of the entry from which the user has begun. */

@@ -139,9 +139,10 @@ export class QueueView implements DataView {
       }),
       ...(panel.canChange ? [el('div', { class: 'tools' }, ...this.#stepsFor(job))] : []),
       ...(error === null ? [] : [textBlock('Reason', error)]),
+      ...value('Data', 'data'),
       ...(stack === null ? [] : [textBlock('Stack', stack)]),
       ...(causeText === null ? value('Cause', 'cause') : [textBlock('Cause', causeText)]),
-      ...[...value('Data', 'data'), ...value('Progress', 'progress'), ...value('Result', 'result')],
+      ...[...value('Progress', 'progress'), ...value('Result', 'result')],
     ];
   }
 

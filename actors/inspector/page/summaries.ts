@@ -8,12 +8,12 @@ const figure = new Intl.NumberFormat('en', { maximumSignificantDigits: 16 });
 
 /** Shows the summaries of all groups, or hides the panel if no group has one. */
 export function showSummaries(groups: readonly GroupSeen[]): void {
-  const tables = groups.flatMap(({ name, summary = [] }) => summary.map((table) => tableOf(name, table)));
+  const tables = groups.flatMap(({ name, summary = [] }) => summary.map((table, i) => tableOf(name, table, i === 0)));
   byId('states-panel').hidden = tables.length === 0;
   fill(byId('states'), tables);
 }
 
-function tableOf(group: string, { title, columns, rows, total }: ShownTable): HTMLElement {
+function tableOf(group: string, { title, columns, rows, total }: ShownTable, isFirst: boolean): HTMLElement {
   const kinds = columns.map((_, i) => (rows.some((row) => typeof row[i] === 'number') ? 'number' : null));
   const head = el('tr', {}, ...columns.map((name, i) => el('th', { scope: 'col', class: kinds[i] }, name)));
   const cellOf = (cell: string | number, i: number): HTMLElement =>
@@ -25,7 +25,7 @@ function tableOf(group: string, { title, columns, rows, total }: ShownTable): HT
   }
   const caption = el('caption', {}, el('span', { class: 'name' }, title), ' ', el('span', { class: 'soft' }, group));
   const show = { type: 'button', 'data-contents': group, 'aria-label': `Show the contents of ${group}` };
-  if (hasContents(group)) caption.append(' ', el('button', show, 'Show'));
+  if (isFirst && hasContents(group)) caption.append(' ', el('button', show, 'Show'));
   return el(
     'div',
     { class: 'scroll bounded', tabindex: 0, role: 'region', 'aria-label': `${title} of ${group}` },
