@@ -48,7 +48,9 @@ export async function openPage(
   { width = 1280, dark = false, lively = false, beside }: Look = {},
 ): Promise<Page> {
   // root has no sandbox; the browser opens only the page under test
-  browser ??= chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage'] });
+  const args = ['--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage'];
+  // names for the tests' own servers
+  browser ??= chromium.launch({ executablePath, args: [...args, '--host-resolver-rules=MAP *.test 127.0.0.1'] });
   const page = beside
     ? await beside.context().newPage()
     : (spare.pop() ?? (await (await (await browser).newContext()).newPage()));
@@ -56,15 +58,17 @@ export async function openPage(
   await page.setViewportSize({ width, height: beside ? 50 : 900 });
   await page.emulateMedia({ colorScheme: dark ? 'dark' : 'light', reducedMotion: lively ? 'no-preference' : 'reduce' });
   const wrong: string[] = [];
+  const [root = ''] = url.split('#');
   page.on('console', (message) => {
     // the browser itself reports the end of a stream
     const isOfStream =
-      message.location().url.startsWith(`${url}events`) || /^WebSocket connection to /.test(message.text());
-    if (!isOfStream) wrong.push(`console: ${message.text()}`);
+      message.location().url.startsWith(`${root}events`) || /^WebSocket connection to /.test(message.text());
+    // and a refusal, which the page puts into words
+    if (!isOfStream && message.location().url !== `${root}ask`) wrong.push(`console: ${message.text()}`);
   });
   page.on('pageerror', (error) => wrong.push(`error: ${error.message}`));
   page.on('request', (request) => {
-    if (!request.url().startsWith(url)) wrong.push(`request to ${request.url()}`);
+    if (!request.url().startsWith(root)) wrong.push(`request to ${request.url()}`);
   });
   t.teardown(async () => {
     page.removeAllListeners('request');
