@@ -5,18 +5,12 @@ import { none } from '../base/waiting.js';
 import { toolNames } from '../link/handle.js';
 import { serveJobs } from '../operating/jobs.js';
 import type { Work } from './attempt.js';
-import { termsDefault } from './options.js';
+import { termNames } from './options.js';
 import { Queue } from './queue.js';
 import { boundsDefault } from './records.js';
 import type { JobContext, Jobs, JobsOptions } from './types.js';
 
-const optionNames = [
-  ...toolNames,
-  ...Object.keys({ ...termsDefault, ...boundsDefault }),
-  'concurrency',
-  'isolation',
-  'durable',
-];
+const optionNames = [...toolNames, ...termNames, ...Object.keys(boundsDefault), 'concurrency', 'isolation', 'durable'];
 
 /**
  * Opens a queue of jobs, and does its share of them with `f`. The least busy process gets each job. If that process

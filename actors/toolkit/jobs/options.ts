@@ -6,8 +6,14 @@ import type { JobsOptions, JobTerms } from './types.js';
 /** The terms of a job, each with its value. A time limit of 0 is none. */
 export type Terms = Readonly<Record<keyof JobTerms, number>>;
 
-/** The terms of a job for which nobody gives any. */
-export const termsDefault: Terms = { attempts: 1, backoff: 1000, delay: 0, priority: 0, timeLimit: 0 };
+/** The names in {@link JobTerms}. */
+export const termNames = ['attempts', 'backoff', 'delay', 'priority', 'timeLimit'];
+
+/** The usual terms of a queue's jobs. */
+export function usualTerms(options: JobsOptions): Terms {
+  const { attempts = 1, backoff = 1000, delay = 0, priority = 0 } = options;
+  return termsOf({ attempts, backoff, delay, priority, timeLimit: 0 }, options);
+}
 
 /** The given terms, completed by the usual ones. */
 export function termsOf(usual: Terms, given: JobTerms): Terms {
@@ -17,7 +23,7 @@ export function termsOf(usual: Terms, given: JobTerms): Terms {
   checkMillis('delay', delay, 0);
   if (!Number.isFinite(priority)) throw invalid('priority', 'a finite number', priority);
   if (given.timeLimit !== undefined && given.timeLimit !== Infinity) checkMillis('timeLimit', given.timeLimit);
-  return { attempts, backoff, delay, priority, timeLimit: given.timeLimit ?? usual.timeLimit };
+  return { attempts, backoff, delay, priority, timeLimit: given.timeLimit || usual.timeLimit };
 }
 
 /** Undefined if the options give no limit, so that those of other processes stay. */

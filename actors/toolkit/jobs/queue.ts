@@ -13,7 +13,7 @@ import type { Full } from '../link/machine.js';
 import type { Work } from './attempt.js';
 import { infoOf, schedulesOf } from './describing.js';
 import { eventsOf } from './events.js';
-import { boundsOf, type Terms, termsDefault, termsOf } from './options.js';
+import { boundsOf, type Terms, termNames, termsOf, usualTerms } from './options.js';
 import { JobPool } from './pool/pool.js';
 import {
   type Add,
@@ -42,8 +42,8 @@ import type {
 import { Worker } from './worker.js';
 
 const kind = { noun: 'jobs', create: () => new JobState() };
-const addNames = [...waitNames, ...Object.keys(termsDefault), 'id'];
-const repeatNames = [...waitNames, ...Object.keys(termsDefault), 'every', 'cron', 'timeZone'];
+const addNames = [...waitNames, ...termNames, 'id'];
+const repeatNames = [...waitNames, ...termNames, 'every', 'cron', 'timeZone'];
 const stageNames = ['delayed', 'waiting', 'running', 'done', 'failed'];
 /** An object remembers so many jobs for which it has given up waiting. */
 const givenUpMax = 10_000;
@@ -63,7 +63,7 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
   constructor(parent: Ref<never>, name: string, work: Work | URL | string | undefined, options: JobsOptions) {
     const { concurrency = 1, durable = false, isolation } = options;
     checkCount('concurrency', concurrency);
-    const terms = termsOf(termsDefault, options);
+    const terms = usualTerms(options);
     const bounds = boundsOf(options);
     if (typeof work === 'function' && isolation !== undefined)
       throw invalid(

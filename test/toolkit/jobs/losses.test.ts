@@ -148,7 +148,7 @@ async function poisoned(t: ExecutionContext, workers: readonly string[], downMil
     async (data, _, { system, name }) => {
       const here = running.get(name) ?? new Set();
       running.set(name, here.add(data));
-      await sleep(system, data === 'poison' ? 100 : 600);
+      await sleep(system, data === 'poison' || data === 'brief' ? 100 : 600);
       here.delete(data);
       if (data !== 'poison') return data;
       neighbours.push(here.size);
@@ -167,7 +167,9 @@ for (const maxCrashes of [1, 4]) {
   test.serial(`a job that crashes its process runs again after a pause and alone, up to ${maxCrashes}`, async (t) => {
     const { shop, queue, begun, neighbours } = await poisoned(t, ['a'], 200, { concurrency: 4, maxCrashes });
     const poison = queue.add('poison');
-    const healthy = times(40, (n) => `job ${n}`);
+    // these come due while the suspects run
+    for (let delay = 1000; delay < 12_000; delay += 90) void queue.add('brief', { delay });
+    const healthy = times(12, (n) => `job ${n}`);
     t.deepEqual(await shop.until(Promise.all(healthy.map((data) => queue.add(data).done))), healthy);
     await t.throwsAsync(shop.until(poison.done), { message: /maxCrashes/ });
     t.deepEqual(neighbours, [3, ...times(Math.max(1, maxCrashes - 1), () => 0)]);
