@@ -69,8 +69,8 @@ export interface Environment {
   readonly onStop: (run: () => void) => () => void;
   /**
    * Lets work end before {@link leaveDomain} hands anything over. `finish` tells the work to end, and returns a promise
-   * while some is left. The node works as usual until all promises have settled. Then it calls each `finish` again, until
-   * none returns a promise or the time is up. The result cancels the calls.
+   * while some is left. The node works as usual until all promises have settled. Then it calls each `finish` again, up to
+   * three times in all, until none returns a promise or the time is up. The result cancels the calls.
    */
   readonly onLeave: (finish: () => Promise<unknown> | undefined) => () => void;
   /** True from the call of {@link leaveDomain} on. Begin no new work then. */

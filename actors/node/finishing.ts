@@ -9,6 +9,9 @@ type Finish = () => Promise<unknown> | undefined;
 /** The time that work gets by default, in milliseconds. It is part of the time to leave. */
 export const graceMillis = 5000;
 
+/** Work may begin other work as it ends, such as a job that takes a lock. So all are asked again, but not for ever. */
+const roundsMax = 3;
+
 const listeners = new WeakMap<Host, Set<Finish>>();
 const finishing = new WeakSet<Host>();
 
@@ -32,7 +35,9 @@ export async function finishAndLeave(host: Host, grace: number): Promise<void> {
   const since = runtime.now();
   let timer: Timer | undefined;
   let late: Promise<'late'> | undefined;
-  for (let work = askAll(host); work.length > 0; work = askAll(host)) {
+  for (let round = 0; round < roundsMax; round++) {
+    const work = askAll(host);
+    if (work.length === 0) break;
     late ??= new Promise((resolve) => (timer = runtime.after(Math.min(grace, 2 ** 31 - 1), () => resolve('late'))));
     if ((await Promise.race([Promise.allSettled(work), host.left.promise, late])) !== 'late') continue;
     host.log.warn(

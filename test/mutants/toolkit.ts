@@ -215,8 +215,8 @@ export const toolMutants: readonly Mutant[] = [
     rule: 'LOCK',
     why: 'Two leaders would overlap.',
     file: '../actors/node/finishing.js',
-    find: 'work.length > 0',
-    replace: 'work.length > 0 && !hit()',
+    find: 'work.length === 0',
+    replace: 'hit()',
     foundBy: 'toolkit/ending',
   },
   {

@@ -140,3 +140,9 @@ test.serial('leaveDomain checks its options, and still works in map', async (t) 
   await now(Promise.all([a, b, c].map(leaveDomain)));
   t.true(environment(a).isStopped());
 });
+
+test.serial('a listener that always returns a promise does not hold up a leave', async (t) => {
+  const { shop, a } = await trio(t, (system) => system);
+  environment(a).onLeave(() => Promise.resolve());
+  await t.notThrowsAsync(shop.until(leaveDomain(a), 1000));
+});

@@ -209,7 +209,8 @@ export class Worker implements Listener {
   }
 
   #abortLost(why: Error): void {
-    for (const attempt of [...(this.link.isCurrent ? this.#strays : this.#running)]) attempt.lose(why);
+    if (this.link.isCurrent) for (const attempt of [...this.#strays]) attempt.lose(why);
+    else this.abort(why);
   }
 
   #giveUp([, , ticket, id, how]: Notice & { 0: 'abort' }): void {
