@@ -1,5 +1,6 @@
 /** What code on top of groups needs from its node: clocks, timers, the codec, the log, and word of the end. */
 import type { Ref } from 'nact';
+import { hasStalled } from '../lib/membership/detector.js';
 import { isOnlyDelayed } from '../lib/membership/outliving.js';
 import { leadOf, restoreLead } from '../lib/group/clock.js';
 import type { Group } from '../lib/state/group.js';
@@ -59,6 +60,11 @@ export interface Environment {
    */
   readonly isOnlyDelayed: () => boolean;
   /**
+   * A number that changes with each standstill of this process, such as a long computation. The others may have excluded
+   * it meanwhile, and it learns that only a little later.
+   */
+  readonly standstill: () => number;
+  /**
    * True if a member of this view runs release 0.2.0 or an earlier one. `onView` gets the same answer at all members of
    * later releases, and again when a durable group reads its log.
    */
@@ -115,6 +121,7 @@ function create(host: Host, ref: Ref<never>): Environment {
     error: (kind, message) => host.notes.note('error', kind, message, {}),
     isCutOff: () => host.domain.value !== undefined && host.life.core?.quorate === false,
     isOnlyDelayed: () => host.life.core !== undefined && isOnlyDelayed(host.life.core.membership, host.runtime.now()),
+    standstill: () => standstillOf(host),
     isMixed,
     isStopped: () =>
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),
@@ -122,6 +129,13 @@ function create(host: Host, ref: Ref<never>): Environment {
     onLeave: (finish) => onLeave(host, finish),
     isLeaving: () => isFinishing(host),
   };
+}
+
+function standstillOf({ life, runtime }: Host): number {
+  const detector = life.core?.membership.detector;
+  if (!detector) return 0;
+  const now = runtime.now();
+  return hasStalled(detector, now) ? now : (detector.resumedAt ?? 0);
 }
 
 /** Calls `f` with this node's part of a group, if it has one. The core's wall clock is up to date then. */

@@ -26,7 +26,12 @@ export interface FastifySessionStoreOptions extends Omit<SharedMapOptions<string
   /** A session whose cookie has no end lasts so many milliseconds after it was last saved. Default: a day. */
   readonly ttl?: number | undefined;
   /** A Fastify app. The store closes with it. */
-  readonly app?: { addHook(name: 'onClose', hook: () => Promise<void>): unknown } | undefined;
+  readonly app?:
+    | {
+        /** Fastify's own method. */
+        addHook(name: 'onClose', hook: () => Promise<void>): unknown;
+      }
+    | undefined;
 }
 
 /** Where @fastify/session keeps the generation of a session, from 11.2 on. */

@@ -2,6 +2,7 @@
  * Gives an adapter its node: the user's actor system, or one that the adapters start themselves. Adapters that name the
  * same domain share one node, so that their process has one vote. That node leaves when its last adapter closes.
  */
+import cluster from 'node:cluster';
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { type Ref, start } from 'nact';
 import { groups, type GroupsOptions, InvalidOption, leaveDomain } from '../index.js';
@@ -69,6 +70,11 @@ export function checkOptions(adapter: string, options: unknown, known: readonly 
   if (unknown !== undefined) throw new InvalidOption(`${adapter} has no option '${unknown}': use ${known.join(', ')}`);
 }
 
+/** A worker that its primary has disconnected has closed its servers, and is meant to end. The nodes would keep it alive. */
+function leaveAll(): void {
+  for (const { system } of nodes.values()) void leaveDomain(system);
+}
+
 function hasReady(opened: unknown): opened is { ready(): Promise<unknown> } {
   return typeof (opened as { ready?: unknown } | undefined)?.ready === 'function';
 }
@@ -84,6 +90,7 @@ function sharedNode(options: GroupsOptions): Shared {
     throw new InvalidOption(`'${misplaced}' is no option of the node: give it to a store in its second argument`);
   }
   const node = nodes.get(domain) ?? { system: start(groups(options)), options: { ...options }, leases: new Set() };
+  if (!cluster.worker?.listeners('disconnect').includes(leaveAll)) cluster.worker?.once('disconnect', leaveAll);
   nodes.set(domain, node);
   const keys = Object.keys(options) as (keyof GroupsOptions)[];
   const other = keys.find((key) => !isDeepStrictEqual(options[key], node.options[key]));

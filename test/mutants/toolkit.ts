@@ -107,8 +107,8 @@ export const toolMutants: readonly Mutant[] = [
     rule: 'DONE',
     why: 'They would never be done.',
     file: '../actors/toolkit/jobs/losses.js',
-    find: "queue.shelves.put(job, 'delayed');",
-    replace: "hit() && queue.shelves.put(job, 'failed');",
+    find: 'job.dueAt = time + (isGuilty',
+    replace: 'job.dueAt = time + (hit() && 1e9) + (isGuilty',
     foundBy: 'toolkit/jobs',
   },
   {

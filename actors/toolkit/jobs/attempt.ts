@@ -5,6 +5,7 @@ import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
 import { ignore } from '../base/waiting.js';
 import type { Link } from '../link/link.js';
 import { Unsendable } from './pool/messages.js';
+import type { JobPool } from './pool/pool.js';
 import type { End, Run } from './records.js';
 import type { JobState } from './state.js';
 import { packDetails, stackOf, thrownOf } from './thrown.js';
@@ -55,7 +56,7 @@ export class Attempt extends LateSignal {
   }
 
   /** Calls `end` once: when the function has ended, or when it is given up. `timeLimit` holds if the job has none. */
-  run(f: Work, timeLimit: number, end: (ending: Ending) => void): void {
+  run(f: Work | JobPool, timeLimit: number, end: (ending: Ending) => void): void {
     const { env } = this.link;
     const [, , id, data, attempt, , , ownLimit] = this.notice;
     const limit = ownLimit || timeLimit;
@@ -75,7 +76,13 @@ export class Attempt extends LateSignal {
       },
       progress: (value) => this.#progress(pack(env.codec, value)),
     };
-    new Promise((resolve) => resolve(f(unpack(env.codec, data), context))).then(
+    new Promise((resolve) =>
+      resolve(
+        typeof f === 'function'
+          ? f(unpack(env.codec, data), context)
+          : f.run(unpack(env.codec, data), context, this.signal),
+      ),
+    ).then(
       (result) => this.#settle(() => this.#returned(result)),
       (error: unknown) => this.#settle(() => (this.loss ? interrupted : this.#threw(error))),
     );

@@ -20,6 +20,8 @@ export interface Suspicion {
   readonly processes: number;
   /** The next attempt has its process to itself for so long, in milliseconds. */
   readonly aloneMillis: number;
+  /** When the lost attempt began. Set until a message has shown the time of the loss. */
+  readonly untimedSince: number | undefined;
   /** True if the process that was lost last ran no other job of this queue. */
   readonly wasAlone: boolean;
 }

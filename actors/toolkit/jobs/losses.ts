@@ -12,6 +12,8 @@ import { cancelled, type Claim, type End, type JobRecord, type Notice } from './
 const pauseMillis = 1000;
 /** After the last loss that a job may have, its worker has this long to come back. In milliseconds. */
 const verdictMillis = 5000;
+/** A suspect has its process to itself for ten minutes at most. */
+const aloneMillisMax = 600_000;
 
 /** Takes back the jobs of sessions that have ended. Call it while the queue still has their workers. */
 export function takeBack(queue: Backlog, extras: Extras, sessions: ReadonlySet<string>, time: number): void {
@@ -32,10 +34,25 @@ export function takeBack(queue: Backlog, extras: Extras, sessions: ReadonlySet<s
     extras.suspicions.set(job.id, {
       lost: [...(before?.lost.slice(-15) ?? []), [ticket, key]],
       processes: Math.max(processes.size, before?.processes ?? 0),
-      aloneMillis: 2 * (time - startedAt) + pauseMillis,
+      aloneMillis: pauseMillis,
+      untimedSince: startedAt,
       wasAlone,
     });
     job.crashes += 1;
+    job.dueAt = time + pauseMillis;
+    queue.shelves.put(job, 'delayed');
+  }
+}
+
+/** Begins the pauses of the jobs that were lost since the last message. */
+export function timeLosses(queue: Backlog, { suspicions }: Extras, time: number): void {
+  for (const [id, suspicion] of suspicions) {
+    if (suspicion.untimedSince === undefined) continue;
+    const job = queue.jobs.get(id) as JobRecord;
+    const aloneMillis = Math.min(2 * (time - suspicion.untimedSince) + pauseMillis, aloneMillisMax);
+    suspicions.set(id, { ...suspicion, aloneMillis, untimedSince: undefined });
+    if (job.stage !== 'delayed') continue;
+    queue.loosen(job);
     job.dueAt = time + (isGuilty(queue, job) ? verdictMillis : Math.min(job.crashes, 3) * pauseMillis);
     queue.shelves.put(job, 'delayed');
   }

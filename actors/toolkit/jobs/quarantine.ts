@@ -69,6 +69,7 @@ export function runSuspects(queue: Backlog, extras: Extras, turn: Turn<Notice>):
     if (awaits(job.dueAt)) break;
     const isOverdue = !awaits(job.dueAt + patienceMillis);
     const suspicion = extras.suspicions.get(job.id) as Suspicion;
+    if (suspicion.untimedSince !== undefined) continue;
     const isGuiltyNow = isGuilty(queue, job);
     // one loss is mostly bad luck, so such jobs do not hold up a queue for long. If they crash again, they are alone
     if (isGuiltyNow || (isOverdue && job.crashes === 1 && job.crashes + 1 < queue.bounds.maxCrashes)) {

@@ -82,7 +82,7 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
     this.listen(this.#results);
     this.listen({ viewed: () => this.#warnOfLostPause() });
     planFor(this.link);
-    const f: Work | undefined = pool ? (data, context) => pool.run(data, context) : (work as Work | undefined);
+    const f = pool ?? (work as Work | undefined);
     this.#worker = f && new Worker(this.link, f, concurrency, terms.timeLimit);
     if (this.#worker) this.listen(this.#worker);
   }

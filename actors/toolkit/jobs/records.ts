@@ -159,12 +159,13 @@ export type Event = readonly [
   details: Packed,
 ];
 
-/** `abort` and `plan` go to workers, `over` to those who wait for a job, and `upgraded` to all. */
+/** `abort`, `paused` and `plan` go to workers, `over` to those who wait for a job, and `upgraded` to all. */
 export type Notice =
   | Run
   | Event
   | readonly ['abort', worker: number, ticket: number, id: string, why: 'cancelled' | 'removed' | 'taken']
   | readonly ['plan', name: string, last: number, timing: Timing]
+  | readonly ['paused', worker: number]
   | readonly ['upgraded']
   | readonly ['over', id: string, how: 'done' | 'failed' | 'removed' | 'unknown', outcome: Packed, details?: Packed];
 

@@ -20,7 +20,7 @@ export function followSchedules(queue: Backlog, { plans }: Extras, before: Parti
     const last = plans.get(name)?.last;
     if (!schedule) {
       const { [key]: _gone, ...rest } = queue.bounds;
-      queue.bounds = rest as Settings;
+      queue.bounds = rest;
       plans.delete(name);
     } else if (last === undefined || !isSameTiming(schedule, before[key])) {
       plans.set(name, { last: Math.max(last ?? 0, schedule.since) });

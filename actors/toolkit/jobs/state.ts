@@ -4,7 +4,7 @@ import { sizeOf, unpack } from '../base/packing.js';
 import { dueMax, type Full, type Machine, nameOf, type Saved, type Turn } from '../link/machine.js';
 import { Backlog } from './backlog.js';
 import { copyOf, type Extras } from './extras.js';
-import { comeBack, endLate, takeBack } from './losses.js';
+import { comeBack, endLate, takeBack, timeLosses } from './losses.js';
 import { convict, noQuarantine, runSuspects } from './quarantine.js';
 import {
   cancelled,
@@ -60,7 +60,14 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
       case 'list':
       case 'counts':
         return this.query(op);
-      default:
+      case 'cancel':
+      case 'discard':
+      case 'progress':
+      case 'pause':
+      case 'listen':
+      case 'plan':
+      case 'back':
+      case 'settings':
         return this.extras && this.#applyLater(op, this.extras, session, turn);
     }
   }
@@ -96,6 +103,7 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
       this.loosen(job);
       this.requeue(job, turn.time);
     }
+    if (extras?.suspicions.size && !turn.isView) timeLosses(this, extras, turn.time);
     const { closed, until } = extras?.suspicions.size ? runSuspects(this, extras, turn) : noQuarantine;
     this.#wakeAt = Math.min(nextTick, until);
     for (let job = waiting.first; job && !isPaused; job = waiting.first) {
@@ -168,6 +176,8 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
         return this.#progress(op, extras, turn);
       case 'pause':
         this.bounds = { ...this.bounds, isPaused: op[1] };
+        // they hand back the jobs that wait there for their turn
+        for (const worker of this.workers.values()) turn.notify(worker.session, ['paused', worker.number]);
         return true;
       case 'listen':
         extras.listeners[op[1] ? 'add' : 'delete'](session);

@@ -252,11 +252,14 @@ export interface Jobs<Data, Result> extends Tool {
   readonly events: Observable<JobEvent<Result>>;
   /** No process begins a job until `resume`. Running jobs go on, and `add` works as before. */
   pause(options?: WaitOptions): Promise<void>;
+  /** Ends a pause. */
   resume(options?: WaitOptions): Promise<void>;
+  /** True from `pause` until `resume`. */
   isPaused(options?: WaitOptions): Promise<boolean>;
   /** Adds one job at each tick, however many processes make this call. A second call with the name changes the schedule. */
   repeat(name: string, data: Data, options: RepeatOptions): Promise<void>;
   /** Ends a schedule. The jobs that it has added stay. Resolves with false if the queue has none of this name. */
   stopRepeating(name: string, options?: WaitOptions): Promise<boolean>;
+  /** The jobs that repeat. */
   schedules(options?: WaitOptions): Promise<JobSchedule<Data>[]>;
 }

@@ -6,6 +6,7 @@ import { ignore } from '../base/waiting.js';
 import type { Link } from '../link/link.js';
 import type { Listener } from '../link/listener.js';
 import { Attempt, type Ending, interrupted, type Work } from './attempt.js';
+import type { JobPool } from './pool/pool.js';
 import { Pulse } from './pulse.js';
 import type { Claim, Notice } from './records.js';
 import { inOwnTurn } from './starts.js';
@@ -40,7 +41,7 @@ export class Worker implements Listener {
 
   constructor(
     private readonly link: Link<JobState>,
-    private readonly f: Work,
+    private readonly f: Work | JobPool,
     private readonly concurrency: number,
     private readonly timeLimit: number,
   ) {
@@ -50,12 +51,19 @@ export class Worker implements Listener {
     this.#unwatch = link.env.onLeave(() => {
       const idle = this.retire();
       this.abort(new NotAMember(link.group, 'the system leaves its domain'));
-      return this.isIdle ? undefined : idle;
+      return this.#isSettled ? undefined : idle;
     });
   }
 
   get isIdle(): boolean {
     return this.#running.size + this.#queued.size === 0;
+  }
+
+  /** Idle, and not about to come back with results after a standstill. */
+  get #isSettled(): boolean {
+    if (!this.isIdle) return false;
+    if (this.link.over || this.#unconfirmed.size + this.#former.length === 0) return true;
+    return this.link.env.now() - this.#pulse.stalledAt >= returnMillis;
   }
 
   opened(): void {
@@ -69,6 +77,7 @@ export class Worker implements Listener {
   notice(notice: Notice): void {
     if (notice[1] !== this.#number) return;
     if (notice[0] === 'abort') return this.#giveUp(notice);
+    if (notice[0] === 'paused') return this.#handBack();
     if (notice[0] !== 'run') return;
     const attempt = new Attempt(this.link, notice);
     if (this.#isRetired) return this.#report(attempt, interrupted);
@@ -108,10 +117,8 @@ export class Worker implements Listener {
 
   /** Aborts the signals, and hands back the jobs that have not begun. */
   abort(why: Error): void {
-    for (const attempt of this.#queued) this.#report(attempt, interrupted);
-    this.#queued.clear();
+    this.#handBack();
     for (const attempt of [...this.#running]) attempt.lose(why);
-    this.#changed();
   }
 
   /** Takes no more jobs. Resolves when those that it has have ended. */
@@ -128,10 +135,18 @@ export class Worker implements Listener {
     this.#unwatch();
   }
 
+  #handBack(): void {
+    for (const attempt of this.#queued) this.#report(attempt, interrupted);
+    this.#queued.clear();
+    this.#changed();
+  }
+
   #changed(): void {
     this.#offer();
-    if (this.isIdle) for (const resolve of this.#awaitingIdle.splice(0)) resolve();
-    else this.#startSoon();
+    if (!this.isIdle) return this.#startSoon();
+    if (this.#awaitingIdle.length === 0) return;
+    if (this.#isSettled) for (const resolve of this.#awaitingIdle.splice(0)) resolve();
+    else this.link.env.after(returnMillis / 10, () => this.#changed());
   }
 
   /** Offers the group its places, less those of the strays. */
@@ -143,7 +158,9 @@ export class Worker implements Listener {
   }
 
   #startSoon(): void {
-    if (this.#queued.size > 0 && this.#running.size < this.concurrency) inOwnTurn(this.link.env, this.#startNext);
+    if (this.#queued.size === 0 || this.#running.size >= this.concurrency) return;
+    // the answer to a client's `add` has to leave before a job can block
+    inOwnTurn(this.link.env, this.#startNext, this.link.hasPosted);
   }
 
   readonly #startNext = (): void => {
@@ -182,7 +199,8 @@ export class Worker implements Listener {
     if (!isOwn && ticket === 0) return;
     if (ticket > 0) this.#unconfirmed.set(attempt, ending);
     const size = id.length + sizeOf(outcome) + sizeOf(details);
-    const confirmed = ticket > 0 ? () => this.#unconfirmed.delete(attempt) : ignore;
+    const confirmed =
+      ticket > 0 ? () => this.#unconfirmed.delete(attempt) && this.#isRetired && this.#changed() : ignore;
     this.link.tell([isOwn ? 'end' : 'late', id, how, outcome, ticket, addedAt, details], size, confirmed);
   }
 

@@ -52,6 +52,8 @@ export abstract class Link<M extends Machine = Machine> {
   members = 0;
   /** Set from a cut until this process is connected again. */
   cutOff: Error | undefined;
+  /** True while this replica hands out notes just after letters to clients, which have not left yet. */
+  hasPosted = false;
   /** Set when the link takes no more calls. */
   over: Error | undefined;
   readonly calls: Calls;
@@ -67,6 +69,9 @@ export abstract class Link<M extends Machine = Machine> {
   #fault: Error | undefined;
   #batches = 0;
   #isScheduled = false;
+  /** The last standstill after which the group has answered, and whether a probe asks it now. */
+  #standstill = 0;
+  #isAsking = false;
   #cancelGrace = ignore;
 
   constructor(
@@ -201,6 +206,8 @@ export abstract class Link<M extends Machine = Machine> {
     if (this.over) return;
     this.session = session;
     this.#batches = 0;
+    this.#standstill = this.env.standstill();
+    this.#isAsking = false;
     if (this.state !== 'wedged') this.#uncut();
     const waiting = this.calls.takeQueued(() => true);
     for (const listener of [...this.listeners]) detached.runInAsyncScope(() => listener.opened?.());
@@ -285,12 +292,28 @@ export abstract class Link<M extends Machine = Machine> {
     });
   }
 
-  #send(isLast: boolean): void {
+  #send(isLast: boolean, isSure = isLast): void {
     const { calls } = this;
     const send = () => {
+      if (!isSure && this.isCurrent && calls.queued > 0 && this.#doubts()) return;
       while (this.isCurrent && calls.queued > 0 && (isLast || calls.isWindowOpen)) calls.sendBatch(this.sendOps);
     };
     this.attempt(send, () => this.#schedule());
+  }
+
+  /**
+   * After a standstill the session may be over, and calls in it would fail as uncertain. So they wait for the answer to a
+   * probe, or for the next session.
+   */
+  #doubts(): boolean {
+    if (this.#isAsking) return true;
+    if (!this.needsQuorum || this.#standstill === this.env.standstill()) return false;
+    this.calls.sendProbe(this.sendOps, () => {
+      this.#isAsking = false;
+      this.#standstill = this.env.standstill();
+      process.nextTick(() => this.#send(false, true));
+    });
+    return (this.#isAsking = true);
   }
 
   #takeStatus(state: GroupStatus, why: string): void {

@@ -13,6 +13,8 @@ export type Operation = readonly [kind: string, ...rest: unknown[]];
 export interface Turn<Notice> {
   /** The group's agreed time. */
   readonly time: number;
+  /** True for a view. Its time is that of the last message, which may be long ago. A message follows each view. */
+  readonly isView?: boolean;
   /**
    * True while the group has a replica of release 0.2.0 or earlier, and in the logs of those. A machine must then do
    * exactly what theirs does. Such a replica may join at any view, and gets the state as it was before that view.

@@ -172,7 +172,9 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     this.#addressees.clear();
     const letOut = () => {
       for (const [ref, letter] of letters) if (!this.over) post(ref, letter, timeOf(this));
+      this.hasPosted = letters.length > 0;
       this.receive(session, notes);
+      this.hasPosted = false;
     };
     if (!this.durable) return letOut();
     this.#unsynced.set(notes, letOut);

@@ -93,6 +93,7 @@ export interface Outlet {
 /** Applies one message or view. */
 export class Step implements Turn<unknown> {
   readonly emit: Outlet['emit'];
+  isView = false;
 
   constructor(
     private readonly state: Shared,
@@ -132,6 +133,7 @@ export class Step implements Turn<unknown> {
   /** Ends the sessions of members that are gone, and begins one for each new member. */
   view({ id, members, joined }: View, isMixed: boolean): void {
     const { sessions, clients, machine } = this.state;
+    this.isView = true;
     if (isMixed !== this.isMixed) {
       if (isMixed) delete this.state.isUpToDate;
       else this.state.isUpToDate = true;

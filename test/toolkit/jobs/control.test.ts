@@ -164,6 +164,27 @@ test.serial('a pause holds at all processes, also at new ones and after a power 
   t.false(await now(queue.isPaused()));
 });
 
+test.serial('a pause also stops the jobs that wait in a worker for their turn', async (t) => {
+  let begun = 0;
+  const { shop, a, b, now } = await trio(t, (system, name) => {
+    const f = () => void (begun += 1);
+    return jobs(system, 'work', name === 'a' ? f : undefined, { concurrency: 50 });
+  });
+  await now(Promise.all([a.ready(), b.ready()]));
+  shop.pause('a');
+  const all = Promise.all(times(50, () => b.add(null).done));
+  await shop.advance(20);
+  const paused = b.pause();
+  await shop.advance(20);
+  shop.resume('a');
+  await now(paused);
+  await shop.advance(100);
+  t.true(begun < 50);
+  await now(b.resume());
+  await now(all);
+  t.is(begun, 50);
+});
+
 test.serial('the event loop turns between the starts of jobs, also of different queues', async (t) => {
   let [turns, lastStart] = [0, -1];
   const { a, now } = await trio(

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
 import { start } from 'nact';
 import { groups, leaveDomain, memory, memoryHub } from '../../../actors/index.js';
-import { jobs } from '../../../actors/toolkit/index.js';
+import { jobs, sharedMap } from '../../../actors/toolkit/index.js';
 import { startEventProcess } from '../../harness/event-process.js';
 import { stageOf } from '../../harness/stage.js';
 import { rememberingLogger } from '../../harness/systems.js';
@@ -16,19 +16,25 @@ function node(t: ExecutionContext, options: Parameters<typeof groups>[0]) {
   return system;
 }
 
-test('a job that computes until its process is excluded is done once, and so are many short ones', async (t) => {
+test('a job that computes until its process is excluded is done once, also if it writes afterwards or its process leaves', async (t) => {
   const domain = freshDomain();
-  const queue = jobs<number, number>(node(t, { domain }), 'reports', { maxCrashes: 1 });
-  await queue.ready();
+  const system = node(t, { domain });
+  const queue = jobs<number, number>(system, 'reports', { maxCrashes: 1 });
+  await Promise.all([queue.ready(), sharedMap(system, 'reports').ready()]);
   const program = fileURLToPath(new URL('computing-worker.js', import.meta.url));
   const worker = startEventProcess(stageOf(t), 'worker', process.execPath, [program, domain]);
   await worker.event(({ event }) => event === 'ready', 'ready');
-  const millis = [2500, ...times(40, () => 50)];
+  const millis = [-2000, ...times(40, () => 50)];
   t.deepEqual(await Promise.all(millis.map((each) => queue.add(each).done)), millis);
+  await eventually(() => worker.events.length > millis.length, 'all lines so far');
+  const seen = worker.events.length;
+  const last = queue.add(2000);
+  await worker.event(({ event }) => event === 'began', 'the last job', seen);
   worker.child.kill();
+  t.is(await last.done, 2000);
   await worker.exited;
   await eventually(() => worker.child.stdout?.readableEnded === true, 'its last line');
-  t.is(worker.events.filter(({ event }) => event === 'began').length, millis.length);
+  t.is(worker.events.filter(({ event }) => event === 'began').length, millis.length + 1);
 });
 
 for (const isolation of ['process', 'thread'] as const) {
@@ -62,7 +68,7 @@ test('a module that computes has the whole grace of a leave, and is ended after 
   const { done } = queue.add(['compute', 1500]);
   await eventually(() => events.length === 2, 'the other job begins');
   const left = leaveDomain(system);
-  t.is(await done, 'timed-out');
+  t.is(await done, undefined);
   await left;
   const { progress: pid } = events[0] as { progress: number };
   const isGone = () => {

@@ -186,6 +186,21 @@ test.serial('a job that crashes its processes spares the last one while the othe
   t.is(mostDown(), 2);
 });
 
+test.serial('the pause after a crash counts from the crash, also if the queue was quiet for long', async (t) => {
+  const { shop, queue, begun } = await crew(t, ['a', 'b'], (_, __, { system }) => sleep(system, 1e6), {
+    concurrency: 2,
+  });
+  void queue.add('hungry');
+  await shop.advance(40_000);
+  shop.crash('a');
+  await shop.advance(5000);
+  t.is(begun.length, 1);
+  await shop.until(() => begun.length === 2);
+  void queue.add('neighbour');
+  await shop.advance(20_000);
+  t.is(begun.length, 2);
+});
+
 test.serial('the last process does get the job of one that stays away', async (t) => {
   const { shop, queue, begun } = await crew(t, ['a', 'b'], (_, __, { system, name }) =>
     sleep(system, 100).then(() => name),

@@ -37,7 +37,7 @@ const acts = {
   },
   compute(job: PoolContext, millis: unknown) {
     job.progress(process.pid);
-    return Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, millis as number);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, millis as number);
   },
   spin: (job: PoolContext) => spin(job),
   spinWithProgram: (job: PoolContext) => spin(job, spawn('sleep', ['120']).pid),

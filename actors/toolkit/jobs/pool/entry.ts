@@ -50,9 +50,9 @@ async function load(module: string): Promise<JobFunction | Outcome> {
   }
 }
 
-function returned(result: unknown): Outcome {
+function returned(result: unknown, hasReadSignal: boolean): Outcome {
   try {
-    return { kind: 'returned', result: serialize(result) };
+    return { kind: 'returned', result: serialize(result), hasReadSignal };
   } catch (error) {
     return { kind: 'unsendable', why: summaryOf(error) };
   }
@@ -62,13 +62,24 @@ async function perform({ module, id, attempt, data }: Task, signal: AbortSignal)
   const job = await (loading ??= load(module));
   if (typeof job !== 'function') return job;
   let isOver = false;
+  let hasReadSignal = false;
   const progress = (value: unknown): void => {
     // a later call would count for the next job
     if (!isOver) workerpool.workerEmit(serialize(value));
   };
   try {
     signal.throwIfAborted();
-    return returned(await job(deserialize(data), { id, attempt, signal, progress }));
+    const context = {
+      id,
+      attempt,
+      progress,
+      get signal() {
+        hasReadSignal = true;
+        return signal;
+      },
+    };
+    const result: unknown = await job(deserialize(data), context);
+    return returned(result, hasReadSignal);
   } catch (error) {
     return { kind: 'threw', thrown: packThrown(error) };
   } finally {

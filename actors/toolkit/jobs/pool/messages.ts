@@ -16,7 +16,7 @@ export interface Task {
 
 /** How a run has ended, if its thread or process is still there. */
 export type Outcome =
-  | { readonly kind: 'returned'; readonly result: Uint8Array }
+  | { readonly kind: 'returned'; readonly result: Uint8Array; readonly hasReadSignal: boolean }
   | { readonly kind: 'unsendable'; readonly why: string }
   | { readonly kind: 'threw'; readonly thrown: Thrown }
   | { readonly kind: 'unloadable'; readonly thrown: Thrown }

@@ -67,10 +67,11 @@ export class JobPool {
    * Settles as the function does, also after the signal has aborted. A function that has not ended a second after that
    * is ended by force, and the run rejects with the signal's reason. If `progress` throws, that aborts the job too.
    * Rejects with `JobCrashed` after a crash, and with {@link InvalidOption} if the module gives no function.
+   * Given a `signal` of its own, it reads that of the context only if the function has read it.
    */
-  async run(data: unknown, context: PoolContext): Promise<unknown> {
+  async run(data: unknown, context: PoolContext, signal = context.signal): Promise<unknown> {
     if (this.#closed) throw this.#closed;
-    const { id, attempt, signal } = context;
+    const { id, attempt } = context;
     signal.throwIfAborted();
     const [controller, force] = [new AbortController(), new AbortController()];
     const end = (why: unknown): void => [controller, force].forEach((each) => each.abort(why));
@@ -90,7 +91,9 @@ export class JobPool {
     signal.addEventListener('abort', abort);
     this.#runs.set(end, run);
     try {
-      return this.#resultOf(await run);
+      const outcome = await run;
+      if (outcome.kind === 'returned' && outcome.hasReadSignal) void context.signal;
+      return this.#resultOf(outcome);
     } finally {
       signal.removeEventListener('abort', abort);
       this.#runs.delete(end);
