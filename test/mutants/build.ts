@@ -25,6 +25,7 @@ export function prepare(mutant: Mutant | undefined): string {
     'cuts',
     'stalls',
     'history',
+    'operating',
   ];
   for (const part of ['lib', 'transport', 'actors', ...tests.map((name) => `test/${name}`)]) {
     cpSync(path.join(dist, part), path.join(folder, part), { recursive: true, filter: isCode });
