@@ -1,5 +1,5 @@
 /**
- * The limits of a map or a queue, when its processes give different ones, as they do during a deploy.
+ * The limits of a map, when its processes give different ones, as they do during a deploy.
  *
  * Each session has a *claim*: the limits that its process gives, perhaps none. For each limit the newest claim that names
  * it holds, and the default if none does. A claim ends with its session, and keeps its age when its process rejoins.
