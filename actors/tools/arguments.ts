@@ -1,5 +1,5 @@
 /** Parsers for arguments of the command line. Each returns the value or throws an error that says what is allowed. */
-import { InvalidArgumentError, type Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import { propertyNames } from './check.js';
 
 /** A whole number from `least` to `most`. */
@@ -51,8 +51,15 @@ export function propertiesIn(text: string): ReturnType<typeof propertyNames> {
   }
 }
 
+/** The flag `--metadata` of the commands that ask a domain from outside. */
+export function metadataOption(): Option {
+  return new Option('--metadata <JSON>', "what the nodes' authorize gets as the metadata of this command")
+    .env('NACT_GROUPS_METADATA')
+    .argParser(metadataIn);
+}
+
 /** A JSON object of strings. */
-export function metadataIn(text: string): Record<string, string> {
+function metadataIn(text: string): Record<string, string> {
   try {
     const value: unknown = JSON.parse(text);
     const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);

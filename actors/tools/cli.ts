@@ -7,7 +7,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { Argument, Command, CommanderError, Option } from 'commander';
-import { metadataIn, propertiesIn, refuseSurplus, requireOptions, wholeNumber } from './arguments.js';
+import { metadataOption, propertiesIn, refuseSurplus, requireOptions, wholeNumber } from './arguments.js';
 import { addBenchmarks, runBench } from './bench.js';
 import { runCheck } from './check.js';
 import { completionScript, shells } from './completion.js';
@@ -164,11 +164,7 @@ function addWatch(cli: Command, done: Done): void {
     )
     .option('--host <ADDR>', 'web: address to listen on; only keys, jobs and locks need the token', '127.0.0.1')
     .option('--allow-changes', 'web: let whoever has the token change keys and jobs, and release locks')
-    .addOption(
-      new Option('--metadata <JSON>', "what the nodes' authorize gets as the metadata of this command")
-        .env('NACT_GROUPS_METADATA')
-        .argParser(metadataIn),
-    );
+    .addOption(metadataOption());
   addNodeFlags(watch)
     .option('--json', 'print one JSON object for each change')
     .addHelpText('after', watchHelp)
@@ -198,11 +194,7 @@ function addForce(cli: Command, done: Done): void {
         .argParser(wholeNumber(1, 3600))
         .default(20),
     )
-    .addOption(
-      new Option('--metadata <JSON>', "what the nodes' authorize gets as the metadata of this command")
-        .env('NACT_GROUPS_METADATA')
-        .argParser(metadataIn),
-    );
+    .addOption(metadataOption());
   addNodeFlags(force)
     .option('--json', 'print one JSON object a line')
     .addHelpText('after', forceHelp)

@@ -1,7 +1,7 @@
 /** The arguments and the help of the commands with which an operator reads and changes data. They load their code late. */
 import { type Command, Option } from 'commander';
 import { type JobState, jobStates, RequestFailed } from '../operating/requests.js';
-import { metadataIn, requireOptions, wholeNumber } from './arguments.js';
+import { metadataOption, requireOptions, wholeNumber } from './arguments.js';
 import { errorText } from './error-text.js';
 import type { Chosen, ListFlags } from './job-commands.js';
 import type { KeysFlags } from './map-commands.js';
@@ -86,11 +86,7 @@ function addAction(command: Command, prepare: Prepare, done: Done): void {
         .argParser(wholeNumber(1, 3600))
         .default(20),
     )
-    .addOption(
-      new Option('--metadata <JSON>', "what the nodes' authorize gets as the metadata of this command")
-        .env('NACT_GROUPS_METADATA')
-        .argParser(metadataIn),
-    );
+    .addOption(metadataOption());
   addNodeFlags(command, "name of this command for authorize and the nodes' logs (default: user and host name)")
     .addHelpText('after', commonHelp)
     .action(async () => {
