@@ -1,11 +1,52 @@
 /** How a mutant is made: the compiled code is copied, and the text of one file changed. */
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Mutant } from './list.js';
+import { match, type Match } from './matcher.js';
+import { parsePins, type Pins } from './pins.js';
+import { Code } from './tokens.js';
 
 const dist = fileURLToPath(new URL('../..', import.meta.url));
+/** The folder with the sources of the lists. */
+export const lists = path.join(dist, '../test/mutants');
+export const pinsFile = path.join(lists, 'pins.txt');
+
+let code: Code | undefined;
+
+/** The compiled library and simulator. It lacks the output of sources that are gone, where a mutant would change nothing. */
+export function library(): Code {
+  if (code !== undefined) return code;
+  const files = ['lib', 'transport', 'actors', 'test/simulation']
+    .flatMap((top) => readdirSync(path.join(dist, top), { recursive: true }).map((file) => `${top}/${String(file)}`))
+    .filter((file) => file.endsWith('.js') && existsSync(path.join(dist, '..', file.replace(/js$/, 'ts'))));
+  const texts = files.map((file) => [path.relative('lib', file), readFileSync(path.join(dist, file), 'utf8')] as const);
+  return (code = new Code(new Map(texts.sort(([one], [other]) => (one < other ? -1 : 1)))));
+}
+
+/** The pins of the repository. */
+export function readPins(): Pins {
+  return parsePins(readFileSync(pinsFile, 'utf8'));
+}
+
+/** Finds a mutant in the compiled library. Throws if it does not fit. */
+export function locate(mutant: Mutant): Match {
+  try {
+    return match(library(), readPins(), mutant);
+  } catch (error) {
+    throw new Error(`${mutant.name}: ${(error as Error).message}`, { cause: error });
+  }
+}
 
 /** A copy of the core and of what drives it, with the change made, in a folder of its own, which is the caller's to remove. */
 export function prepare(mutant: Mutant | undefined): string {
@@ -33,7 +74,7 @@ export function prepare(mutant: Mutant | undefined): string {
   writeFileSync(path.join(folder, 'package.json'), '{"type":"module"}\n');
   symlinkSync(path.join(dist, '../node_modules'), path.join(folder, 'node_modules'));
   try {
-    if (mutant !== undefined) writeFileSync(path.join(folder, 'lib', mutant.file), changed(mutant));
+    if (mutant !== undefined) mutate(folder, mutant);
   } catch (error) {
     rmSync(folder, { recursive: true });
     throw error;
@@ -41,13 +82,10 @@ export function prepare(mutant: Mutant | undefined): string {
   return folder;
 }
 
-/** The text of the mutant's file, with the change made. Throws if the change does not fit. */
-export function changed(mutant: Mutant): string {
-  const source = readFileSync(path.join(dist, 'lib', mutant.file), 'utf8');
-  const places = source.split(mutant.find).length - 1;
-  if (places !== 1) throw new Error(`${mutant.name}: the text is ${places} times in ${mutant.file}, not once`);
-  if (!mutant.replace.includes('hit()')) throw new Error(`${mutant.name}: the new text does not call hit()`);
+/** Makes the change in a folder of {@link prepare}. Returns the function that undoes it. */
+export function mutate(folder: string, mutant: Mutant): () => void {
+  const { file, mutated, place } = locate(mutant);
   const counter = 'const hit = () => { globalThis.mutantHits = (globalThis.mutantHits ?? 0) + 1; return true; };\n';
-  // a function as replacement: no `$` in it means anything
-  return counter + source.replace(mutant.find, () => mutant.replace);
+  writeFileSync(path.join(folder, 'lib', file), counter + mutated);
+  return () => writeFileSync(path.join(folder, 'lib', file), place.module.source.text);
 }

@@ -2,7 +2,8 @@
  * The mutants: one safety idea of the protocol taken out of each, as a change to the text of one compiled file.
  *
  * `find` must be there exactly once, so that a mutant cannot silently become no mutant when the core changes; `replace`
- * calls `hit()` (which is true) where the changed behaviour is.
+ * calls `hit()` (which is true) where the changed behaviour is. White space and comments do not count. After a renaming,
+ * the mutant's pin finds the place: see pins.ts.
  */
 
 export interface Mutant {

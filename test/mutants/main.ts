@@ -6,15 +6,18 @@
  * A mutant that names a test file or a scenario has to be found by that one: some ideas are no property of a trace, but of how soon a trace comes
  * about. A mutant that says why the simulator may miss it may be missed; the list has few of those.
  *
+ * Most of the time would go into seeds and tests that do not notice the mutant. So found.txt remembers the seed or the
+ * test's title that did, and the runner tries that first. If it no longer finds the mutant, the whole search follows.
+ *
  * `--help` says what can be chosen.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { readCommandLine, understood, wholeNumber } from '../harness/command-line.js';
-import { prepare, changed } from './build.js';
+import { lists, locate, mutate, prepare } from './build.js';
 import { burstMutants } from './bursts.js';
 import { durableMutants } from './durable.js';
 import { type Mutant, mutants as ofCore } from './list.js';
@@ -23,6 +26,7 @@ import { cutMutants } from './cuts.js';
 import { gatheringMutants } from './gathering.js';
 import { historyMutants } from './history.js';
 import { relayingMutants } from './relaying.js';
+import { rewrite } from './rewrite.js';
 import { trainMutants } from './trains.js';
 
 const mutants = [
@@ -51,6 +55,8 @@ const usage = `npm run mutants -- [options] [WORDS]
   --verbose      what each of them violates
   --scenarios    tries them on the scenarios instead
   --dry          only looks whether each mutant's text is there
+  --rewrite      brings all lists to today's names and files, and pins the mutants: before and after a renaming
+  --remember     notes in found.txt the seed or the test that has found each mutant
   --json         one JSON object for each mutant
   --help`;
 
@@ -63,7 +69,7 @@ interface Summary {
 
 type Outcome =
   | { readonly kind: 'found'; readonly seed: number; readonly property: string; readonly detail: string }
-  | { readonly kind: 'failed'; readonly file: string }
+  | { readonly kind: 'failed'; readonly file: string; readonly title?: string }
   | { readonly kind: 'not found'; readonly why: string };
 
 /** Runs the simulator of a folder; undefined if it came to no end or printed nothing that can be read. */
@@ -81,50 +87,57 @@ async function simulate(folder: string, args: readonly string[]): Promise<Summar
   }
 }
 
-/** Whether a test file of a folder passes. */
-async function passes(folder: string, file: string, title = ''): Promise<boolean> {
-  const ava = path.join(folder, 'node_modules/ava/entrypoints/cli.mjs');
-  const child = spawn(
-    process.execPath,
-    [ava, '--timeout=5m', '--fail-fast', `--match=${title}*`, `test/${file}.test.js`],
-    {
-      cwd: folder,
-      stdio: 'ignore',
-    },
-  );
-  const timer = setTimeout(() => child.kill('SIGKILL'), patience);
-  const [code] = (await once(child, 'exit')) as [number | null];
-  clearTimeout(timer);
-  return code === 0;
+/** The copies of the code without and with the mutant. */
+interface Folders {
+  readonly clean: string;
+  readonly mutated: string;
 }
 
-/** Whether each test passes without a mutant. Many mutants name the same test. */
-const cleanRuns = new Map<string, Promise<boolean>>();
+const foundFile = path.join(lists, 'found.txt');
+/** The seed or the title that has found a mutant before, by the mutant's name. A tab parts the two in the file. */
+const remembered = new Map(
+  [...readFileSync(foundFile, 'utf8').matchAll(/^(.+)\t(.+)$/gm)].map(([, name = '', hint = '']) => [name, hint]),
+);
+
+/** Runs the tests of a file whose titles match. Undefined if they pass; else the title of one that fails, or ''. */
+async function failingTest(folder: string, file: string, pattern: string): Promise<string | undefined> {
+  const ava = path.join(folder, 'node_modules/ava/entrypoints/cli.mjs');
+  const args = [ava, '--timeout=5m', '--fail-fast', '--no-color', `--match=${pattern}`, `test/${file}.test.js`];
+  const child = spawn(process.execPath, args, { cwd: folder, stdio: ['ignore', 'pipe', 'ignore'] });
+  const timer = setTimeout(() => child.kill('SIGKILL'), patience);
+  let text = '';
+  child.stdout.on('data', (chunk) => (text += String(chunk)));
+  const [code] = (await once(child, 'exit')) as [number | null];
+  clearTimeout(timer);
+  // the title stands alone on its line below ava's rule
+  return code === 0 ? undefined : (/^ {2}─\n\n {2}(.+)$/m.exec(text)?.[1] ?? '');
+}
+
+/** The results without a mutant. Many mutants name the same test. */
+const cleanRuns = new Map<string, Promise<string | undefined>>();
+
+async function tryPattern({ clean, mutated }: Folders, file: string, pattern: string): Promise<Outcome> {
+  const title = await failingTest(mutated, file, pattern);
+  if (title === undefined) return { kind: 'not found', why: `test/${file} passes` };
+  const key = `${file} ${pattern}`;
+  if (!cleanRuns.has(key)) cleanRuns.set(key, failingTest(clean, file, pattern));
+  // ava also fails if no title matches
+  if ((await cleanRuns.get(key)) !== undefined) return { kind: 'not found', why: `test/${file} fails without it` };
+  return { kind: 'failed', file, title };
+}
 
 /** Runs the test that is to find it, with and without the mutant. */
-async function tryTest(mutant: Mutant, clean: string, file: string): Promise<Outcome> {
-  const folder = prepare(mutant);
-  try {
-    const key = `${file} ${mutant.title ?? ''}`;
-    if (!cleanRuns.has(key)) cleanRuns.set(key, passes(clean, file, mutant.title));
-    if (!(await cleanRuns.get(key))) return { kind: 'not found', why: `test/${file} fails without it` };
-    if (await passes(folder, file, mutant.title)) return { kind: 'not found', why: `test/${file} passes` };
-    return { kind: 'failed', file };
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+async function tryTest({ name, title = '' }: Mutant, folders: Folders, file: string): Promise<Outcome> {
+  const last = remembered.get(name);
+  const quick = last?.startsWith(title) ? await tryPattern(folders, file, last) : undefined;
+  return quick?.kind === 'failed' ? quick : tryPattern(folders, file, `${title}*`);
 }
 
 /** Plays the scenario that is to show it, with and without the mutant. */
-async function tryScenario(mutant: Mutant, clean: string, name: string): Promise<Outcome> {
-  const folder = prepare(mutant);
-  try {
-    if ((await failingScenarios(clean, name)).length > 0) return { kind: 'not found', why: `${name} fails without it` };
-    if ((await failingScenarios(folder, name)).length === 0) return { kind: 'not found', why: `${name} passes` };
-    return { kind: 'failed', file: `scenarios/${name}` };
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+async function tryScenario({ clean, mutated }: Folders, name: string): Promise<Outcome> {
+  if ((await failingScenarios(clean, name)).length > 0) return { kind: 'not found', why: `${name} fails without it` };
+  if ((await failingScenarios(mutated, name)).length === 0) return { kind: 'not found', why: `${name} passes` };
+  return { kind: 'failed', file: `scenarios/${name}` };
 }
 
 /** The scenarios that fail with the code of a folder: of all, or of these. */
@@ -138,34 +151,49 @@ async function failingScenarios(folder: string, ...names: readonly string[]): Pr
   return text.split('\n').filter((line) => line !== '');
 }
 
-/** Plays seeds until one is violated that passes without the mutant. */
-async function hunt(mutant: Mutant, clean: string, seeds: number): Promise<Outcome> {
-  const folder = prepare(mutant);
+/** Plays the seeds from `first` to `last` until one is violated that passes without the mutant. */
+async function hunt({ clean, mutated }: Folders, first: number, last: number): Promise<Outcome> {
   let hits = 0;
+  for (let seed = first; seed <= last;) {
+    const args = ['--seed', String(seed), '--seeds', String(last - seed + 1), '--workers', '1', '--stop'];
+    const summary = await simulate(mutated, args);
+    if (summary === undefined) return { kind: 'not found', why: 'the simulator came to no end' };
+    hits += summary.hits;
+    const violation = summary.violations[0];
+    if (violation === undefined) break;
+    const without = await simulate(clean, ['--seed', String(violation.seed), '--seeds', '1']);
+    const passes = without?.violations.length === 0;
+    if (passes && hits > 0) return { kind: 'found', ...violation };
+    if (passes) return { kind: 'not found', why: `seed ${violation.seed} fails, and the changed line never ran` };
+    seed = violation.seed + 1;
+  }
+  return { kind: 'not found', why: hits === 0 ? 'the changed line never ran' : `${last} seeds without a violation` };
+}
+
+async function trySeeds({ name }: Mutant, folders: Folders, seeds: number): Promise<Outcome> {
+  const last = Number(remembered.get(name));
+  const quick = last <= seeds ? await hunt(folders, last, last) : undefined;
+  return quick?.kind === 'found' ? quick : hunt(folders, 1, seeds);
+}
+
+async function find(mutant: Mutant, folders: Folders, seeds: number): Promise<Outcome> {
+  const { foundBy, shownBy } = mutant;
+  const undo = mutate(folders.mutated, mutant);
   try {
-    for (let seed = 1; seed <= seeds;) {
-      const args = ['--seed', String(seed), '--seeds', String(seeds - seed + 1), '--workers', '1', '--stop'];
-      const summary = await simulate(folder, args);
-      if (summary === undefined) return { kind: 'not found', why: 'the simulator came to no end' };
-      hits += summary.hits;
-      const first = summary.violations[0];
-      if (first === undefined) break;
-      const without = await simulate(clean, ['--seed', String(first.seed), '--seeds', '1']);
-      const passes = without?.violations.length === 0;
-      if (passes && hits > 0) return { kind: 'found', ...first };
-      if (passes) return { kind: 'not found', why: `seed ${first.seed} fails, and the changed line never ran` };
-      seed = first.seed + 1;
-    }
-    return { kind: 'not found', why: hits === 0 ? 'the changed line never ran' : `${seeds} seeds without a violation` };
+    if (foundBy !== undefined) return await tryTest(mutant, folders, foundBy);
+    return await (shownBy === undefined ? trySeeds(mutant, folders, seeds) : tryScenario(folders, shownBy));
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    undo();
   }
 }
 
-function find(mutant: Mutant, clean: string, seeds: number): Promise<Outcome> {
-  const { foundBy, shownBy } = mutant;
-  if (foundBy !== undefined) return tryTest(mutant, clean, foundBy);
-  return shownBy === undefined ? hunt(mutant, clean, seeds) : tryScenario(mutant, clean, shownBy);
+function remember({ name }: Mutant, outcome: Outcome): void {
+  if (outcome.kind === 'not found') return;
+  remembered.set(name, outcome.kind === 'found' ? String(outcome.seed) : (outcome.title ?? ''));
+  const lines = mutants.flatMap((each) =>
+    remembered.get(each.name) ? `${each.name}\t${remembered.get(each.name)}\n` : [],
+  );
+  writeFileSync(foundFile, lines.join(''));
 }
 
 function show(mutant: Mutant, outcome: Outcome): string {
@@ -188,12 +216,15 @@ async function tryScenarios(list: readonly Mutant[], json: boolean): Promise<voi
   }
 }
 
-/** Only looks whether each mutant's text is there, and says where it is not. */
+/** Only looks whether each mutant's text and test are there, and says where not. */
 function checkTexts(list: readonly Mutant[]): boolean {
   let fits = true;
   for (const mutant of list) {
     try {
-      changed(mutant);
+      locate(mutant);
+      const finder = mutant.foundBy?.concat('.test.ts') ?? (mutant.shownBy && `scenarios/${mutant.shownBy}.scenario`);
+      if (finder && !existsSync(path.join(lists, '..', finder)))
+        throw new Error(`${mutant.name}: there is no test/${finder}`);
     } catch (error) {
       fits = false;
       console.error(error instanceof Error ? error.message : String(error));
@@ -207,6 +238,8 @@ async function main(): Promise<boolean> {
     seeds: { type: 'string', default: String(seedsMax) },
     verbose: { type: 'boolean', default: false },
     dry: { type: 'boolean', default: false },
+    rewrite: { type: 'boolean', default: false },
+    remember: { type: 'boolean', default: false },
     scenarios: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
   } as const;
@@ -218,6 +251,7 @@ async function main(): Promise<boolean> {
       positionals.length === 0 ||
       positionals.some((word) => [mutant.name, mutant.file, mutant.foundBy].some((text) => text?.includes(word))),
   );
+  if (values.rewrite) return rewrite(mutants);
   if (values.dry) return checkTexts(wanted);
   if (values.scenarios) {
     await tryScenarios(wanted, json);
@@ -226,13 +260,17 @@ async function main(): Promise<boolean> {
   // a list that the core has outgrown is mended before it is tried
   if (!checkTexts(wanted)) return false;
   const clean = prepare(undefined);
+  const copies = Array.from({ length: parallel }, () => prepare(undefined));
   const queue = [...wanted];
   let found = 0;
   let explained = 0;
-  const lane = async (): Promise<void> => {
+  const lane = async (mutated: string): Promise<void> => {
     for (let mutant = queue.shift(); mutant !== undefined; mutant = queue.shift()) {
-      const outcome = await find(mutant, clean, seeds);
-      if (json) console.log(JSON.stringify({ rule: mutant.rule, name: mutant.name, ...outcome }));
+      const from = performance.now();
+      const outcome = await find(mutant, { clean, mutated }, seeds);
+      const seconds = Math.round((performance.now() - from) / 100) / 10;
+      if (values.remember) remember(mutant, outcome);
+      if (json) console.log(JSON.stringify({ rule: mutant.rule, name: mutant.name, ...outcome, seconds }));
       else console.log(show(mutant, outcome));
       if (verbose && !json && outcome.kind === 'found') console.log(`    ${outcome.detail}`);
       if (outcome.kind !== 'not found') found += 1;
@@ -240,9 +278,9 @@ async function main(): Promise<boolean> {
     }
   };
   try {
-    await Promise.all(Array.from({ length: parallel }, lane));
+    await Promise.all(copies.map(lane));
   } finally {
-    rmSync(clean, { recursive: true, force: true });
+    for (const folder of [clean, ...copies]) rmSync(folder, { recursive: true, force: true });
   }
   const rest = explained > 0 ? `, ${explained} explained` : '';
   const sum = `${found} of ${wanted.length} mutants found${rest}`;

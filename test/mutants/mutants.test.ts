@@ -1,6 +1,7 @@
 /** The mutants are still changes of this core: `npm run mutants` takes minutes, that it has something to do is seen at once. */
 import { readFileSync } from 'node:fs';
 import test from 'ava';
+import { locate } from './build.js';
 import { burstMutants } from './bursts.js';
 import { durableMutants } from './durable.js';
 import { mutants as ofCore } from './list.js';
@@ -22,11 +23,9 @@ const mutants = [
 ];
 
 // a test for each: an assertion that fails ends its test, and the other mutants are to be looked at all the same
-for (const { name, file, find, replace } of [...mutants, ...toolMutants, ...burstMutants]) {
-  test(`the text is there, once, and the new one counts its hits: ${name}`, (t) => {
-    const source = readFileSync(new URL(`../../lib/${file}`, import.meta.url), 'utf8');
-    t.is(source.split(find).length - 1, 1, `in ${file}`);
-    t.true(replace.includes('hit()'));
+for (const mutant of [...mutants, ...toolMutants, ...burstMutants]) {
+  test(`it has one place, and its new text can run there and counts its hits: ${mutant.name}`, (t) => {
+    t.notThrows(() => locate(mutant));
   });
 }
 
