@@ -6,7 +6,7 @@
  * name or string of the replacement the address of a *witness*: a token of the library that had the same text. Whatever
  * the witness is called today, the replacement calls it too.
  *
- * `npm run mutants -- --rewrite` writes the pins to pins.txt. A pin whose unit or mutant has been edited since then is
+ * The runner's `--rewrite` writes the pins to pins.txt. A pin whose unit or mutant has been edited since then is
  * not found any more, and does nothing.
  */
 import type { Mutant } from './list.js';
@@ -42,7 +42,7 @@ export function parsePins(text: string): Pins {
 /** The text of pins.txt. */
 export function formatPins(pins: Pins): string {
   const rows = [...pins].map(([key, pin]) => `${key} ${pin.join(' ')}\n`).sort();
-  return `# Written by \`npm run mutants -- --rewrite\`; pins.ts explains it.\n${rows.join('')}`;
+  return `# The runner of the mutants writes this with --rewrite; pins.ts explains it.\n${rows.join('')}`;
 }
 
 /** A replacement in its place. */

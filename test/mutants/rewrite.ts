@@ -1,7 +1,6 @@
-/** `npm run mutants -- --rewrite`: brings the lists to today's names and files, and pins each mutant anew. */
+/** The runner's `--rewrite`: brings the lists to today's names and files, and pins each mutant anew. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { format, resolveConfig } from 'prettier';
 import ts from 'typescript';
 import { library, lists, pinsFile, readPins } from './build.js';
 import type { Mutant } from './list.js';
@@ -47,7 +46,7 @@ function literalOf(entry: ts.ObjectLiteralExpression, field: string): ts.StringL
 }
 
 /** Writes the lists and the pins. Prints each mutant that it cannot place, and returns false then; that one keeps its pin. */
-export async function rewrite(mutants: readonly Mutant[]): Promise<boolean> {
+export function rewrite(mutants: readonly Mutant[]): boolean {
   const code = library();
   const oldPins = readPins();
   const faults: string[] = [];
@@ -64,11 +63,10 @@ export async function rewrite(mutants: readonly Mutant[]): Promise<boolean> {
   for (const { mutant, today } of matches) if (today && keyOf(today) !== keyOf(mutant)) edits.set(keyOf(mutant), today);
   const done = new Set<string>();
   for (const name of readdirSync(lists).filter((each) => /(?<!\.test)\.ts$/.test(each))) {
-    const filepath = path.join(lists, name);
-    const before = readFileSync(filepath, 'utf8');
+    const file = path.join(lists, name);
+    const before = readFileSync(file, 'utf8');
     const after = rewriteList(before, edits, done);
-    if (after !== before)
-      writeFileSync(filepath, await format(after, { ...(await resolveConfig(filepath)), filepath }));
+    if (after !== before) writeFileSync(file, after);
   }
 
   const pins = new Map<string, readonly string[]>();
@@ -84,6 +82,6 @@ export async function rewrite(mutants: readonly Mutant[]): Promise<boolean> {
   }
   writeFileSync(pinsFile, formatPins(pins));
   for (const fault of faults) console.error(fault);
-  console.log(`${done.size} of ${mutants.length} mutants rewritten, ${faults.length} left to mend; now build again`);
+  console.log(`${done.size} of ${mutants.length} mutants rewritten, ${faults.length} left to mend; now format and build`);
   return faults.length === 0;
 }
