@@ -1,8 +1,8 @@
 /**
  * Tries the package as its users get it. This packs it once, has publint and arethetypeswrong look at it, and installs
  * it into an empty project. There it uses the package by `import`, by `require`, from TypeScript, by its command and
- * with its test kit. It prints the size of the package and of what comes with it, and with `--tree` every package of
- * that.
+ * with its test kit. It fails if the installed package is larger than 6 MB. It prints that size and the size of what
+ * comes with the package, and with `--tree` every package of that.
  *
  * With `--sources` it also tries the package as npm builds it: from the URL of this repository, as it was last
  * committed, and from this folder.
@@ -11,7 +11,7 @@
  * them, it says so and passes.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { lstatSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -20,6 +20,8 @@ import { shortLived } from './lanes.mjs';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const project = mkdtempSync(path.join(tmpdir(), 'nact-groups-installed-'));
 const { devDependencies } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
+/** The limit for the installed package, both for the sum of its files and for the blocks that it takes on disk. */
+const bytesMax = 6_000_000;
 const npm = ['--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error'];
 
 function run(command, args, options = {}) {
@@ -42,11 +44,15 @@ function bin(name) {
   return path.join(root, 'node_modules/.bin', name);
 }
 
-/** The bytes of all files below a folder. */
-function bytesOf(folder) {
-  return readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .reduce((sum, entry) => sum + statSync(path.join(entry.parentPath ?? entry.path, entry.name)).size, 0);
+/** The size of a folder: the sum of its files, and what `du` shows where a block has 4 KiB, as on ext4 and APFS. */
+function sizeOf(folder) {
+  const block = 4096;
+  const entries = readdirSync(folder, { recursive: true }).map((name) => lstatSync(path.join(folder, name)));
+  const sum = (numbers) => numbers.reduce((one, other) => one + other, 0);
+  return {
+    bytes: sum(entries.map((entry) => (entry.isFile() ? entry.size : 0))),
+    onDisk: block + sum(entries.map((entry) => Math.max(1, Math.ceil(entry.size / block)) * block)),
+  };
 }
 
 /** A program that makes a group and reads its state; `load` is the code that imports the modules. */
@@ -100,10 +106,13 @@ function deadLinks(files) {
     .filter((file) => file.endsWith('.md'))
     .flatMap((file) => {
       const text = readFileSync(path.join(root, file), 'utf8').replace(/^```[^]*?^```$/gm, '');
-      return [...text.matchAll(/\]\((?!https?:|#)([^)\s#]+)/g)]
-        .map(([, link]) => path.posix.join(path.posix.dirname(file), link))
-        .filter((linked) => !packed.has(linked))
-        .map((linked) => `${file} links to ${linked}`);
+      return (
+        [...text.matchAll(/\]\((?!https?:|#)([^)\s#]+)/g)]
+          .map(([, link]) => path.posix.join(path.posix.dirname(file), link))
+          // a link to a source is for readers in a clone; the page of an example shows all its code
+          .filter((linked) => !packed.has(linked) && !linked.endsWith('.ts'))
+          .map((linked) => `${file} links to ${linked}`)
+      );
     });
 }
 
@@ -111,6 +120,8 @@ function check() {
   const [packed] = JSON.parse(must('npm pack', 'npm', ['pack', root, '--json', ...npm]));
   const dead = deadLinks(packed.files);
   if (dead.length > 0) throw new Error(`not in the package (see 'files' of package.json):\n${dead.join('\n')}`);
+  const unwanted = packed.files.map((each) => each.path).filter((each) => /(?<!\.d)\.ts$|\.(map|java|c)$/.test(each));
+  if (unwanted.length > 0) throw new Error(`sources or source maps are in the package:\n${unwanted.join('\n')}`);
   const file = path.join(project, packed.filename);
   must('publint', bin('publint'), [file, '--strict']);
   must('arethetypeswrong', process.execPath, [...shortLived, bin('attw'), file, '--profile', 'strict']);
@@ -129,6 +140,7 @@ function check() {
     }
   }
   if (!installed.ok) throw new Error(`npm install:\n${installed.text}`);
+  report(packed);
 
   const load = `import { dispatch, start } from 'nact';\nimport { ${names} } from 'nact-groups';\nimport { testDomain } from 'nact-groups/testkit';`;
   const required = `const { dispatch, start } = require('nact');\nconst { ${names} } = require('nact-groups');\nconst { testDomain } = require('nact-groups/testkit');`;
@@ -140,6 +152,8 @@ function check() {
   // the data set that the demo shows in a clone is not among the dependencies
   const demo = must('nact-groups demo', command, ['demo', '--nodes', '3', '--events', '20000']);
   if (!demo.startsWith('20,000 made-up flights;')) throw new Error(`nact-groups demo:\n${demo}`);
+  // this loads the module of every benchmark
+  must('nact-groups bench', command, ['bench', 'help', 'all']);
 
   const tsc = path.join(root, 'node_modules/typescript/bin/tsc');
   for (const [module, moduleResolution, sources] of [
@@ -158,7 +172,6 @@ function check() {
     must(`TypeScript, ${moduleResolution}`, process.execPath, [...shortLived, tsc, '-p', folder]);
   }
   if (process.argv.includes('--sources')) checkSources();
-  report(packed);
 }
 
 /** Checks that what npm builds works like the packed file, and that a folder that was not built says so. */
@@ -177,16 +190,22 @@ function checkSources() {
   console.log('npm builds it from a repository and from a folder');
 }
 
-function report({ size, unpackedSize, entryCount }) {
+/** Prints the sizes, and throws if the package is too large. */
+function report({ size, entryCount }) {
   const modules = path.join(project, 'node_modules');
   const { packages } = JSON.parse(readFileSync(path.join(modules, '.package-lock.json'), 'utf8'));
   const kB = (bytes) => `${Math.round(bytes / 1000)} kB`;
-  console.log(`nact-groups: ${kB(size)} packed, ${kB(unpackedSize)} unpacked, ${entryCount} files`);
-  const others = Object.keys(packages).filter(
-    (folder) => !/(^|\/)(nact-groups|@types\/node|undici-types)$/.test(folder),
-  );
-  const bytes = others.reduce((sum, folder) => sum + bytesOf(path.join(project, folder)), 0);
-  console.log(`with ${others.length} packages of others, nact and rxjs included: ${kB(bytes)}`);
+  const own = sizeOf(path.join(modules, 'nact-groups'));
+  console.log(`nact-groups: ${kB(size)} packed; ${entryCount} files of ${kB(own.bytes)}, ${kB(own.onDisk)} on disk`);
+  // the blocks are never less than the sum
+  if (own.onDisk > bytesMax) throw new Error(`the installed package takes more than ${kB(bytesMax)}`);
+  const others = Object.keys(packages)
+    .filter((folder) => !/(^|\/)(nact-groups|@types\/node|undici-types)$/.test(folder))
+    .map((folder) => ({ name: path.basename(folder), ...sizeOf(path.join(project, folder)) }))
+    .sort((one, other) => other.onDisk - one.onDisk);
+  const onDisk = others.reduce((sum, each) => sum + each.onDisk, 0);
+  const largest = others.slice(0, 8).map((each) => `${each.name} ${kB(each.onDisk)}`);
+  console.log(`with ${others.length} packages of others, ${kB(onDisk)} on disk: ${largest.join(', ')}, ...`);
   if (process.argv.includes('--tree')) console.log(must('npm ls', 'npm', ['ls', '--all', '--omit=dev']).trim());
 }
 

@@ -85,6 +85,9 @@ export const systemPath = { ...process.env, PATH: `${process.env.PATH ?? ''}:/us
 /** Commands that install what a system needs; empty if it can be measured. `modules` is the folder with its client. */
 export function missing(name: PeerName, modules: string): string[] {
   const { commands, client } = catalogue[name];
+  // the programs in C and Java are in the repository, but not in the installed package
+  if (client === null && !existsSync(new URL('../../../bench/peers/cpg.c', import.meta.url)))
+    return ['npm run bench -- peers, in a clone of the repository'];
   const packages = commands.flatMap(({ command, args, packages }) =>
     spawnSync(command, args, { env: systemPath }).error === undefined ? [] : [packages],
   );

@@ -78,7 +78,7 @@ function link(folder: string, index: number, pid: number): void {
   system('nsenter', ...there, 'mtu', String(linkBytesMax), 'master', 'br0', 'up');
 }
 
-/** Compiles the program from its source, which is part of the package. */
+/** Compiles the program from its source, which only a clone of the repository has. */
 function prepare(folder: string, members: number): void {
   mkdirSync(folder, { recursive: true });
   writeFileSync(path.join(folder, 'conf'), configOf(members));

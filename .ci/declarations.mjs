@@ -1,0 +1,112 @@
+/**
+ * Writes dist/types: the declarations that an entry of `exports` reaches, with their docstrings, and no others.
+ *
+ * The compiler's own declarations would not do. A file that declares a public function also declares internal ones, and
+ * their imports lead to half of the library. So this follows names, not files. A module keeps its name, with dots for
+ * slashes: `actors/host/options.d.ts` becomes `actors.host.options.d.ts`.
+ */
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import path from 'node:path';
+
+// `import` would first scan its 9 MB for the names of its exports
+const ts = createRequire(import.meta.url)('typescript');
+const folder = 'dist/types';
+
+/** The file in dist/types for a compiled module, without `.d.ts`. */
+const flatName = (file) => path.posix.relative('dist', file).replace(/\.js$/, '').replaceAll('/', '.');
+
+/** The declarations that users get for a compiled module, such as `./dist/actors/index.js`. */
+export const typesOf = (file) => `./${folder}/${flatName(file)}.d.ts`;
+
+/** The modules that were reached, by their compiled file. `kept` has statements, and names in imports and exports. */
+const modules = new Map();
+
+const isOwn = (specifier) => specifier.text.startsWith('.');
+const fileOf = (module, specifier) => path.posix.join(path.posix.dirname(module.file), specifier.text);
+
+function open(file) {
+  if (modules.has(file)) return modules.get(file);
+  const name = file.replace(/\.js$/, '.d.ts');
+  const source = ts.createSourceFile(name, readFileSync(name, 'utf8'), ts.ScriptTarget.Latest, true);
+  const module = { file, source, kept: new Set() };
+  modules.set(file, module);
+  for (const statement of source.statements) {
+    // these have no name by which anybody could ask for them: `declare module 'nact'`, `import './x.js'`, `export *`
+    const isAugmentation = ts.isModuleDeclaration(statement) && /^(global|['"].*)$/.test(statement.name.getText());
+    const isBare = statement.moduleSpecifier && !statement.importClause && !statement.exportClause;
+    if (isAugmentation || isBare) keep(module, statement);
+  }
+  return module;
+}
+
+/** The nodes that give a statement its names: the statement itself, or the elements of its lists. */
+function namersOf(statement) {
+  if (ts.isVariableStatement(statement)) return statement.declarationList.declarations;
+  if (ts.isExportDeclaration(statement)) return statement.exportClause?.elements ?? [statement.exportClause ?? {}];
+  if (!ts.isImportDeclaration(statement)) return [statement];
+  const { importClause = {} } = statement;
+  return [importClause, ...(importClause.namedBindings?.elements ?? [importClause.namedBindings ?? {}])];
+}
+
+/** Keeps what a name means in a module. Without a name, keeps all that the module exports. */
+function reach(module, name) {
+  for (const statement of module.source.statements) {
+    const isExported = ts.isExportDeclaration(statement) || statement.getFirstToken().getText() === 'export';
+    for (const namer of namersOf(statement)) {
+      if (namer.name && (name === undefined ? isExported : namer.name.text === name)) keep(module, statement, namer);
+    }
+  }
+}
+
+function keep(module, statement, namer = statement) {
+  if (module.kept.has(namer)) return;
+  module.kept.add(namer).add(statement);
+  const { moduleSpecifier } = statement;
+  const isListed = ts.isImportSpecifier(namer) || ts.isExportSpecifier(namer);
+  const name = isListed ? (namer.propertyName ?? namer.name).text : undefined;
+  if (moduleSpecifier === undefined) return isListed ? reach(module, name) : follow(module, statement);
+  if (isOwn(moduleSpecifier)) reach(open(fileOf(module, moduleSpecifier)), name);
+}
+
+/** Keeps what a declaration refers to. */
+function follow(module, node) {
+  if (ts.isImportTypeNode(node)) {
+    const { literal } = node.argument;
+    if (isOwn(literal)) reach(open(fileOf(module, literal)), node.qualifier?.getText().split('.')[0]);
+    return node.typeArguments?.forEach((each) => follow(module, each));
+  }
+  if (ts.isIdentifier(node) && node.parent.name !== node && node.parent.right !== node) reach(module, node.text);
+  node.forEachChild((child) => void follow(module, child));
+}
+
+/** A statement with its docstring, but without the names in its list that nobody needs. */
+function textOf({ source, kept }, statement) {
+  const list = statement.importClause?.namedBindings ?? statement.exportClause;
+  if (list?.elements === undefined) {
+    const docstring = ts.getLeadingCommentRanges(source.text, statement.pos)?.at(-1);
+    return source.text.slice(docstring?.pos ?? statement.getStart(), statement.end);
+  }
+  const names = list.elements.filter((each) => kept.has(each)).map((each) => each.getText());
+  const before = source.text.slice(statement.getStart(), list.getStart());
+  return `${before}{ ${names.join(', ')} }${source.text.slice(list.end, statement.end)}`;
+}
+
+/** Writes the declarations that these compiled modules export, and all that those refer to. */
+export function writeDeclarations(files) {
+  for (const file of files) reach(open(path.posix.normalize(file)));
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder);
+  for (const module of modules.values()) {
+    const statements = module.source.statements.filter((each) => module.kept.has(each));
+    const text = statements
+      .map((each) => textOf(module, each))
+      .join('\n')
+      // outside of docstrings, whose examples import users' files
+      .replace(/\/\*[^]*?\*\/|(?<=(?:from |import\(?|import )['"])\.[^'"]*\.js/g, (found) =>
+        found.startsWith('/*') ? found : `./${flatName(fileOf(module, { text: found }))}.js`,
+      );
+    // without an `export {}`, a declaration file exports all its declarations
+    writeFileSync(typesOf(module.file), `${text}\nexport {};\n`);
+  }
+}

@@ -1,0 +1,87 @@
+/**
+ * Loads the library's ES modules where `require` cannot, above all in Jest. The build copies this file to dist/commonjs.
+ *
+ * It turns each module into a function as it reads it, so the package needs no second copy of the code. Patterns suffice
+ * for that: the compiler writes each import and export on a line of its own, the modules import each other in no circle,
+ * and none exports a variable that changes. Every line keeps its number, so stack traces name the real files.
+ */
+'use strict';
+const path = require('node:path');
+const { pathToFileURL } = require('node:url');
+const { types } = require('node:util');
+// a test may have mocked `node:fs`
+const { readFileSync } = process.getBuiltinModule?.('node:fs') ?? require('node:fs');
+
+/** Jest runs the library in a realm of its own. There `instanceof` fails for what Node.js makes, such as its errors. */
+const classes = {
+  Error: types.isNativeError,
+  Promise: types.isPromise,
+  Map: types.isMap,
+  Set: types.isSet,
+  Date: types.isDate,
+  ArrayBuffer: types.isArrayBuffer,
+};
+const instanceOf = new RegExp(`\\binstanceof (${Object.keys(classes).join('|')})\\b(?![.[])`, 'g');
+
+const { setTimeout, clearTimeout, setInterval, clearInterval } = require('node:timers');
+const { performance } = require('node:perf_hooks');
+/** What hides the globals from every module. Fake timers must not reach the library: a node answers others in real time. */
+const globals = { setTimeout, clearTimeout, setInterval, clearInterval, performance };
+for (const [name, is] of Object.entries(classes)) {
+  const own = globalThis[name];
+  globals[`${name}OfAnyRealm`] = { [Symbol.hasInstance]: (value) => value instanceof own || is(value) };
+}
+
+/** The body of a function that does what a module does, and returns its exports. */
+function convert(source) {
+  const exported = [];
+  const pattern = (names) => names.replace(/ as /g, ': ');
+  const body = source
+    .replace(instanceOf, 'instanceof $1OfAnyRealm')
+    // outside of strings, as error messages name it too
+    .replace(/(['"`])(?:\\.|(?!\1).)*\1|\bimport\.meta\.url\b|\bimport\(/g, (found, quote) => {
+      if (quote) return found;
+      return found === 'import(' ? '$import(' : '$url';
+    })
+    .replace(/^import (['"].*['"]);$/gm, '$require($1);')
+    .replace(/^import \* as (\w+) from (.*);$/gm, 'const $1 = $require($2);')
+    .replace(
+      /^import (\w+)?(?:, )?(\{.*\})? from (.*);$/gm,
+      (_, whole, names = '{}', from) =>
+        `const ${whole ? `${whole} = $require(${from}), ` : ''}${pattern(names)} = $require(${from});`,
+    )
+    .replace(/^export \* from (.*);$/gm, (_, from) => (exported.push(`...$require(${from})`), `$require(${from});`))
+    .replace(/^export \{(.*)\}(?: from (.*))?;$/gm, (_, names, from) => {
+      for (const [, name, alias = name] of names.matchAll(/([\w$]+)(?: as ([\w$]+))?/g)) {
+        exported.push(`${alias}: ${from ? `$require(${from}).` : ''}${name}`);
+      }
+      return from ? `$require(${from});` : '';
+    })
+    .replace(/^export ((?:const|class|(?:async )?function\*?) ([\w$]+))/gm, (_, head, name) => {
+      exported.push(name);
+      return `       ${head}`;
+    });
+  return `'use strict';${body}\nreturn { ${exported.join(', ')} };`;
+}
+
+const loaded = new Map();
+
+/** The exports of a module, which runs at the first call. */
+function load(file) {
+  if (loaded.has(file)) return loaded.get(file);
+  const $require = (name) => (name.startsWith('.') ? load(path.resolve(path.dirname(file), name)) : require(name));
+  // without a flag Jest has no `import()` either
+  const $import = async (name) => ({ default: $require(name), ...$require(name) });
+  // a module finds the files beside it by its URL; only copies.js asks which copy of the library it belongs to
+  const $url = pathToFileURL(path.basename(file) === 'copies.js' ? __filename : file).href;
+  const scope = { ...globals, $require, $import, $url };
+  const body = convert(readFileSync(file, 'utf8'));
+  // unlike `node:vm`, `eval` stays in the caller's realm; the inner function may declare a name of the scope anew
+  const run = (0, eval)(
+    `(${Object.keys(scope).join()}) => (function () {${body}\n})()\n//# sourceURL=${pathToFileURL(file)}`,
+  );
+  loaded.set(file, run(...Object.values(scope)));
+  return loaded.get(file);
+}
+
+module.exports = { convert, load: (file) => load(path.resolve(__dirname, file)) };
