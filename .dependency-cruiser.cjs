@@ -45,7 +45,7 @@ module.exports = {
       '.',
     ]),
     ...upwards('lib', [
-      ...['wire', 'membership', 'keying', 'trace', 'links', 'multicasts'],
+      ...['member', 'wire', 'membership', 'keying', 'trace', 'links', 'multicasts'],
       ...['state', 'letters', 'requests', 'durable', 'group', 'looking', 'node', 'sides'],
     ]),
     {

@@ -4,6 +4,7 @@
  */
 import { explain as explainCore } from '../lib/looking/explain.js';
 import { wedgedFor } from '../lib/looking/inspect.js';
+import { endOf, hasState, isGone, isLeaving, isSending } from '../lib/member/phase.js';
 import { guard, isRepeating } from './host/calls.js';
 import { type Member, tell, type Waiter } from './host/host.js';
 import { checkKeys } from './host/options.js';
@@ -11,7 +12,7 @@ import { memberOf } from './host/registry.js';
 import { summaryOf } from './host/summaries.js';
 import { lend } from './member/custody.js';
 import { beginFlush } from './member/flushes.js';
-import { beginLeave } from './member/leave.js';
+import { beginLeave } from './member/lifecycle.js';
 import { answerReads } from './member/reads.js';
 import { outsideOf } from './messages/references.js';
 import { multicastFromOutside } from './messages/requesting.js';
@@ -107,7 +108,7 @@ export function read<State, Result>(
     // an error thrown here rejects the promise
     if (typeof f !== 'function') throw new InvalidOption(`read takes a function of the state, not ${typeof f}`);
     if (options !== undefined) checkKeys('read', options, ['linearizable']);
-    const refused = guard(host, group, 'a read', reject) ?? member.gone;
+    const refused = guard(host, group, 'a read', reject) ?? endOf(member);
     if (refused) {
       reject(refused);
       return;
@@ -164,14 +165,14 @@ export function flush(ref: GroupRef<never>): Promise<void> {
   const member = memberOf(ref);
   const { host, group } = member;
   const done = unwatched();
-  const refused = guard(host, group, 'a flush', done.reject) ?? member.gone;
+  const refused = guard(host, group, 'a flush', done.reject) ?? endOf(member);
   if (refused) return Promise.reject(refused);
   const token = beginFlush(member, done);
   if (token === undefined) return done.promise;
   const event = { kind: 'flush', group, token } as const;
   // a member that is not in its group yet holds events back: the flush keeps its place behind them
-  if (member.phase === 'waiting' || member.phase === 'rejoining' || member.merging?.isHolding) member.held.push(event);
-  else tell(host, event);
+  if (isSending(member) || isLeaving(member)) tell(host, event);
+  else member.held.push(event);
   return done.promise;
 }
 
@@ -202,7 +203,7 @@ export function leave(ref: GroupRef<never>): Promise<void> {
 export function explain(ref: GroupRef<never>): Explanation {
   const member = memberOf(ref);
   const { outbox, stream, host } = member;
-  const core = member.phase === 'gone' ? undefined : host.life.core && coreOf(host.life.core, member.group);
+  const core = isGone(member) ? undefined : host.life.core && coreOf(host.life.core, member.group);
   const queued = outbox.last - outbox.accepted;
   const unstable = outbox.accepted - outbox.stable;
   // the core already counts these as stable; the member's actor has not been told yet
@@ -218,7 +219,7 @@ export function explain(ref: GroupRef<never>): Explanation {
   }
   // the status only follows from the causes above, so it is given only if there are none
   if (stream.status !== 'active' && waiting.length === 0) waiting.push(`${stream.status}: ${stream.why}`);
-  if (!member.membership.hasState && member.phase !== 'gone') waiting.push('this member does not have the state yet');
+  if (!hasState(member) && !isGone(member)) waiting.push('this member does not have the state yet');
   if (queued > 0) waiting.push(`${queued} multicasts (${queuedBytes(outbox)} bytes) wait to be sent`);
   if (unstable > received) waiting.push(`${unstable - received} multicasts wait for all members to receive them`);
   if (received > 0)

@@ -1,6 +1,7 @@
 /** `isWritable`: the answer to a readiness probe. It asks the core, since the members' own statuses wait in mailboxes. */
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
+import { isLeaving, isSending, isSettled } from '../lib/member/phase.js';
 import { isHeavy } from '../lib/membership/quorum.js';
 import { coreOf } from '../lib/state/node.js';
 import type { Host, Member } from './host/host.js';
@@ -34,7 +35,7 @@ export function isWritable(ref: Ref<never>): boolean {
   if (!isRunning(host) || !core?.domain || !core.quorate) return false;
   const { phase, complete } = core.membership;
   if (phase.kind !== 'member' || !complete || !isHeavy(core.domain, core.domain.nodes)) return false;
-  const counts = ({ settings, phase: its }: Member) => settings.kind === 'replicated' && its !== 'leaving';
+  const counts = (each: Member) => each.settings.kind === 'replicated' && !isLeaving(each);
   return [...host.members.values(), ...host.successors.values()].every((each) => !counts(each) || canWrite(each));
 }
 
@@ -44,10 +45,10 @@ function isRunning({ phase, life: { core }, runtime, options }: Host): boolean {
   return core.domain?.nodes.length === 1 || runtime.now() - core.membership.detector.awakeAt <= options.timeout;
 }
 
-function canWrite({ host, group, phase, rebirths, membership, merging, outbox, queueLengthMax }: Member): boolean {
+function canWrite(member: Member): boolean {
+  const { host, group, outbox, queueLengthMax } = member;
   const { core } = host.life;
   const status = core && coreOf(core, group).groups.get(group)?.status;
-  if (phase !== 'member' || rebirths > 0 || (status !== 'active' && status !== 'changing')) return false;
-  if (!membership.hasState || membership.discarding || merging?.isHolding) return false;
+  if (!isSending(member) || !isSettled(member) || (status !== 'active' && status !== 'changing')) return false;
   return outbox.last - outbox.accepted < queueLengthMax;
 }

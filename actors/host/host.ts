@@ -9,6 +9,7 @@ import type { Logger } from 'winston';
 import type { Delivery, GroupItem, NodeEvent } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import type { DomainState, GroupSettings, Order } from '../../lib/membership/state.js';
+import type { Phase } from '../../lib/member/phase.js';
 import type { Queue } from '../../lib/queue.js';
 import type { Transport } from '../../transport/transport.js';
 import type { Contents } from '../codec/contents.js';
@@ -291,8 +292,6 @@ export interface Member {
   membership: Membership;
   /** The member's state before the node's present life. Set until the member has a state again. */
   former: Former | undefined;
-  /** The number of new lives of the node that the actor has not handled yet: they wait in its mailbox. */
-  rebirths: number;
   readonly behavior: Behavior;
   readonly queueLengthMax: number;
   /** Whether to refuse or queue multicasts while the member is cut off from most of its domain; undefined if the user has not chosen. */
@@ -308,13 +307,8 @@ export interface Member {
   rejoins: { count: number; last: number; timer: Timer | undefined } | undefined;
   /** The error of the member's function. Set while the parent of the actor decides what to do about it. */
   blame: string | undefined;
-  /**
-   * `waiting`: the member waits until an earlier member of the group has gone, or until it may join again. `rejoining`: the member has left
-   * the group to fetch the state anew.
-   */
-  phase: 'waiting' | 'member' | 'rejoining' | 'leaving' | 'gone';
-  /** The reason why the member is gone. */
-  gone: Error | undefined;
+  /** Only member/stepping.ts assigns it. */
+  readonly phase: Phase;
   readonly left: Deferred;
   outbox: Outbox;
   /** Multicasts that wait until the member has joined the group, or joined it again. */
@@ -324,8 +318,6 @@ export interface Member {
   tokened: boolean;
   /** True while the actor handles its mailbox. */
   draining: boolean;
-  /** The reason why the member stops, if the user has not stopped it. */
-  fault: string | undefined;
   /** Set once a read has shown the state to the user. */
   custody: Custody | undefined;
   /** True if the log already says that copying the state for a transfer took long. */
@@ -363,8 +355,3 @@ export function wake(host: Host): void {
 }
 
 const wakeUp = { type: 'wake' } as const;
-
-/** True if what the member sends goes to the core at once. Otherwise it waits in `held`. */
-export function isSending({ phase, merging }: Member): boolean {
-  return phase === 'member' && merging?.isHolding !== true;
-}

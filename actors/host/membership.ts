@@ -2,7 +2,7 @@
  * The state of a member during one stay in its group. A stay begins when the member joins. It ends when the member is out of the group, or
  * when its node begins a new life.
  *
- * Each stay has a new object (see member/joining.ts), so that nothing of the previous one remains by mistake. {@link Member} holds what
+ * Each stay has a new object (see member/lifecycle.ts), so that nothing of the previous one remains by mistake. {@link Member} holds what
  * lasts longer: the actor, its settings and what the user has sent.
  */
 import type { Deliveries, TransferToken, ViewInfo } from '../../lib/events.js';
@@ -15,13 +15,10 @@ import { LazyMap, noEntries, type SparseMap } from '../../lib/lazy-map.js';
 
 /** One stay of a member in its group. */
 export interface Membership {
-  /** The actor's state. In a replicated group it is the group's state only if `hasState` is true. */
+  /** The actor's state. In a replicated group it is the group's state only if its phase says so. */
   state: unknown;
-  hasState: boolean;
   /** True if the group's state began as the initial state of this member. */
   founder: boolean;
-  /** True if the member drops all deliveries, because its state can no longer be used. */
-  discarding: boolean;
   /** True while the actor applies its log again. */
   isRecovering: boolean;
   /** True if the actor has got messages of users, and its node does not know of a write yet: see member/written.ts. */
@@ -108,12 +105,10 @@ export interface Omissions {
 }
 
 /** Creates a membership in which nothing has happened. Set `hasCodec` if the user gave the group a codec. */
-export function firstMembership(hasCodec: boolean, state?: unknown, hasState = false): Membership {
+export function firstMembership(hasCodec: boolean, state?: unknown): Membership {
   return {
     state,
-    hasState,
     founder: false,
-    discarding: false,
     isRecovering: false,
     hasMessages: false,
     position: 0,

@@ -44,8 +44,6 @@ export interface Merging {
   carried: readonly Carried[];
   /** The outboxes of former lives whose deliveries the actor has not finished, oldest first. Their receipts stay open. */
   readonly outboxes: Outbox[];
-  /** True while the member holds its multicasts back. The first of them is empty, and keeps a place for the states. */
-  isHolding: boolean;
   /** Set while the member waits for an older member of its side to send the same states. */
   timer: Timer | undefined;
   /** The status that the member shows once its states are merged. */

@@ -6,6 +6,7 @@
  */
 import { inspect } from 'node:util';
 import { summariesBytesMax } from '../../lib/limits.js';
+import { hasState } from '../../lib/member/phase.js';
 import type { Looker } from '../../lib/state/options.js';
 import type { ShownTable, SummaryTable } from '../types/summary.js';
 import { mayEnter } from './authorizing.js';
@@ -19,8 +20,9 @@ const rowsMax = 20;
 const lettersMax = 80;
 
 /** The tables of a member; none while it has no state. If the user's function fails, one table says why. */
-export function summaryOf({ behavior, membership }: Member): readonly ShownTable[] {
-  if (behavior.summary === undefined || !membership.hasState) return [];
+export function summaryOf(member: Member): readonly ShownTable[] {
+  const { behavior, membership } = member;
+  if (behavior.summary === undefined || !hasState(member)) return [];
   try {
     const tables = behavior.summary(membership.state);
     // a promise is refused below, and its rejection must not end the process

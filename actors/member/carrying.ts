@@ -12,6 +12,7 @@
  */
 import type { NodeEvent } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
+import { isGone, isLeaving } from '../../lib/member/phase.js';
 import type { Member, Waiter } from '../host/host.js';
 import { renewed } from '../messages/payload.js';
 import {
@@ -26,7 +27,7 @@ import {
 } from '../queues/receipts.js';
 import { endRequest } from '../queues/requests.js';
 import { noteDrop, noteLoss } from './flushes.js';
-import { stopHolding } from './merging/offering.js';
+import { stopWaiting } from './merging/holding.js';
 import type { Merging } from '../host/merging.js';
 
 /** A multicast on its way to the core. */
@@ -47,7 +48,7 @@ function lastBeforeHeld({ held, outbox }: Member): number {
  */
 export function noteEnd(member: Member, end: Parameters<typeof failed>[1]): void {
   const { first, last, maybeDelivered } = end;
-  const isOver = member.phase === 'leaving' || member.phase === 'gone';
+  const isOver = isLeaving(member) || isGone(member);
   failed(member, isOver ? end : { ...end, last: Math.min(last, first - 1 + maybeDelivered) });
 }
 
@@ -62,25 +63,17 @@ function failed(
   log.warn(`multicasts ${first} to ${last} of '${group}' failed: ${why}`);
 }
 
-/**
- * What a member sends as soon as it has joined: first what is left of an earlier membership in this life, then what it
- * has held back since.
- */
-export function takeHeld(member: Member): NodeEvent[] {
-  const { outbox, host } = member;
+/** Puts what is left of an earlier membership in this incarnation ahead of what the member has held back since. */
+export function carryAcrossJoin(member: Member): void {
+  const { outbox, host, held, merging } = member;
   const before = lastBeforeHeld(member);
-  const held = member.held.splice(0);
-  if (member.merging && (member.merging.isHolding || member.merging.carried.length > 0 || member.flushes.size > 0)) {
+  const left = () => neverSent(member, outbox.accepted + 1, before, host.life.id);
+  if (merging && member.phase.kind === 'merging') {
     const ofUser = new Set(outbox.waiting.between(1, outbox.last).map(({ number }) => number));
     const kept = held.filter((event) => isMulticast(event) && (event.ask !== undefined || ofUser.has(event.message)));
-    return holdAll(member, member.merging, outbox, [
-      ...neverSent(member, outbox.accepted + 1, before, host.life.id),
-      ...kept,
-    ]);
-  }
-  if (Math.max(outbox.accepted, outbox.unsent) >= before) return held;
-  const left = neverSent(member, outbox.accepted + 1, before, host.life.id);
-  return moveAll(member, outbox, [...left, ...held]);
+    member.held = behindPlaceholder(member, merging, outbox, [...left(), ...kept]);
+  } else if (Math.max(outbox.accepted, outbox.unsent) < before)
+    member.held = moveAll(member, outbox, [...left(), ...held]);
 }
 
 /**
@@ -90,9 +83,8 @@ export function takeHeld(member: Member): NodeEvent[] {
 export function carryOver(member: Member, former: Outbox, node: NodeId): NodeEvent[] {
   const isCurrent = member.host.members.get(member.group) === member;
   const before = isCurrent ? former.accepted : lastBeforeHeld({ ...member, outbox: former });
-  member.held = [];
   if (member.merging && isCurrent)
-    return holdAll(member, member.merging, former, neverSent(member, before + 1, former.last, node, former));
+    return behindPlaceholder(member, member.merging, former, neverSent(member, before + 1, former.last, node, former));
   const isRestored = member.behavior.restore !== undefined && isCurrent;
   if (isCurrent && former.accepted > former.stable)
     noteLoss(member, 'multicasts were under way when its node began anew', former);
@@ -172,10 +164,15 @@ function neverSent(member: Member, from: number, to: number, node: NodeId, forme
 }
 
 /**
- * Holds the events back behind an empty multicast, which keeps a place for the states of a side (X8). Open flushes
- * follow them. Returns what the member sends at once: nothing.
+ * Puts the events behind an empty multicast, which keeps a place for the states of a side (X8). Open flushes follow
+ * them.
  */
-function holdAll(member: Member, merging: Merging, former: Outbox, events: readonly NodeEvent[]): NodeEvent[] {
+function behindPlaceholder(
+  member: Member,
+  merging: Merging,
+  former: Outbox,
+  events: readonly NodeEvent[],
+): NodeEvent[] {
   const { group } = member;
   const place: Multicast = {
     kind: 'multicast',
@@ -186,10 +183,8 @@ function holdAll(member: Member, merging: Merging, former: Outbox, events: reado
     uniform: false,
   };
   const flushes = [...member.flushes.keys()].map((token) => ({ kind: 'flush', group, token }) as const);
-  stopHolding(member, merging);
-  merging.isHolding = true;
-  member.held = moveAll(member, former, [place, ...events, ...flushes]);
-  return [];
+  stopWaiting(member, merging);
+  return moveAll(member, former, [place, ...events, ...flushes]);
 }
 
 /** Gives the events new numbers in the member's current outbox. */

@@ -33,7 +33,7 @@ import {
 import { isPromise } from '../host/calls.js';
 import type { Custody, Member } from '../host/host.js';
 import { noteOf } from '../host/registry.js';
-import { beginRejoin } from './joining.js';
+import { beginRejoin } from './lifecycle.js';
 
 /** The most entries of objects, lists, Maps and Sets that are recorded. 64 bytes count as one entry. */
 const entriesMax = 10_000;

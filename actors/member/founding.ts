@@ -2,6 +2,7 @@
  * The state with which a group begins if no member has one: the state from an earlier life of this node, or the initial
  * state.
  */
+import { hasState } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';
 import { isPromise } from '../host/calls.js';
 import type { Member } from '../host/host.js';
@@ -10,6 +11,7 @@ import type { Undelivered } from '../queues/mailbox.js';
 import { noteBegunAnew } from './flushes.js';
 import { applyMessage } from './replaying.js';
 import { initialState } from './initial-state.js';
+import { installState } from './stepping.js';
 import { tryState } from './transfer.js';
 
 /**
@@ -31,7 +33,7 @@ export function found(member: Member, resumes: boolean): Promise<void> | undefin
         ? 'nobody else was a member when it was excluded'
         : 'it is the latest that a running node has';
     member.log[isOutliving ? 'warn' : 'error'](`'${group}' goes on with the state of ${member.host.life.id}: ${why}`);
-    const resume = (state: unknown): undefined => void Object.assign(member.membership, { state, hasState: true });
+    const resume = (state: unknown): undefined => installState(member, state);
     return resumes && former.stay ? withRest(member, former.stay).then(resume) : resume(former.previous);
   }
   if (former?.hadState) {
@@ -43,8 +45,7 @@ export function found(member: Member, resumes: boolean): Promise<void> | undefin
   // if this throws, the member has no state
   const state = initialState(member);
   const begin = (value: unknown) => {
-    member.membership.state = value;
-    member.membership.hasState = true;
+    installState(member, value);
     tryState(member);
   };
   if (isPromise(state)) return state.then(begin);
@@ -71,17 +72,18 @@ async function withRest(member: Member, stay: Membership): Promise<unknown> {
 export function rememberFormer(member: Member, undelivered: Undelivered): void {
   const { forced, isDisplaced, unsent, uncertain, dispatched } = undelivered;
   const { former, membership } = member;
-  const { hasState, state, view } = membership;
+  const { state, view } = membership;
+  const isUsable = hasState(member);
   member.former = {
     // if the last life never got a state, the state from the life before it still counts
-    previous: hasState ? state : former?.previous,
-    hadState: hasState || former?.hadState === true,
+    previous: isUsable ? state : former?.previous,
+    hadState: isUsable || former?.hadState === true,
     unsent: [...(former?.unsent ?? []), ...unsent],
     uncertain: [...(former?.uncertain ?? []), ...uncertain],
     dispatched: [...(former?.dispatched ?? []), ...dispatched],
-    forced: forced || (former?.forced === true && !hasState),
-    isDisplaced: isDisplaced || (former?.isDisplaced === true && !hasState),
-    stay: hasState ? membership.rest && { ...membership } : former?.stay,
-    wasAlone: hasState ? view?.members.length === 1 : former?.wasAlone === true,
+    forced: forced || (former?.forced === true && !isUsable),
+    isDisplaced: isDisplaced || (former?.isDisplaced === true && !isUsable),
+    stay: isUsable ? membership.rest && { ...membership } : former?.stay,
+    wasAlone: isUsable ? view?.members.length === 1 : former?.wasAlone === true,
   };
 }

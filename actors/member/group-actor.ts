@@ -11,6 +11,7 @@
  * nact's own mailbox would add a fifth to a message's latency.
  */
 import type { GroupItem } from '../../lib/events.js';
+import { isCurrent, isGone } from '../../lib/member/phase.js';
 import { consumeQuietly } from '../../lib/node/group-events.js';
 import { noteMessages } from '../codec/scavenging.js';
 import { type Host, type Member, tell } from '../host/host.js';
@@ -21,6 +22,7 @@ import type { Undelivered } from '../queues/mailbox.js';
 import { noteAccepted } from '../queues/receipts.js';
 import { forget, handOver, takeBack } from './custody.js';
 import { apply, attempt } from './items.js';
+import { advance } from './lifecycle.js';
 import { answerReads } from './reads.js';
 import { takeNotice } from './pace.js';
 import { applyRun, isRun } from './runs.js';
@@ -37,7 +39,7 @@ const drainToken = { type: 'drain' } as const;
 
 /** Puts what the core delivered into the member's mailbox. The caller must call {@link drainFed} afterwards. */
 export function enqueue(member: Member, items: readonly GroupItem[]): void {
-  if (member.phase === 'gone') return;
+  if (isGone(member)) return;
   for (const item of items) {
     // handled at once, not in the mailbox, because a slow actor must not hold up a joiner
     if (item.kind === 'snapshot-continue') continueSnapshot(member, item.token);
@@ -54,7 +56,7 @@ export function enqueue(member: Member, items: readonly GroupItem[]): void {
       if (item.kind === 'progress') noteAccepted(member.outbox, item.accepted);
       else if (item.kind === 'failed') noteAccepted(member.outbox, item.first - 1 + item.maybeDelivered);
       // the core takes no more multicasts of this membership
-      if (item.kind === 'homecoming' && member.phase === 'member') member.phase = 'rejoining';
+      if (item.kind === 'homecoming') advance(member, { kind: 'heal' });
       if (member.isDurable) logAndPut(member, item, schedule);
       else member.mailbox.put(item);
     }
@@ -69,7 +71,6 @@ export function enqueue(member: Member, items: readonly GroupItem[]): void {
  * {@link takeLastWords} first.
  */
 export function enqueueReborn(member: Member, undelivered: Undelivered): void {
-  member.rebirths += 1;
   member.mailbox.put({ kind: 'reborn', ...undelivered });
   schedule(member);
 }
@@ -95,8 +96,8 @@ function schedule(member: Member): void {
   sendToken(member);
 }
 
-function isScheduled({ tokened, draining, phase }: Member): boolean {
-  return tokened || draining || phase === 'gone';
+function isScheduled(member: Member): boolean {
+  return member.tokened || member.draining || isGone(member);
 }
 
 function sendToken({ actor }: Member): void {
@@ -112,7 +113,7 @@ export function drainFed(host: Host, from: number): void {
   if (host.fed.length >= crowd) return drainCrowd(host, from);
   for (const member of host.fed.splice(0)) {
     // the same turn may have ended this member
-    if (member.phase === 'gone') continue;
+    if (isGone(member)) continue;
     if (isSeen(member) || host.runtime.now() - from > sliceMillis) sendToken(member);
     else void drain(member);
   }
@@ -132,7 +133,7 @@ function drainCrowd({ fed, runtime }: Host, from: number): void {
   const drainUntil = (deadline: number): void => {
     while (waiting.length > 0 && runtime.now() <= deadline) {
       const member = waiting.pop() as Member;
-      if (member.phase === 'gone') continue;
+      if (isGone(member)) continue;
       if (isSeen(member)) sendToken(member);
       else void drain(member);
     }
@@ -214,7 +215,7 @@ function report(member: Member): void {
   if (member.membership.consumed === 0) return;
   const bytes = member.membership.consumed;
   member.membership.consumed = 0;
-  const isOfNow = member.phase !== 'gone' && member.rebirths === 0;
+  const isOfNow = !isGone(member) && isCurrent(member);
   const { core } = member.host.life;
   if (!isOfNow || (core && consumeQuietly(core, member.group, bytes))) return;
   tell(member.host, { kind: 'consumed', group: member.group, bytes });

@@ -4,6 +4,7 @@
  */
 import { assertNever } from '../../lib/assert.js';
 import type { Delivery } from '../../lib/events.js';
+import { hasState, isCurrent, isDiscarding, isJoined } from '../../lib/member/phase.js';
 import { kindDigest, kindOf, kindVerdict, kindCarried } from '../codec/internal.js';
 import { foundTable, openTable } from '../codec/structures.js';
 import { isPromise } from '../host/calls.js';
@@ -15,7 +16,6 @@ import { decodePayload, isInternal, takeInternal, waitingMessages } from '../mes
 import { excuse, querierOf } from '../messages/unanswered.js';
 import type { Taken, Undelivered } from '../queues/mailbox.js';
 import { failRest, noteStable, noteDurable } from '../queues/receipts.js';
-import { NotAMember } from '../types/errors.js';
 import { noteEnd, sendDispatched } from './carrying.js';
 import { endDigestsOf, takeDigest } from './comparing/digests.js';
 import { endVerdictsOf, noteLeftOut, noteViewThrown, takeVerdicts, tellVerdicts } from './comparing/omissions.js';
@@ -23,9 +23,9 @@ import { account, deliver, direct } from './deliveries.js';
 import { textOf } from './fault-log.js';
 import { noteAway, noteBack, noteUnsettled, settleFlush } from './flushes.js';
 import { found, rememberFormer } from './founding.js';
-import { endMembership, joinAgain, renewMembership, comeHome } from './joining.js';
-import { beginLeave, finish } from './leave.js';
+import { advance, beginLeave, catchUp, finish } from './lifecycle.js';
 import { takeState } from './restore.js';
+import { installState } from './stepping.js';
 import { faulted } from './supervision.js';
 import { takeView, viewTaken } from './taking-views.js';
 import { giveStates } from './durable/catching-up.js';
@@ -41,7 +41,7 @@ export function attempt(member: Member, item: Taken): Promise<void> | undefined 
   let message: unknown;
   try {
     if (item.kind === 'delivery' || item.kind === 'direct') {
-      if (member.membership.discarding) {
+      if (isDiscarding(member)) {
         if (item.kind === 'delivery') account(member, item);
         return undefined;
       }
@@ -99,16 +99,15 @@ export function crash(member: Member, item: Taken, message: unknown, error: unkn
     refuse?.(threw);
     if (item.kind === 'delivery') noteLeftOut(member, item, 'thrown');
     // the view counts even though `onView` threw
-    else if (item.kind === 'view' && member.membership.viewInfo === item.view && !member.membership.discarding) {
+    else if (item.kind === 'view' && member.membership.viewInfo === item.view && !isDiscarding(member)) {
       noteViewThrown(member, item.view);
       viewTaken(member);
     }
   });
-  if (member.membership.hasState) return decided;
+  if (hasState(member)) return decided;
   return decided.then(() => {
     // a member without a state cannot go on, whatever the supervisor decided
-    const { hasState, discarding } = member.membership;
-    if (!hasState && !discarding && member.phase === 'member') beginLeave(member, `it has no state: ${textOf(error)}`);
+    if (member.phase.replica === 'awaited' && isJoined(member)) beginLeave(member, `it has no state: ${textOf(error)}`);
   });
 }
 
@@ -144,14 +143,12 @@ export function apply(
   const { comparing, structures } = member.membership;
   switch (item.kind) {
     case 'view':
-      if (member.membership.discarding) return undefined;
-      if (!member.membership.hasState && isPromise(member.membership.state)) {
+      if (isDiscarding(member)) return undefined;
+      if (member.settings.kind === 'plain' && !hasState(member)) {
         // a plain member waits for its initial state before its first view
-        return member.membership.state.then((state) => {
-          member.membership.state = state;
-          member.membership.hasState = true;
-          return apply(member, item);
-        });
+        const { state } = member.membership;
+        if (isPromise(state)) return state.then((own) => installState(member, own)).then(() => apply(member, item));
+        installState(member, state);
       }
       if (!member.membership.viewInfo) noteBack(member, item.view);
       if (structures) openTable(structures, item.view.id);
@@ -159,10 +156,10 @@ export function apply(
       endDigestsOf(member, item.view);
       // a plain member gets all messages from its first view on
       if (member.settings.kind === 'plain' && !member.membership.viewInfo) clearOmissions(comparing, item.view.id);
-      if (!member.membership.discarding) endVerdictsOf(member, item.view);
-      if (member.membership.discarding) return undefined;
+      if (!isDiscarding(member)) endVerdictsOf(member, item.view);
+      if (isDiscarding(member)) return undefined;
       // nobody waits for a state from a life that is over
-      if (member.membership.hasState && member.rebirths === 0 && item.snapshots.length > 0) {
+      if (hasState(member) && isCurrent(member) && item.snapshots.length > 0) {
         const copied = giveStates(member, item);
         if (copied) return copied.then(() => takeView(member, item.view));
       }
@@ -186,7 +183,7 @@ export function apply(
       member.membership.rest = item.deliveries;
       return undefined;
     case 'state':
-      if (member.membership.discarding) return undefined;
+      if (isDiscarding(member)) return undefined;
       // the state includes everything that was delivered before this view
       if (item.first) clearOmissions(comparing, item.token.view);
       return takeState(member, item);
@@ -213,7 +210,10 @@ export function apply(
       takeRebirth(member, item);
       return undefined;
     case 'homecoming':
-      return member.merging && carryState(member, member.merging).then(() => takeHomecoming(member, item.why));
+      return (
+        member.merging &&
+        carryState(member, member.merging).then(() => advance(member, { kind: 'healed', why: item.why }))
+      );
     case 'over':
       finish(member, item.why, item.status);
       return undefined;
@@ -241,38 +241,22 @@ function takeRebirth(member: Member, undelivered: Undelivered): void {
   const why = 'its node was excluded and has begun a new life';
   if (!member.merging) rememberFormer(member, undelivered);
   for (const outbox of member.merging?.outboxes.splice(0, 1) ?? []) failRest(outbox, why);
-  member.rebirths -= 1;
   noteAway(member);
   // ends also the flushes that began since: they are about deliveries of the life that is over
-  endMembership(member, why);
-  renewMembership(member);
-}
-
-/** The member's side has ended, and the member has kept its state. */
-function takeHomecoming(member: Member, why: string): void {
-  member.membership.hasState = false;
-  if (member.phase === 'leaving') finish(member, new NotAMember(member.group, member.fault ?? 'it has left'));
-  // in a new life of its node the member has joined already
-  else if (member.phase === 'rejoining' && member.rebirths === 0) comeHome(member, why);
+  catchUp(member, why);
 }
 
 function takeStatus(member: Member, status: Member['stream']['status'], why: string): void {
-  // this is about the life that is over: in the new life the member joins again
-  if (status === 'left' && member.rebirths > 0) return;
-  const rejoins = status === 'left' && member.phase === 'rejoining';
-  if (status === 'left' && !rejoins) {
-    const reason = member.fault ?? member.host.diskFailure?.message ?? (why || 'it has left');
-    emitStatus(member.stream, 'left', reason);
-    finish(member, new NotAMember(member.group, reason));
-    return;
+  const { merging, host } = member;
+  if (status === 'left') {
+    if (merging) merging.status = undefined;
+    return advance(member, { kind: 'left', why: host.diskFailure?.message ?? (why || 'it has left') });
   }
   // the member is about to leave because its state is wrong, so it must not appear as ready
-  if (status === 'active' && member.membership.discarding) return;
-  const { merging } = member;
+  if (status === 'active' && isDiscarding(member)) return;
   const awaitsMerge =
     merging !== undefined && merging.carried.length > 0 && (status === 'active' || status === 'changing');
   if (merging) merging.status = awaitsMerge ? { status, why } : undefined;
-  if (rejoins) joinAgain(member);
-  else if (awaitsMerge) emitStatus(member.stream, 'transferring', 'the state of its side waits for the merge');
+  if (awaitsMerge) emitStatus(member.stream, 'transferring', 'the state of its side waits for the merge');
   else emitStatus(member.stream, status, why);
 }

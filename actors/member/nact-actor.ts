@@ -5,13 +5,13 @@
 import { Nobody } from 'nact';
 import { isRepeating } from '../host/calls.js';
 import type { Member } from '../host/host.js';
-import { type NactActor, slim } from '../host/nact-internals.js';
+import { type NactActor, type NactParent, slim } from '../host/nact-internals.js';
 import { memberOf } from '../host/registry.js';
 import { send } from '../messages/sending.js';
 import { GroupFull, GroupWedged } from '../types/errors.js';
 import { noteDrop } from './flushes.js';
 import { drain } from './group-actor.js';
-import { beginLeave } from './leave.js';
+import { beginLeave } from './lifecycle.js';
 import { resetMember } from './supervision.js';
 import { withEntry } from '../../lib/lazy-map.js';
 
@@ -26,6 +26,26 @@ export function patchActor(actor: NactActor): void {
   actor.stop = stop;
   actor.reset = reset;
   slim(actor);
+}
+
+const wrapped = new WeakSet<NactParent>();
+
+/**
+ * Makes the member leave its group when an actor above it stops. nact never stops descendants: its `stop` looks for
+ * children in a way that finds none. Without this a dead member would stay in its group and acknowledge for ever.
+ */
+export function wrapAncestors({ ancestors, host }: Member): void {
+  for (const ancestor of ancestors) {
+    if (wrapped.has(ancestor)) continue;
+    wrapped.add(ancestor);
+    const stop = ancestor.stop.bind(ancestor);
+    ancestor.stop = () => {
+      for (const below of [...host.members.values(), ...host.successors.values()]) {
+        if (below.ancestors.includes(ancestor)) beginLeave(below);
+      }
+      stop();
+    };
+  }
 }
 
 function stop(this: NactActor): void {

@@ -9,11 +9,12 @@
 import { assertNever } from '../../lib/assert.js';
 import type { GroupItem } from '../../lib/events.js';
 import { canRelieve, isBehind, isDispensable } from '../../lib/looking/inspect.js';
+import { isGone, isSettled } from '../../lib/member/phase.js';
 import { coreOf } from '../../lib/state/node.js';
 import { tell, type Member } from '../host/host.js';
 import type { Membership } from '../host/membership.js';
 import { noteQuickDisk, tryOwnDisk } from './durable/stalls.js';
-import { beginRejoin } from './joining.js';
+import { beginRejoin } from './lifecycle.js';
 
 /** How often the member is checked within `behindMax`. */
 const looks = 8;
@@ -28,7 +29,7 @@ export function watchPace(member: Member): void {
   /** The membership in which this member has offered relief. */
   let relieving: Membership | undefined;
   const look = (): void => {
-    if (member.phase === 'gone') return;
+    if (isGone(member)) return;
     runtime.after(behindMax / looks, look, 'background');
     const core = isSettled(member) && host.life.core ? coreOf(host.life.core, group) : undefined;
     const now = runtime.now();
@@ -55,10 +56,6 @@ export function takeNotice(member: Member, { notice, from }: GroupItem & { kind:
     default:
       return assertNever(notice);
   }
-}
-
-function isSettled({ phase, membership, rebirths }: Member): boolean {
-  return phase === 'member' && membership.hasState && !membership.discarding && rebirths === 0;
 }
 
 /** A function that says whether a condition has held at all its calls for so long. */

@@ -2,13 +2,14 @@
  * Answers reads. A read waits until the state has what its caller has sent and what was delivered when it was called.
  */
 import { wedgedFor } from '../../lib/looking/inspect.js';
+import { hasState } from '../../lib/member/phase.js';
 import type { Member } from '../host/host.js';
 import { sentBefore } from '../queues/receipts.js';
 import { grown, none } from '../../lib/lists.js';
 
 /** Runs the reads that need not wait any more. */
 export function answerReads(member: Member): void {
-  if (member.waiters.length === 0 || !member.membership.hasState || member.membership.discarding) return;
+  if (member.waiters.length === 0 || !hasState(member)) return;
   // until the merge, the state lacks what this member has seen at its side
   if (member.merging && member.merging.carried.length > 0) return;
   const waiters = member.waiters;

@@ -13,6 +13,7 @@ import { type Member, tell } from '../host/host.js';
 import type { Incoming } from '../host/membership.js';
 import { NotDecodable, TransferInterrupted } from '../types/errors.js';
 import type { Earlier } from '../types/props.js';
+import { installState, noteReplica } from './stepping.js';
 import { setAside } from './written.js';
 import { takeHead } from './state-head.js';
 
@@ -33,7 +34,7 @@ export function restoreChunk(member: Member, item: StateItem): Promise<void> | u
   const chunk = first ? takeHead(member, item.chunk) : item.chunk;
   if (member.settings.kind === 'plain') return undefined;
   if (!first) return takeChunk(member, chunk, last);
-  member.membership.hasState = false;
+  noteReplica(member, { kind: 'state-dropped' });
   abandonState(member, 'the member that sent the state is gone, and another one sends it anew');
   const decoder = snapshotDecoder(member.host.refs);
   member.membership.incoming = {
@@ -123,13 +124,6 @@ export function abandonState(member: Member, why: string): void {
   incoming?.feed?.fail(new TransferInterrupted(member.group, why));
 }
 
-/** Called when the member leaves: it needs no state any more, so it does not wait for `restore`. */
-export function forgoState(member: Member): void {
-  if (!member.membership.incoming) return;
-  member.membership.discarding = true;
-  abandonState(member, 'the member leaves');
-}
-
 /** Ends all transfers to and from a member. */
 export function endTransfers(member: Member, why: string): void {
   abandonState(member, why);
@@ -159,6 +153,7 @@ function earlierOf({ former }: Member): Earlier<unknown, unknown> {
 function setState(member: Member, state: unknown): void {
   setAside(member);
   member.former = undefined;
-  member.membership.state = state;
-  member.membership.hasState = true;
+  // reads must not see a state from a log before it has all messages
+  if (member.membership.isRecovering) member.membership.state = state;
+  else installState(member, state);
 }

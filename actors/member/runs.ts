@@ -6,6 +6,7 @@
  * anything that it has looked up, and items.ts handles whatever is unusual.
  */
 import type { Deliveries } from '../../lib/events.js';
+import { isDiscarding } from '../../lib/member/phase.js';
 import { Marker } from '../codec/wire-format.js';
 import { callTrusted, isPromise, isTrusted } from '../host/calls.js';
 import type { Member } from '../host/host.js';
@@ -25,8 +26,9 @@ export function isRun(member: Member, among: Deliveries): boolean {
   return (member.outbox.senders.size === 0 || among.from.id !== member.outbox.node) && goesOn(member, among);
 }
 
-function goesOn({ membership, digests }: Member, { bytes, start, end, position }: Deliveries): boolean {
-  if (start === end || bytes[start] === Marker.internal || membership.discarding) return false;
+function goesOn(member: Member, { bytes, start, end, position }: Deliveries): boolean {
+  if (start === end || bytes[start] === Marker.internal || isDiscarding(member)) return false;
+  const { digests } = member;
   return digests === undefined || position % digests.every !== 0;
 }
 

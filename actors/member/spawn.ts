@@ -1,6 +1,7 @@
 /** Spawns a member of a group: an ordinary nact actor, but `dispatch`, `stop` and `reset` act on the group. */
 import { inspect } from 'node:util';
 import { type Ref, spawn } from 'nact';
+import { firstPhase, isLeaving } from '../../lib/member/phase.js';
 import { type GroupOrder, type GroupSettings, sameSettings } from '../../lib/membership/state.js';
 import { codecOf } from '../codec/codec.js';
 import type { Behavior } from '../host/behavior.js';
@@ -20,9 +21,8 @@ import { DuplicateMember, InvalidOption, NotAMember } from '../types/errors.js';
 import type { GroupRef } from '../types/group-ref.js';
 import type { CommonProps, Earlier, GroupFunc, MemberProps, ReplicatedProps } from '../types/props.js';
 import { initialState } from './initial-state.js';
-import { join } from './joining.js';
-import { wrapAncestors } from './leave.js';
-import { patchActor, takeToken } from './nact-actor.js';
+import { join } from './lifecycle.js';
+import { patchActor, takeToken, wrapAncestors } from './nact-actor.js';
 import { watchPace } from './pace.js';
 import { beginsUndefined } from './returned.js';
 import { keepState } from './supervision.js';
@@ -183,7 +183,7 @@ function spawnGroup(
   checkDurable(host, kind, group, props);
   const queueLengthMax = queueLengthMaxOf(host, props);
   const earlier = host.members.get(group);
-  const living = host.successors.get(group) ?? (earlier?.phase === 'leaving' ? undefined : earlier);
+  const living = host.successors.get(group) ?? (earlier && !isLeaving(earlier) ? earlier : undefined);
   if (living) throw new DuplicateMember(group, String(living.ref.path));
 
   const onCrash = props.onCrash ?? (kind === 'replicated' ? keepState : undefined);
@@ -276,12 +276,11 @@ function createMember(
     order,
     codec,
     digests: props.digests ? { every: props.digests, digest: props.digest, warned: false } : undefined,
-    membership: firstMembership(props.codec !== undefined, state, kind === 'plain' && !isPromise(state)),
+    membership: firstMembership(props.codec !== undefined, state),
     isDurable,
     snapshotEvery: props.snapshotEvery,
     merging,
     former: undefined,
-    rebirths: 0,
     behavior,
     queueLengthMax,
     whileWedged: props.whileWedged,
@@ -293,15 +292,13 @@ function createMember(
     stream: groupStream(),
     rejoins: undefined,
     blame: undefined,
-    phase: 'waiting',
-    gone: undefined,
+    phase: firstPhase(kind === 'plain' && !isPromise(state)),
     left: new LateDeferred(),
     outbox: outboxOf(host, group, isDurable),
     held: [],
     mailbox: new Mailbox(),
     tokened: false,
     draining: false,
-    fault: undefined,
     custody: undefined,
     copyNoticed: false,
     asynchronous: [f, props.onView, props.onDirect].some(isAsync),

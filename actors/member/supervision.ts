@@ -16,6 +16,7 @@
  */
 import { groupsLeftMax } from '../../lib/limits.js';
 import { setRecent } from '../../lib/lists.js';
+import { hasState } from '../../lib/member/phase.js';
 import { isPromise } from '../host/calls.js';
 import type { Member } from '../host/host.js';
 import type { NactActor, NactRef } from '../host/nact-internals.js';
@@ -23,8 +24,8 @@ import { memberOf } from '../host/registry.js';
 import type { Taken } from '../queues/mailbox.js';
 import { faultLine, items, kindLettersMax, textOf } from './fault-log.js';
 import { initialState } from './initial-state.js';
-import { beginRejoin } from './joining.js';
-import { beginLeave } from './leave.js';
+import { beginLeave, beginRejoin } from './lifecycle.js';
+import { installState } from './stepping.js';
 
 /** Called when a user's function threw at an item. Resolves when the supervisor's decision is carried out. */
 export async function faulted(
@@ -98,7 +99,7 @@ export function keepState(message: unknown, error: unknown, ctx: unknown, child?
     say(`a child stops, as what it threw was escalated: '${(child as NactRef).name}'`);
     return stopChild;
   }
-  if (!member.membership.hasState) {
+  if (!hasState(member)) {
     say('an actor without an onCrash stops, as it threw and has no state');
     return stop;
   }
@@ -130,8 +131,7 @@ export async function resetMember(member: Member): Promise<void> {
   try {
     const state = initialState(member);
     // awaits only a promise, so that otherwise the new state is there when the call returns
-    member.membership.state = isPromise(state) ? await state : state;
-    member.membership.hasState = true;
+    installState(member, isPromise(state) ? await state : state);
   } catch (error) {
     member.log.error(`the initial state of '${member.group}' cannot be made: ${textOf(error)}; the actor stops`);
     beginLeave(member, `its initial state cannot be made: ${textOf(error)}`);

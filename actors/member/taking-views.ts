@@ -3,6 +3,7 @@
  * trace.
  */
 import type { ViewInfo } from '../../lib/events.js';
+import { hasState } from '../../lib/member/phase.js';
 import { digestWith } from '../codec/digest.js';
 import { sizeOf } from '../codec/snapshot.js';
 import { call, isPromise } from '../host/calls.js';
@@ -62,7 +63,7 @@ const digestBytesMax = 1024 * 1024;
 /** Writes a digest of the state at a view to the trace, so that a reader of the traces can compare the replicas. */
 function traceDigest(member: Member, v: string): void {
   const { trace } = member.host.life;
-  if (!trace || !member.membership.hasState || member.settings.kind !== 'replicated') return;
+  if (!trace || !hasState(member) || member.settings.kind !== 'replicated') return;
   if (sizeOf(member.membership.state, digestBytesMax) > digestBytesMax) return;
   trace.record({
     e: 'hash',

@@ -15,6 +15,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TransferToken } from '../../lib/events.js';
+import { isGone } from '../../lib/member/phase.js';
 import { refusalOf, type Snapshot, snapshotEncoder, type SnapshotEncoder, stateEncoder } from '../codec/snapshot.js';
 import { type Member, type Outgoing, tell } from '../host/host.js';
 import { noteOf } from '../host/registry.js';
@@ -125,7 +126,7 @@ function copy(member: Member, tokens: readonly TransferToken[]): Promise<void> |
   }
   return (async () => {
     do await new Promise(setImmediate);
-    while (member.phase !== 'gone' && !encode(runtime.now() + sliceMillis));
+    while (!isGone(member) && !encode(runtime.now() + sliceMillis));
     noticeCopy(member, tokens, runtime.now() - from, chunks);
     send();
   })();

@@ -1,5 +1,6 @@
 /** Writes decide when two domains meet. A member tells its node of the first one, and keeps a state that has lost. */
 import type { Deliveries } from '../../lib/events.js';
+import { hasState, isCurrent } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';
 import { type Member, tell } from '../host/host.js';
 import { isInternal } from '../messages/payload.js';
@@ -17,8 +18,8 @@ export function noteMessagesOfUsers(member: Member, deliveries: Deliveries): voi
 /** After a batch: tells the node if the member has applied a write. */
 export function tellOfWrites(member: Member): void {
   const { membership, behavior, host } = member;
-  if (!membership.hasMessages || !membership.hasState) return;
-  if (isWatched(member) && member.rebirths === 0) {
+  if (!membership.hasMessages || !hasState(member)) return;
+  if (isWatched(member) && isCurrent(member)) {
     if (isEmpty(behavior.isEmpty, membership.state)) return;
     tell(host, { kind: 'written' });
   }

@@ -9,6 +9,7 @@
 import { clientsMax } from '../../lib/limits.js';
 import type { GroupItem } from '../../lib/events.js';
 import { nameOf } from '../../lib/ids.js';
+import { isJoined } from '../../lib/member/phase.js';
 import { Queue } from '../../lib/queue.js';
 import { objectionTo } from '../host/authorizing.js';
 import { apart, isPromise } from '../host/calls.js';
@@ -78,7 +79,7 @@ class Later {
  */
 function judge(member: Member, { previous, request, payload, life }: RequestItem): unknown {
   const { behavior, host } = member;
-  if (life !== host.life || member.phase !== 'member') return new Later(contactLeft);
+  if (life !== host.life || !isJoined(member)) return new Later(contactLeft);
   const { client } = request;
   if (previous > (admissionOf(member).handled.get(client) ?? 0))
     return new Later('an earlier request has to be let in first');
@@ -120,7 +121,7 @@ function settle(member: Member, item: RequestItem, verdict: unknown): void {
     return;
   }
   // the member may have left while `accept` was running
-  if (life !== member.host.life || member.phase !== 'member') {
+  if (life !== member.host.life || !isJoined(member)) {
     refuse(member, item, contactLeft, true);
     return;
   }

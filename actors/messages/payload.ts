@@ -8,9 +8,10 @@
 import type { Deliveries, Delivery } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { largeMulticastBytes } from '../../lib/limits.js';
+import { isSending, isSettled } from '../../lib/member/phase.js';
 import type { Order } from '../../lib/membership/state.js';
 import { MessageTooLarge } from '../types/errors.js';
-import { type Host, type Member, isSending } from '../host/host.js';
+import type { Host, Member } from '../host/host.js';
 import { copyAmong, copyOf, isShared, sharedOf } from '../codec/pool.js';
 import { madeYoung } from '../codec/scavenging.js';
 import { bodyOf, guarded, kindOf, kindStructure, unguarded } from '../codec/internal.js';
@@ -36,7 +37,7 @@ function detached(payload: Uint8Array): Uint8Array {
 
 /** True if all members will have this table of structures when they get a message that is sent now. */
 function canAllRead(member: Member, structures: StructureTable): boolean {
-  return structures.epoch > 0 && member.membership.hasState && isSending(member) && member.rebirths === 0;
+  return structures.epoch > 0 && isSending(member) && isSettled(member);
 }
 
 /**

@@ -11,6 +11,7 @@ import { Nobody, type ActorPath } from 'nact';
 import type { MemberInfo } from '../../lib/events.js';
 import { assertNever } from '../../lib/assert.js';
 import type { NodeId } from '../../lib/ids.js';
+import { isJoined } from '../../lib/member/phase.js';
 import { codecOf } from '../codec/codec.js';
 import { NotAMember, NotDecodable, NotInDomain } from '../types/errors.js';
 import { hosts, memberBehind, remoteType } from '../host/registry.js';
@@ -131,7 +132,7 @@ function target(ref: GroupsRef): object | undefined {
   if (outside) return { dispatch: (message: unknown) => dispatchFromOutside(outside, message), query: reject, stop };
   const member = host.members.get(ref.group);
   const dispatch = (message: unknown) => {
-    if (member?.phase === 'member') {
+    if (member && isJoined(member)) {
       const payload = member.codec.encode(message);
       tell(host, { kind: 'direct', group: ref.group, to: ref.name as NodeId, payload });
     } else {

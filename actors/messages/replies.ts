@@ -6,6 +6,7 @@
  */
 import type { RequestId } from '../../lib/events.js';
 import { replyBytesMax, replyReasonLengthMax } from '../../lib/limits.js';
+import { isGone } from '../../lib/member/phase.js';
 import { MessageTooLarge, NotEncodable } from '../types/errors.js';
 import { tell, type Member } from '../host/host.js';
 import { withFirst } from '../codec/pool.js';
@@ -46,7 +47,7 @@ function encoded(member: Member, value: unknown): Uint8Array {
 
 function send(member: Member, me: string, { client, number }: RequestId, payload: Uint8Array): void {
   const { host, group, log } = member;
-  if (host.life.id !== me || member.phase === 'gone') {
+  if (host.life.id !== me || isGone(member)) {
     log.debug(`a reply to ${client}:${number} comes too late: this member of '${group}' has left since`);
     return;
   }

@@ -2,12 +2,13 @@
  * Hands the multicasts of this node's members to the core. Refuses those that cannot be sent with an error that the caller sees.
  */
 import type { Ask, NodeEvent, RequestId } from '../../lib/events.js';
+import { isJoined, isSending } from '../../lib/member/phase.js';
 import type { Order } from '../../lib/membership/state.js';
 import { wedgedFor } from '../../lib/looking/inspect.js';
 import { isOnlyDelayed } from '../../lib/membership/outliving.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, NotEncodable, OrderTooWeak } from '../types/errors.js';
 import { guardOf } from '../host/calls.js';
-import { type Host, type Member, isSending } from '../host/host.js';
+import type { Host, Member } from '../host/host.js';
 import { internal, kindStructure } from '../codec/internal.js';
 import { discard } from '../codec/pool.js';
 import { encodePayload } from './payload.js';
@@ -83,11 +84,11 @@ function keep({ behavior, outbox, merging }: Member, number: number, message: un
 
 /** Sends the other members definitions for the structures that occur often in messages. If the queue is too full now, tries again later. */
 function propose(member: Member, structures: StructureTable): void {
-  const { host, outbox, queueLengthMax, phase } = member;
+  const { host, outbox, queueLengthMax } = member;
   for (const keys of takeWanted(structures)) {
     const isBusy =
       2 * (outbox.last - outbox.accepted) > queueLengthMax || 2 * queuedBytes(outbox) > host.options.queueBytesMax;
-    if (phase !== 'member' || isBusy) continue;
+    if (!isJoined(member) || isBusy) continue;
     sendInternal(member, kindStructure, definition(structures, keys), 'total', true);
   }
 }
@@ -143,8 +144,9 @@ export function sendMarker(member: Member): number {
 /** Throws if the member cannot send a multicast of this order now. */
 function checkReady(member: Member, order: Order, isDispatch = false): void {
   const { outbox, group, phase, host } = member;
-  if (phase === 'gone') throw member.gone ?? new NotAMember(group, 'it has left');
-  if (phase === 'leaving') throw new NotAMember(group, member.fault ?? host.diskFailure?.message ?? 'it is leaving');
+  if (phase.kind === 'gone') throw phase.error;
+  if (phase.kind === 'leaving')
+    throw new NotAMember(group, phase.fault ?? host.diskFailure?.message ?? 'it is leaving');
   refuseWedged(member, isDispatch);
   if (order !== member.order && member.settings.kind === 'replicated') checkFloor(member, order);
   if (outbox.last - outbox.accepted >= member.queueLengthMax) throw full(member);

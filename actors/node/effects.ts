@@ -6,7 +6,7 @@ import type { Transport } from '../../transport/transport.js';
 import { giveBack } from '../codec/frames.js';
 import { type Host, tell } from '../host/host.js';
 import { enqueue } from '../member/group-actor.js';
-import { finish } from '../member/leave.js';
+import { finish } from '../member/lifecycle.js';
 import { followDomain, receiveRemote } from '../messages/remote.js';
 import { noteEnded } from '../messages/requesting.js';
 import { followDeletions } from '../operating/deleting.js';

@@ -2,9 +2,10 @@
  * How members end when their node leaves: they first apply what was delivered to them. When the time is up, they end
  * without it.
  */
+import { isGone } from '../../lib/member/phase.js';
 import { enqueueOver, takeLastWords } from '../member/group-actor.js';
 import type { Host, Member } from '../host/host.js';
-import { finish } from '../member/leave.js';
+import { finish } from '../member/lifecycle.js';
 import { leaveMillisMax } from './leave-domain.js';
 import { isInternal } from '../messages/payload.js';
 import { failUndelivered } from '../queues/receipts.js';
@@ -34,7 +35,7 @@ export async function endMembers(host: Host, status: 'left' | 'excluded', why: E
   });
   await Promise.race([Promise.all(members.map(({ left }) => left.promise)), late]);
   runtime.cancel(timer);
-  for (const member of members) if (member.phase !== 'gone') cutOff(member, status, why);
+  for (const member of members) if (!isGone(member)) cutOff(member, status, why);
 }
 
 /** Ends a member whose function may still be running, or which still has messages to apply. */

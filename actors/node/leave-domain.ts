@@ -1,5 +1,5 @@
 /** How a node leaves its domain, and how it ends. */
-import { beginLeave, finish, leaveWithNode } from '../member/leave.js';
+import { beginLeave, finish } from '../member/lifecycle.js';
 import { endRemote } from '../messages/remote.js';
 import { failRest } from '../queues/receipts.js';
 import { endRequests } from '../queues/requests.js';
@@ -41,7 +41,7 @@ export function beginLeaveDomain(host: Host, used = 0): void {
   for (const member of [...host.successors.values()]) beginLeave(member);
   for (const member of [...host.members.values()]) {
     if (opening) finish(member, new NotAMember(member.group, 'the system left before it was in its domain'));
-    else leaveWithNode(member);
+    else beginLeave(member, undefined, true);
   }
   if (opening) endHost(host, undefined);
   else {

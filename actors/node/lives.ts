@@ -3,6 +3,7 @@
  * and passes on what was not sent.
  */
 import type { NodeId } from '../../lib/ids.js';
+import { isLeaving } from '../../lib/member/phase.js';
 import type { Forced } from '../../lib/membership/control.js';
 import { formerNodeOf } from '../../lib/node/node.js';
 import { type Host, type Member, wake } from '../host/host.js';
@@ -10,7 +11,7 @@ import { textOf } from '../host/logging.js';
 import { carryOver } from '../member/carrying.js';
 import { enqueueReborn, takeLastWords } from '../member/group-actor.js';
 import { endFlushes } from '../member/flushes.js';
-import { finish } from '../member/leave.js';
+import { advance, finish } from '../member/lifecycle.js';
 import { endTransfers } from '../member/restore.js';
 import { endRemote } from '../messages/remote.js';
 import { askAnew } from '../messages/requesting.js';
@@ -63,14 +64,11 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
     noteAccepted(outboxOf(host, name), acceptedMessage);
   old.rekeying?.close();
   old.shortcut?.close();
+  const unsent = new Map<Member, Undelivered>();
   for (const member of [...host.members.values()]) {
     takeLastWords(member, ['progress']);
-    const earlier = member.phase === 'leaving' ? undefined : undelivered(member);
+    if (!isLeaving(member)) unsent.set(member, { forced: forced !== undefined, isDisplaced, ...undelivered(member) });
     takeLastWords(member);
-    if (!earlier) continue;
-    member.phase = 'member';
-    member.merging?.outboxes.push(member.outbox);
-    enqueueReborn(member, { forced: forced !== undefined, isDisplaced, ...earlier });
   }
   endRemote(host, `this node starts anew: ${why}`);
   // the new life counts its messages anew, so events of the old life must not reach the new core
@@ -81,11 +79,11 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   startCore(host, core && formerNodeOf(core, isDisplaced));
   if ([...host.members.values()].some(({ merging }) => merging))
     host.life.core?.effects.push({ kind: 'trace', record: { e: 'reborn', was: old.id } });
-  const leaving = [...host.members.values()].filter(({ phase }) => phase === 'leaving');
+  const leaving = [...host.members.values()].filter(isLeaving);
   for (const member of [...host.members.values(), ...host.successors.values()]) {
     endTransfers(member, why);
     if (!member.merging) endFlushes(member, new NotAMember(member.group, why));
-    if (member.phase !== 'leaving') beginAgain(member, old.id);
+    if (!isLeaving(member)) beginAgain(member, old.id, unsent.get(member));
   }
   // comes last, because the end of a member makes its successor join
   for (const member of leaving) finish(member, new GroupRefused(member.group, why));
@@ -97,15 +95,18 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   wake(host);
 }
 
-/** Gives the member an outbox for the new life and makes it join its group again. `node`: the id of the former life. */
-function beginAgain(member: Member, node: NodeId): void {
-  const { host, group, settings, waitsForHolders, outbox: former } = member;
+/**
+ * Gives the member an outbox for the new life. `node` is the id of the former life, and `unsent` what the member has left
+ * there. Unless it waits for a predecessor, the member joins its group again.
+ */
+function beginAgain(member: Member, node: NodeId, unsent: Undelivered | undefined): void {
+  const { host, group, merging, outbox: former } = member;
   member.outbox = outboxOf(host, group, member.isDurable);
-  const carried = carryOver(member, former, node);
-  if (member.phase !== 'member') member.held = carried;
-  else
-    for (const event of [{ kind: 'join-group', group, settings, waitsForHolders } as const, ...carried])
-      host.inbox.push(event);
+  member.held = carryOver(member, former, node);
+  if (!unsent) return;
+  merging?.outboxes.push(former);
+  enqueueReborn(member, unsent);
+  advance(member, { kind: 'reincarnate', hasToMerge: merging !== undefined });
 }
 
 /** What a member's outbox still holds at the end of a life. The log says what becomes of it. */

@@ -1,6 +1,7 @@
 /** Deletes a group: what the node does that an operator has asked, and what all nodes do. See `tombstones.ts` in `lib`. */
 import { nameOf } from '../../lib/ids.js';
 import { groupNameBytesMax } from '../../lib/limits.js';
+import { isLeaving } from '../../lib/member/phase.js';
 import { traitsOf } from '../../lib/membership/restart/marks.js';
 import { buriedBy, deathMarkOf, isBefore, markedBy, momentOf } from '../../lib/membership/restart/tombstones.js';
 import { holdersOf } from '../../lib/membership/roster.js';
@@ -8,7 +9,7 @@ import { isDivisible } from '../../lib/membership/side-marks.js';
 import { type DomainState, type GroupSettings, membershipIn } from '../../lib/membership/state.js';
 import { type Host, tell } from '../host/host.js';
 import { deletionOf, sweepLogs } from '../member/durable/dead-logs.js';
-import { beginLeave } from '../member/leave.js';
+import { beginLeave } from '../member/lifecycle.js';
 import { outdated } from './operator.js';
 import { RequestFailed } from './requests.js';
 
@@ -135,8 +136,7 @@ function endMembers(host: Host, group: string): void {
   if (members.length === 0) return;
   const journal = host.disk?.journals.get(group);
   for (const member of members) {
-    if (member.phase !== 'leaving')
-      member.log.warn(`this member of '${group}' ends: an operator has deleted the group`);
+    if (!isLeaving(member)) member.log.warn(`this member of '${group}' ends: an operator has deleted the group`);
     beginLeave(member, deletedText);
   }
   const all = endings.get(host) ?? new Map<string, Promise<unknown>>();

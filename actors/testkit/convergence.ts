@@ -1,6 +1,7 @@
 /** Checks whether all nodes of a test are at rest and agree, and says what is missing otherwise. */
 import { onAllDisks } from '../../lib/durable/confirming.js';
 import { gauge } from '../../lib/looking/inspect.js';
+import { hasState, isJoined } from '../../lib/member/phase.js';
 import type { Node } from '../../lib/node/node.js';
 import { digestWith } from '../codec/digest.js';
 import type { Host, Member } from '../host/host.js';
@@ -44,13 +45,11 @@ function letterUnderWay(hosts: readonly Host[]): string | undefined {
   return undefined;
 }
 
-function missingMember(
-  { phase, membership, stream, group, mailbox, draining, outbox }: Member,
-  hosts: readonly Host[],
-) {
-  if (phase !== 'member') return `the member is ${phase}`;
+function missingMember(member: Member, hosts: readonly Host[]) {
+  const { phase, stream, group, mailbox, draining, outbox } = member;
+  if (!isJoined(member)) return `the member is ${phase.kind}`;
   if (stream.status !== 'active') return `${stream.status}: ${stream.why}`;
-  if (!membership.hasState) return 'it has no state yet';
+  if (!hasState(member)) return 'it has no state yet';
   const members = stream.view?.members.map(({ id }) => id) ?? [];
   const wanted = hosts.filter((host) => host.members.has(group)).map(({ life }) => life.id);
   if (!isSame(members, wanted)) return `its view is ${members.join(', ')}`;

@@ -126,7 +126,7 @@ test('a function that stops its system is not called again', async (t) => {
   const calls = { before: 0, after: 0 };
   const members: Pair = await pair(t, (log, n, { me }) => {
     if (me.name !== 'b') return append(log, n);
-    calls[memberOf(members.refs[1]).phase === 'gone' ? 'after' : 'before'] += 1;
+    calls[memberOf(members.refs[1]).phase.kind === 'gone' ? 'after' : 'before'] += 1;
     if (n === middle) stop(members.systems[1] as Ref<unknown>);
     return append(log, n);
   });

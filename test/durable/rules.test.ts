@@ -1,6 +1,6 @@
 /** The situation behind each of the rules P1 to P10 in docs/protocol.md. */
 import { leaveDomain } from '../../actors/index.js';
-import { beginRejoin } from '../../actors/member/joining.js';
+import { beginRejoin } from '../../actors/member/lifecycle.js';
 import { confirms, lose, reach, scenario } from './scenario.js';
 
 scenario('P1: a vote counts after a restart', { nodes: 'a b c' }, async (t, cluster) => {
@@ -153,7 +153,7 @@ scenario('P9: a state leaves only when the disk of its donor names the joiner', 
   const release = cluster.domain.disk('a').holdSyncs();
   cluster.start('b');
   await reach(cluster, 'a state is awaited', 'b');
-  t.false(await cluster.within(500, () => cluster.host('b').members.get('g')!.membership.hasState));
+  t.false(await cluster.within(500, () => cluster.host('b').members.get('g')!.phase.replica === 'usable'));
   release();
   await cluster.bringUp();
 });

@@ -24,7 +24,7 @@ for (const [stall, counts] of [
     domain.pause('b');
     await domain.advance(stall);
     domain.resume('b');
-    await domain.until(() => host.members.get('list')?.membership.hasState === true);
+    await domain.until(() => host.members.get('list')?.phase.replica === 'usable');
     domain.crash('a');
     await domain.advance(500);
 

@@ -13,6 +13,7 @@
  */
 import type { Delivery, ViewInfo } from '../../../lib/events.js';
 import { digestChecksMax, digestLengthMax } from '../../../lib/limits.js';
+import { isCurrent, isJoined, isSettled } from '../../../lib/member/phase.js';
 import { decode } from '../../codec/decoder.js';
 import { digestWith } from '../../codec/digest.js';
 import { encode } from '../../codec/encoder.js';
@@ -35,10 +36,10 @@ const stateBytesMax = 1024 * 1024;
 
 /** Computes and sends a digest if it is time for one. Called when the actor has applied a user's message. */
 export function noteApplied(member: Member, digests: Digests, { position, view }: Delivery): void {
-  const { discarding, hasState, viewInfo, comparing } = member.membership;
-  if (position % digests.every !== 0 || discarding || !hasState) return;
+  const { viewInfo, comparing } = member.membership;
+  if (position % digests.every !== 0) return;
   // the message may belong to an earlier life of the node
-  if (member.phase !== 'member' || member.rebirths > 0 || viewInfo?.id !== view.id) return;
+  if (!isSettled(member) || viewInfo?.id !== view.id) return;
   const digest = digestOfState(member, digests);
   traceDigest(member, view, position, digest);
   if (view.members.length === 1) return;
@@ -123,7 +124,7 @@ export function endDigestsOf(member: Member, view: ViewInfo): void {
 
 /** Compares the digests for a position, if all members have sent theirs. */
 function conclude(member: Member, position: number): void {
-  if (member.phase !== 'member' || member.rebirths > 0) return;
+  if (!isJoined(member) || !isCurrent(member)) return;
   const { comparing, viewInfo } = member.membership;
   const poll = comparing.digests.get(position);
   const result = poll && resultOf(poll, viewInfo);

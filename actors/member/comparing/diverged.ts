@@ -2,7 +2,7 @@
  * What a replica does when it has found out that it differs from the others: it reports that and fetches their state.
  */
 import type { Member } from '../../host/host.js';
-import { beginRejoin } from '../joining.js';
+import { beginRejoin } from '../lifecycle.js';
 
 /**
  * Reports the difference and fetches the state anew. `where` says in words in which message or at which position this

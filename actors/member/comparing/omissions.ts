@@ -18,6 +18,7 @@
  */
 import type { Delivery, ViewInfo } from '../../../lib/events.js';
 import { verdictsPerMessageMax, verdictsRememberedMax } from '../../../lib/limits.js';
+import { isJoined, isSettled } from '../../../lib/member/phase.js';
 import { decode } from '../../codec/decoder.js';
 import { encode } from '../../codec/encoder.js';
 import { bodyOf, kindVerdict } from '../../codec/internal.js';
@@ -27,16 +28,10 @@ import { omissionsOf, type Poll, type SaidVerdict, type Verdict } from '../../ho
 import { noteOf } from '../../host/registry.js';
 import { sendInternal } from '../../messages/sending.js';
 import { GroupFull, NotDecodable } from '../../types/errors.js';
-import { beginLeave } from '../leave.js';
+import { beginLeave } from '../lifecycle.js';
 import { diverged } from './diverged.js';
 import { dropGone, openPoll, resultOf, say } from './polls.js';
 import type { LazyMap } from '../../../lib/lazy-map.js';
-
-/** True if this member takes part in polls: it is in its group, has a state and is not about to drop it. */
-function isHere(member: Member): boolean {
-  const { hasState, discarding } = member.membership;
-  return member.phase === 'member' && member.rebirths === 0 && hasState && !discarding;
-}
 
 function idOf({ from, message }: Delivery): string {
   return `${from.id}:${message}`;
@@ -52,7 +47,7 @@ export function noteLeftOut(member: Member, item: Delivery, why: 'unreadable' | 
     return;
   }
   if (isFifo) omissions.fifoDone[item.fromRank] = item.message;
-  if (!isHere(member) || item.view.members.length === 1) return;
+  if (!isSettled(member) || item.view.members.length === 1) return;
   const id = idOf(item);
   omissions.awaited.delete(id);
   omissions.leftOut.set(id, why);
@@ -82,7 +77,7 @@ export function noteViewThrown(member: Member, view: ViewInfo): void {
   const { settings, behavior, membership } = member;
   const omissions = omissionsOf(membership);
   // an `onCrash` of the user may decide differently at each member
-  if (settings.kind === 'plain' || behavior.isSupervised || !isHere(member) || view.members.length === 1) return;
+  if (settings.kind === 'plain' || behavior.isSupervised || !isSettled(member) || view.members.length === 1) return;
   const id = idOfView(view.id);
   omissions.leftOut.set(id, 'thrown');
   forgetOldest(member, omissions.leftOut);
@@ -116,7 +111,7 @@ function forgetOldest(member: Member, map: LazyMap<string, unknown>): void {
 export function tellVerdicts(member: Member): void {
   const { group, membership } = member;
   const { omissions } = membership.comparing;
-  if (!omissions || omissions.isTelling || omissions.toTell.size === 0 || member.phase !== 'member') return;
+  if (!omissions || omissions.isTelling || omissions.toTell.size === 0 || !isJoined(member)) return;
   const told = [...omissions.toTell].slice(0, verdictsPerMessageMax);
   const body = told.map(([id, { view, verdict, isFifo }]) => [id, view, verdict, isFifo]);
   try {
@@ -213,7 +208,7 @@ export function endVerdictsOf(member: Member, view: ViewInfo): void {
 }
 
 function conclude(member: Member, id: string, poll: Poll<Verdict>): void {
-  if (!isHere(member)) return;
+  if (!isSettled(member)) return;
   const { group, membership } = member;
   const result = resultOf(poll, membership.viewInfo, 'not there');
   if (!result) return;

@@ -1,9 +1,9 @@
 /** What a member does when its disk fails. It never goes on with a log after a failed write or sync. */
 import type { NodeId } from '../../../lib/ids.js';
-import { tell, type Member } from '../../host/host.js';
+import { isGone, isLeaving } from '../../../lib/member/phase.js';
+import type { Member } from '../../host/host.js';
 import { failRest } from '../../queues/receipts.js';
-import { beginRejoin } from '../joining.js';
-import { beginLeave, finish } from '../leave.js';
+import { advance, beginLeave, beginRejoin } from '../lifecycle.js';
 
 /** Leaves the group, so that the others can confirm again, and fetches the state anew. A lone member stops its node. */
 export function giveUpLog(member: Member, failure: unknown): void {
@@ -11,7 +11,7 @@ export function giveUpLog(member: Member, failure: unknown): void {
   const error = failure instanceof Error ? failure : new Error(String(failure));
   if (othersOf(member).length === 0) return stopNode(member, error);
   log.error(`this member of '${group}' gives up its log, and the others go on: ${error.message}`);
-  if (member.phase === 'leaving') beginLeave(member, error.message);
+  if (isLeaving(member)) beginLeave(member, error.message);
   else beginRejoin(member);
 }
 
@@ -24,15 +24,12 @@ export function othersOf({ host, group }: Member): NodeId[] {
 /** Ends the member with this error, and makes its node leave the domain. The logs stay as they are. */
 export function stopNode(member: Member, error: Error): void {
   const { host, group, log, outbox } = member;
-  if (member.phase === 'gone') return;
+  if (isGone(member)) return;
   // a broken disk fails every group of the node
   const level = host.diskFailure === undefined ? 'error' : 'info';
   log[level](`${host.life.id} stops, because it cannot keep '${group}' on disk: ${error.message}`);
   host.diskFailure ??= error;
-  member.fault = error.message;
-  member.membership.discarding = true;
-  tell(host, { kind: 'leave-group', group, abort: true });
-  finish(member, error);
+  advance(member, { kind: 'end', error, status: 'left', fault: error.message });
   failRest(outbox, error.message);
   host.actor?.stop();
 }

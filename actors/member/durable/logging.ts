@@ -5,6 +5,7 @@
 import { loggedView, messagesOf, upToDate } from '../../../lib/durable/records.js';
 import type { GroupItem } from '../../../lib/events.js';
 import { must } from '../../../lib/assert.js';
+import { hasState, isCurrent, isGone } from '../../../lib/member/phase.js';
 import type { Member } from '../../host/host.js';
 import { append, Journal, type Disk } from '../../host/journal.js';
 import { takeMissed } from './catching-up.js';
@@ -21,7 +22,7 @@ const incomingBytesMax = 32 * 1024 * 1024;
 export function logAndPut(member: Member, item: GroupItem, schedule: (member: Member) => void): void {
   const disk = must(member.host.disk, 'the disk of a durable member');
   let journal = disk.journals.get(member.group);
-  if (member.phase === 'gone') return;
+  if (isGone(member)) return;
   if (item.kind === 'survey' && item.isFirst) journal = openJournal(member, disk, schedule);
   if (!journal || journal.isOver || journal.life !== member.host.life) return member.mailbox.put(item);
   try {
@@ -46,10 +47,7 @@ function openJournal(member: Member, { folder, journals }: Disk, schedule: (memb
         host.inbox.push({ kind: 'synced', group, view, position, bytes });
         hurry(host);
       },
-      applied() {
-        const { hasState, discarding, position } = member.membership;
-        return hasState && !discarding && member.rebirths === 0 ? position : 0;
-      },
+      applied: () => (hasState(member) && isCurrent(member) ? member.membership.position : 0),
       failed(error) {
         if (host.life !== life) return;
         // in the mailbox, because the actor may still be busy with an earlier stay
@@ -77,7 +75,7 @@ function take(member: Member, journal: Journal, item: GroupItem): void {
   } else if (item.kind === 'survey') survey(member, journal, item.domain);
   else if (item.kind === 'status') takeStatus(member, journal, item);
   else takeBeginning(member, journal, item);
-  if (member.phase !== 'gone') member.mailbox.put(item);
+  if (!isGone(member)) member.mailbox.put(item);
 }
 
 /** Takes the items that say where the state of this stay comes from. */
@@ -117,8 +115,7 @@ function takeState(member: Member, journal: Journal, item: GroupItem & { kind: '
   const draft = must(journal.draft, 'the log of an incoming state');
   append(draft, { kind: 'chunk', last: item.last, body: item.chunk });
   const run = () => {
-    const { hasState, discarding } = member.membership;
-    if (item.last && hasState && !discarding) journal.publish(draft);
+    if (item.last && hasState(member)) journal.publish(draft);
     if (item.last || journal.draft !== draft || draft.writer.pendingBytes < incomingBytesMax) return undefined;
     return draft.writer.sync().catch((error: unknown) => void (journal.draft === draft && journal.fail(error)));
   };

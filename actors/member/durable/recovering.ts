@@ -12,6 +12,7 @@ import {
 } from '../../../lib/durable/records.js';
 import type { TransferToken, ViewInfo } from '../../../lib/events.js';
 import { must } from '../../../lib/assert.js';
+import { isDiscarding } from '../../../lib/member/phase.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
 import type { Member } from '../../host/host.js';
 import type { Journal, OpenLog } from '../../host/journal.js';
@@ -20,9 +21,10 @@ import { memberMaker } from '../../messages/references.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { applyMessage, applyView } from '../replaying.js';
 import { abandonState, reportProgress, restoreChunk } from '../restore.js';
+import { noteReplica } from '../stepping.js';
 import { viewOf, withRelease } from '../views.js';
 import { stopNode } from './failing.js';
-import { beginRejoin } from '../joining.js';
+import { beginRejoin } from '../lifecycle.js';
 import { checksumOf } from './snapshots.js';
 
 /** The actor gives the event loop a turn after this time, in milliseconds. */
@@ -58,6 +60,7 @@ export function recoverFrom(member: Member, journal: Journal, log: OpenLog, chec
     const token = { view: 0, donor: journal.life.id, joiner: journal.life.id };
     const recovery: Recovery = { member, journal, log, token, early: [], chunks: 0, bytes: 0, turnAt: 0, lookIn: 1 };
     emitStatus(stream, 'transferring', `reads ${what} from its disk`);
+    noteReplica(member, { kind: 'state-dropped' });
     membership.isRecovering = membership.isLater = true;
     try {
       await readLog(recovery, log, records);
@@ -68,13 +71,12 @@ export function recoverFrom(member: Member, journal: Journal, log: OpenLog, chec
       else if (checksum === undefined) throw error;
       else recovery.fault = `its snapshot cannot be restored: ${String(error)}`;
     } finally {
-      membership.isRecovering = membership.hasState = false;
+      membership.isRecovering = false;
       membership.view = membership.viewInfo = undefined;
     }
     if (recovery.fault !== undefined && !journal.isOver) reject(recovery, recovery.fault, checksum !== undefined);
-    membership.discarding = isOver(recovery);
-    if (membership.discarding) return abandonState(member, 'the member is out of its group');
-    membership.hasState = true;
+    noteReplica(member, { kind: isOver(recovery) ? 'state-failed' : 'state-installed' });
+    if (isDiscarding(member)) return abandonState(member, 'the member is out of its group');
     reportProgress(member, token, recovery.bytes, true);
     member.log.info(`'${group}' has read ${what} from its disk`);
   };
@@ -95,7 +97,7 @@ export function noteThrown({ host, group, isDurable }: Member, { position }: { r
 }
 
 function isOver({ member, journal, fault }: Recovery): boolean {
-  return fault !== undefined || journal.isOver || member.membership.discarding;
+  return fault !== undefined || journal.isOver || isDiscarding(member);
 }
 
 async function readLog(recovery: Recovery, { writer }: OpenLog, records: number): Promise<void> {
@@ -124,8 +126,6 @@ async function takeRecord(recovery: Recovery, record: LogRecord): Promise<void> 
       first: recovery.chunks++ === 0,
       last,
     });
-    // reads must not see the state before it has all messages
-    member.membership.hasState = false;
     if (!last) return breathe(recovery);
     recovery.early = undefined;
     for (const next of early ?? []) if (!isOver(recovery)) await takeRecord(recovery, next);

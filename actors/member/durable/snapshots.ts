@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { servedAt, type Cursor } from '../../../lib/durable/cursor.js';
 import type { LogRecordOf } from '../../../lib/durable/records.js';
+import { hasState, isDiscarding, isLeaving } from '../../../lib/member/phase.js';
 import { snapshotEncoder, stateEncoder, type SnapshotEncoder } from '../../codec/snapshot.js';
 import type { Member } from '../../host/host.js';
 import { append, type Journal, type OpenLog } from '../../host/journal.js';
@@ -54,8 +55,8 @@ export function snapshotAtEnd(member: Member, journal: Journal): boolean {
   return true;
 }
 
-function wantsLastSnapshot({ phase, membership }: Member, { current, isOver }: Journal): boolean {
-  if (!current || isOver || phase !== 'leaving' || membership.discarding) return false;
+function wantsLastSnapshot(member: Member, { current, isOver }: Journal): boolean {
+  if (!current || isOver || !isLeaving(member) || isDiscarding(member)) return false;
   const { messages, messageBytes, snapshotBytes } = current.cursor;
   return messages > 0 && snapshotBytes + messageBytes <= lastSnapshotBytesMax;
 }
@@ -85,8 +86,7 @@ function beginDraft({ host, codec }: Member, journal: Journal, at: Start): OpenL
 
 /** Writes the actor's state into the draft, and publishes that. Returns what the actor has to wait for. */
 function addState(member: Member, journal: Journal, draft: OpenLog): Promise<void> | undefined {
-  const { membership, phase } = member;
-  if (journal.isOver || membership.discarding || !membership.hasState) return undefined;
+  if (journal.isOver || !hasState(member)) return undefined;
   const encoded = encode(member, journal, draft);
   const written = (journal.snapshotting = encoded
     .then(async (isWhole) => {
@@ -95,7 +95,7 @@ function addState(member: Member, journal: Journal, draft: OpenLog): Promise<voi
       journal.publish(draft);
     })
     .catch((error: unknown) => drop(member, journal, error)));
-  if (phase === 'leaving') return written;
+  if (isLeaving(member)) return written;
   if (encodesBeside(member)) return undefined;
   // once the state is encoded, the actor need not wait for the disk
   return encoded.then(

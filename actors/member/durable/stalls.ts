@@ -7,6 +7,7 @@
  * state. To step out is to leave the group, so P2 holds as before.
  */
 import type { NodeId } from '../../../lib/ids.js';
+import { isCurrent, isDiscarding, isGone, isJoined, isLeaving } from '../../../lib/member/phase.js';
 import { DiskWatch, type OpenCall } from '../../host/disk-watch.js';
 import { tell, type Host, type Member } from '../../host/host.js';
 import type { Journal } from '../../host/journal.js';
@@ -43,9 +44,10 @@ function stallOf(host: Host): number {
 }
 
 /** The journal of a member that is in its group now. */
-function journalOf({ host, group, phase, rebirths }: Member): Journal | undefined {
+function journalOf(member: Member): Journal | undefined {
+  const { host, group } = member;
   const journal = host.disk?.journals.get(group);
-  const isIn = rebirths === 0 && (phase === 'member' || phase === 'leaving');
+  const isIn = isCurrent(member) && (isJoined(member) || isLeaving(member));
   return isIn && journal?.life === host.life && !journal.isOver ? journal : undefined;
 }
 
@@ -95,7 +97,7 @@ async function awaitQuickDisk(member: Member, journal: Journal, others: readonly
   const { host, group } = member;
   const { runtime } = host;
   await journal.syncing;
-  while (host.phase === 'running' && member.phase !== 'gone' && othersOf(member).some((id) => others.includes(id))) {
+  while (host.phase === 'running' && !isGone(member) && othersOf(member).some((id) => others.includes(id))) {
     const writer = journal.folder.createLog(group, journal.life.incarnation);
     const from = runtime.now();
     const millis = await writer
@@ -119,7 +121,7 @@ export function tryOwnDisk(member: Member, stalled: NodeId): void {
   journal.afterNextSync(() => {
     journal.stall.isTrying = false;
     const isQuick = host.runtime.now() - from < limitOf(host) / 2;
-    if (isQuick && journalOf(member) === journal && member.phase === 'member' && !member.membership.discarding)
+    if (isQuick && journalOf(member) === journal && isJoined(member) && !isDiscarding(member))
       tell(host, { kind: 'notice', group, notice: 'disk-works' });
   });
 }

@@ -1,5 +1,6 @@
 /** The last state of a side as bytes, which a member keeps until its group has merged them. */
 import { carriedBytesMax } from '../../../lib/limits.js';
+import { hasState, isGone } from '../../../lib/member/phase.js';
 import { bodyOf, internal, kindCarried } from '../../codec/internal.js';
 import { snapshotDecoder, snapshotEncoder, stateEncoder } from '../../codec/snapshot.js';
 import { type Member, recordMerging } from '../../host/host.js';
@@ -17,8 +18,8 @@ import { noteLoss } from '../flushes.js';
 /** Keeps the member's state, whose membership has ended. Never rejects: the log says if the state cannot be kept. */
 export async function carryState(member: Member, merging: Merging): Promise<void> {
   const { membership } = member;
-  const { hasState, discarding, viewInfo: view, position: pos } = membership;
-  if (!hasState || discarding || !view) return;
+  const { viewInfo: view, position: pos } = membership;
+  if (!hasState(member) || !view) return;
   const contents = finalContents(member);
   const earlier = merging.carried.filter((one) => !contains(contents, one.contents));
   const members = view.members.map(({ name }) => name);
@@ -27,7 +28,7 @@ export async function carryState(member: Member, merging: Merging): Promise<void
   try {
     const used = earlier.flatMap(({ chunks }) => chunks).reduce((sum, { length }) => sum + length, 0);
     merging.carried = [...earlier, { id, members, contents, chunks: await chunksOf(member, carriedBytesMax - used) }];
-    if (member.phase === 'gone') reportLoss(member, { id, members }, 'this member ends before that');
+    if (isGone(member)) reportLoss(member, { id, members }, 'this member ends before that');
   } catch (error) {
     reportLoss(member, { id, members }, `it cannot be sent: ${textOf(error)}`);
   }

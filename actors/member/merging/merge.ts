@@ -1,11 +1,13 @@
 /** Calls the user's `merge` for the states that a member has brought back from its side. */
 import type { Delivery } from '../../../lib/events.js';
+import { isGone } from '../../../lib/member/phase.js';
 import { call } from '../../host/calls.js';
 import type { Member } from '../../host/host.js';
 import { textOf } from '../../host/logging.js';
 import type { Carried, Merging } from '../../host/merging.js';
 import { contextOf } from '../context.js';
 import { account } from '../deliveries.js';
+import { installState } from '../stepping.js';
 import { ancestryOf, noteMerged } from './ancestry.js';
 import { reportLoss, stateOf, unpackCarried } from './carried.js';
 import { offerInTurn, dropContained } from './offering.js';
@@ -41,7 +43,7 @@ async function mergeOne(member: Member, { merge }: Merging, item: Delivery, othe
   const { membership, group, log } = member;
   const from = membership.view?.members[item.fromRank];
   const state = await stateOf(member, other);
-  if (!from || member.phase === 'gone') return;
+  if (!from || isGone(member)) return;
   const { id: c, members: m } = other;
   traceAt(member, item.view, item.position, { e: 'merge', c, m });
   const merged = await call(
@@ -58,10 +60,7 @@ async function mergeOne(member: Member, { merge }: Merging, item: Delivery, othe
 
 /** Gives the founder of a group the last state that it has brought along. */
 export async function foundWith(member: Member, merging: Merging): Promise<void> {
-  const { membership } = member;
   const carried = must(merging.carried.at(-1), 'a carried state');
-
-  membership.state = await stateOf(member, carried);
-  membership.hasState = true;
+  installState(member, await stateOf(member, carried));
   noteMerged(member, carried.contents);
 }

@@ -28,7 +28,6 @@ export function mergingFor({ options }: Host, kind: string, group: string, props
     merge: merge as Merging['merge'],
     carried: [],
     outboxes: [],
-    isHolding: false,
     timer: undefined,
     status: undefined,
   };

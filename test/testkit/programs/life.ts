@@ -43,8 +43,8 @@ export function createLife(name: string, number: number, node: TestNode<Log>): L
 
 /** True if this message is in its state. */
 export function hasInState({ node }: Life, id: string): boolean {
-  const membership = hostOf(node.system).members.get('log')?.membership;
-  return membership?.hasState === true && (membership.state as readonly string[]).includes(id);
+  const member = hostOf(node.system).members.get('log');
+  return member?.phase.replica === 'usable' && (member.membership.state as readonly string[]).includes(id);
 }
 
 /** True if it is in a view of the group, with or without a state. */

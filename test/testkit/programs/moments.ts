@@ -23,9 +23,9 @@ export function hasReached(moment: Moment, joiner: Life, others: readonly Life[]
     case 'in view':
       return memberOf(host)?.stream.view !== undefined || elsewhere.some((other) => isInView(other, id));
     case 'receiving':
-      return memberOf(host)?.membership.incoming !== undefined || memberOf(host)?.membership.hasState === true;
+      return memberOf(host)?.membership.incoming !== undefined || memberOf(host)?.phase.replica === 'usable';
     case 'in':
-      return memberOf(host)?.membership.hasState === true;
+      return memberOf(host)?.phase.replica === 'usable';
   }
 }
 

@@ -1,0 +1,54 @@
+/** What becomes of the states and multicasts that a merging member holds: it sends them, or reports their loss (X9). */
+import { type Member, tell } from '../../host/host.js';
+import type { Merging } from '../../host/merging.js';
+import { failRest } from '../../queues/receipts.js';
+import { packCarried, reportLoss } from './carried.js';
+
+/** Sends the states that are left, and then everything that the member has held back. */
+export function sendHeld(member: Member): void {
+  const { merging, host } = member;
+  if (!merging) return;
+  stopWaiting(member, merging);
+  const held = member.held.splice(0);
+  const [place] = held;
+  if (place?.kind === 'multicast' && merging.carried.length > 0)
+    held[0] = { ...place, payload: packCarried(merging.carried) };
+  for (const event of held) tell(host, event);
+}
+
+/** Ends the wait for an older member to send the same states. */
+export function stopWaiting({ host }: Member, merging: Merging): void {
+  host.runtime.cancel(merging.timer);
+  merging.timer = undefined;
+}
+
+/** Called when a member ends. Reports the states that end with it. */
+export function abandonSide(member: Member, merging: Merging): void {
+  const { view, me, viewInfo } = member.membership;
+  // a discarded state is lost too
+  const hasState = member.phase.replica !== 'awaited';
+  stopWaiting(member, merging);
+  for (const one of merging.carried) {
+    const others = one.members.length > 1 ? '; another member of that side may still bring it' : '';
+    reportLoss(member, one, `this member ends before that${others}`);
+  }
+  merging.carried = [];
+  for (const outbox of merging.outboxes.splice(0)) failRest(outbox, 'its member has ended');
+  const missing = view?.missing ?? [];
+  if (hasState && view?.primary && view.members.length === 1 && missing.length > 0) {
+    const who = `${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} missing`;
+    member.log.warn(`'${member.group}' ends here while ${who}: if the network is cut, this side's changes are lost`);
+  }
+  if (!hasState || !me || view?.primary !== false) return;
+  // the others may end at the same moment, and then none of them is the last
+  const others = view.members
+    .filter((one) => one !== me)
+    .map(({ name }) => name)
+    .join(', ');
+  if (others !== '')
+    return member.log.warn(
+      `'${member.group}' ends here during a cut: this side's state is lost unless one of ${others} lives to merge it`,
+    );
+  const id = `${me.id} ${viewInfo?.domain ?? ''} ${view.id}`;
+  reportLoss(member, { id, members: [me.name] }, 'the last member of that side ends while the network is cut');
+}
