@@ -117,8 +117,7 @@ export interface Domain {
    * - `packetsWithoutDataOut`: packets without any part of a message or a state. `acksOut`: those of them that
    *   acknowledge.
    * - `payloadBytesOut`: bytes of all encoded messages and states.
-   * - `packetsToThreads`: packets that went through shared memory. `packetsOffNetwork`: packets that no other process
-   *   needed.
+   * - `packetsToThreads`, `packetsOffNetwork`: always 0, since threads use the transport as processes do.
    * - `framesResent`: frames that this node has sent again.
    * - `creditBytes`: bytes that this node may send before one of its own multicasts is stable.
    * - `roundTripMillis`: the round trip to the farthest node; 0 if all are within 20 ms.
@@ -202,7 +201,8 @@ export function statisticsOf(host: Host): Record<string, number> {
     ...(core ? statistics(core) : {}),
     ...host.transport?.statistics(),
     ...host.life.rekeying?.statistics(),
-    ...host.life.shortcut?.counts,
+    packetsToThreads: 0,
+    packetsOffNetwork: 0,
     mailbox,
     dropped,
     queries,

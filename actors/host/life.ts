@@ -5,7 +5,6 @@ import type { Forced } from '../../lib/membership/control.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import type { Node } from '../../lib/node/node.js';
 import type { Rekeying } from '../../transport/sealing/rekeying.js';
-import type { Shortcut } from '../../transport/threads/shortcut.js';
 import type { Outbox } from '../queues/receipts.js';
 import type { Requests } from '../queues/requests.js';
 import type { Timer } from './runtime.js';
@@ -29,8 +28,6 @@ export interface Life {
   core: Node | undefined;
   /** Renews the keys that encrypt users' messages, if the option `rekey` is set. Exists as long as the core. */
   rekeying: Rekeying | undefined;
-  /** Carries the multicasts of groups within this process, if the options allow that. Exists as long as the core. */
-  shortcut: Shortcut | undefined;
   /** The domain's state; undefined until this life has joined. */
   domain: DomainState | undefined;
   /** Nodes that have left the domain during this life. Messages to their actors fail at once. */

@@ -47,8 +47,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
       case 'multicast':
         noteEncrypted(host, effect.bytes);
         host.watcher?.packet(effect.bytes);
-        if (!host.life.shortcut?.carry(effect.bytes) && !carrier.multicast(effect.bytes))
-          host.beingSent.add(effect.bytes.buffer);
+        if (!carrier.multicast(effect.bytes)) host.beingSent.add(effect.bytes.buffer);
         else if (effect.isSpare) giveBack(effect.bytes);
         break;
       case 'unicast':
@@ -86,7 +85,6 @@ export function perform(host: Host, effects: readonly Effect[]): void {
       case 'domain':
         state = effect.state;
         rekeying?.follow(state);
-        host.life.shortcut?.neighbours.follow(state.nodes);
         transport.setNodes(state.nodes.map(({ address }) => address));
         warnOfSetup(host, state, host.domain.value);
         followDeletions(host, state, host.domain.value);

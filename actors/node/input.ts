@@ -1,6 +1,4 @@
 /** Passes what the transport receives to the core. */
-import type { Node } from '../../lib/node/node.js';
-import { allowsShortcut, Shortcut } from '../../transport/threads/shortcut.js';
 import { noteAllocated } from '../codec/scavenging.js';
 import { type Host, wake } from '../host/host.js';
 import { wakeToReceive } from '../host/waking.js';
@@ -11,18 +9,6 @@ export function take(host: Host, kind: 'datagram' | 'stream', bytes: Uint8Array,
   host.inbox.push({ kind, bytes, from });
   host.datagramsTaken += 1;
   wakeToReceive(host);
-}
-
-/** Opens the way to other threads. With `rekey` there is none, since each message must go under the group key. */
-export function openShortcut(host: Host, core: Node): Shortcut | undefined {
-  if (host.options.rekey || !allowsShortcut(host.options.transport)) return undefined;
-  return new Shortcut(core, {
-    received(bytes, from) {
-      noteAllocated(bytes.length);
-      take(host, 'datagram', bytes, from);
-    },
-    wake: () => wake(host),
-  });
 }
 
 /** Tells the core that this node has no connection to another one. `wasUp`: it had one before. */

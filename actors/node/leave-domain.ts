@@ -66,7 +66,6 @@ export function endHost(host: Host, error: Error | undefined): void {
   endRequests(host.life.requests, why, host.transport !== undefined);
   host.life.core = undefined;
   host.life.rekeying?.close();
-  host.life.shortcut?.close();
   host.inbox = [];
   host.life.trace?.close();
   endForcing(host, new CannotForce(why));

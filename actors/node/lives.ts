@@ -36,7 +36,6 @@ export async function conclude(host: Host, status: 'left' | 'excluded', error: E
   host.phase = 'leaving';
   host.life.core = undefined;
   host.life.rekeying?.close();
-  host.life.shortcut?.close();
   endRemote(host, 'this node is not in its domain any more');
   endRequests(host.life.requests, 'this node is not in its domain any more');
   host.runtime.cancel(host.timer);
@@ -62,7 +61,6 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   ]))
     noteAccepted(outboxOf(host, name), acceptedMessage);
   old.rekeying?.close();
-  old.shortcut?.close();
   for (const member of [...host.members.values()]) {
     takeLastWords(member, ['progress']);
     const earlier = member.phase === 'leaving' ? undefined : undelivered(member);

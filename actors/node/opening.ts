@@ -66,7 +66,6 @@ function handlers(host: Host): TransportHandlers {
       noteEncrypted(host, bytes);
       const { core, rekeying } = host.life;
       if (core && turnAway(core, bytes)) return;
-      host.life.shortcut?.neighbours.heard(from);
       if (rekeying) rekeying.receive('datagram', bytes, from);
       else take(host, 'datagram', bytes, from);
     },

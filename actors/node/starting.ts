@@ -18,7 +18,7 @@ import type { Life } from '../host/life.js';
 import { noticesStalls } from '../host/options.js';
 import { openTrace } from '../host/trace-writer.js';
 import { createRequests } from '../queues/requests.js';
-import { openShortcut, streamDown, take } from './input.js';
+import { streamDown, take } from './input.js';
 
 /** The share of a socket's receive buffer that multicasts may fill. The rest is for other packets. */
 const windowShare = 0.8;
@@ -46,7 +46,6 @@ export function newLife(
     trace: openTrace(options, id, runtime, former === undefined),
     core: undefined,
     rekeying: undefined,
-    shortcut: undefined,
     domain: undefined,
     departed: new Set(),
     strangers: new Map(),
@@ -101,7 +100,6 @@ export function startCore(host: Host, former?: FormerNode): void {
     },
     runtime.now(),
   );
-  life.shortcut = openShortcut(host, life.core);
   host.timerDue = Infinity;
 }
 

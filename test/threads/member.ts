@@ -1,17 +1,7 @@
 /** A replica that sends numbered messages without a pause, in a worker thread or in a process. */
 import { parentPort } from 'node:worker_threads';
 import { start } from 'nact';
-import {
-  domain,
-  groups,
-  leaveDomain,
-  multicast,
-  read,
-  spawnReplicated,
-  tcp,
-  udpMulticast,
-  views,
-} from '../../actors/index.js';
+import { groups, leaveDomain, multicast, read, spawnReplicated, tcp, udpMulticast, views } from '../../actors/index.js';
 
 /** How many messages of each sender were applied, how many were out of turn, and a hash of their order. */
 interface State {
@@ -26,7 +16,6 @@ export interface Report {
   readonly members: number;
   /** Own messages that are stable. */
   readonly stable: number;
-  readonly statistics: Readonly<Record<string, number>>;
 }
 
 /** Shared memory stalls the thread: it sets the word to 1, and waits until the word changes. */
@@ -78,7 +67,7 @@ async function obey(order: Order): Promise<void> {
     Atomics.wait(order, 0, 1);
   }
   const state = await read(ref, (held) => structuredClone(held), { linearizable: order === 'stop' });
-  const report: Report = { state, members, stable, statistics: domain(system).statistics() };
+  const report: Report = { state, members, stable };
   if (parentPort) parentPort.postMessage(report);
   else process.send?.(report);
 }

@@ -15,7 +15,6 @@ import { Mesh } from '../mesh/mesh.js';
 import { within } from '../patience.js';
 import { createReporter, type Reporter } from '../reporter.js';
 import { refuseExposure } from '../sealing/exposure.js';
-import { allowShortcut } from '../threads/shortcut.js';
 import type { Transport, TransportFactory } from '../transport.js';
 import { checkTcpOptions, type CheckedTcpOptions, type TcpOptions } from './tcp-options.js';
 
@@ -39,7 +38,7 @@ const openMillisMax = 1000;
  * ```
  */
 export function tcp(options: TcpOptions = {}): TransportFactory {
-  return allowShortcut(async (domain, handlers, keyring, insecure = false): Promise<Transport> => {
+  return async (domain, handlers, keyring, insecure = false): Promise<Transport> => {
     const checked = checkTcpOptions(options);
     const reporter = createReporter((error) => handlers.error(error));
     const seeking = seek(checked, reporter);
@@ -130,7 +129,7 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
           return mesh.close();
         })()),
     };
-  });
+  };
 }
 
 /** Looks for other nodes. */

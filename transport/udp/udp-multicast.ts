@@ -22,7 +22,6 @@ import { refuseExposure } from '../sealing/exposure.js';
 import { sealedBytes } from '../sealing/frame.js';
 import { sealBytes, sealOf } from '../sealing/seal.js';
 import { SealedDatagrams } from '../sealing/sealed-datagrams.js';
-import { allowShortcut } from '../threads/shortcut.js';
 import type { Transport, TransportFactory, TransportHandlers } from '../transport.js';
 import { receive } from './datagrams-in.js';
 import { type DatagramsOut, sendOver } from './datagrams-out.js';
@@ -55,7 +54,7 @@ const introductionMillis = 20;
  * ```
  */
 export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactory {
-  return allowShortcut(async (domain, handlers, keyring, insecure = false): Promise<Transport> => {
+  return async (domain, handlers, keyring, insecure = false): Promise<Transport> => {
     const place = multicastPlaceOf(options, domain);
     const { on, multicast, ttl, unicastPort } = place;
     const where = `UDP multicast ${formatAddress(multicast.host, multicast.port)} on ${on.address} (${on.name})`;
@@ -79,7 +78,7 @@ export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactor
       await closeSocket(group);
       throw error;
     }
-  });
+  };
 }
 
 interface Opened {
