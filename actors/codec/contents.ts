@@ -3,6 +3,7 @@
  * custody.ts.
  */
 import { types } from 'node:util';
+import { isPlain } from './wire-format.js';
 
 /** The contents of an object: the keys of a plain object or a Map, and the values of any. */
 export interface Contents {
@@ -26,11 +27,6 @@ export function sizeOf(value: object): number {
   if (Array.isArray(value)) return value.length;
   if (value instanceof Map || value instanceof Set) return value.size;
   return ArrayBuffer.isView(value) ? value.byteLength / 64 : 0;
-}
-
-function isPlain(value: object): value is Record<string, unknown> {
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === Object.prototype || prototype === null;
 }
 
 /** Undefined for values that are not examined, such as refs. */

@@ -6,6 +6,7 @@
  * Other values, such as instances of classes, are not copied.
  */
 import { types } from 'node:util';
+import { isPlain } from './wire-format.js';
 
 /** A copy of a value. */
 export function copyOfValue<T>(value: T): T {
@@ -57,11 +58,6 @@ function shellOf(value: object): object | undefined {
 /** True for the typed arrays of JavaScript itself, and false for subclasses. */
 function isOwn(prototype: unknown): boolean {
   return Object.getPrototypeOf(prototype) === Object.getPrototypeOf(Uint8Array.prototype);
-}
-
-function isPlain(value: object): boolean {
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === Object.prototype || prototype === null;
 }
 
 function copyFields(value: object, copy: object, made: Map<object, object>): void {

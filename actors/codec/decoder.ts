@@ -1,14 +1,13 @@
 /**
- * Decodes values with cbor-x from bytes that may come from anybody.
+ * Decodes untrusted CBOR with cbor-x.
  *
- * A scan checks the bytes before cbor-x sees them: a single item within the limits for depth and number of items, no
+ * A scan validates the bytes before cbor-x sees them: a single item within the limits for depth and number of items, no
  * length beyond the end, text in UTF-8, and only the tags and forms of {@link Tag}. So a decoder allocates at most a
- * small multiple of the bytes.
+ * small multiple of the bytes. No decoded value shares memory with the bytes.
  *
  * cbor-x keeps its extensions and limits for the whole module, not for each decoder. If a program registers extensions
  * of its own, for dates or for one of our tags, messages would change their meaning at this node only. So this file
- * loads its own instance of the module, and registers our tags only there. Its decoders read what the encoder wrote. No
- * decoded value shares memory with the bytes.
+ * loads its own instance of the module, and registers our tags only there.
  */
 import { isUtf8 } from 'node:buffer';
 import { createRequire } from 'node:module';
@@ -16,8 +15,6 @@ import type * as Cbor from 'cbor-x';
 import { depthMax, itemsMax } from '../../lib/limits.js';
 import { NotDecodable } from '../types/errors.js';
 import { Tag, arrayTagsKnown, longBytes, recordTag, type RefCodec } from './wire-format.js';
-import { noteAllocated } from './scavenging.js';
-import { copyWords, isShort } from './words.js';
 
 const cbor = ownInstance();
 
@@ -55,27 +52,6 @@ let refs: RefCodec;
 
 /** Short values are read from here: cbor-x makes a view of its input, and caches the view for the next call. */
 const scratch = new Uint8Array(4096);
-/** The same memory. What cbor-x copies out of a Buffer is a Buffer. */
-const scratchBuffer = Buffer.from(scratch.buffer);
-const scratchWords = new DataView(scratch.buffer);
-/** Of the value that was scanned last: the number of its byte strings, and where those begin that are Buffers. */
-let byteStrings = 0;
-let bufferCount = 0;
-const bufferPlaces: number[] = [];
-/** After a value with more Buffers than this, their places are released. */
-const bufferPlacesMax = 1024;
-
-/** Bytes of at least this length may be a frame with many values. The last of them, with a view. */
-const frameBytesMin = 1024;
-let frame = { bytes: scratch as Uint8Array, words: scratchWords as DataView };
-
-/** Copies the bytes from `start` to `end` into the scratch array. */
-function putInScratch(bytes: Uint8Array, start: number, end: number, at: number): void {
-  if (bytes.length < frameBytesMin || !isShort(end - start))
-    return scratch.set(end - start === bytes.length ? bytes : bytes.subarray(start, end), at);
-  if (frame.bytes !== bytes) frame = { bytes, words: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
-  copyWords(frame.words, start, scratchWords, at, end - start);
-}
 
 /** Decodes the value from `start` to `end`. Copies everything that it keeps. Throws {@link NotDecodable}. */
 export function decode(
@@ -87,7 +63,7 @@ export function decode(
 ): unknown {
   const length = end - start;
   if (length <= scratch.length) {
-    putInScratch(bytes, start, end, 0);
+    scratch.set(bytes.subarray(start, end));
     return read(scratch, length, refCodec, reader);
   }
   // a plain Uint8Array: cbor-x would return parts of a Buffer as Buffers
@@ -113,21 +89,18 @@ export function decodeRecord(
   whole[2] = (recordTag + id) & 0xff;
   whole[3] = count < 24 ? 0x80 | count : 0x98;
   if (count >= 24) whole[4] = count;
-  if (whole === scratch) putInScratch(bytes, start, end, headBytes);
-  else whole.set(bytes.subarray(start, end), headBytes);
+  whole.set(bytes.subarray(start, end), headBytes);
   return read(whole, length, refCodec, reader);
 }
 
 function read(bytes: Uint8Array, length: number, refCodec: RefCodec, reader: Reader): unknown {
-  scan(bytes, length, reader.structures);
+  const buffers = scan(bytes, length, reader.structures);
   const refsBefore = refs;
   refs = refCodec;
   try {
     // the type declarations lack the parameter `end`
     const { decoder } = reader as { decoder: { decode(bytes: Uint8Array, end: number): unknown } };
-    if (bufferCount === 0 || refCodec.bytesOnly) return decoder.decode(bytes, length);
-    if (bytes === scratch && bufferCount === byteStrings) return decoder.decode(scratchBuffer, length);
-    const buffers = bufferPlaces.slice(0, bufferCount);
+    if (buffers.length === 0 || refCodec.bytesOnly) return decoder.decode(bytes, length);
     return decoder.decode(withTags(bytes, length, buffers), length + tagBytes * buffers.length);
   } catch (error) {
     throw error instanceof NotDecodable
@@ -206,29 +179,28 @@ const Kind = {
   list: 0,
   map: 1,
   tag: 2,
-  /** A list whose long byte strings are Buffers. */
-  telling: 3,
+  /** A list with a four-byte length, whose long byte strings are Buffers. */
+  wideList: 3,
 } as const;
 const ownTags: ReadonlySet<number> = new Set(Object.values(Tag));
 
 /**
- * Checks `length` bytes without building anything. Throws unless they are a single value within the limits. Notes the
+ * Checks `length` bytes without building anything. Throws unless they are a single value within the limits. Returns the
  * places of its Buffers.
  */
-function scan(bytes: Uint8Array, length: number, structures: readonly (readonly string[])[]): void {
-  let isKeyTelling = false;
+function scan(bytes: Uint8Array, length: number, structures: readonly (readonly string[])[]): readonly number[] {
+  let isKeyWide = false;
   let at = 0;
   let depth = 0;
   let items = 0;
-  byteStrings = bufferCount = 0;
-  if (bufferPlaces.length > bufferPlacesMax) bufferPlaces.length = 0;
+  const buffers: number[] = [];
   pending[0] = 1;
-  kinds[0] = Kind.telling;
+  kinds[0] = Kind.wideList;
   for (;;) {
     while (pending[depth] === 0) {
       if (depth-- > 0) continue;
       if (at !== length) throw new NotDecodable('bytes after the value');
-      return;
+      return buffers;
     }
     const left = pending[depth] as number;
     pending[depth] = left - 1;
@@ -236,7 +208,7 @@ function scan(bytes: Uint8Array, length: number, structures: readonly (readonly 
     if (kinds[depth] === Kind.map && (left & 1) === 0) {
       checkKey(bytes, at);
       // the key has its length in four bytes although two are enough
-      isKeyTelling = bytes[at] === 0x7a && bytes[at + 1] === 0 && bytes[at + 2] === 0;
+      isKeyWide = bytes[at] === 0x7a && bytes[at + 1] === 0 && bytes[at + 2] === 0;
     }
     if (++items > itemsMax) throw new NotDecodable('too many items');
     const first = bytes[at++] as number;
@@ -254,11 +226,7 @@ function scan(bytes: Uint8Array, length: number, structures: readonly (readonly 
         for (let width = 1 << (info - 24); width > 0; width--) argument = argument * 256 + (bytes[at++] ?? NaN);
       }
       if (major === 2) {
-        byteStrings += 1;
-        if (info === 26 && isBuffer(argument, kinds[depth] as number, isKeyTelling))
-          bufferPlaces[bufferCount++] = at - 5;
-        // cbor-x will copy these bytes
-        if (argument <= length) noteAllocated(argument);
+        if (info === 26 && isBuffer(argument, kinds[depth] as number, isKeyWide)) buffers.push(at - 5);
         at += argument;
       } else if (major === 3) {
         if (!(argument <= length - at)) throw new NotDecodable('truncated');
@@ -272,7 +240,7 @@ function scan(bytes: Uint8Array, length: number, structures: readonly (readonly 
         if (argument > length - at) throw new NotDecodable('truncated');
         if (++depth >= pending.length) throw new NotDecodable('nested too deeply');
         pending[depth] = argument;
-        if (major === 4) kinds[depth] = info === 26 && argument < longBytes ? Kind.telling : Kind.list;
+        if (major === 4) kinds[depth] = info === 26 && argument < longBytes ? Kind.wideList : Kind.list;
         else kinds[depth] = major === 5 ? Kind.map : Kind.tag;
       }
     }
@@ -282,9 +250,9 @@ function scan(bytes: Uint8Array, length: number, structures: readonly (readonly 
 }
 
 /** True if bytes with a four-byte length are a Buffer: see wire-format.ts. */
-function isBuffer(length: number, kind: number, isKeyTelling: boolean): boolean {
+function isBuffer(length: number, kind: number, isKeyWide: boolean): boolean {
   if (length < longBytes) return kind !== Kind.tag;
-  return kind === Kind.telling || (kind === Kind.map && isKeyTelling);
+  return kind === Kind.wideList || (kind === Kind.map && isKeyWide);
 }
 
 /** Up to this length checking each byte costs less than a native call. */

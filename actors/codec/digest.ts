@@ -6,7 +6,7 @@
  * counts as its form in messages, so an actor's own ref equals the refs to it at other nodes.
  */
 import { createHash, type Hash } from 'node:crypto';
-import type { RefCodec } from './wire-format.js';
+import { isPlain, type RefCodec } from './wire-format.js';
 
 /** SHA-256 of a value's canonical form, in hex. Values that cannot be sent in a message count as `undefined`. */
 export function digestWith(refs: RefCodec, value: unknown): string {
@@ -64,7 +64,7 @@ function feedObject(hash: Hash, value: object, refs: RefCodec): void {
   } else if (value instanceof Set) {
     hash.update(`e${value.size}:`);
     for (const item of value) feed(hash, item, refs);
-  } else if (isRef(value, refs)) {
+  } else if (!isPlain(value) && refs.isRef(value)) {
     if (refs.refusal?.(value) === undefined) feed(hash.update('r'), refs.pack(value), refs);
     else hash.update('u');
   } else {
@@ -75,10 +75,4 @@ function feedObject(hash: Hash, value: object, refs: RefCodec): void {
       feed(hash, (value as Record<string, unknown>)[key], refs);
     }
   }
-}
-
-/** Distinguishes refs from plain data with the same fields. */
-function isRef(value: object, refs: RefCodec): boolean {
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype !== Object.prototype && prototype !== null && refs.isRef(value);
 }

@@ -2,7 +2,6 @@
  * Memory for packets. A sender of large messages uses it again, which halves its garbage. Otherwise the messages that
  * wait would outlive two minor collections, and V8 would mark the whole heap many times a second.
  */
-import { noteAllocated } from './scavenging.js';
 
 /** Only memory of these sizes is kept, and as much of it as a window has. */
 const spareBytes = { min: 32 * 1024, max: 64 * 1024 };
@@ -18,7 +17,6 @@ function isOfSpare(bytes: number): boolean {
 export function allocate(bytes: number): Uint8Array {
   const spare = isOfSpare(bytes) ? spares.pop() : undefined;
   if (spare && spare.byteLength >= bytes) return new Uint8Array(spare, 0, bytes);
-  noteAllocated(bytes);
   return new Uint8Array(Buffer.allocUnsafeSlow(bytes).buffer);
 }
 

@@ -5,7 +5,8 @@
 import { types } from 'node:util';
 import { arrayTags } from './wire-format.js';
 
-const datePrototype = Date.prototype;
+/** Read once, because fake timers replace `Date` later. */
+export const datePrototype = Date.prototype;
 
 const containers: readonly (readonly [prototype: object, name: string, is: (value: unknown) => boolean])[] = [
   [Array.prototype, 'Array', Array.isArray],

@@ -30,10 +30,6 @@ export const shapeKeysMax = 32;
 /** Most shapes that are remembered. Objects whose keys are data would otherwise fill the memory. */
 export const shapesMax = 4096;
 
-/** Number of objects after which a shape gets code of its own, and most such shapes in a snapshot. */
-export const compiledUses = 64;
-export const compiledMax = 256;
-
 /** Size of the lengths before the texts of a chunk. */
 export const headBytes = 8;
 

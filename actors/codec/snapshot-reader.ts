@@ -8,8 +8,7 @@
 import { announcedBytesMax, depthMax } from '../../lib/limits.js';
 import { NotDecodable } from '../types/errors.js';
 import { copyOf } from './pool.js';
-import { compileMaker, type Maker } from './shape-code.js';
-import { compiledMax, compiledUses, headBytes, Tag } from './snapshot-format.js';
+import { headBytes, Tag } from './snapshot-format.js';
 import { decodeValue } from './values.js';
 import type { RefCodec } from './wire-format.js';
 
@@ -21,20 +20,12 @@ interface Open {
   close(): unknown;
 }
 
-/** The keys of objects, and code that creates such objects once there were many. */
-interface Shape {
-  readonly keys: readonly string[];
-  uses: number;
-  make: Maker | undefined;
-}
-
 /** Reads chunks one by one. */
 export class SnapshotReader {
   readonly #refs: RefCodec;
   readonly #open: Open[] = [];
-  readonly #shapes: Shape[] = [];
-  #compiled = 0;
-  readonly #nextValue = (depth: number): unknown => this.#value(this.byte(), depth);
+  /** The keys of each shape. */
+  readonly #shapes: (readonly string[])[] = [];
   #bytes: Uint8Array = new Uint8Array(0);
   #view: DataView = new DataView(this.#bytes.buffer);
   #at = 0;
@@ -115,8 +106,10 @@ export class SnapshotReader {
         const set = new Set<unknown>();
         return { put: (value) => void set.add(value), close: () => set };
       }
-      case Tag.openMap:
-        return new OpenMap();
+      case Tag.openMap: {
+        const map = new Map<unknown, unknown>();
+        return pairs((key, value) => void map.set(key, value), map);
+      }
       case Tag.openObject: {
         const object: Record<string, unknown> = {};
         return pairs((key, value) => void (object[checkedKey(key)] = value), object);
@@ -136,22 +129,12 @@ export class SnapshotReader {
 
   /** `#isPadded` then says whether the last byte was zero and so added nothing. */
   #varint(): number {
-    this.#isPadded = false;
-    const first = this.byte();
-    return first < 0x80 ? first : this.#longVarint(first & 0x7f);
-  }
-
-  #longVarint(low: number): number {
-    let value = low;
-    let scale = 0x80;
-    for (let i = 1; i < 7; i++) {
+    let value = 0;
+    for (let i = 0, scale = 1; i < 7; i++, scale *= 0x80) {
       const byte = this.byte();
       value += (byte & 0x7f) * scale;
-      if (byte < 0x80) {
-        this.#isPadded = byte === 0;
-        return value;
-      }
-      scale *= 0x80;
+      this.#isPadded = byte === 0 && i > 0;
+      if (byte < 0x80) return value;
     }
     throw new NotDecodable('a number that is too long');
   }
@@ -201,14 +184,11 @@ export class SnapshotReader {
       case Tag.date:
         return new Date(this.#float());
       case Tag.bytes: {
-        const [from, to] = this.#range();
-        const bytes = copyOf(this.#bytes, from, to);
+        const bytes = copyOf(this.#bytes, ...this.#range());
         return this.#isPadded ? bufferOf(bytes) : bytes;
       }
-      case Tag.other: {
-        const [from, to] = this.#range();
-        return decodeValue(this.#bytes.subarray(from, to), this.#refs);
-      }
+      case Tag.other:
+        return decodeValue(this.#bytes.subarray(...this.#range()), this.#refs);
       default:
         if (depth >= depthMax) throw new NotDecodable('nested too deeply');
         return this.#container(tag, depth + 1);
@@ -246,28 +226,20 @@ export class SnapshotReader {
       case Tag.shape: {
         const keys: string[] = [];
         for (let left = this.#count(1); left > 0; left--) keys.push(checkedKey(this.#next(depth)));
-        const shape: Shape = { keys, uses: 0, make: undefined };
-        this.#shapes.push(shape);
-        return this.#shaped(shape, depth);
+        this.#shapes.push(keys);
+        return this.#shaped(keys, depth);
       }
-      case Tag.shaped: {
-        const shape = this.#shapes[this.#varint()];
-        if (shape === undefined) throw new NotDecodable('a shape that is not there');
-        return shape.make ? shape.make(this.#nextValue, depth) : this.#shaped(shape, depth);
-      }
+      case Tag.shaped:
+        return this.#shaped(this.#shapes[this.#varint()], depth);
       default:
         throw new NotDecodable(`unknown tag ${tag}`);
     }
   }
 
-  #shaped(shape: Shape, depth: number): unknown {
-    const { keys } = shape;
-    if (++shape.uses === compiledUses && this.#compiled < compiledMax) {
-      this.#compiled++;
-      shape.make = compileMaker(keys);
-    }
+  #shaped(keys: readonly string[] | undefined, depth: number): unknown {
+    if (keys === undefined) throw new NotDecodable('a shape that is not there');
     const object: Record<string, unknown> = {};
-    for (let i = 0; i < keys.length; i++) object[keys[i] as string] = this.#next(depth);
+    for (const key of keys) object[key] = this.#next(depth);
     return object;
   }
 
@@ -294,24 +266,6 @@ function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
 function checkedKey(key: unknown): string {
   if (typeof key !== 'string' || key === '__proto__') throw new NotDecodable('a key that is none');
   return key;
-}
-
-/** A Map. This is a class because it gets as many calls as there are values. */
-class OpenMap implements Open {
-  readonly #map = new Map<unknown, unknown>();
-  #key: unknown;
-  #hasKey = false;
-
-  put(value: unknown): void {
-    if (this.#hasKey) this.#map.set(this.#key, value);
-    else this.#key = value;
-    this.#hasKey = !this.#hasKey;
-  }
-
-  close(): unknown {
-    if (this.#hasKey) throw new NotDecodable('a key without a value');
-    return this.#map;
-  }
 }
 
 /** Takes keys and values in turn. */

@@ -1,79 +1,41 @@
 /**
- * Writes a state as chunks, a few milliseconds at a time, whatever its size. See `snapshot-format.ts`.
+ * Serializes a state into chunks, a few milliseconds at a time, whatever its size. `snapshot-format.ts` has the layout.
  *
- * Every value is first written in one go, up to a limit. If it turns out to be larger, it is taken back and opened, and
- * its entries are written one by one. So no value is measured before, and only the open containers are kept.
+ * The writer first tries to write a value in one go. If that exceeds a size limit, it rolls back, opens the container
+ * and writes the entries one by one, so that a chunk can end between any two. So no value is measured beforehand.
  */
 import { depthMax } from '../../lib/limits.js';
+import { Writer } from '../../lib/wire/bytes.js';
 import { NotEncodable } from '../types/errors.js';
-import { compileValues, type Values } from './shape-code.js';
-import {
-  chunkBytes,
-  compiledMax,
-  compiledUses,
-  headBytes,
-  shapeKeysMax,
-  shapesMax,
-  Tag,
-  wholeBytesMax,
-} from './snapshot-format.js';
-import { lostKeys } from './realms.js';
+import { KeyTrie } from './key-trie.js';
+import { chunkBytes, headBytes, shapeKeysMax, shapesMax, Tag, wholeBytesMax } from './snapshot-format.js';
 import { encodeValue } from './values.js';
-import { extraKeys, type RefCodec } from './wire-format.js';
-import { noteAllocated } from './scavenging.js';
-
-/** The keys of objects, in order. The next object with these keys is recognised by them. */
-interface Shape {
-  readonly number: number;
-  readonly keys: readonly string[];
-  /** The last shapes of the values under these keys. */
-  readonly inner: (Shape | undefined)[];
-  uses: number;
-  /** Code that reads such objects, once there were many. */
-  values: Values | undefined;
-}
+import { extraKeys, isPlain, type RefCodec } from './wire-format.js';
 
 /** Thrown when a value is too large to be written in one go. */
 const overflow = new Error('overflow');
 /** Thrown at a value that cannot be sent. The caller, who has the state, finds the path to it. */
 const refused = new NotEncodable('state', 'it cannot be sent');
 
-/** Bytes that are enough for any short value: its tag and a number. */
-const smallBytes = 16;
-/** Room behind each value, for the tags that close and open containers before the next value. */
-const spareBytes = 2 * (depthMax + smallBytes);
 /** Containers with more entries are opened at once. */
 const entriesMax = 4096;
-/** Containers with fewer entries are tried in one go even if the last ones were too large. */
-const entriesTried = 64;
-/** Length of the pieces of a long string or of long bytes. */
-const pieceLength = 32 * 1024;
+/** Length of the pieces of a long string or of long bytes. A piece never overflows. */
+const pieceLength = wholeBytesMax;
 const notLatin1 = /[^\0-\xff]/;
+const float = new DataView(new ArrayBuffer(8));
 
-/** Writes values. {@link SnapshotWriter.write} runs until it yields, when a chunk is full. */
+/** Writes values. {@link SnapshotWriter.stream} runs until it yields, when a chunk is full. */
 export class SnapshotWriter {
   readonly #refs: RefCodec;
-  #bytes = new Uint8Array(2 * spareBytes);
-  #view = new DataView(this.#bytes.buffer);
-  #at = 0;
-  /**
-   * The characters of all strings in this chunk. Appending them here and writing them together is faster than writing
-   * each.
-   */
-  #text = '';
-  /** The places where strings begin in the bytes, to find the wide ones later. */
-  readonly #strings: number[] = [];
-  /** Characters in earlier chunks. */
-  #taken = 0;
-  /** Containers with this many entries are opened at once, because one of that size did not fit. */
-  #entriesUntried = Infinity;
-  /** The limit for a value that is written in one go, as a position in this chunk. */
+  /** The three parts of the current chunk. */
+  #narrow = '';
+  #wide = '';
+  readonly #values = new Writer();
+  /** The size of the chunk at which the value that is being written overflows. */
   #limit = Infinity;
-  readonly #shapes: Shape[] = [];
-  /** The shape of the last complete object. The next one usually has the same. */
-  #hint: Shape | undefined;
-  readonly #shapesByKeys = new Map<string, Shape>();
-  #compiled = 0;
+  /** The keys of each shape, and the numbers of the shapes. */
+  readonly #shapes: (readonly string[])[] = [];
+  readonly #shapeNumbers = new KeyTrie<number>();
   /** Keys of the last object that did not fit, as listing the keys of a large object takes long. */
   #listed: { readonly object: object; readonly keys: readonly string[] } | undefined;
 
@@ -87,387 +49,193 @@ export class SnapshotWriter {
   }
 
   get #size(): number {
-    return this.#at + this.#text.length;
+    return this.#values.length + this.#narrow.length + this.#wide.length;
   }
 
-  /** Returns everything since the last call. */
+  /** Returns everything since the last call, as a chunk. */
   take(): Uint8Array {
-    const all = this.#text;
-    const { narrow, wide } = notLatin1.test(all) ? this.#sorted(all) : { narrow: all, wide: '' };
-    const wideAt = headBytes + narrow.length;
-    const valuesAt = wideAt + 2 * wide.length;
-    noteAllocated(valuesAt + this.#at);
-    const chunk = Buffer.allocUnsafeSlow(valuesAt + this.#at);
-    chunk.writeUInt32LE(narrow.length, 0);
-    chunk.writeUInt32LE(2 * wide.length, 4);
-    chunk.write(narrow, headBytes, 'latin1');
-    chunk.write(wide, wideAt, 'ucs2');
-    chunk.set(this.#bytes.subarray(0, this.#at), valuesAt);
-    this.#taken += this.#size;
-    this.#at = 0;
-    this.#text = '';
-    this.#strings.length = 0;
+    const wideAt = headBytes + this.#narrow.length;
+    const valuesAt = wideAt + 2 * this.#wide.length;
+    const chunk = Buffer.allocUnsafeSlow(valuesAt + this.#values.length);
+    chunk.writeUInt32LE(wideAt - headBytes, 0);
+    chunk.writeUInt32LE(valuesAt - wideAt, 4);
+    chunk.write(this.#narrow, headBytes, 'latin1');
+    chunk.write(this.#wide, wideAt, 'ucs2');
+    chunk.set(this.#values.bytes.subarray(0, this.#values.length), valuesAt);
+    this.#values.clear();
+    this.#narrow = this.#wide = '';
     return new Uint8Array(chunk.buffer);
-  }
-
-  /** Separates wide strings from narrow ones. All were first written as narrow, as most chunks have no others. */
-  #sorted(all: string): { readonly narrow: string; readonly wide: string } {
-    let [narrow, wide, from] = ['', '', 0];
-    for (const at of this.#strings) {
-      const to = from + this.#readVarint(at + 1);
-      const text = all.slice(from, to);
-      from = to;
-      if (notLatin1.test(text)) {
-        this.#bytes[at] = Tag.wide;
-        wide += text;
-      } else narrow += text;
-    }
-    return { narrow, wide };
-  }
-
-  #readVarint(at: number): number {
-    let value = 0;
-    for (let scale = 1; ; scale *= 0x80) {
-      const byte = this.#bytes[at++] as number;
-      value += (byte & 0x7f) * scale;
-      if (byte < 0x80) return value;
-    }
   }
 
   /** Writes one byte of a chunk's values. */
   byte(value: number): void {
-    this.#bytes[this.#at++] = value;
-  }
-
-  /**
-   * Writes a value in one go if it is small enough. Otherwise returns false and writes nothing; then use
-   * {@link stream}.
-   */
-  attempt(value: unknown, depth: number): boolean {
-    if (this.#entriesUntried < Infinity && entriesOf(value) >= this.#entriesUntried) return false;
-    const at = this.#at;
-    const text = this.#text;
-    const strings = this.#strings.length;
-    const shapes = this.#shapes.length;
-    this.#limit = this.#size + wholeBytesMax;
-    try {
-      this.#hint = this.#put(value, depth, this.#hint) ?? this.#hint;
-      return true;
-    } catch (error) {
-      if (error !== overflow) throw error;
-      this.#at = at;
-      this.#text = text;
-      this.#strings.length = strings;
-      for (const { keys } of this.#shapes.splice(shapes)) this.#shapesByKeys.delete(keys.join('\0'));
-      this.#entriesUntried = Math.max(entriesTried, entriesOf(value));
-      return false;
-    }
+    this.#values.u8(value);
   }
 
   /** Writes a value of any size. Yields whenever a chunk is full. */
   *stream(value: unknown, depth = 0): Generator<void, void> {
-    if (!this.attempt(value, depth)) {
-      if (depth >= depthMax) throw refused;
-      const from = this.#taken + this.#size;
-      if (typeof value === 'string') yield* this.#streamText(value);
-      else if (isBytes(value)) yield* this.#streamPieces(Tag.openBytes, value, Buffer.isBuffer(value));
-      else if (Array.isArray(value)) yield* this.#streamItems(Tag.openArray, items(value), depth + 1);
-      else if (value instanceof Set) yield* this.#streamItems(Tag.openSet, value, depth + 1);
-      else if (value instanceof Map) yield* this.#streamEntries(Tag.openMap, value, depth + 1);
-      else if (isPlain(value))
-        yield* this.#streamEntries(Tag.openObject, this.#entries(value as Record<string, unknown>), depth + 1);
-      else yield* this.#streamPieces(Tag.openOther, encodeValue(value, this.#refs), false);
-      this.byte(Tag.close);
-      if (this.#taken + this.#size - from < wholeBytesMax) this.#entriesUntried = Infinity;
-    }
+    if (!this.#attempt(value, depth)) yield* this.#open(value, depth);
     if (this.full) yield;
   }
 
-  *#streamItems(tag: number, values: Iterable<unknown>, depth: number): Generator<void, void> {
-    this.byte(tag);
-    for (const value of values) {
-      if (!this.attempt(value, depth)) yield* this.stream(value, depth);
-      else if (this.full) yield;
+  /** Writes a value in one go if it is small enough. Otherwise writes nothing, and returns false. */
+  #attempt(value: unknown, depth: number): boolean {
+    const { length } = this.#values;
+    const narrow = this.#narrow;
+    const wide = this.#wide;
+    const shapes = this.#shapes.length;
+    this.#limit = this.#size + wholeBytesMax;
+    try {
+      this.#put(value, depth);
+      return true;
+    } catch (error) {
+      if (error !== overflow) throw error;
+      this.#values.length = length;
+      this.#narrow = narrow;
+      this.#wide = wide;
+      for (const keys of this.#shapes.splice(shapes)) this.#shapeNumbers.set(keys, undefined);
+      return false;
     }
   }
 
-  *#streamEntries(tag: number, entries: Iterable<readonly [unknown, unknown]>, depth: number): Generator<void, void> {
-    this.byte(tag);
-    for (const [key, value] of entries) {
-      if (key === '__proto__' && tag === Tag.openObject) throw refused;
-      if (!this.attempt(key, depth)) yield* this.stream(key, depth);
-      if (!this.attempt(value, depth)) yield* this.stream(value, depth);
-      else if (this.full) yield;
-    }
-  }
-
-  *#entries(value: Record<string, unknown>): Generator<readonly [string, unknown], void> {
-    for (const key of this.#keysOf(value)) yield [key, value[key]];
-  }
-
-  *#streamText(text: string): Generator<void, void> {
-    this.byte(Tag.openText);
-    this.#limit = Infinity;
-    for (let from = 0; from < text.length; from += pieceLength) {
-      this.#putString(text.slice(from, from + pieceLength));
+  /** Writes a large value part by part. */
+  *#open(value: unknown, depth: number): Generator<void, void> {
+    if (depth >= depthMax) throw refused;
+    for (const part of this.#beginParts(value)) {
+      if (!this.#attempt(part, depth + 1)) yield* this.#open(part, depth + 1);
       if (this.full) yield;
     }
+    this.byte(Tag.close);
   }
 
-  *#streamPieces(tag: number, bytes: Uint8Array, isBuffer: boolean): Generator<void, void> {
-    this.byte(tag);
-    this.#length(bytes.length, isBuffer);
-    this.#limit = Infinity;
-    for (let from = 0; from < bytes.length; from += pieceLength) {
-      this.#putBytes(Tag.bytes, bytes.subarray(from, from + pieceLength));
-      if (this.full) yield;
-    }
+  /** Writes the tag that opens a value, and returns its parts: items, keys and values in turn, or pieces. */
+  #beginParts(value: unknown): Iterable<unknown> {
+    const begin = (tag: number, parts: Iterable<unknown>): Iterable<unknown> => {
+      this.byte(tag);
+      return parts;
+    };
+    if (typeof value === 'string') return begin(Tag.openText, piecesOf(value));
+    if (Array.isArray(value)) return begin(Tag.openArray, itemsOf(value));
+    if (value instanceof Set) return begin(Tag.openSet, value);
+    if (value instanceof Map) return begin(Tag.openMap, entriesOf(value));
+    if (isPlain(value)) return begin(Tag.openObject, propertiesOf(value, this.#keysOf(value)));
+    const bytes = isBytes(value) ? value : encodeValue(value, this.#refs);
+    this.#putHead(isBytes(value) ? Tag.openBytes : Tag.openOther, bytes.length, Buffer.isBuffer(value));
+    return piecesOf(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));
   }
 
-  #varint(value: number): void {
-    while (value >= 0x80) {
-      this.#bytes[this.#at++] = (value % 0x80) | 0x80;
-      value = Math.floor(value / 0x80);
-    }
-    this.#bytes[this.#at++] = value;
-  }
-
-  /** Writes the number of bytes that follow. For a Buffer one more byte follows, which does not change the number. */
-  #length(value: number, isBuffer: boolean): void {
-    this.#varint(value);
+  /** Writes a tag and a number. `isBuffer` pads the number with a byte of zeros, which marks a Buffer. */
+  #putHead(tag: number, number: number, isBuffer = false): void {
+    const values = this.#values;
+    values.u8(tag);
+    values.varint(number);
     if (!isBuffer) return;
-    (this.#bytes[this.#at - 1] as number) |= 0x80;
-    this.#bytes[this.#at++] = 0;
+    (values.bytes[values.length - 1] as number) |= 0x80;
+    values.u8(0);
   }
 
   /** Throws `overflow` if this many more bytes are too many for a value that is written in one go. */
   #claim(bytes: number): void {
     if (this.#size + bytes > this.#limit) throw overflow;
-    if (this.#at + bytes + spareBytes <= this.#bytes.length) return;
-    const grown = new Uint8Array(2 * (this.#bytes.length + bytes));
-    grown.set(this.#bytes.subarray(0, this.#at));
-    this.#bytes = grown;
-    this.#view = new DataView(grown.buffer);
   }
 
-  /** Writes a value and returns its shape, if it has one. `hint` is the shape that it probably has. */
-  #put(value: unknown, depth: number, hint: Shape | undefined): Shape | undefined {
-    this.#claim(smallBytes);
-    switch (typeof value) {
-      case 'string':
-        this.#putString(value);
-        return undefined;
-      case 'number':
-        this.#putNumber(value);
-        return undefined;
-      case 'boolean':
-        this.byte(value ? Tag.true : Tag.false);
-        return undefined;
-      case 'undefined':
-        this.byte(Tag.undefined);
-        return undefined;
-      case 'object':
-        if (value !== null) return this.#putObject(value, depth + 1, hint);
-        this.byte(Tag.null);
-        return undefined;
-      case 'bigint':
-        this.#putBytes(Tag.other, encodeValue(value));
-        return undefined;
-      case 'function':
-      case 'symbol':
-        throw refused;
-    }
+  #put(value: unknown, depth: number): void {
+    this.#claim(0);
+    if (typeof value === 'string') this.#putString(value);
+    else if (typeof value === 'number') this.#putNumber(value);
+    else if (typeof value === 'boolean') this.byte(value ? Tag.true : Tag.false);
+    else if (value === undefined) this.byte(Tag.undefined);
+    else if (value === null) this.byte(Tag.null);
+    else if (typeof value === 'object') this.#putObject(value, depth + 1);
+    else this.#putBytes(Tag.other, encodeValue(value));
   }
 
   #putNumber(value: number): void {
-    if ((value | 0) === value && !Object.is(value, -0)) {
-      this.byte(Tag.integer);
-      let rest = ((value << 1) ^ (value >> 31)) >>> 0;
-      while (rest >= 0x80) {
-        this.#bytes[this.#at++] = (rest & 0x7f) | 0x80;
-        rest >>>= 7;
-      }
-      this.#bytes[this.#at++] = rest;
-    } else this.#putFloat(Tag.number, value);
+    if ((value | 0) !== value || Object.is(value, -0)) this.#putFloat(Tag.number, value);
+    else this.#putHead(Tag.integer, ((value << 1) ^ (value >> 31)) >>> 0);
   }
 
   #putFloat(tag: number, value: number): void {
     this.byte(tag);
-    this.#view.setFloat64(this.#at, value, true);
-    this.#at += 8;
+    float.setFloat64(0, value, true);
+    for (let i = 0; i < 8; i++) this.byte(float.getUint8(i));
   }
 
   #putString(text: string): void {
-    const { length } = text;
-    this.#claim(length);
-    this.#strings.push(this.#at);
-    this.byte(Tag.narrow);
-    this.#varint(length);
-    this.#text += text;
+    this.#claim(text.length);
+    const isWide = notLatin1.test(text);
+    this.#putHead(isWide ? Tag.wide : Tag.narrow, text.length);
+    if (isWide) this.#wide += text;
+    else this.#narrow += text;
   }
 
-  #putBytes(tag: number, bytes: Uint8Array, isBuffer = false): void {
+  #putBytes(tag: number, bytes: Uint8Array): void {
     this.#claim(bytes.length);
-    this.byte(tag);
-    this.#length(bytes.length, isBuffer);
-    this.#bytes.set(bytes, this.#at);
-    this.#at += bytes.length;
+    this.#putHead(tag, bytes.length, Buffer.isBuffer(bytes));
+    this.#values.raw(bytes);
   }
 
-  #putObject(value: object, depth: number, hint: Shape | undefined): Shape | undefined {
+  #putObject(value: object, depth: number): void {
     if (depth > depthMax) throw refused;
-    if (isPlain(value)) return this.#putPlain(value as Record<string, unknown>, depth, hint);
+    if (isPlain(value)) return this.#putPlain(value, depth);
     const prototype: unknown = Object.getPrototypeOf(value);
-    if (Array.isArray(value)) this.#putArray(value as unknown[], depth);
-    else if (prototype === Map.prototype) this.#putMap(value as Map<unknown, unknown>, depth);
-    else if (prototype === Set.prototype) this.#putSet(value as Set<unknown>, depth);
-    else if (isBytes(value)) this.#putBytes(Tag.bytes, value, Buffer.isBuffer(value));
-    else if (prototype === Date.prototype) {
-      checkBare(value);
+    if (Array.isArray(value)) {
+      this.#putCount(Tag.array, value.length);
+      if (Object.keys(value).length !== value.length) throw refused;
+      for (const item of value) this.#put(item, depth);
+    } else if (prototype === Map.prototype || prototype === Set.prototype) {
+      const collection = value as Map<unknown, unknown> | Set<unknown>;
+      if (extraKeys(collection).length > 0) throw refused;
+      this.#putCount(collection instanceof Map ? Tag.map : Tag.set, collection.size);
+      for (const part of collection instanceof Map ? entriesOf(collection) : collection) this.#put(part, depth);
+    } else if (isBytes(value)) this.#putBytes(Tag.bytes, value);
+    else if (prototype === Date.prototype && countKeys(value) === 0)
       this.#putFloat(Tag.date, (value as Date).getTime());
-    } else this.#putBytes(Tag.other, encodeValue(value, this.#refs));
-    return undefined;
+    else this.#putBytes(Tag.other, encodeValue(value, this.#refs));
   }
 
-  #putArray(value: readonly unknown[], depth: number): void {
-    if (value.length > entriesMax) throw overflow;
-    if (Object.keys(value).length !== value.length) throw refused;
-    this.byte(Tag.array);
-    this.#varint(value.length);
-    let hint: Shape | undefined;
-    for (const item of value) hint = this.#put(item, depth, hint);
+  #putCount(tag: number, entries: number): void {
+    if (entries > entriesMax) throw overflow;
+    this.#putHead(tag, entries);
   }
 
-  #putSet(value: ReadonlySet<unknown>, depth: number): void {
-    if (extraKeys(value).length > 0) throw refused;
-    if (value.size > entriesMax) throw overflow;
-    this.byte(Tag.set);
-    this.#varint(value.size);
-    let hint: Shape | undefined;
-    for (const item of value) hint = this.#put(item, depth, hint);
-  }
-
-  #putMap(value: ReadonlyMap<unknown, unknown>, depth: number): void {
-    if (extraKeys(value).length > 0) throw refused;
-    if (value.size > entriesMax) throw overflow;
-    this.byte(Tag.map);
-    this.#varint(value.size);
-    let hint: Shape | undefined;
-    for (const [key, item] of value) {
-      this.#put(key, depth, undefined);
-      hint = this.#put(item, depth, hint);
-    }
-  }
-
-  #putPlain(value: Record<string, unknown>, depth: number, hint: Shape | undefined): Shape | undefined {
+  #putPlain(value: Record<string, unknown>, depth: number): void {
     const keys = this.#keysOf(value);
-    const count = keys.length;
-    if (count > shapeKeysMax) {
-      this.#putTable(value, keys, depth);
-      return undefined;
+    const hasShape = this.#putShape(keys);
+    if (!hasShape) this.#putCount(Tag.object, keys.length);
+    for (const key of keys) {
+      if (!hasShape) this.#putString(key);
+      this.#put(value[key], depth);
     }
-    const shape = this.#putShapeOf(keys, hint);
-    if (shape === undefined) {
-      this.#putTable(value, keys, depth);
-      return undefined;
-    }
-    const { inner } = shape;
-    if (shape.values) {
-      const values = shape.values(value);
-      for (let i = 0; i < count; i++) inner[i] = this.#put(values[i], depth, inner[i]);
-    } else {
-      this.#countUse(shape);
-      for (let i = 0; i < count; i++) inner[i] = this.#put(value[keys[i] as string], depth, inner[i]);
-    }
-    return shape;
   }
 
-  #countUse(shape: Shape): void {
-    if (++shape.uses !== compiledUses || this.#compiled >= compiledMax) return;
-    this.#compiled++;
-    shape.values = compileValues(shape.keys);
+  /** Begins an object with the shape for these keys. Returns false, and writes nothing, if they get no shape. */
+  #putShape(keys: readonly string[]): boolean {
+    const known = this.#shapeNumbers.get(keys);
+    if (known !== undefined) {
+      this.#putHead(Tag.shaped, known);
+      return true;
+    }
+    if (keys.length > shapeKeysMax || this.#shapes.length >= shapesMax) return false;
+    this.#putHead(Tag.shape, keys.length);
+    for (const key of keys) this.#putString(key);
+    this.#shapeNumbers.set(keys, this.#shapes.push(keys) - 1);
+    return true;
   }
 
   /** The keys of an object. Throws if it has other properties, which would be lost. */
   #keysOf(value: object): readonly string[] {
     if (this.#listed?.object === value) return this.#listed.keys;
     const keys = Object.keys(value);
-    if (ownKeys(value) !== keys.length) throw refused;
-    if (keys.length > entriesMax) {
-      this.#listed = { object: value, keys };
-      throw overflow;
-    }
+    if (countKeys(value) !== keys.length || keys.includes('__proto__')) throw refused;
+    if (keys.length > entriesMax) this.#listed = { object: value, keys };
     return keys;
-  }
-
-  #putTable(value: Record<string, unknown>, keys: readonly string[], depth: number): void {
-    this.byte(Tag.object);
-    this.#varint(keys.length);
-    let hint: Shape | undefined;
-    for (const key of keys) {
-      this.#putKey(key);
-      hint = this.#put(value[key], depth, hint);
-    }
-  }
-
-  #putKey(key: string): void {
-    if (key === '__proto__') throw refused;
-    this.#claim(smallBytes);
-    this.#putString(key);
-  }
-
-  /** Begins an object with the shape for these keys. Returns undefined, and writes nothing, if they have no shape. */
-  #putShapeOf(keys: readonly string[], hint: Shape | undefined): Shape | undefined {
-    if (hint !== undefined && this.#isOf(hint, keys)) return this.#putShaped(hint);
-    const name = keys.join('\0');
-    const known = this.#shapesByKeys.get(name);
-    // a key may contain the separator too, so compare all keys
-    if (known !== undefined) return this.#isOf(known, keys) ? this.#putShaped(known) : undefined;
-    if (this.#shapes.length >= shapesMax) return undefined;
-    this.byte(Tag.shape);
-    this.#varint(keys.length);
-    for (const key of keys) this.#putKey(key);
-    const shape: Shape = {
-      number: this.#shapes.length,
-      keys,
-      inner: keys.map(() => undefined),
-      uses: 0,
-      values: undefined,
-    };
-    this.#shapes.push(shape);
-    this.#shapesByKeys.set(name, shape);
-    return shape;
-  }
-
-  #putShaped(shape: Shape): Shape {
-    this.byte(Tag.shaped);
-    this.#varint(shape.number);
-    return shape;
-  }
-
-  /** True if the shape has these keys and was not taken back. */
-  #isOf(shape: Shape, keys: readonly string[]): boolean {
-    const known = shape.keys;
-    if (known.length !== keys.length || this.#shapes[shape.number] !== shape) return false;
-    for (let i = 0; i < keys.length; i++) if (known[i] !== keys[i]) return false;
-    return true;
   }
 }
 
 /** Number of keys of all kinds. Two calls, as `Reflect.ownKeys` takes three times as long. */
-function ownKeys(value: object): number {
+function countKeys(value: object): number {
   return Object.getOwnPropertyNames(value).length + Object.getOwnPropertySymbols(value).length;
-}
-
-/** Refuses objects with additional properties, which would be lost. */
-function checkBare(value: object): void {
-  if (ownKeys(value) > 0 && lostKeys(value).length > 0) throw refused;
-}
-
-/** Number of entries of a container other than a plain object. */
-function entriesOf(value: unknown): number {
-  if (Array.isArray(value)) return value.length;
-  return value instanceof Map || value instanceof Set ? value.size : 0;
 }
 
 function isBytes(value: unknown): value is Uint8Array {
@@ -476,16 +244,30 @@ function isBytes(value: unknown): value is Uint8Array {
   return prototype === Uint8Array.prototype || prototype === Buffer.prototype;
 }
 
-function isPlain(value: unknown): boolean {
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === Object.prototype || prototype === null;
+function* piecesOf(whole: string | Uint8Array): Generator<unknown, void> {
+  for (let from = 0; from < whole.length; from += pieceLength)
+    yield typeof whole === 'string' ? whole.slice(from, from + pieceLength) : whole.subarray(from, from + pieceLength);
 }
 
 /** The items of an array. Throws at a hole. */
-function* items(values: readonly unknown[]): Generator<unknown, void> {
+function* itemsOf(values: readonly unknown[]): Generator<unknown, void> {
   for (let i = 0; i < values.length; i++) {
     const item = values[i];
     if (item === undefined && !(i in values)) throw refused;
     yield item;
+  }
+}
+
+function* entriesOf(map: ReadonlyMap<unknown, unknown>): Generator<unknown, void> {
+  for (const [key, item] of map) {
+    yield key;
+    yield item;
+  }
+}
+
+function* propertiesOf(object: Record<string, unknown>, keys: readonly string[]): Generator<unknown, void> {
+  for (const key of keys) {
+    yield key;
+    yield object[key];
   }
 }

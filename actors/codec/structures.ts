@@ -1,6 +1,7 @@
 /**
  * The structures of a group: numbered lists of keys that objects in its messages often have. An object with such keys
- * is sent as the number and the values.
+ * is sent as the number and the values. For an object with three short fields that saves a quarter of the bytes, and a
+ * third of the time to decode it (`node dist/bench/values.js`).
  *
  * Every member of a group has the same table. A member that has often sent objects with the same keys proposes them in
  * a uniform multicast in total order. Each member appends the proposal when it is delivered, if it is new and there is
@@ -14,10 +15,11 @@
  */
 import { structureCharactersMax, structureKeysMax, structuresCharactersMax, structuresMax } from '../../lib/limits.js';
 import { createReader, decode, type Reader } from './decoder.js';
-import { encode, type FindStructure } from './encoder.js';
+import { encode } from './encoder.js';
 import { NotDecodable } from '../types/errors.js';
+import { KeyTrie } from './key-trie.js';
 import { isWellFormed, noRefs } from './wire-format.js';
-import { grown } from '../../lib/lists.js';
+import { grown, none } from '../../lib/lists.js';
 
 /**
  * Number of times that keys are sent before they are proposed. Proposed again whenever the number has doubled, as a
@@ -26,23 +28,6 @@ import { grown } from '../../lib/lists.js';
 const countMin = 8;
 /** Most lists of keys that are counted without a proposal. Above this number counting starts over. */
 const candidatesMax = 256;
-/** After that, this many unknown objects are not counted, because their keys seem to be data. Doubles each time. */
-const restMin = 4096;
-const restMax = 1024 * 1024;
-
-/**
- * Structures with the same number of keys that can be found without a search. The first letter of the last key tells
- * them apart.
- */
-const recentWays = 8;
-
-/** A known list of keys: in the table or only counted. */
-interface Shape {
-  readonly keys: readonly string[];
-  /** Its number in the table, or -1. */
-  id: number;
-  count: number;
-}
 
 /** A member's copy of its group's table. */
 export interface StructureTable {
@@ -51,25 +36,17 @@ export interface StructureTable {
   /** True if the table begins with the next view. */
   founding: boolean;
   reader: Reader;
-  /** See {@link finderOf}. */
-  find: FindStructure | undefined;
-  /** All known lists of keys, by their number of keys and by the last key; the first key is often `type`. */
-  shapes: Map<string, Shape[]>[];
-  /** The structures that were found last: {@link recentWays} for each number of keys. */
-  recent: (Shape | undefined)[];
+  /** The numbers of the structures; undefined while there are none. */
+  ids: KeyTrie<number> | undefined;
   characters: number;
-  candidates: number;
-  /** Number of unknown objects that are still not counted, and the number for the next time. */
-  rest: number;
-  nextRest: number;
+  /** How often this member has sent lists of keys that have no structure, by their joined keys. */
+  counts: Map<string, number> | undefined;
   /** Keys to propose. */
   wanted: readonly (readonly string[])[];
 }
 
 /** The reader of all tables that have no structure yet. */
 const noStructures = createReader([]);
-/** All tables share this empty list until they have something to put into one. */
-const unused: never[] = [];
 
 /** An empty table that is not in use. */
 export function createTable(): StructureTable {
@@ -77,14 +54,10 @@ export function createTable(): StructureTable {
     epoch: 0,
     founding: false,
     reader: noStructures,
-    find: undefined,
-    shapes: unused,
-    recent: unused,
+    ids: undefined,
     characters: 0,
-    candidates: 0,
-    rest: 0,
-    nextRest: restMin,
-    wanted: unused,
+    counts: undefined,
+    wanted: none,
   };
 }
 
@@ -93,81 +66,21 @@ export function clearTable(table: StructureTable): void {
   Object.assign(table, createTable());
 }
 
-/** The function that returns the number of the structure with some keys, or -1. It counts unknown keys. */
-export function finderOf(table: StructureTable): FindStructure {
-  return table.find ?? makeFinder(table);
+/** The number of the structure with these keys, if there is one. Otherwise counts one more use of the keys. */
+export function structureOf(table: StructureTable, keys: readonly string[]): number | undefined {
+  const id = table.ids?.get(keys);
+  if (id === undefined && keys.length <= structureKeysMax && hasRoom(table, keys)) count(table, keys);
+  return id;
 }
 
-/** A function of its own, because a closure in {@link finderOf} would take memory at each call. */
-function makeFinder(table: StructureTable): FindStructure {
-  return (table.find = (keys) => structureOf(table, keys));
-}
-
-function structureOf(table: StructureTable, keys: readonly string[]): number {
-  if (keys.length === 0 || keys.length > structureKeysMax) return -1;
-  const shape = known(table, keys);
-  if (!shape) note(table, keys);
-  else if (shape.id >= 0) return shape.id;
-  else count(table, shape);
-  return -1;
-}
-
-function known(table: StructureTable, keys: readonly string[]): Shape | undefined {
-  const { length } = keys;
-  const last = keys[length - 1] as string;
-  const at = (length * recentWays + (last.charCodeAt(0) % recentWays)) | 0;
-  const recent = table.recent[at];
-  if (recent?.keys.length === length && isSame(recent.keys, keys)) return recent;
-  const shape = table.shapes[length]?.get(last)?.find((one) => isSame(one.keys, keys));
-  if (!shape) return undefined;
-  while (table.recent.length < at) table.recent.push(undefined);
-  table.recent[at] = shape;
-  return shape;
-}
-
-/** Compares two lists of equal length. */
-function isSame(one: readonly string[], other: readonly string[]): boolean {
-  for (let i = 0; i < one.length; i++) if (one[i] !== other[i]) return false;
-  return true;
-}
-
-function count(table: StructureTable, shape: Shape): void {
-  shape.count += 1;
-  const { count, keys } = shape;
-  if (count < countMin || (count & (count - 1)) !== 0) return;
-  if (hasRoom(table, keys) && isStructure(keys)) table.wanted = grown(table.wanted, keys);
-}
-
-function note(table: StructureTable, keys: readonly string[]): void {
-  if (table.rest > 0) {
-    table.rest -= 1;
-    return;
-  }
-  if (!hasRoom(table, keys)) return;
-  if (table.candidates >= candidatesMax) {
-    forgetCandidates(table);
-    table.rest = table.nextRest;
-    table.nextRest = Math.min(restMax, 2 * table.nextRest);
-    return;
-  }
-  table.candidates += 1;
-  add(table, { keys, id: -1, count: 1 });
-}
-
-function add(table: StructureTable, shape: Shape): void {
-  const { keys } = shape;
-  if (table.shapes === unused) [table.shapes, table.recent] = [[], []];
-  const alike = (table.shapes[keys.length] ??= new Map<string, Shape[]>());
-  const last = keys[keys.length - 1] as string;
-  const others = alike.get(last);
-  if (others) others.push(shape);
-  else alike.set(last, [shape]);
-}
-
-function forgetCandidates(table: StructureTable): void {
-  table.shapes = table.recent = unused;
-  table.candidates = 0;
-  table.reader.structures.forEach((keys, id) => add(table, { keys, id, count: 0 }));
+function count(table: StructureTable, keys: readonly string[]): void {
+  const name = keys.join('\0');
+  const counts = (table.counts ??= new Map<string, number>());
+  const uses = (counts.get(name) ?? 0) + 1;
+  if (uses === 1 && counts.size >= candidatesMax) counts.clear();
+  counts.set(name, uses);
+  const isPowerOfTwo = (uses & (uses - 1)) === 0;
+  if (uses >= countMin && isPowerOfTwo && isStructure(keys)) table.wanted = grown(table.wanted, keys);
 }
 
 function charactersOf(keys: readonly string[]): number {
@@ -186,7 +99,7 @@ function hasRoom(table: StructureTable, keys: readonly string[]): boolean {
 /** Returns the keys to propose since the last call. */
 export function takeWanted(table: StructureTable): readonly (readonly string[])[] {
   const { wanted } = table;
-  if (wanted.length > 0) table.wanted = unused;
+  table.wanted = none;
   return wanted;
 }
 
@@ -217,19 +130,11 @@ function isStructure(keys: readonly unknown[]): keys is string[] {
 }
 
 function append(table: StructureTable, keys: readonly string[]): void {
+  if (!hasRoom(table, keys) || table.ids?.get(keys) !== undefined) return;
   if (table.reader === noStructures) table.reader = createReader([]);
-  const { structures } = table.reader;
-  const shape = known(table, keys);
-  if (!hasRoom(table, keys) || (shape && shape.id >= 0)) return;
-  const id = structures.length;
-  structures.push([...keys]);
+  (table.ids ??= new KeyTrie()).set(keys, table.reader.structures.push([...keys]) - 1);
   table.characters += charactersOf(keys);
-  table.nextRest = restMin;
-  if (!shape) add(table, { keys, id, count: 0 });
-  else {
-    shape.id = id;
-    table.candidates -= 1;
-  }
+  table.counts?.delete(keys.join('\0'));
 }
 
 /** Notes that the group is founded: its table begins with the next view. */

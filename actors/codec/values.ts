@@ -13,11 +13,10 @@
  * additional properties of typed arrays, and the rest of the buffer of a typed array.
  */
 import { decode, decodeRecord } from './decoder.js';
-import { encode, encodeWith as encodeRecords } from './encoder.js';
+import { encode } from './encoder.js';
 import { NotDecodable } from '../types/errors.js';
-import { notFlat, readFlat, readFlatRecord } from './flat.js';
-import { copyOf, withFirst, withoutFirst } from './pool.js';
-import { finderOf, type StructureTable } from './structures.js';
+import { copyOf, withFirst } from './pool.js';
+import { structureOf, type StructureTable } from './structures.js';
 import { Marker, noRefs, type RefCodec } from './wire-format.js';
 
 /** The codec's name in the group's settings, on which members must agree. */
@@ -43,7 +42,7 @@ export function encodeValue(value: unknown, refs: RefCodec = noRefs): Uint8Array
  * Throws {@link NotDecodable}.
  */
 export function decodeValue(bytes: Uint8Array, refs: RefCodec = noRefs): unknown {
-  return bytes[0] === Marker.raw ? withoutFirst(bytes) : decode(bytes, refs);
+  return bytes[0] === Marker.raw ? copyOf(bytes, 1) : decode(bytes, refs);
 }
 
 /**
@@ -52,7 +51,7 @@ export function decodeValue(bytes: Uint8Array, refs: RefCodec = noRefs): unknown
  */
 export function encodeWith(table: StructureTable, value: unknown, refs: RefCodec): Uint8Array {
   if (isBytes(value)) return withFirst(Marker.raw, value);
-  return encodeRecords(value, refs, finderOf(table), table.epoch);
+  return encode(value, refs, { epoch: table.epoch, idOf: (keys) => structureOf(table, keys) });
 }
 
 /**
@@ -68,18 +67,13 @@ export function decodeWith(
 ): unknown {
   const first = start < end ? bytes[start] : undefined;
   if (first === Marker.raw) return copyOf(bytes, start + 1, end);
-  if (first !== Marker.record && first !== Marker.records) {
-    const flat = readFlat(bytes, start, end, refs.bytesOnly === true);
-    return flat === notFlat ? decode(bytes, refs, undefined, start, end) : flat;
-  }
+  if (first !== Marker.record && first !== Marker.records) return decode(bytes, refs, undefined, start, end);
   const cursor = { bytes, at: start + 1, end };
   const epoch = readVarint(cursor);
   if (epoch !== table.epoch) throw new NotDecodable(`structures of view ${epoch}, not of ${table.epoch}`);
   if (first === Marker.records) return decode(bytes, refs, table.reader, cursor.at, end);
   const id = readVarint(cursor);
-  const keys = table.reader.structures[id];
-  const flat = keys ? readFlatRecord(bytes, cursor.at, end, refs.bytesOnly === true, keys) : notFlat;
-  return flat === notFlat ? decodeRecord(bytes, refs, table.reader, cursor.at, end, id) : flat;
+  return decodeRecord(bytes, refs, table.reader, cursor.at, end, id);
 }
 
 function readVarint(cursor: { readonly bytes: Uint8Array; at: number; readonly end: number }): number {

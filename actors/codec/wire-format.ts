@@ -92,6 +92,12 @@ export function isWellFormed(text: string): boolean {
   return (text as string & { isWellFormed(): boolean }).isWellFormed();
 }
 
+/** True for an object literal of this realm, and for an object without a prototype. */
+export function isPlain(value: unknown): value is Record<string, unknown> {
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype === Object.prototype || prototype === null;
+}
+
 /** A guard may override these on a collection that it does not freeze. */
 const mutators: readonly unknown[] = ['set', 'add', 'clear', 'delete'];
 

@@ -12,11 +12,9 @@
  */
 import type { GroupItem } from '../../lib/events.js';
 import { consumeQuietly } from '../../lib/node/group-events.js';
-import { noteMessages } from '../codec/scavenging.js';
 import { type Host, type Member, tell } from '../host/host.js';
 import type { NactActor } from '../host/nact-internals.js';
 import { takeRequest } from '../messages/admission.js';
-import { freshen } from '../messages/payload.js';
 import type { Undelivered } from '../queues/mailbox.js';
 import { noteAccepted } from '../queues/receipts.js';
 import { forget, handOver, takeBack } from './custody.js';
@@ -45,11 +43,7 @@ export function enqueue(member: Member, items: readonly GroupItem[]): void {
     else if (item.kind === 'request') takeRequest(member, item);
     else if (item.kind === 'notice') takeNotice(member, item);
     else {
-      if (item.kind === 'deliveries') {
-        noteMessages(item.mine ? 2 * item.count : item.count);
-        freshen(item);
-        noteMessagesOfUsers(member, item);
-      }
+      if (item.kind === 'deliveries') noteMessagesOfUsers(member, item);
       // noted at once, because the limit of the queue depends on it, even while the actor is busy
       if (item.kind === 'progress') noteAccepted(member.outbox, item.accepted);
       else if (item.kind === 'failed') noteAccepted(member.outbox, item.first - 1 + item.maybeDelivered);

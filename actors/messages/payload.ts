@@ -5,14 +5,13 @@
  * members. Messages for the function are encoded with the group's table of structures. If the user gave the group a codec, there is no
  * such table, because only that codec knows what the bytes mean.
  */
-import type { Deliveries, Delivery } from '../../lib/events.js';
+import type { Delivery } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { largeMulticastBytes } from '../../lib/limits.js';
 import type { Order } from '../../lib/membership/state.js';
 import { MessageTooLarge } from '../types/errors.js';
 import { type Host, type Member, isSending } from '../host/host.js';
-import { copyAmong, copyOf, isShared, sharedOf } from '../codec/pool.js';
-import { madeYoung } from '../codec/scavenging.js';
+import { copyOf, isShared, sharedOf } from '../codec/pool.js';
 import { bodyOf, guarded, kindOf, kindStructure, unguarded } from '../codec/internal.js';
 import { copyTable, createTable, define, type StructureTable } from '../codec/structures.js';
 import { decodeWith, encodeValue, encodeWith } from '../codec/values.js';
@@ -31,7 +30,7 @@ export function encodePayload(member: Member, message: unknown, order: Order): U
 
 /** The sender delivers a large message from its payload, and a user's codec may return bytes that the user keeps. */
 function detached(payload: Uint8Array): Uint8Array {
-  return payload.length < largeMulticastBytes ? payload : copyOf(payload, 0, payload.length);
+  return payload.length < largeMulticastBytes ? payload : copyOf(payload);
 }
 
 /** True if all members will have this table of structures when they get a message that is sent now. */
@@ -111,16 +110,7 @@ export function decodeRequest({ membership, codec }: Member, payload: Uint8Array
  */
 function bytesOf({ host }: Member, { among, end, fromRank, view }: Delivery, start: number): Uint8Array {
   const isBusy = fromRank === view.rank && !isShared(among.bytes) && host.beingSent.has(among.bytes.buffer);
-  return isBusy ? copyAmong(among, start, end) : sharedOf(among.bytes, start, end);
-}
-
-/**
- * Prepares delivered multicasts for their end. A large one of this node is delivered from its payload, which has waited
- * for room in the window. It is accepted now, so the outbox drops that payload and never sends it again.
- */
-export function freshen(deliveries: Deliveries): void {
-  const { bytes, start, fromRank, view } = deliveries;
-  if (start === 0 && fromRank === view.rank && bytes[0] !== Marker.internal) deliveries.bytes = madeYoung(bytes);
+  return isBusy ? copyOf(among.bytes, start, end) : sharedOf(among.bytes, start, end);
 }
 
 /** True for an internal message, which the user's function does not see. */

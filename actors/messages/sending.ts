@@ -9,7 +9,6 @@ import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, NotEncodable, Orde
 import { guardOf } from '../host/calls.js';
 import { type Host, type Member, isSending } from '../host/host.js';
 import { internal, kindStructure } from '../codec/internal.js';
-import { discard } from '../codec/pool.js';
 import { encodePayload } from './payload.js';
 import { Leader, couple, coupleBytes, leaderIn, mayFollow } from './trains.js';
 import { classOf, closeAll, createOutbox, nextNumber, queuedBytes, type Outbox } from '../queues/receipts.js';
@@ -190,8 +189,6 @@ function handPlain(member: Member, payload: Uint8Array, order: Order, uniform: b
   const leader = isSending(member) ? leaderIn(host.inbox, group, order, uniform) : undefined;
   if (leader && mayFollow(leader, number, payload.length)) {
     outbox.waiting.addFollower(number, couple(leader, payload), kind);
-    // a user's codec may keep the bytes that it has returned
-    if (member.membership.structures) discard(payload);
   } else {
     post(member, new Leader(group, number, payload, order, uniform, member.isDurable));
     outbox.waiting.add(number, payload, kind);

@@ -14,7 +14,6 @@ import { takeErrand } from '../operating/station.js';
 import { noteAnswer } from '../queues/requests.js';
 import { CannotForce, DomainRefused, GroupRefused } from '../types/errors.js';
 import { endForcing } from './forcing.js';
-import { noteEncrypted } from './input.js';
 import { endHost } from './leave-domain.js';
 import { conclude, restart, stopForDisk } from './lives.js';
 import { followsRefusal } from './starting.js';
@@ -45,17 +44,14 @@ export function perform(host: Host, effects: readonly Effect[]): void {
   for (const effect of effects) {
     switch (effect.kind) {
       case 'multicast':
-        noteEncrypted(host, effect.bytes);
         host.watcher?.packet(effect.bytes);
         if (!carrier.multicast(effect.bytes)) host.beingSent.add(effect.bytes.buffer);
         else if (effect.isSpare) giveBack(effect.bytes);
         break;
       case 'unicast':
-        noteEncrypted(host, effect.bytes);
         carrier.unicast(effect.to, effect.bytes);
         break;
       case 'stream':
-        noteEncrypted(host, effect.bytes);
         carrier.stream(effect.to, effect.bytes);
         break;
       case 'tether':

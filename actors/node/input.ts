@@ -1,5 +1,4 @@
 /** Passes what the transport receives to the core. */
-import { noteAllocated } from '../codec/scavenging.js';
 import { type Host, wake } from '../host/host.js';
 import { wakeToReceive } from '../host/waking.js';
 
@@ -16,9 +15,4 @@ export function streamDown(host: Host, to: string, why: string, wasUp: boolean):
   host.log.debug(`stream to ${to} is down: ${why}`);
   host.inbox.push({ kind: 'stream-down', to, wasUp });
   wake(host);
-}
-
-/** Encryption keeps a second copy of each message in memory, which counts as allocated too. */
-export function noteEncrypted(host: Host, bytes: Uint8Array): void {
-  if (host.keys !== undefined) noteAllocated(bytes.length);
 }

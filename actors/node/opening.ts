@@ -2,11 +2,10 @@
 import { isLater } from '../../lib/looking/inspect.js';
 import { turnAway } from '../../lib/sides/node.js';
 import type { Transport, TransportHandlers } from '../../transport/transport.js';
-import { noteAllocated } from '../codec/scavenging.js';
 import { type Host, tell, wake } from '../host/host.js';
 import { holdKeys } from '../host/keys.js';
 import { InvalidOption } from '../types/errors.js';
-import { noteEncrypted, streamDown, take } from './input.js';
+import { streamDown, take } from './input.js';
 import { endHost } from './leave-domain.js';
 import { restart, startVoting } from './lives.js';
 import { keepNameplate } from './nameplates.js';
@@ -62,16 +61,12 @@ export async function openHost(host: Host): Promise<void> {
 function handlers(host: Host): TransportHandlers {
   return {
     datagram(bytes, from) {
-      noteAllocated(bytes.length);
-      noteEncrypted(host, bytes);
       const { core, rekeying } = host.life;
       if (core && turnAway(core, bytes)) return;
       if (rekeying) rekeying.receive('datagram', bytes, from);
       else take(host, 'datagram', bytes, from);
     },
     stream(bytes, from) {
-      noteAllocated(bytes.length);
-      noteEncrypted(host, bytes);
       const { rekeying } = host.life;
       if (rekeying) rekeying.receive('stream', bytes, from);
       else take(host, 'stream', bytes, from);

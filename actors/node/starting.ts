@@ -10,7 +10,6 @@ import { KeyPair } from '../../transport/sealing/key-agreement.js';
 import { Rekeying, rekeyingBytes } from '../../transport/sealing/rekeying.js';
 import type { Transport } from '../../transport/transport.js';
 import { allocate } from '../codec/frames.js';
-import { noteAllocated } from '../codec/scavenging.js';
 import { authorizeFor } from '../host/authorizing.js';
 import { writeSummaries } from '../host/summaries.js';
 import type { Host } from '../host/host.js';
@@ -133,10 +132,7 @@ function rekeyOver(host: Host, transport: Transport): Rekeying {
     keyPair: new KeyPair(),
     transport,
     clock: host.runtime,
-    take(kind, bytes, from) {
-      noteAllocated(2 * bytes.length);
-      take(host, kind, bytes, from);
-    },
+    take: (kind, bytes, from) => take(host, kind, bytes, from),
     streamDown: (to, why) => {
       if (host.life === life) streamDown(host, to, why, false);
     },

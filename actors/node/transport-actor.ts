@@ -11,7 +11,6 @@
 import { gauge } from '../../lib/looking/inspect.js';
 import { nextTick, ready, step } from '../../lib/sides/node.js';
 import type { Node } from '../../lib/state/node.js';
-import { maybeCollect } from '../codec/scavenging.js';
 import { followClock } from '../host/clock.js';
 import { type Host, wake } from '../host/host.js';
 import type { TraceWriter } from '../host/trace-writer.js';
@@ -45,7 +44,6 @@ export function turn(host: Host, isHurried: boolean): void {
   // a tick judges silence, so it belongs behind the event loop's look at the sockets (E6)
   else if (core && now >= nextTick(core)) return postpone(host);
   work(host, now);
-  maybeCollect();
   noteTurn(host, now);
 }
 

@@ -6,7 +6,7 @@ import { isDeepStrictEqual, promisify } from 'node:util';
 import test from 'ava';
 import fc from 'fast-check';
 import { NotDecodable, NotEncodable } from '../../actors/types/errors.js';
-import { chunkBytes, compiledUses, shapeKeysMax, Tag, wholeBytesMax } from '../../actors/codec/snapshot-format.js';
+import { chunkBytes, shapeKeysMax, Tag, wholeBytesMax } from '../../actors/codec/snapshot-format.js';
 import { snapshotDecoder, snapshotEncoder } from '../../actors/codec/snapshot.js';
 import { noRefs } from '../../actors/codec/wire-format.js';
 
@@ -58,7 +58,7 @@ test('states of all shapes and sizes arrive unchanged', async (t) => {
 });
 
 test('many objects of one kind arrive unchanged, whatever their keys and texts', async (t) => {
-  const count = 2 * compiledUses;
+  const count = 128;
   const many = (make: (i: number) => unknown) => Array.from({ length: count }, (_, i) => make(i));
   const states: unknown[] = [
     many((i) => ({ id: i, name: `ä${i}`, at: { x: i / 3, y: -i } })),
@@ -318,7 +318,7 @@ test('keys in a received state are never more than names', (t) => {
   const bytesOf = (key: string) => [Tag.narrow, key.length];
   for (const keys of [['a: 1, get b'], ['a', 'a'], ['x"]}); process.exit(9); (["'], ['constructor', 'a\\']]) {
     const texts = keys.join('');
-    const uses = Array.from({ length: 3 * compiledUses }, () => [Tag.shaped, 0, ...keys.map(() => Tag.true)]).flat();
+    const uses = Array.from({ length: 200 }, () => [Tag.shaped, 0, ...keys.map(() => Tag.true)]).flat();
     const values = [Tag.shape, keys.length, ...keys.flatMap(bytesOf), ...keys.map(() => Tag.false), ...uses];
     const head = Buffer.alloc(8);
     head.writeUInt32LE(texts.length);

@@ -161,7 +161,7 @@ test('the table is limited in size, and so are its counters', (t) => {
   t.true(packTable(table).length < 200_000);
   const other = opened();
   for (let i = 0; i < 100_000; i++) encodeWith(other, { [`key${i}`]: 1 }, noRefs);
-  t.true(other.candidates <= 256);
+  t.true(Number(other.counts?.size) <= 256);
   t.deepEqual(takeWanted(other), []);
   teach(other, Object.fromEntries(Array.from({ length: 65 }, (_, i) => [`k${i}`, i])), 100);
   teach(other, { ['x'.repeat(2000)]: 1 }, 100);

@@ -1,7 +1,6 @@
 /** A burst of a member's multicasts arrives as it was sent, however the library couples it into trains. */
 import test from 'ava';
 import fc from 'fast-check';
-import { copyOf, discard } from '../../actors/codec/pool.js';
 import { decodeValue, encodeValue } from '../../actors/codec/values.js';
 import { memberOf } from '../../actors/host/registry.js';
 import { flush, multicast, read, spawnReplicated } from '../../actors/index.js';
@@ -149,16 +148,6 @@ test('no multicast follows after a gap in the numbers, or behind another train, 
   t.false(mayFollow(leader, 3, 10));
 });
 
-test('only the last encoded message gives its place back, and only once', (t) => {
-  const [earlier, last] = [encodeValue('earlier'), encodeValue('last')];
-  const kept = earlier.slice();
-  for (const each of [earlier, last, last]) discard(each);
-  const [discarded, copy] = [encodeValue('followed by a copy'), copyOf(kept, 0, kept.length)];
-  discard(discarded);
-  encodeValue('x'.repeat(100));
-  t.deepEqual([earlier, copy], [kept, kept]);
-});
-
 test("the bytes that a user's codec returns stay the codec's", async (t) => {
   const returned: Uint8Array[] = [];
   const codec = {
@@ -184,19 +173,17 @@ test.serial('bursts of values use the same memory again and again', async (t) =>
   });
   t.teardown(() => all.stop());
   const ref = all.node('a').actors;
-  const [ofTrains, ofPool] = [new Set<unknown>(), new Set<unknown>()];
+  const ofTrains = new Set<unknown>();
   for (let burst = 0; burst < 30; burst++) {
     for (let i = 0; i < 200; i++) {
       multicast(ref, 'x'.repeat(1000));
       const leader = leaderIn(memberOf(ref).host.inbox, 'g', 'total', false);
       ofTrains.add(leader?.train?.bytes);
-      ofPool.add(leader?.payload.buffer);
     }
     await all.until(flush(ref));
   }
   // all bursts together fill 92 slabs
   t.true(ofTrains.size < 12, `${ofTrains.size} slabs of trains`);
-  t.true(ofPool.size < 12, `${ofPool.size} slabs of the pool`);
 });
 
 test('only the last event of the inbox leads, and only multicasts of its own kind', (t) => {

@@ -5,7 +5,14 @@ import { NotDecodable } from '../../actors/types/errors.js';
 import { createEar, followDomain, followedMax, hear } from '../../actors/inspector/ear.js';
 import { createSampling } from '../../actors/inspector/sampling.js';
 import { snapshotDecoder, stateEncoder } from '../../actors/codec/snapshot.js';
-import { createTable, foundTable, openTable, type StructureTable } from '../../actors/codec/structures.js';
+import {
+  createTable,
+  define,
+  definition,
+  foundTable,
+  openTable,
+  type StructureTable,
+} from '../../actors/codec/structures.js';
 import { parseAsk } from '../../actors/tools/member-ask.js';
 import { parseSend } from '../../actors/tools/member-send.js';
 import { contextBytes, contextIfFits, messageAt } from '../../actors/codec/trace-context.js';
@@ -355,7 +362,7 @@ function tableOfThree(): StructureTable {
   table = createTable();
   foundTable(table);
   openTable(table, 3);
-  table.reader.structures.push(['type', 'n'], ['a'], ['bytes', 'more', 'set']);
+  for (const keys of [['type', 'n'], ['a'], ['bytes', 'more', 'set']]) define(table, definition(table, keys));
   return table;
 }
 
@@ -395,7 +402,7 @@ const codec: Target = {
       Uint8Array.of(1, 2, 3),
     ].flatMap((value) => [
       encodeValue(value),
-      encodeWith({ ...tableOfThree(), find: findIn(tableOfThree()) }, value, noRefs),
+      encodeWith(tableOfThree(), value, noRefs),
       contextIfFits(new Uint8Array(contextBytes).fill(7), encodeValue(value), 4096),
     ]),
   run(input) {
@@ -413,10 +420,6 @@ const codec: Target = {
 };
 
 /** Counts nothing, so that an input means the same whatever came before it. */
-function findIn({ reader }: StructureTable) {
-  return (keys: readonly string[]): number => reader.structures.findIndex((known) => known.join() === keys.join());
-}
-
 /** States. */
 const snapshots: Target = {
   name: 'snapshots',

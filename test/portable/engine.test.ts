@@ -1,25 +1,24 @@
 /** The library gets along with what users do to the engine and to its collections. */
+import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { NotEncodable } from '../../actors/index.js';
 import { decodeValue, encodeValue } from '../../actors/codec/values.js';
 import { run } from '../harness/commands.js';
+import { freshDomain } from '../harness/waiting.js';
 
-const scavenging = new URL('../../actors/codec/scavenging.js', import.meta.url).href;
+const program = fileURLToPath(new URL('./heavy-traffic.js', import.meta.url));
 
-for (const [how, flags, setUp, exposed] of [
-  ['without a flag', [], '', []],
-  ['with --expose-gc', ['--expose-gc'], '', ['gc']],
-  ['with --expose-gc-as', ['--expose-gc-as=sweep'], '', ['sweep']],
-  ['with a flag that the program sets', [], "v8.setFlagsFromString('--expose-gc')", ['gc']],
+for (const [how, flags, globals] of [
+  ['without a flag', [], []],
+  ['with --expose-gc', ['--expose-gc'], ['gc']],
+  ['with --expose-gc-as', ['--expose-gc-as=sweep'], ['sweep']],
 ] as const) {
-  test(`${how}, a collection changes nothing for new contexts`, async (t) => {
-    const program = `${setUp}; import('${scavenging}').then(({ noteAllocated, maybeCollect }) => {
-      noteAllocated(1e9);
-      maybeCollect();
-      console.log(JSON.stringify(vm.runInNewContext('Object.keys(globalThis)')));
-    })`;
-    const { stdout } = await run(process.execPath, [...flags, '-e', program]);
-    t.deepEqual(JSON.parse(stdout), exposed);
+  test(`${how}, large messages set no flag of V8 and force no collection`, async (t) => {
+    const { stdout } = await run(process.execPath, [...flags, '--trace-gc', program, freshDomain()]);
+    t.deepEqual(JSON.parse(/^result (.*)$/m.exec(stdout)?.[1] ?? 'null'), { flags: [], globals });
+    t.regex(stdout, /Scavenge/);
+    // V8 gives this reason for a call of `gc`
+    t.notRegex(stdout, /testing/);
   });
 }
 
