@@ -116,7 +116,7 @@ function create(host: Host, ref: Ref<never>): Environment {
     leadOf: (group) => withGroup(host, group, leadOf) ?? 0,
     restoreLead: (group, lead) => withGroup(host, group, (_, found) => restoreLead(found, lead)),
     after: (millis, run) => after(host, millis, run),
-    soon: (run) => void (host.runtime.isVirtual ? host.runtime.after(0, run) : setImmediate(run)),
+    soon: (run) => host.runtime.scheduler.defer(run),
     warn: (kind, message) => host.notes.note('warn', kind, message, {}),
     error: (kind, message) => host.notes.note('error', kind, message, {}),
     isCutOff: () => host.domain.value !== undefined && host.life.core?.quorate === false,

@@ -135,7 +135,7 @@ export function read<State, Result>(
       reject,
     };
     member.waiters = grown(member.waiters, waiter);
-    if (!member.draining) answerReads(member);
+    if (member.batch !== 'running') answerReads(member);
   });
 }
 

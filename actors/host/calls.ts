@@ -14,8 +14,9 @@ interface Call {
   open: boolean;
 }
 
-const calls = new AsyncLocalStorage<Call>();
+const calls = new AsyncLocalStorage<Call | undefined>();
 let callsOpen = 0;
+let isLastAsynchronous = false;
 
 /**
  * After this many calls without a promise, the library takes a function for synchronous. Its text does not show it: `(state, message) =>
@@ -51,8 +52,7 @@ function callWatched<A, B, C>(member: Member, f: (a: A, b: B, ctx: C) => unknown
   const close = () => {
     open.open = false;
     callsOpen -= 1;
-    // once used, a storage makes every await in the process take about three times as long (measured on Node.js 20)
-    if (!member.asynchronous && callsOpen === 0) calls.disable();
+    isLastAsynchronous = member.asynchronous;
   };
   let result: unknown;
   try {
@@ -90,25 +90,17 @@ export function callTrusted<A, B, C>(member: Member, f: (a: A, b: B, ctx: C) => 
   }
 }
 
-/** Runs `f`, which calls the functions of many members. The storage stays on meanwhile, since each switch is slow. */
-export function inOneGo(f: () => void): void {
-  callsOpen += 1;
-  try {
-    f();
-  } finally {
-    callsOpen -= 1;
-    if (callsOpen === 0) calls.disable();
-  }
+/**
+ * Switches the storage off unless an asynchronous function needs it. On Node.js 20 it makes every await in the process
+ * take about three times as long. Each switch is slow too, so the run loop calls this only once a turn.
+ */
+export function releaseStorage(): void {
+  if (callsOpen === 0 && !isLastAsynchronous) calls.disable();
 }
 
 /** Runs `f` outside of any function's call, so that it may await everything. */
 export function apart<Result>(f: () => Result): Result {
-  return calls.getStore() === undefined ? f() : calls.exit(f);
-}
-
-/** True if the caller is a part of a function's call that may still await something. */
-export function isInsideCall(): boolean {
-  return callsOpen > 0 && calls.getStore()?.open === true;
+  return calls.getStore() === undefined ? f() : calls.run(undefined, f);
 }
 
 /** True for a promise, or another object with a `then`. */

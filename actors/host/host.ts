@@ -28,7 +28,7 @@ import type { Membership } from './membership.js';
 import type { NactActor, NactParent, NactRef, NactSystem } from './nact-internals.js';
 import type { GroupStream } from './observables.js';
 import type { ResolvedOptions } from './options.js';
-import type { Round } from './round.js';
+import type { RunLoop } from './run-loop.js';
 import type { Runtime, Timer } from './runtime.js';
 import type { Disk } from './journal.js';
 import type { Merging } from './merging.js';
@@ -114,20 +114,9 @@ export interface Host {
   phase: 'opening' | 'running' | 'leaving' | 'left' | 'refused';
   /** Events for the core that it has not seen yet. */
   inbox: NodeEvent[];
-  /** True if a turn is coming that will empty the inbox. */
-  woken: boolean;
-  /** Takes a turn of the transport actor without a nact message: see waking.ts. Undefined in virtual time. */
-  hurriedTurn: (() => void) | undefined;
-  /** The time when the last turn ended. */
-  turnedAt: number;
-  /** The number of hurried turns since the last one that a nact message began. */
-  hurried: number;
-  /** True if the last turn was hurried for a multicast of this node. */
-  hasJustSent: boolean;
+  readonly loop: RunLoop<Member>;
   /** The buffers of packets to all nodes that the transport has taken but not sent at once. It may still read them. */
   readonly beingSent: WeakSet<ArrayBufferLike>;
-  /** The members that have got something into their mailboxes in this turn. */
-  readonly fed: Member[];
   /** The timer that wakes the core, and when it is due. */
   timer: Timer | undefined;
   timerDue: number;
@@ -143,7 +132,6 @@ export interface Host {
   datagramsTaken: number;
   /** The time when the trace last recorded the sizes of the buffers. */
   gaugedAt: number;
-  readonly round: Round;
   /** The times when a bug ended a life of this node. The node gives up if there are too many. */
   bugs: number[];
   readonly ready: Deferred;
@@ -314,10 +302,8 @@ export interface Member {
   /** Multicasts that wait until the member has joined the group, or joined it again. */
   held: NodeEvent[];
   readonly mailbox: Mailbox;
-  /** True if a nact message is under way that will make the actor handle its mailbox. */
-  tokened: boolean;
-  /** True while the actor handles its mailbox. */
-  draining: boolean;
+  /** `runnable`: the member waits in the run loop. `running`: it applies a batch, and perhaps awaits its function. */
+  batch: 'none' | 'runnable' | 'running';
   /** Set once a read has shown the state to the user. */
   custody: Custody | undefined;
   /** True if the log already says that copying the state for a transfer took long. */
@@ -341,17 +327,8 @@ export interface Member {
   restoring: Promise<void> | undefined;
 }
 
-/** Puts an event into the inbox of the core, which handles it in the transport actor's next turn. */
+/** Puts an event into the inbox of the core, which handles it in the run loop's next turn. */
 export function tell(host: Host, event: NodeEvent): void {
   host.inbox.push(event);
-  wake(host);
+  host.loop.wake();
 }
-
-/** Wakes the transport actor with a nact message. One message is enough for all events that arrive until the actor runs. */
-export function wake(host: Host): void {
-  if (host.woken || !host.actor) return;
-  host.woken = true;
-  host.actor.dispatch(wakeUp);
-}
-
-const wakeUp = { type: 'wake' } as const;

@@ -39,6 +39,9 @@ export interface NactActor extends NactParent {
   readonly childReferences: Map<string, NactRef>;
   /** nact stops the actor after this many milliseconds without a message; undefined: never. */
   readonly shutdownPeriod?: number;
+  /** Starts and stops the time until then. */
+  setTimeout(): void;
+  clearTimeout(): void;
   state: unknown;
   onCrash: (msg: unknown, error: unknown, ctx: unknown, child?: unknown) => unknown;
   dispatch(message: unknown, sender?: unknown): void;

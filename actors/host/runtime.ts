@@ -1,5 +1,5 @@
 /**
- * The clocks, timers, random numbers and files of a node. They normally come from the system. In the test kit they come from a virtual clock and a
+ * The scheduler, clocks, timers, random numbers and files of a node. They normally come from the system. In the test kit they come from a virtual clock and a
  * seed.
  *
  * All code of a node uses this interface, with three exceptions: the limits of its log, the pace of garbage
@@ -10,14 +10,16 @@ import type { FileSystem } from '../disk/file-system.js';
 import { systemFiles } from '../disk/system-files.js';
 import { createIncarnations } from './incarnations.js';
 import { isDead, ownProcess } from './process-identity.js';
+import type { Scheduler } from './run-loop.js';
 
 /** A timer; opaque. */
 export type Timer = object;
 
 /** The source of a node's time and randomness. */
 export interface Runtime {
-  /** True in the test kit, which holds back nact's messages to pause a process. */
+  /** True in the test kit, whose nodes leave no files on the real machine. */
   readonly isVirtual?: boolean;
+  readonly scheduler: Scheduler;
   /** The monotonic clock, in milliseconds. */
   now(): number;
   /** A monotonic clock in nanoseconds, for traces. All processes of a machine share its starting point. */
@@ -49,6 +51,11 @@ const newIncarnation = createIncarnations(
 export function systemRuntime(): Runtime {
   const own = ownProcess();
   return {
+    scheduler: {
+      clock: () => performance.now(),
+      inline: (run) => process.nextTick(run),
+      defer: (run) => void setImmediate(run),
+    },
     now: () => performance.now(),
     // exact to some tens of nanoseconds
     nanos: () => Number(process.hrtime.bigint()),

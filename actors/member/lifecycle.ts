@@ -168,9 +168,8 @@ function cleanUp(member: Member, why: Error, status: 'left' | 'excluded'): void 
   host.runtime.cancel(member.rejoins?.timer);
   member.mailbox.clear();
   endTransfers(member, why.message);
-  // nact assigns the result of the last call to `state` even after the stop, so that assignment is made to do nothing
-  const { state } = member.membership;
-  Object.defineProperty(actor, 'state', { get: () => state, set: () => undefined });
+  // for `afterStop`
+  actor.state = member.membership.state;
   (Object.getPrototypeOf(actor) as NactParent).stop.call(actor);
   endStream(stream);
   member.left.resolve();

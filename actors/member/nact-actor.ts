@@ -10,15 +10,9 @@ import { memberOf } from '../host/registry.js';
 import { send } from '../messages/sending.js';
 import { GroupFull, GroupWedged } from '../types/errors.js';
 import { noteDrop } from './flushes.js';
-import { drain } from './group-actor.js';
 import { beginLeave } from './lifecycle.js';
 import { resetMember } from './supervision.js';
 import { withEntry } from '../../lib/lazy-map.js';
-
-/** The function that nact calls for each message. The only messages are the tokens of group-actor.ts. */
-export function takeToken(_state: unknown, _token: unknown, { self }: { readonly self: object }): unknown {
-  return drain(memberOf(self));
-}
 
 /** Replaces the functions of a member's actor. The member must be registered. */
 export function patchActor(actor: NactActor): void {

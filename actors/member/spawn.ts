@@ -22,7 +22,7 @@ import type { GroupRef } from '../types/group-ref.js';
 import type { CommonProps, Earlier, GroupFunc, MemberProps, ReplicatedProps } from '../types/props.js';
 import { initialState } from './initial-state.js';
 import { join } from './lifecycle.js';
-import { patchActor, takeToken, wrapAncestors } from './nact-actor.js';
+import { patchActor, wrapAncestors } from './nact-actor.js';
 import { watchPace } from './pace.js';
 import { beginsUndefined } from './returned.js';
 import { keepState } from './supervision.js';
@@ -188,7 +188,7 @@ function spawnGroup(
 
   const onCrash = props.onCrash ?? (kind === 'replicated' ? keepState : undefined);
   const ref = inside(
-    spawn(parent, takeToken, group, {
+    spawn(parent, doNothing, group, {
       ...(onCrash ? { onCrash: onCrash as never } : {}),
       afterStop: (props.afterStop || doNothing) as never,
       ...(props.shutdownAfter === undefined ? {} : { shutdownAfter: props.shutdownAfter }),
@@ -297,8 +297,7 @@ function createMember(
     outbox: outboxOf(host, group, isDurable),
     held: [],
     mailbox: new Mailbox(),
-    tokened: false,
-    draining: false,
+    batch: 'none',
     custody: undefined,
     copyNoticed: false,
     asynchronous: [f, props.onView, props.onDirect].some(isAsync),
@@ -333,7 +332,7 @@ function sharedBehavior(behavior: Behavior): Behavior {
   return behavior;
 }
 
-/** nact would make such a function for each actor. */
+/** nact itself gets no message for a member: the run loop feeds it. One such function serves all actors. */
 function doNothing(): void {}
 
 function isAsync(f: unknown): boolean {

@@ -19,15 +19,11 @@ import { isGone } from '../../lib/member/phase.js';
 import { refusalOf, type Snapshot, snapshotEncoder, type SnapshotEncoder, stateEncoder } from '../codec/snapshot.js';
 import { type Member, type Outgoing, tell } from '../host/host.js';
 import { noteOf } from '../host/registry.js';
+import { Budget, nextRound } from '../host/run-loop.js';
 import { reportProgress } from './restore.js';
 import { headOf, withHead } from './state-head.js';
 import { withEntry } from '../../lib/lazy-map.js';
 
-/**
- * The state is encoded for this long at a time, in milliseconds. That is short against the times of the failure
- * detector.
- */
-const sliceMillis = 10;
 /** The log reports a copy for which the actor had to wait longer than this, in milliseconds. */
 const noticeMillis = 50;
 /** In development, a state that is said to be immutable is compared again after this time, in milliseconds. */
@@ -107,9 +103,11 @@ function copy(member: Member, tokens: readonly TransferToken[]): Promise<void> |
   const chunks: Snapshot[] = [];
   const from = runtime.now();
   let isWhole = true;
-  const encode = (until: number) => {
+  const encode = () => {
+    const budget = new Budget(runtime.scheduler);
     try {
-      while (!chunks.at(-1)?.last && runtime.now() < until) chunks.push(encoder.next());
+      do chunks.push(encoder.next());
+      while (!chunks.at(-1)?.last && !budget.isSpent);
     } catch (error) {
       isWhole = false;
       chunks.push(refuse(member, error));
@@ -120,13 +118,13 @@ function copy(member: Member, tokens: readonly TransferToken[]): Promise<void> |
     for (const token of tokens) if (isWanted(member, token)) start(member, token, encoder, chunks);
     if (member.behavior.immutable && isWhole) void checkUnchanged(member, state, chunks);
   };
-  if (encode(from + sliceMillis)) {
+  if (encode()) {
     send();
     return undefined;
   }
   return (async () => {
-    do await new Promise(setImmediate);
-    while (!isGone(member) && !encode(runtime.now() + sliceMillis));
+    do await nextRound(runtime.scheduler);
+    while (!isGone(member) && !encode());
     noticeCopy(member, tokens, runtime.now() - from, chunks);
     send();
   })();
@@ -147,7 +145,7 @@ async function checkUnchanged(member: Member, state: unknown, before: readonly S
       );
       return;
     }
-    await new Promise(setImmediate);
+    await nextRound(member.host.runtime.scheduler);
   }
 }
 

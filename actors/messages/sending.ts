@@ -8,7 +8,7 @@ import { wedgedFor } from '../../lib/looking/inspect.js';
 import { isOnlyDelayed } from '../../lib/membership/outliving.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, NotEncodable, OrderTooWeak } from '../types/errors.js';
 import { guardOf } from '../host/calls.js';
-import type { Host, Member } from '../host/host.js';
+import { type Host, type Member, tell } from '../host/host.js';
 import { internal, kindStructure } from '../codec/internal.js';
 import { discard } from '../codec/pool.js';
 import { encodePayload } from './payload.js';
@@ -18,7 +18,6 @@ import { contextIfFits } from '../codec/trace-context.js';
 import { definition, takeWanted, type StructureTable } from '../codec/structures.js';
 import { isBytes } from '../codec/values.js';
 import { Queue } from '../../lib/queue.js';
-import { wakeToSend } from '../host/waking.js';
 
 const orders: readonly Order[] = ['fifo', 'causal', 'total', 'barrier'];
 
@@ -229,9 +228,8 @@ function takeNumber(member: Member, length: number, kind: number): number {
 
 /** Puts a multicast into the core's inbox. While the member is not in its group, the multicast waits. */
 function post(member: Member, event: NodeEvent): void {
-  if (!isSending(member)) return void member.held.push(event);
-  member.host.inbox.push(event);
-  wakeToSend(member.host);
+  if (isSending(member)) tell(member.host, event);
+  else member.held.push(event);
 }
 
 function full({ outbox, group }: Member): GroupFull {

@@ -45,7 +45,7 @@ function cutOff(member: Member, status: 'left' | 'excluded', why: Error): void {
     ...member.mailbox.takeKinds(['direct']),
     ...member.mailbox.deliveries().filter((item) => !isInternal(item)),
   ];
-  const also = member.draining ? ', and may still be working on one more' : '';
+  const also = member.batch === 'running' ? ', and may still be working on one more' : '';
   member.log.warn(
     `this member leaves '${member.group}' with ${waiting.length} messages not applied: its function did not take them within the ` +
       `time that a node has to leave${also}`,

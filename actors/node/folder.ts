@@ -3,7 +3,7 @@ import { inheritEvery } from '../../lib/limits.js';
 import { isOutside } from '../../lib/membership/restart/votes.js';
 import { step, type Node } from '../../lib/node/node.js';
 import { openFolder } from '../disk/folder.js';
-import { wake, type Host } from '../host/host.js';
+import type { Host } from '../host/host.js';
 import type { Disk } from '../host/journal.js';
 import { watchDisk } from '../member/durable/stalls.js';
 
@@ -43,7 +43,7 @@ export function inheritVotes(host: Host, disk: Disk, core: Node, fail: (error: E
     } catch (error) {
       return fail(error as Error);
     }
-    wake(host);
+    host.loop.wake();
     runtime.after(inheritEvery, () => look([]), 'background');
   };
   look(disk.votes ? [disk.votes] : []);

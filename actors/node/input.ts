@@ -2,15 +2,13 @@
 import type { Node } from '../../lib/node/node.js';
 import { allowsShortcut, Shortcut } from '../../transport/threads/shortcut.js';
 import { noteAllocated } from '../codec/scavenging.js';
-import { type Host, wake } from '../host/host.js';
-import { wakeToReceive } from '../host/waking.js';
+import { type Host, tell } from '../host/host.js';
 
 /** Queues received bytes for the next turn of the transport actor. */
 export function take(host: Host, kind: 'datagram' | 'stream', bytes: Uint8Array, from: string): void {
   if (kind === 'datagram') host.watcher?.packet(bytes);
-  host.inbox.push({ kind, bytes, from });
   host.datagramsTaken += 1;
-  wakeToReceive(host);
+  tell(host, { kind, bytes, from });
 }
 
 /** Opens the way to other threads. With `rekey` there is none, since each message must go under the group key. */
@@ -21,15 +19,14 @@ export function openShortcut(host: Host, core: Node): Shortcut | undefined {
       noteAllocated(bytes.length);
       take(host, 'datagram', bytes, from);
     },
-    wake: () => wake(host),
+    wake: () => host.loop.wake(),
   });
 }
 
 /** Tells the core that this node has no connection to another one. `wasUp`: it had one before. */
 export function streamDown(host: Host, to: string, why: string, wasUp: boolean): void {
   host.log.debug(`stream to ${to} is down: ${why}`);
-  host.inbox.push({ kind: 'stream-down', to, wasUp });
-  wake(host);
+  tell(host, { kind: 'stream-down', to, wasUp });
 }
 
 /** Encryption keeps a second copy of each message in memory, which counts as allocated too. */

@@ -6,7 +6,7 @@ import { endRequests } from '../queues/requests.js';
 import { CannotForce, NotAMember } from '../types/errors.js';
 import { hosts } from '../host/registry.js';
 import { announceStop } from '../host/stop-listeners.js';
-import { wake, type Host } from '../host/host.js';
+import { type Host, tell } from '../host/host.js';
 import { endForcing } from './forcing.js';
 import { closeDisk } from './folder.js';
 
@@ -46,8 +46,7 @@ export function beginLeaveDomain(host: Host, used = 0): void {
   if (opening) endHost(host, undefined);
   else {
     host.leaveBy = host.runtime.now() + leaveMillisMax - used;
-    host.inbox.push({ kind: 'leave-domain' });
-    wake(host);
+    tell(host, { kind: 'leave-domain' });
   }
 }
 

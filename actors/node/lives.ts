@@ -6,7 +6,7 @@ import type { NodeId } from '../../lib/ids.js';
 import { isLeaving } from '../../lib/member/phase.js';
 import type { Forced } from '../../lib/membership/control.js';
 import { formerNodeOf } from '../../lib/node/node.js';
-import { type Host, type Member, wake } from '../host/host.js';
+import type { Host, Member } from '../host/host.js';
 import { textOf } from '../host/logging.js';
 import { carryOver } from '../member/carrying.js';
 import { enqueueReborn, takeLastWords } from '../member/group-actor.js';
@@ -92,7 +92,7 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   askAnew(host, old, core?.asks);
   endRequests(old.requests, why);
   startVoting(host);
-  wake(host);
+  host.loop.wake();
 }
 
 /**

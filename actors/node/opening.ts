@@ -3,7 +3,7 @@ import { isLater } from '../../lib/looking/inspect.js';
 import { turnAway } from '../../lib/sides/node.js';
 import type { Transport, TransportHandlers } from '../../transport/transport.js';
 import { noteAllocated } from '../codec/scavenging.js';
-import { type Host, tell, wake } from '../host/host.js';
+import { type Host, tell } from '../host/host.js';
 import { holdKeys } from '../host/keys.js';
 import { InvalidOption } from '../types/errors.js';
 import { noteEncrypted, streamDown, take } from './input.js';
@@ -51,7 +51,7 @@ export async function openHost(host: Host): Promise<void> {
     keepNameplate(host);
     startCore(host);
     startVoting(host);
-    wake(host);
+    host.loop.wake();
   } catch (error) {
     const failure = error instanceof Error ? error : new Error(String(error));
     host.log.error(`${host.life.id} cannot open domain '${host.options.domain}': ${failure.message}`);

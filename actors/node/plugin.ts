@@ -11,7 +11,6 @@ import { hosts, logFieldsOf, registerHost } from '../host/registry.js';
 import type { Host } from '../host/host.js';
 import { beginLeaveDomain, wrapSystem } from './leave-domain.js';
 import { outside, type NactActor, type NactSystem } from '../host/nact-internals.js';
-import { Round } from '../host/round.js';
 import { actorLogger, withFields } from '../host/logging.js';
 import { limitedLog } from '../host/log-limit.js';
 import { resolveOptions } from '../host/options.js';
@@ -20,7 +19,7 @@ import { systemRuntime, type Runtime } from '../host/runtime.js';
 import { patchFind, refCodec } from '../messages/references.js';
 import { openHost } from './opening.js';
 import { newLife } from './starting.js';
-import { turn } from './transport-actor.js';
+import { createLoop } from './transport-actor.js';
 import type { GroupsOptions } from '../types/options.js';
 
 /** The name of the actor that runs the protocol. Its parent is the system. */
@@ -72,12 +71,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       isMoving: false,
       phase: 'opening',
       inbox: [],
-      fed: [],
-      woken: false,
-      hurriedTurn: undefined,
-      turnedAt: 0,
-      hurried: 0,
-      hasJustSent: false,
+      loop: createLoop(runtime, () => host),
       timer: undefined,
       timerDue: Infinity,
       wall: 0,
@@ -87,7 +81,6 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       lag: 0,
       datagramsTaken: 0,
       gaugedAt: 0,
-      round: new Round(),
       bugs: [],
       ready: unwatched(),
       forcing: undefined,
@@ -121,21 +114,11 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
 }
 
 function spawnTransportActor(host: Host): void {
-  const run = (isHurried: boolean): void =>
-    host.tracing ? host.tracing.apart(() => turn(host, isHurried)) : turn(host, isHurried);
-  const onMessage = (): void => run(false);
+  const onMessage = (): void => host.loop.poll();
   const actor = host.system.find(spawn(outside<never>(host.system.reference), onMessage, actorName)) as NactActor;
   host.actor = actor;
   logFaults(host, actor);
   actor.stop = () => beginLeaveDomain(host);
-  if (host.runtime.isVirtual) return;
-  host.hurriedTurn = () => {
-    try {
-      run(true);
-    } catch (error) {
-      actor.handleFault(undefined, undefined, error);
-    }
-  };
 }
 
 /** Gives the actors' `ctx.log` the library's logger, unless the system has a logger of its own. */

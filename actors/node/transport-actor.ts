@@ -1,7 +1,7 @@
 /**
  * The nact actor that runs the core. Sockets, timers and members put events into the host's inbox. In each turn of the
- * event loop, one nact message makes the actor step the core with all these events and carry out the effects, in order.
- * An idle actor does not wait for that message: see host/waking.ts.
+ * run loop, the actor steps the core with all these events and carries out the effects, in order. So it sends packets,
+ * and feeds the members' mailboxes.
  *
  * After a process was stopped or stalled, its timers are overdue before it has read the packets that are queued. It
  * would suspect nodes that it has only not read yet. So after an overdue tick the core suspects nobody until a turn has
@@ -12,15 +12,16 @@ import { gauge } from '../../lib/looking/inspect.js';
 import { nextTick, ready, step } from '../../lib/sides/node.js';
 import type { Node } from '../../lib/state/node.js';
 import { maybeCollect } from '../codec/scavenging.js';
+import { apart, releaseStorage } from '../host/calls.js';
 import { followClock } from '../host/clock.js';
-import { type Host, wake } from '../host/host.js';
+import type { Host, Member } from '../host/host.js';
+import { RunLoop } from '../host/run-loop.js';
+import type { Runtime } from '../host/runtime.js';
 import type { TraceWriter } from '../host/trace-writer.js';
-import { drainFed } from '../member/group-actor.js';
+import { runBatch } from '../member/group-actor.js';
 import { perform } from './effects.js';
 import { consentDeadline } from './ending.js';
 import { restartAfterBug, conclude } from './lives.js';
-import { noteTurn, noteUnhurried, postpone } from '../host/waking.js';
-import { takeInbox } from './staggering.js';
 
 /** A tick that is late by more than this shows that the process has stalled. In milliseconds. */
 const overdueMillis = 50;
@@ -37,24 +38,41 @@ const packetsPerBatch = 8;
 /** How often a traced node records the size of its buffers, in milliseconds. */
 const gaugeMillis = 1000;
 
-/** Takes one turn: steps the core with all events since the last one. */
-export function turn(host: Host, isHurried: boolean): void {
-  const now = host.runtime.now();
-  const { core } = host.life;
-  if (!isHurried) noteUnhurried(host);
-  // a tick judges silence, so it belongs behind the event loop's look at the sockets (E6)
-  else if (core && now >= nextTick(core)) return postpone(host);
-  work(host, now);
-  maybeCollect();
-  noteTurn(host, now);
+/** The run loop of a node. It polls by a nact message to the transport actor, which also takes the blame for its errors. */
+export function createLoop(runtime: Runtime, hostOf: () => Host): RunLoop<Member> {
+  return new RunLoop(runtime.scheduler, {
+    requestPoll: () => hostOf().actor?.dispatch(pollMessage),
+    guard: (turn) => guard(hostOf(), turn),
+    mustPoll() {
+      const { core } = hostOf().life;
+      // a tick judges silence, so it belongs behind the event loop's look at the sockets (E6)
+      return core !== undefined && runtime.now() >= nextTick(core);
+    },
+    step: () => stepCore(hostOf(), runtime.now()),
+    apply: runBatch,
+  });
 }
 
-function work(host: Host, now: number): void {
-  host.woken = false;
+const pollMessage = { type: 'poll' } as const;
+
+/** Runs a turn outside of the call and the span of whoever has woken the loop. */
+function guard({ tracing, actor }: Host, turn: () => void): void {
+  try {
+    apart(tracing ? () => tracing.apart(turn) : turn);
+  } catch (error) {
+    actor?.handleFault(undefined, undefined, error);
+  }
+  releaseStorage();
+  maybeCollect();
+}
+
+/** Steps the core with all events since the last turn. */
+function stepCore(host: Host, now: number): void {
   const { core } = host.life;
   if (!core) return;
   try {
-    const events = takeInbox(host);
+    const events = host.inbox;
+    host.inbox = [];
     host.life.posted = 0;
     followClock(host);
     let packets = 0;
@@ -80,8 +98,6 @@ function work(host: Host, now: number): void {
     }
   } catch (error) {
     restartAfterBug(host, error);
-  } finally {
-    drainFed(host, now);
   }
   if (host.life.core) armTimer(host, Math.min(nextTick(host.life.core), consentDeadline(host)), now);
 }
@@ -110,7 +126,7 @@ function isBehind(host: Host, due: number, now: number): boolean {
     return false;
   }
   // asks for another turn, after the event loop has read the sockets
-  wake(host);
+  host.loop.wake();
   return true;
 }
 
@@ -126,6 +142,6 @@ function armTimer(host: Host, due: number, now: number): void {
   if (due === Infinity) return;
   host.timer = host.runtime.after(Math.max(0, Math.ceil(due - host.runtime.now())), () => {
     host.timerDue = Infinity;
-    wake(host);
+    host.loop.wake();
   });
 }

@@ -46,14 +46,14 @@ function letterUnderWay(hosts: readonly Host[]): string | undefined {
 }
 
 function missingMember(member: Member, hosts: readonly Host[]) {
-  const { phase, stream, group, mailbox, draining, outbox } = member;
+  const { phase, stream, group, mailbox, batch, outbox } = member;
   if (!isJoined(member)) return `the member is ${phase.kind}`;
   if (stream.status !== 'active') return `${stream.status}: ${stream.why}`;
   if (!hasState(member)) return 'it has no state yet';
   const members = stream.view?.members.map(({ id }) => id) ?? [];
   const wanted = hosts.filter((host) => host.members.has(group)).map(({ life }) => life.id);
   if (!isSame(members, wanted)) return `its view is ${members.join(', ')}`;
-  if (!mailbox.isEmpty || draining) return `its function has ${mailbox.length} items before it`;
+  if (!mailbox.isEmpty || batch === 'running') return `its function has ${mailbox.length} items before it`;
   if (outbox.stable < outbox.last) return `${outbox.last - outbox.stable} of its multicasts are not stable`;
   return undefined;
 }

@@ -24,7 +24,7 @@ import { GuaranteeViolated, MembersStopped, Misused, NotInTime, ReplicasDiffer, 
 import { Machines } from './machines.js';
 import { seedOf } from './seeds.js';
 import { checkFakeTimers } from './fake-timers.js';
-import { Simulation, type NetworkConditions } from './simulation.js';
+import { type Activity, Simulation, type NetworkConditions } from './simulation.js';
 import { begin, createProcess, end, goOn, runtimeOf, transportOf, type Process } from './station.js';
 
 /**
@@ -179,9 +179,7 @@ export class TestDomain<Actors> {
     this.seed = seedOf(options.seed);
     this.#machines = new Machines(this.seed, options.machine);
     this.network = { ...conditionsDefault, ...options.network };
-    this.#simulation = new Simulation(this.seed, this.network, () =>
-      [...this.#living.values()].some(({ host, process }) => !process.paused && isBusy(host)),
-    );
+    this.#simulation = new Simulation(this.seed, this.network, () => activityOf(this.#living.values()));
   }
 
   /** @internal */
@@ -261,7 +259,14 @@ export class TestDomain<Actors> {
     begin(process);
     systems += 1;
     const files = this.#machines.mount(simulation, process);
-    const runtime = runtimeOf(simulation, process, fork(simulation.random), () => (this.#incarnations += 1), files);
+    const runtime = runtimeOf(
+      simulation,
+      process,
+      fork(simulation.random),
+      () => (this.#incarnations += 1),
+      files,
+      simulation.workClock,
+    );
     const plugin = groupsIn(
       {
         quorum: 'majority',
@@ -336,22 +341,13 @@ export class TestDomain<Actors> {
 
   /** Stops a process at any point, like `kill -STOP` or a long garbage collection. */
   pause(node: string | TestNode<Actors>): void {
-    const { process, host } = this.#find(node);
-    process.paused = true;
-    // hold back new calls of its program too
-    if (host.actor) host.actor.dispatch = () => undefined;
+    this.#find(node).process.paused = true;
   }
 
   /** Lets a paused process continue. */
   resume(node: string | TestNode<Actors>): void {
-    const { process, host } = this.#find(node);
-    if (!process.paused) return;
-    const { actor } = host;
-    if (actor) {
-      delete (actor as { dispatch?: unknown }).dispatch;
-      if (host.woken) actor.dispatch({ type: 'wake' });
-    }
-    goOn(process);
+    const { process } = this.#find(node);
+    if (process.paused) goOn(process);
   }
 
   /**
@@ -492,16 +488,27 @@ function settlementOf<T>(promise: PromiseLike<T>): Wait<T> {
   return () => settled;
 }
 
+function activityOf(nodes: Iterable<Living<unknown>>): Activity {
+  let activity: Activity = 'none';
+  for (const { host, process } of nodes) {
+    if (process.paused) continue;
+    if (host.loop.hasBacklog) return 'backlog';
+    if (activity === 'none' && isBusy(host)) activity = 'busy';
+  }
+  return activity;
+}
+
 /** True if an actor of the node works or has messages to process. */
 function isBusy(host: Host): boolean {
-  if (host.phase === 'opening' || host.woken) return true;
-  for (const { tokened, draining } of host.members.values()) if (tokened || draining) return true;
-  return hasBusyActor(host.system);
+  if (host.phase === 'opening' || host.loop.hasWork) return true;
+  for (const { batch } of host.members.values()) if (batch === 'running') return true;
+  return hasBusyActor(host.system, host.actor);
 }
 
 /** This runs for each node after each event, so it copies nothing. */
-function hasBusyActor({ children }: NactParent): boolean {
+function hasBusyActor({ children }: NactParent, except?: NactActor): boolean {
   for (const actor of children.values()) {
+    if (actor === except) continue;
     if ((actor as { busy?: boolean }).busy === true || (actor.children.size > 0 && hasBusyActor(actor))) return true;
   }
   return false;

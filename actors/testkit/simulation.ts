@@ -1,7 +1,7 @@
 /**
  * Virtual time over real turns of the event loop.
  *
- * nact handles each message in a turn of its own. So a step of the simulation takes one event off the agenda (a packet
+ * Nodes run the same loop as in production, and nact handles each message in a turn of its own. So a step of the simulation takes one event off the agenda (a packet
  * arrives, or a timer fires) and then lets as many turns pass as the actors need to come to rest. The clock stands
  * still meanwhile. All nodes are in one process, and turns come in the order in which they were requested, so a seed
  * determines the run.
@@ -10,6 +10,7 @@ import { nextTime, takeNext, createAgenda, type Agenda } from '../../transport/s
 import { resumeStreams, type Medium } from '../../transport/simulation/medium.js';
 import { cut, createNetwork, mend, type Network, type Rule } from '../../transport/simulation/network.js';
 import { chance, createRandom, fork, type Random } from '../../transport/simulation/random.js';
+import { budgetMillis } from '../host/run-loop.js';
 import { addressOf, post, type Process } from './station.js';
 
 /**
@@ -35,6 +36,13 @@ const streamPatience = 2000;
 const socketBytes = 8 * 1024 * 1024;
 /** Actors that are not at rest after this many turns wait for something that needs time to pass. */
 const turnsMax = 16;
+/** A turn counts only this much if a member has a backlog, which needs no time but more turns. */
+const backlogWeight = 1 / 256;
+/** How often a reading of the budgets' clock finds a whole budget spent. */
+const preemptionChance = 1 / 16;
+
+/** What the actors of all nodes are doing. */
+export type Activity = 'none' | 'busy' | 'backlog';
 
 /** The simulation: its clock, its network and its processes. */
 export class Simulation implements Medium<Process> {
@@ -46,6 +54,8 @@ export class Simulation implements Medium<Process> {
   readonly counters = { packets: 0, datagrams: 0, streams: 0, bytes: 0 };
   readonly onSend: Medium<Process>['onSend'] = new Set();
   now = 0;
+  readonly #preemptions: Random;
+  #worked = 0;
   #stepping: Promise<boolean> | undefined;
   #sides: readonly (readonly string[])[] = [];
   #cuts: (readonly [string, string])[] = [];
@@ -53,15 +63,18 @@ export class Simulation implements Medium<Process> {
   constructor(
     seed: number,
     conditions: NetworkConditions,
-    /** True if some actor is at work. */
-    private readonly isBusy: () => boolean,
+    private readonly activity: () => Activity,
   ) {
     this.random = createRandom(seed);
+    this.#preemptions = fork(createRandom(seed));
     const [delayMin, delayMax] = conditions.delay;
     this.options = { delayMin, delayMax, loopback: false, streamPatience, socketBytes };
     this.network = createNetwork(fork(this.random), delayMin, delayMax);
     this.network.rules.add(rule(conditions, fork(this.random), delayMax));
   }
+
+  /** The clock of the nodes' budgets. Work takes no simulated time, so the seed decides where a turn is cut short. */
+  readonly workClock = (): number => (this.#worked += chance(this.#preemptions, preemptionChance) ? budgetMillis : 0);
 
   post(process: Process, event: Parameters<typeof post>[1]): void {
     post(process, event);
@@ -87,9 +100,11 @@ export class Simulation implements Medium<Process> {
 
   /** Waits until the actors are at rest. */
   async settle(): Promise<void> {
-    for (let turns = 0; turns < turnsMax; turns += 1) {
+    for (let turns = 0; turns < turnsMax;) {
       await new Promise(setImmediate);
-      if (!this.isBusy()) return;
+      const activity = this.activity();
+      if (activity === 'none') return;
+      turns += activity === 'backlog' ? backlogWeight : 1;
     }
   }
 

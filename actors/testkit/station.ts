@@ -4,6 +4,7 @@
  * Time is that of the simulated network. A paused process receives nothing, and its timers do not fire. When it
  * continues, the overdue timers fire first, and then it receives what its sockets hold, as in an event loop.
  */
+import { nextTick } from 'node:process';
 import type { Found, NodeEvent } from '../../lib/events.js';
 import type { Transport, TransportFactory, TransportHandlers } from '../../transport/transport.js';
 import { schedule } from '../../transport/simulation/agenda.js';
@@ -32,7 +33,7 @@ export interface Process extends Station {
   /** True if it has a machine to itself, so that only the network tells it anything about the others. */
   isApart: boolean;
   handlers: TransportHandlers | undefined;
-  /** Timers that came due during a pause. */
+  /** Timers and turns that came due during a pause. */
   overdue: (() => void)[];
   /** Callbacks for the results of connection attempts, by address. */
   readonly probes: Map<string, ((found: Found) => void)[]>;
@@ -167,17 +168,24 @@ function identityOf({ name, life }: Process): string {
   return `${name} ${life}`;
 }
 
-/** The clock and the random numbers of one life, and what the shared machine reports about other processes. */
+/**
+ * The scheduler, the clock and the random numbers of one life, and what the shared machine reports about other processes.
+ * Budgets go by `clock`.
+ */
 export function runtimeOf(
   medium: Medium<Process>,
   process: Process,
   random: Random,
   incarnation: () => number,
   files: FileSystem,
+  clock: () => number,
 ): Runtime {
   const { life } = process;
-  return {
+  const inline = (run: () => void): void =>
+    nextTick(() => (process.paused ? process.overdue.push(() => inline(run)) : run()));
+  const runtime: Runtime = {
     isVirtual: true,
+    scheduler: { clock, inline, defer: (run) => void runtime.after(0, run) },
     now: () => medium.now,
     nanos: () => Math.round(medium.now * 1e6),
     wall: () => wallTime + Math.floor(medium.now),
@@ -201,6 +209,7 @@ export function runtimeOf(
     isDead: (identity) =>
       !process.isApart && !medium.processes.some((other) => other.node !== null && identityOf(other) === identity),
   };
+  return runtime;
 }
 
 interface VirtualTimer extends Timer {

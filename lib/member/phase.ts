@@ -12,9 +12,9 @@
  * item that it takes from its mailbox, which may be old: even of an incarnation of the node that has ended.
  *
  * Invariants, which test/lib/member-phases.test.ts checks in every order of events:
- * - The member asks the core to join only while it is out of the group, and to leave only while it is in it.
+ * - The member asks the core to join only while it is out of the group.
  * - A replica that has missed a delivery is not used again before the member has joined anew.
- * - A member that has begun to leave never joins again.
+ * - A member that has begun to leave never joins again, and ends. Any other becomes `active` once the faults stop.
  */
 import { assertNever } from '../assert.js';
 

@@ -26,7 +26,7 @@ async function longestRound(
   await Promise.all(refs.map((ref) => viewOf(ref, 1)));
   const { runtime } = hostOf(node);
   const from = runtime.now();
-  runtime.now = () => from + work;
+  runtime.now = runtime.scheduler.clock = () => from + work;
   for (const ref of refs) for (let n = 0; n < messages; n++) multicast(ref, n);
   let longest = 0;
   while (applied < groups * messages) {
@@ -34,7 +34,7 @@ async function longestRound(
     await nextTurn();
     longest = Math.max(longest, work - before);
   }
-  runtime.now = () => performance.now() + work;
+  runtime.now = runtime.scheduler.clock = () => performance.now() + work;
   return longest;
 }
 
@@ -45,22 +45,34 @@ test.serial('a member with a backlog lets the event loop go on', async (t) => {
   t.true(longest <= 20, `${longest} ms`);
 });
 
-test.serial('members whose function is sometimes slow share one allowance for interruptions', async (t) => {
+test.serial('members whose function is sometimes slow share one budget', async (t) => {
   const longest = await longestRound(t, 10, sometimesSlow);
-  t.true(longest <= 10 * 6 + 30, `${longest} ms`);
+  t.true(longest <= 20, `${longest} ms`);
 });
 
 test.serial('hundreds of members with a backlog hold the event loop for much less than a timeout', async (t) => {
   const longest = await longestRound(t, 300, () => 0.005);
-  t.true(longest <= 500, `${longest} ms`);
+  t.true(longest <= 20, `${longest} ms`);
 });
 
 test.serial('so do they if each call takes a fifth of a millisecond', async (t) => {
   const longest = await longestRound(t, 300, () => 0.2, 100);
-  t.true(longest <= 500, `${longest} ms`);
+  t.true(longest <= 20, `${longest} ms`);
 });
 
 test.serial('so do they if quick and slow calls take turns', async (t) => {
   const longest = await longestRound(t, 300, (n) => (n % 2 === 0 ? 0.002 : 0.4), 100);
-  t.true(longest <= 500, `${longest} ms`);
+  t.true(longest <= 20, `${longest} ms`);
+});
+
+test.serial('a quiet group does not wait for the backlogs of the others', async (t) => {
+  const node = system(t, memoryHub(), 'a', patient);
+  let work = 0;
+  const apply = (state: number): number => ((work += 0.1), state + 1);
+  const refs = Array.from({ length: 21 }, (_, i) => spawnReplicated(node, apply, `g${i}`, { initialState: 0 }));
+  await Promise.all(refs.map((ref) => viewOf(ref, 1)));
+  hostOf(node).runtime.scheduler.clock = () => work;
+  const sent = refs.map((ref, i) => Array.from({ length: i < 20 ? 500 : 1 }, () => multicast(ref, 1)));
+  await sent[20]?.[0]?.delivered;
+  t.true(work <= 40, `${work} ms of 1000`);
 });

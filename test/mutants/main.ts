@@ -22,6 +22,7 @@ import { toolMutants } from './toolkit.js';
 import { cutMutants } from './cuts.js';
 import { gatheringMutants } from './gathering.js';
 import { historyMutants } from './history.js';
+import { phaseMutants } from './phases.js';
 import { relayingMutants } from './relaying.js';
 import { trainMutants } from './trains.js';
 
@@ -35,6 +36,7 @@ const mutants = [
   ...gatheringMutants,
   ...historyMutants,
   ...toolMutants,
+  ...phaseMutants,
 ];
 const dist = fileURLToPath(new URL('../..', import.meta.url));
 /** Seeds before a mutant counts as not found. */

@@ -6,14 +6,13 @@ import { loggedView, messagesOf, upToDate } from '../../../lib/durable/records.j
 import type { GroupItem } from '../../../lib/events.js';
 import { must } from '../../../lib/assert.js';
 import { hasState, isCurrent, isGone } from '../../../lib/member/phase.js';
-import type { Member } from '../../host/host.js';
+import { type Member, tell } from '../../host/host.js';
 import { append, Journal, type Disk } from '../../host/journal.js';
 import { takeMissed } from './catching-up.js';
 import { giveUpLog, stopNode } from './failing.js';
 import { oldLogOf, refuseOlderCopy, refuseOtherHistory, removeOldLogs, survey } from './old-logs.js';
 import { recoverFrom } from './recovering.js';
 import { beginSnapshot, snapshotAtEnd, snapshotIfDue } from './snapshots.js';
-import { hurry } from '../../host/waking.js';
 
 /** A state that comes in is synced after this many bytes, so that it does not fill the memory. */
 const incomingBytesMax = 32 * 1024 * 1024;
@@ -43,9 +42,7 @@ function openJournal(member: Member, { folder, journals }: Disk, schedule: (memb
     {
       now: () => host.runtime.now(),
       synced({ view, position, bytes }) {
-        if (host.life !== life) return;
-        host.inbox.push({ kind: 'synced', group, view, position, bytes });
-        hurry(host);
+        if (host.life === life) tell(host, { kind: 'synced', group, view, position, bytes });
       },
       applied: () => (hasState(member) && isCurrent(member) ? member.membership.position : 0),
       failed(error) {

@@ -17,6 +17,7 @@ import { takeOne } from '../../../lib/multicasts/deliveries.js';
 import type { Member } from '../../host/host.js';
 import type { Journal, OpenLog } from '../../host/journal.js';
 import { emitStatus } from '../../host/observables.js';
+import { Budget, nextRound } from '../../host/run-loop.js';
 import { memberMaker } from '../../messages/references.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { applyMessage, applyView } from '../replaying.js';
@@ -26,11 +27,6 @@ import { viewOf, withRelease } from '../views.js';
 import { stopNode } from './failing.js';
 import { beginRejoin } from '../lifecycle.js';
 import { checksumOf } from './snapshots.js';
-
-/** The actor gives the event loop a turn after this time, in milliseconds. */
-const sliceMillis = 10;
-/** While messages are quick, it looks at the clock only once for this many. */
-const stride = 32;
 
 interface Recovery {
   readonly member: Member;
@@ -44,8 +40,7 @@ interface Recovery {
   early: LogRecord[] | undefined;
   chunks: number;
   bytes: number;
-  turnAt: number;
-  lookIn: number;
+  budget: Budget;
 }
 
 /**
@@ -58,7 +53,8 @@ export function recoverFrom(member: Member, journal: Journal, log: OpenLog, chec
   const run = async () => {
     const { membership, stream, group } = member;
     const token = { view: 0, donor: journal.life.id, joiner: journal.life.id };
-    const recovery: Recovery = { member, journal, log, token, early: [], chunks: 0, bytes: 0, turnAt: 0, lookIn: 1 };
+    const budget = new Budget(member.host.runtime.scheduler);
+    const recovery: Recovery = { member, journal, log, token, early: [], chunks: 0, bytes: 0, budget };
     emitStatus(stream, 'transferring', `reads ${what} from its disk`);
     noteReplica(member, { kind: 'state-dropped' });
     membership.isRecovering = membership.isLater = true;
@@ -126,7 +122,7 @@ async function takeRecord(recovery: Recovery, record: LogRecord): Promise<void> 
       first: recovery.chunks++ === 0,
       last,
     });
-    if (!last) return breathe(recovery);
+    if (!last) return recovery.budget.isSpent ? breathe(recovery) : undefined;
     recovery.early = undefined;
     for (const next of early ?? []) if (!isOver(recovery)) await takeRecord(recovery, next);
   } else if (early) early.push(record);
@@ -138,19 +134,16 @@ async function takeRecord(recovery: Recovery, record: LogRecord): Promise<void> 
     while (deliveries.count > 0) {
       const pending = skippingFaults(recovery, applyMessage, takeOne(deliveries));
       if (pending) await pending;
-      if (--recovery.lookIn === 0) await breathe(recovery);
+      if (recovery.budget.spend()) await breathe(recovery);
     }
   }
 }
 
-/** Gives the event loop a turn if it is time, so that the node stays in touch. */
+/** Gives the event loop a round, so that the node stays in touch. */
 async function breathe(recovery: Recovery): Promise<void> {
-  const { runtime } = recovery.member.host;
-  const late = runtime.now() - recovery.turnAt;
-  recovery.lookIn = late > sliceMillis ? 1 : stride;
-  if (late < 0) return;
-  await new Promise(setImmediate);
-  recovery.turnAt = runtime.now() + sliceMillis;
+  const { scheduler } = recovery.member.host.runtime;
+  await nextRound(scheduler);
+  recovery.budget = new Budget(scheduler);
 }
 
 function enterView({ membership, host, group }: Member, logged: LoggedView, isUpToDate = false): ViewInfo {

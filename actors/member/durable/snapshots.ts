@@ -9,6 +9,7 @@ import { hasState, isDiscarding, isLeaving } from '../../../lib/member/phase.js'
 import { snapshotEncoder, stateEncoder, type SnapshotEncoder } from '../../codec/snapshot.js';
 import type { Member } from '../../host/host.js';
 import { append, type Journal, type OpenLog } from '../../host/journal.js';
+import { nextRound } from '../../host/run-loop.js';
 import { headOf, withHead } from '../state-head.js';
 
 /** Messages between two snapshots by default. */
@@ -121,7 +122,7 @@ export async function checksumOf(member: Member): Promise<string> {
     const { chunk, last } = await encoder.next();
     hash.update(chunk);
     if (last) return hash.digest('base64');
-    await new Promise(setImmediate);
+    await nextRound(member.host.runtime.scheduler);
   }
 }
 

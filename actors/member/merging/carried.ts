@@ -6,6 +6,7 @@ import { snapshotDecoder, snapshotEncoder, stateEncoder } from '../../codec/snap
 import { type Member, recordMerging } from '../../host/host.js';
 import { textOf } from '../../host/logging.js';
 import type { Carried, Merging } from '../../host/merging.js';
+import { nextRound, type Scheduler } from '../../host/run-loop.js';
 import { NotDecodable } from '../../types/errors.js';
 import { asContents, asNames, finalContents } from './ancestry.js';
 import { decode } from '../../codec/decoder.js';
@@ -40,7 +41,7 @@ async function chunksOf(
 ): Promise<Uint8Array[]> {
   const encoder = snapshot ? snapshotEncoder(snapshot(state), host.refs) : stateEncoder(state, host.refs);
   const chunks: Uint8Array[] = [];
-  for (let bytes = 0; ; await new Promise(setImmediate)) {
+  for (let bytes = 0; ; await nextRound(host.runtime.scheduler)) {
     const { chunk, last } = await encoder.next();
     chunks.push(chunk);
     bytes += chunk.length;
@@ -65,20 +66,20 @@ export async function stateOf({ behavior: { restore }, host, group }: Member, { 
   const decoder = snapshotDecoder(host.refs);
   const batches: unknown[][] = [];
   for (const chunk of chunks) {
-    if (batches.length > 0) await new Promise(setImmediate);
+    if (batches.length > 0) await nextRound(host.runtime.scheduler);
     batches.push(decoder.push(chunk));
   }
   decoder.finish();
-  const snapshot = decoder.iterable ? valuesIn(batches) : batches.flat()[0];
+  const snapshot = decoder.iterable ? valuesIn(batches, host.runtime.scheduler) : batches.flat()[0];
   if (restore) return restore(snapshot, { previous: undefined, unsent: [], uncertain: [] });
   if (decoder.iterable) throw new NotDecodable(`the state of '${group}' comes as an iterable: it needs a 'restore'`);
   return snapshot;
 }
 
-async function* valuesIn(batches: readonly unknown[][]): AsyncIterable<unknown> {
+async function* valuesIn(batches: readonly unknown[][], scheduler: Scheduler): AsyncIterable<unknown> {
   for (const batch of batches) {
     yield* batch;
-    await new Promise(setImmediate);
+    await nextRound(scheduler);
   }
 }
 

@@ -2,19 +2,19 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../actors/host/registry.js';
-import { hurry } from '../../actors/host/waking.js';
+import { Budget } from '../../actors/host/run-loop.js';
 import { memoryHub, multicast, read, spawnReplicated, deliveries } from '../../actors/index.js';
 import { nextTick } from '../../lib/sides/node.js';
 import { append, patient, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
-/** A group of one, whose transport actor is idle and may hurry. */
+/** A group of one, whose run loop is idle. */
 async function idleMember(t: ExecutionContext) {
   const node = system(t, memoryHub(), 'a', patient);
   const ref = spawnReplicated(node, append, 'list', { initialState: [] });
   await viewOf(ref, 1);
   const host = hostOf(node);
-  await eventually(() => !host.woken && host.hurried === 0, 'the node is idle');
+  await eventually(() => host.loop.isIdle, 'the node is idle');
   return { ref, host, node };
 }
 
@@ -23,10 +23,7 @@ test.serial('the multicasts of one callback leave in one packet, before the even
   // a tick that is due would wait for the event loop, so the clock stands still before the next one
   const { runtime } = host;
   let now = 0;
-  await eventually(
-    () => !host.woken && host.hurried === 0 && (now = runtime.now()) < nextTick(host.life.core!),
-    'no tick is due',
-  );
+  await eventually(() => host.loop.isIdle && (now = runtime.now()) < nextTick(host.life.core!), 'no tick is due');
   const clock = runtime.now.bind(runtime);
   runtime.now = () => now;
   const before = host.life.core!.packetsOut;
@@ -49,11 +46,35 @@ test.serial('a loop that awaits each delivery lets the event loop go on', async 
 test.serial('news that never ends lets the event loop go on', async (t) => {
   const { host } = await idleMember(t);
   let turns = 0;
-  for (; turns < 1000 && !host.woken; turns++) {
-    hurry(host);
-    await new Promise((resolve) => process.nextTick(resolve));
+  const again = (): void => void (++turns < 1000 && host.loop.beforeSend(again));
+  host.loop.beforeSend(again);
+  await nextTurn();
+  t.true(turns <= 2, `${turns} turns without the event loop`);
+  await eventually(() => turns === 1000, 'no flush is lost');
+});
+
+test.serial('what a caller flushes before a turn leaves in that turn', async (t) => {
+  const { ref, host } = await idleMember(t);
+  let delivered = false;
+  deliveries(ref).subscribe(() => (delivered = true));
+  const isInTime = new Promise((resolve) =>
+    host.loop.beforeSend(() => {
+      multicast(ref, 1);
+      host.loop.beforeSend(() => resolve(delivered));
+    }),
+  );
+  t.true(await isInTime);
+});
+
+test.serial('a budget of even items is overdrawn by less than itself, and seldom reads the clock', (t) => {
+  for (const millis of [0.0001, 0.002, 0.1, 1, 4]) {
+    let [now, readings, items] = [0, 0, 0];
+    const budget = new Budget({ clock: () => (readings++, now), inline: () => {}, defer: () => {} }, 10);
+    do [now, items] = [now + millis, items + 1];
+    while (!budget.spend());
+    t.true(now >= 10 && now < 20, `${millis} ms for each: ${now}`);
+    t.true(readings <= 7 + items / 32);
   }
-  t.true(turns <= 17, `${turns} turns without the event loop`);
 });
 
 test.serial('after a stall a node lets the event loop read its sockets before it judges anybody', async (t) => {
@@ -70,7 +91,7 @@ test.serial('what an asynchronous function sends is not delivered as a part of i
   const orders = spawnReplicated(
     node,
     async (count: number, n: number) => {
-      await eventually(() => !host.woken && host.hurried === 0, 'the node is idle');
+      await eventually(() => host.loop.isIdle, 'the node is idle');
       await new Promise<void>((resolve) =>
         setImmediate(() => {
           multicast(ref, n);

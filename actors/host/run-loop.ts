@@ -1,0 +1,156 @@
+/**
+ * The run loop of a node: the only place that decides when the node works.
+ *
+ * A *turn* flushes what callers have batched, steps the core with all input and sends its packets. Then it lets the
+ * runnable members apply their mailboxes, round robin, until the time budget is spent.
+ *
+ * The loop coalesces wake-ups, as a network driver does interrupts. An idle loop takes its turn inline, as soon as the
+ * running callback has returned, so a single message waits for nothing. From then on it polls: it takes one turn in each
+ * round of the event loop, with all that has come meanwhile. A round without work makes it idle again.
+ *
+ * Invariants: no turn runs inside a user's call, and the event loop goes on between any two turns. A turn lasts about {@link budgetMillis} beyond the core's step, however many members have a backlog.
+ */
+import { Queue } from '../../lib/queue.js';
+
+/** How a node gets the processor. The test kit injects one that a seed drives. */
+export interface Scheduler {
+  /** The clock that budgets are measured by, in milliseconds. */
+  clock(): number;
+  /** Calls `run` when the running callback has returned, like `process.nextTick`. */
+  inline(run: () => void): void;
+  /** Calls `run` when the event loop has had a round, like `setImmediate`. */
+  defer(run: () => void): void;
+}
+
+/** The longest time for which the library works without a pause. It is short against the times of the failure detector. */
+export const budgetMillis = 10;
+/** The least share of a member. Shorter batches would cost more than they do. */
+const shareMillisMin = 0.5;
+/** The most items between two readings of the clock. */
+const strideMax = 32;
+
+/** Time for a series of items. It reads the clock after 1, 2, 4, ... items, so quick ones seldom pay for that. */
+export class Budget {
+  /** The number of items until the next reading. */
+  items = 1;
+  #stride = 1;
+  readonly #until: number;
+
+  constructor(
+    private readonly scheduler: Scheduler,
+    millis = budgetMillis,
+  ) {
+    this.#until = scheduler.clock() + millis;
+  }
+
+  /** Counts items that are done. True if the time is up. */
+  spend(items = 1): boolean {
+    if ((this.items -= items) > 0) return false;
+    this.items = this.#stride = Math.min(2 * this.#stride, strideMax);
+    return this.isSpent;
+  }
+
+  /** True if the time is up. */
+  get isSpent(): boolean {
+    return this.scheduler.clock() >= this.#until;
+  }
+}
+
+/** Resolves when the event loop has had a round. Long work awaits this whenever its {@link Budget} is spent. */
+export function nextRound(scheduler: Scheduler): Promise<void> {
+  return new Promise((resolve) => scheduler.defer(resolve));
+}
+
+/** What the loop runs. */
+export interface Stages<Task> {
+  /** Has {@link RunLoop.poll} called in the next round of the event loop. */
+  requestPoll(): void;
+  /** Runs a turn in its surroundings, and handles its errors. */
+  guard(turn: () => void): void;
+  /** True if the sockets have to be read before the next step. */
+  mustPoll(): boolean;
+  /** Steps the core with all input, and carries out its effects. */
+  step(): void;
+  /** Lets a member apply at least one item. One that has more when its budget is spent calls {@link RunLoop.enqueue}. */
+  apply(task: Task, budget: Budget): void;
+}
+
+/** The run loop of one node. Its tasks are the node's members. */
+export class RunLoop<Task> {
+  #isIdle = true;
+  #hasInput = false;
+  #flushes: (() => void)[] = [];
+  readonly #runnable = new Queue<Task>();
+
+  constructor(
+    private readonly scheduler: Scheduler,
+    private readonly stages: Stages<Task>,
+  ) {}
+
+  /** True if no turn is coming. */
+  get isIdle(): boolean {
+    return this.#isIdle;
+  }
+
+  /** True if the next turn has something to do. */
+  get hasWork(): boolean {
+    return this.#hasInput || this.#flushes.length > 0 || this.hasBacklog;
+  }
+
+  /** True if a member waits for its share of a turn. */
+  get hasBacklog(): boolean {
+    return this.#runnable.length > 0;
+  }
+
+  /** Asks for a turn, because the core has input or a timer is due. */
+  wake(): void {
+    this.#hasInput = true;
+    this.#start();
+  }
+
+  /** Gives a member a share of the running turn, or of a later one. */
+  enqueue(task: Task): void {
+    this.#runnable.push(task);
+    this.#start();
+  }
+
+  /** Calls `flush` at the beginning of the next turn, so that what it sends leaves in that turn. */
+  beforeSend(flush: () => void): void {
+    this.#flushes.push(flush);
+    this.#start();
+  }
+
+  /** Called once for each {@link Stages.requestPoll}. */
+  poll(): void {
+    if (this.hasWork) this.scheduler.inline(this.#polledTurn);
+    else this.#isIdle = true;
+  }
+
+  #start(): void {
+    if (!this.#isIdle) return;
+    this.#isIdle = false;
+    this.scheduler.inline(this.#firstTurn);
+  }
+
+  readonly #firstTurn = (): void => {
+    if (this.stages.mustPoll()) this.stages.requestPoll();
+    else this.#polledTurn();
+  };
+
+  readonly #polledTurn = (): void => {
+    this.stages.guard(this.#turn);
+    this.stages.requestPoll();
+  };
+
+  readonly #turn = (): void => {
+    if (this.#flushes.length > 0) for (const flush of this.#flushes.splice(0)) flush();
+    this.#hasInput = false;
+    this.stages.step();
+    if (!this.hasBacklog) return;
+    const runnable = this.#runnable;
+    const turn = new Budget(this.scheduler);
+    const share = Math.max(budgetMillis / runnable.length, shareMillisMin);
+    do this.stages.apply(runnable.shift() as Task, new Budget(this.scheduler, share));
+    while (runnable.length > 0 && !turn.isSpent);
+  };
+}
