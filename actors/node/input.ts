@@ -1,18 +1,15 @@
 /** Passes what the transport receives to the core. */
-import { type Host, wake } from '../host/host.js';
-import { wakeToReceive } from '../host/waking.js';
+import { type Host, tell } from '../host/host.js';
 
 /** Queues received bytes for the next turn of the transport actor. */
 export function take(host: Host, kind: 'datagram' | 'stream', bytes: Uint8Array, from: string): void {
   if (kind === 'datagram') host.watcher?.packet(bytes);
-  host.inbox.push({ kind, bytes, from });
   host.datagramsTaken += 1;
-  wakeToReceive(host);
+  tell(host, { kind, bytes, from });
 }
 
 /** Tells the core that this node has no connection to another one. `wasUp`: it had one before. */
 export function streamDown(host: Host, to: string, why: string, wasUp: boolean): void {
   host.log.debug(`stream to ${to} is down: ${why}`);
-  host.inbox.push({ kind: 'stream-down', to, wasUp });
-  wake(host);
+  tell(host, { kind: 'stream-down', to, wasUp });
 }

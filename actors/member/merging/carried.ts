@@ -1,10 +1,12 @@
 /** The last state of a side as bytes, which a member keeps until its group has merged them. */
 import { carriedBytesMax } from '../../../lib/limits.js';
+import { hasState, isGone } from '../../../lib/member/phase.js';
 import { bodyOf, internal, kindCarried } from '../../codec/internal.js';
 import { snapshotDecoder, snapshotEncoder, stateEncoder } from '../../codec/snapshot.js';
 import { type Member, recordMerging } from '../../host/host.js';
 import { textOf } from '../../host/logging.js';
 import type { Carried, Merging } from '../../host/merging.js';
+import { nextRound, type Scheduler } from '../../host/run-loop.js';
 import { NotDecodable } from '../../types/errors.js';
 import { asContents, asNames, finalContents } from './ancestry.js';
 import { decode } from '../../codec/decoder.js';
@@ -17,8 +19,8 @@ import { noteLoss } from '../flushes.js';
 /** Keeps the member's state, whose membership has ended. Never rejects: the log says if the state cannot be kept. */
 export async function carryState(member: Member, merging: Merging): Promise<void> {
   const { membership } = member;
-  const { hasState, discarding, viewInfo: view, position: pos } = membership;
-  if (!hasState || discarding || !view) return;
+  const { viewInfo: view, position: pos } = membership;
+  if (!hasState(member) || !view) return;
   const contents = finalContents(member);
   const earlier = merging.carried.filter((one) => !contains(contents, one.contents));
   const members = view.members.map(({ name }) => name);
@@ -27,7 +29,7 @@ export async function carryState(member: Member, merging: Merging): Promise<void
   try {
     const used = earlier.flatMap(({ chunks }) => chunks).reduce((sum, { length }) => sum + length, 0);
     merging.carried = [...earlier, { id, members, contents, chunks: await chunksOf(member, carriedBytesMax - used) }];
-    if (member.phase === 'gone') reportLoss(member, { id, members }, 'this member ends before that');
+    if (isGone(member)) reportLoss(member, { id, members }, 'this member ends before that');
   } catch (error) {
     reportLoss(member, { id, members }, `it cannot be sent: ${textOf(error)}`);
   }
@@ -39,7 +41,7 @@ async function chunksOf(
 ): Promise<Uint8Array[]> {
   const encoder = snapshot ? snapshotEncoder(snapshot(state), host.refs) : stateEncoder(state, host.refs);
   const chunks: Uint8Array[] = [];
-  for (let bytes = 0; ; await new Promise(setImmediate)) {
+  for (let bytes = 0; ; await nextRound(host.runtime.scheduler)) {
     const { chunk, last } = await encoder.next();
     chunks.push(chunk);
     bytes += chunk.length;
@@ -64,20 +66,20 @@ export async function stateOf({ behavior: { restore }, host, group }: Member, { 
   const decoder = snapshotDecoder(host.refs);
   const batches: unknown[][] = [];
   for (const chunk of chunks) {
-    if (batches.length > 0) await new Promise(setImmediate);
+    if (batches.length > 0) await nextRound(host.runtime.scheduler);
     batches.push(decoder.push(chunk));
   }
   decoder.finish();
-  const snapshot = decoder.iterable ? valuesIn(batches) : batches.flat()[0];
+  const snapshot = decoder.iterable ? valuesIn(batches, host.runtime.scheduler) : batches.flat()[0];
   if (restore) return restore(snapshot, { previous: undefined, unsent: [], uncertain: [] });
   if (decoder.iterable) throw new NotDecodable(`the state of '${group}' comes as an iterable: it needs a 'restore'`);
   return snapshot;
 }
 
-async function* valuesIn(batches: readonly unknown[][]): AsyncIterable<unknown> {
+async function* valuesIn(batches: readonly unknown[][], scheduler: Scheduler): AsyncIterable<unknown> {
   for (const batch of batches) {
     yield* batch;
-    await new Promise(setImmediate);
+    await nextRound(scheduler);
   }
 }
 
