@@ -207,7 +207,7 @@ export function statisticsOf(host: Host): Record<string, number> {
     dropped,
     queries,
     deadLetters,
-    lagMs: host.lag,
+    lagMs: host.ticker.lag,
     rss: process.memoryUsage.rss(),
   };
 }

@@ -36,7 +36,6 @@ export interface Former extends LogExtent {
 /** A new log, or one that goes on behind the records of a former one. */
 export class Writer implements LogWriter {
   path: string;
-  syncMillis = Infinity;
   readonly #salt: number;
   readonly #tail: LogTail;
   #file: OpenFile | undefined;
@@ -192,10 +191,7 @@ export class Writer implements LogWriter {
     } finally {
       await syncing;
     }
-    const millis = this.home.files.now() - from;
-    if (millis >= takeoverMillis) this.#checkInPlace();
-    // a busy event loop makes a sync seem longer, so the estimate rises slowly
-    this.syncMillis = Math.min(millis, 1.1 * this.syncMillis + 0.01);
+    if (this.home.files.now() - from >= takeoverMillis) this.#checkInPlace();
     this.#synced = this.#tail.written;
     this.#mark(file, mark);
   }

@@ -72,8 +72,6 @@ export interface LogWriter {
   readonly path: string;
   /** Bytes that were appended and are not synced yet. */
   readonly pendingBytes: number;
-  /** About the shortest time that a sync has taken of late, in milliseconds; Infinity before the first. */
-  readonly syncMillis: number;
   /** Appends one record that consists of both parts. Copies the bytes, and never throws. */
   append(head: Uint8Array, body?: Uint8Array): void;
   /** Resolves when all records so far are on disk. One sync serves all calls that came while the last one ran. */

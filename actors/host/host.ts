@@ -30,6 +30,7 @@ import type { GroupStream } from './observables.js';
 import type { ResolvedOptions } from './options.js';
 import type { RunLoop } from './run-loop.js';
 import type { Runtime, Timer } from './runtime.js';
+import type { Ticker } from './ticker.js';
 import type { Disk } from './journal.js';
 import type { Merging } from './merging.js';
 import type { LazyMap, SparseMap } from '../../lib/lazy-map.js';
@@ -117,19 +118,11 @@ export interface Host {
   readonly loop: RunLoop<Member>;
   /** The buffers of packets to all nodes that the transport has taken but not sent at once. It may still read them. */
   readonly beingSent: WeakSet<ArrayBufferLike>;
-  /** The timer that wakes the core, and when it is due. */
-  timer: Timer | undefined;
-  timerDue: number;
+  readonly ticker: Ticker;
   /** The time of the wall clock when the monotonic clock was zero, as the core last heard it. */
   wall: number;
   /** The time when the node stops waiting for a graceful leave. */
   leaveBy: number;
-  /** Set after the process has stood still: the time since which old input may still wait in the sockets. */
-  behindSince: number | undefined;
-  /** The delay of the last late tick, in milliseconds. */
-  lag: number;
-  /** The number of datagrams since the last turn. */
-  datagramsTaken: number;
   /** The time when the trace last recorded the sizes of the buffers. */
   gaugedAt: number;
   /** The times when a bug ended a life of this node. The node gives up if there are too many. */

@@ -2,8 +2,8 @@
  * The scheduler, clocks, timers, random numbers and files of a node. They normally come from the system. In the test kit they come from a virtual clock and a
  * seed.
  *
- * All code of a node uses this interface, with three exceptions: the limits of its log, the pace of garbage
- * collections, and nact's own timers (for `shutdownAfter`, and for a `query` within one system).
+ * All code of a node uses this interface, with two exceptions: the limits of its log, and
+ * nact's own timers (for `shutdownAfter`, and for a `query` within one system).
  */
 import { randomInt } from 'node:crypto';
 import type { FileSystem } from '../disk/file-system.js';

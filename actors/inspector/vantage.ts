@@ -85,7 +85,7 @@ export function vantageOf(host: Host): Vantage {
       return host.phase;
     },
     get lag() {
-      return host.lag;
+      return host.ticker.lag;
     },
     get unstableBytes() {
       return inCore(

@@ -4,7 +4,6 @@ import { type Host, tell } from '../host/host.js';
 /** Queues received bytes for the next turn of the transport actor. */
 export function take(host: Host, kind: 'datagram' | 'stream', bytes: Uint8Array, from: string): void {
   if (kind === 'datagram') host.watcher?.packet(bytes);
-  host.datagramsTaken += 1;
   tell(host, { kind, bytes, from });
 }
 

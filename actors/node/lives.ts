@@ -39,7 +39,7 @@ export async function conclude(host: Host, status: 'left' | 'excluded', error: E
   host.life.rekeying?.close();
   endRemote(host, 'this node is not in its domain any more');
   endRequests(host.life.requests, 'this node is not in its domain any more');
-  host.runtime.cancel(host.timer);
+  host.ticker.cancel();
   await endMembers(host, status, error ?? new NotAMember(host.options.domain, 'the node left its domain'));
   endHost(host, error);
 }

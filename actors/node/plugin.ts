@@ -16,6 +16,7 @@ import { limitedLog } from '../host/log-limit.js';
 import { resolveOptions } from '../host/options.js';
 import { logFaults } from '../member/fault-log.js';
 import { systemRuntime, type Runtime } from '../host/runtime.js';
+import { Ticker } from '../host/ticker.js';
 import { patchFind, refCodec } from '../messages/references.js';
 import { openHost } from './opening.js';
 import { newLife } from './starting.js';
@@ -72,14 +73,10 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       phase: 'opening',
       inbox: [],
       loop: createLoop(runtime, () => host),
-      timer: undefined,
-      timerDue: Infinity,
+      ticker: new Ticker(runtime, () => host.loop.wake()),
       wall: 0,
       beingSent: new WeakSet(),
       leaveBy: Infinity,
-      behindSince: undefined,
-      lag: 0,
-      datagramsTaken: 0,
       gaugedAt: 0,
       bugs: [],
       ready: unwatched(),

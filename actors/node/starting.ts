@@ -99,7 +99,6 @@ export function startCore(host: Host, former?: FormerNode): void {
     },
     runtime.now(),
   );
-  host.timerDue = Infinity;
 }
 
 /**

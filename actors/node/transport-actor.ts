@@ -2,11 +2,6 @@
  * The nact actor that runs the core. Sockets, timers and members put events into the host's inbox. In each turn of the
  * run loop, the actor steps the core with all these events and carries out the effects, in order. So it sends packets,
  * and feeds the members' mailboxes.
- *
- * After a process was stopped or stalled, its timers are overdue before it has read the packets that are queued. It
- * would suspect nodes that it has only not read yet. So after an overdue tick the core suspects nobody until a turn has
- * brought no more datagrams. Everything else that a tick does goes on, because a node that reads a lot must still be
- * heard.
  */
 import { gauge } from '../../lib/looking/inspect.js';
 import { nextTick, ready, step } from '../../lib/sides/node.js';
@@ -22,13 +17,6 @@ import { perform } from './effects.js';
 import { consentDeadline } from './ending.js';
 import { restartAfterBug, conclude } from './lives.js';
 
-/** A tick that is late by more than this shows that the process has stalled. In milliseconds. */
-const overdueMillis = 50;
-/**
- * After this time the core may suspect nodes again, even if datagrams keep coming. By then the node has read what the
- * sockets' buffers held. In milliseconds.
- */
-const behindMillisMax = 250;
 /**
  * The actor carries out effects after this many packets, not only at the end of a turn. So acknowledgements leave while
  * it reads more, and the senders' windows never run empty.
@@ -85,7 +73,7 @@ function stepCore(host: Host, now: number): void {
     // if the array has grown old, it would keep the payloads alive until a major collection
     events.length = 0;
     const due = nextTick(core);
-    const behind = isBehind(host, due, now);
+    const behind = host.ticker.isBehind(due, now, packets > 0);
     if (now >= due) step(core, { kind: 'tick', behind }, now);
     const effects = ready(core, now);
     if (host.life.trace && now - host.gaugedAt >= gaugeMillis) traceGauge(host, core, host.life.trace, now);
@@ -97,49 +85,12 @@ function stepCore(host: Host, now: number): void {
   } catch (error) {
     restartAfterBug(host, error);
   }
-  if (host.life.core) armTimer(host, Math.min(nextTick(host.life.core), consentDeadline(host)), now);
+  if (host.life.core) host.ticker.arm(Math.min(nextTick(host.life.core), consentDeadline(host)), now);
 }
 
 /** Records the size of the buffers in the trace. The record is written with the next batch. */
 function traceGauge(host: Host, core: Node, trace: TraceWriter, now: number): void {
   host.gaugedAt = now;
   const rss = process.memoryUsage.rss();
-  trace.record({ e: 'gauge', ...gauge(core), rss, lagMs: Math.round(host.lag * 1000) / 1000 });
-}
-
-/**
- * True if packets from before a stall may still be queued: from an overdue tick on, until a turn has brought no
- * datagrams.
- */
-function isBehind(host: Host, due: number, now: number): boolean {
-  const taken = host.datagramsTaken;
-  host.datagramsTaken = 0;
-  if (host.behindSince === undefined) {
-    if (now < due) return false;
-    host.lag = now - due;
-    if (host.lag <= overdueMillis) return false;
-    host.behindSince = now;
-  } else if (taken === 0 || now - host.behindSince > behindMillisMax) {
-    host.behindSince = undefined;
-    return false;
-  }
-  // asks for another turn, after the event loop has read the sockets
-  host.loop.wake();
-  return true;
-}
-
-/**
- * Wakes the actor at `due`. Keeps a timer that is set for an earlier time, because one needless turn costs less than a
- * new timer in each turn. A timer whose time had come at `now` has no more to do.
- */
-function armTimer(host: Host, due: number, now: number): void {
-  if (host.timerDue <= due + 0.5 && host.timerDue > now) return;
-  host.runtime.cancel(host.timer);
-  host.timer = undefined;
-  host.timerDue = due;
-  if (due === Infinity) return;
-  host.timer = host.runtime.after(Math.max(0, Math.ceil(due - host.runtime.now())), () => {
-    host.timerDue = Infinity;
-    host.loop.wake();
-  });
+  trace.record({ e: 'gauge', ...gauge(core), rss, lagMs: Math.round(host.ticker.lag * 1000) / 1000 });
 }

@@ -78,7 +78,7 @@ export class Readings {
       gauge(metrics.wedged, core && lack(core) !== null ? 1 : 0),
       gauge(metrics.credit, all['creditBytes'] ?? 0),
       gauge(metrics.requests, host.life.requests.open.size),
-      gauge(metrics.lag, host.lag / 1000),
+      gauge(metrics.lag, host.ticker.lag / 1000),
       counter(metrics.suspicions, 'suspicions'),
       counter(metrics.retransmissions, 'framesResent'),
       counter(metrics.packets, 'packetsOut', { ...domain, 'network.io.direction': 'transmit' }),

@@ -53,29 +53,25 @@ scenario('several busy senders wait for no delayed acknowledgement', { nodes: 'a
   t.true(domain.now - from < 150, `${domain.now - from} ms`);
 });
 
-for (const [disk, millis, syncs] of [
-  ['quick', 0.2, 2],
-  ['slow', 2, 1],
+for (const [disk, millis] of [
+  ['quick', 0.2],
+  ['slow', 2],
 ] as const) {
-  scenario(
-    `a burst takes ${syncs} of a ${disk} disk's syncs, and keeps its order`,
-    { nodes: 'a' },
-    async (t, cluster) => {
-      const { domain } = cluster;
-      domain.disk('a').syncDelay = [millis, millis];
-      await domain.until(sendInTurn(cluster, 'a', 40));
-      await domain.advance(10);
-      const confirmedAt = new Map<number, number>();
-      const numbers = Array.from({ length: 100 }, (_, i) => i);
-      await domain.until(
-        Promise.all(numbers.map(async (number) => (await cluster.send('a')) && confirmedAt.set(number, domain.now))),
-      );
-      t.deepEqual([...confirmedAt.keys()], numbers);
-      t.is(new Set(confirmedAt.values()).size, syncs);
-      domain.losePower();
-      await cluster.bringUp('a');
-    },
-  );
+  scenario(`a burst takes one of a ${disk} disk's syncs, and keeps its order`, { nodes: 'a' }, async (t, cluster) => {
+    const { domain } = cluster;
+    domain.disk('a').syncDelay = [millis, millis];
+    await domain.until(sendInTurn(cluster, 'a', 40));
+    await domain.advance(10);
+    const confirmedAt = new Map<number, number>();
+    const numbers = Array.from({ length: 100 }, (_, i) => i);
+    await domain.until(
+      Promise.all(numbers.map(async (number) => (await cluster.send('a')) && confirmedAt.set(number, domain.now))),
+    );
+    t.deepEqual([...confirmedAt.keys()], numbers);
+    t.is(new Set(confirmedAt.values()).size, 1);
+    domain.losePower();
+    await cluster.bringUp('a');
+  });
 }
 
 const many = Array.from({ length: 300 }, (_, i) => `g${i}`);
