@@ -14,7 +14,6 @@ import { takeErrand } from '../operating/station.js';
 import { noteAnswer } from '../queues/requests.js';
 import { CannotForce, DomainRefused, GroupRefused } from '../types/errors.js';
 import { endForcing } from './forcing.js';
-import { noteEncrypted } from './input.js';
 import { endHost } from './leave-domain.js';
 import { conclude, restart, stopForDisk } from './lives.js';
 import { followsRefusal } from './starting.js';
@@ -45,18 +44,14 @@ export function perform(host: Host, effects: readonly Effect[]): void {
   for (const effect of effects) {
     switch (effect.kind) {
       case 'multicast':
-        noteEncrypted(host, effect.bytes);
         host.watcher?.packet(effect.bytes);
-        if (!host.life.shortcut?.carry(effect.bytes) && !carrier.multicast(effect.bytes))
-          host.beingSent.add(effect.bytes.buffer);
+        if (!carrier.multicast(effect.bytes)) host.beingSent.add(effect.bytes.buffer);
         else if (effect.isSpare) giveBack(effect.bytes);
         break;
       case 'unicast':
-        noteEncrypted(host, effect.bytes);
         carrier.unicast(effect.to, effect.bytes);
         break;
       case 'stream':
-        noteEncrypted(host, effect.bytes);
         carrier.stream(effect.to, effect.bytes);
         break;
       case 'tether':
@@ -86,7 +81,6 @@ export function perform(host: Host, effects: readonly Effect[]): void {
       case 'domain':
         state = effect.state;
         rekeying?.follow(state);
-        host.life.shortcut?.neighbours.follow(state.nodes);
         transport.setNodes(state.nodes.map(({ address }) => address));
         warnOfSetup(host, state, host.domain.value);
         followDeletions(host, state, host.domain.value);

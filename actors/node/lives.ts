@@ -6,7 +6,7 @@ import type { NodeId } from '../../lib/ids.js';
 import { isLeaving } from '../../lib/member/phase.js';
 import type { Forced } from '../../lib/membership/control.js';
 import { formerNodeOf } from '../../lib/node/node.js';
-import { type Host, type Member, wake } from '../host/host.js';
+import type { Host, Member } from '../host/host.js';
 import { textOf } from '../host/logging.js';
 import { carryOver } from '../member/carrying.js';
 import { enqueueReborn, takeLastWords } from '../member/group-actor.js';
@@ -37,10 +37,9 @@ export async function conclude(host: Host, status: 'left' | 'excluded', error: E
   host.phase = 'leaving';
   host.life.core = undefined;
   host.life.rekeying?.close();
-  host.life.shortcut?.close();
   endRemote(host, 'this node is not in its domain any more');
   endRequests(host.life.requests, 'this node is not in its domain any more');
-  host.runtime.cancel(host.timer);
+  host.ticker.cancel();
   await endMembers(host, status, error ?? new NotAMember(host.options.domain, 'the node left its domain'));
   endHost(host, error);
 }
@@ -63,7 +62,6 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   ]))
     noteAccepted(outboxOf(host, name), acceptedMessage);
   old.rekeying?.close();
-  old.shortcut?.close();
   const unsent = new Map<Member, Undelivered>();
   for (const member of [...host.members.values()]) {
     takeLastWords(member, ['progress']);
@@ -92,7 +90,7 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   askAnew(host, old, core?.asks);
   endRequests(old.requests, why);
   startVoting(host);
-  wake(host);
+  host.loop.wake();
 }
 
 /**

@@ -25,6 +25,7 @@ import { toolMutants } from './toolkit.js';
 import { cutMutants } from './cuts.js';
 import { gatheringMutants } from './gathering.js';
 import { historyMutants } from './history.js';
+import { phaseMutants } from './phases.js';
 import { relayingMutants } from './relaying.js';
 import { rewrite } from './rewrite.js';
 import { trainMutants } from './trains.js';
@@ -39,6 +40,7 @@ const mutants = [
   ...gatheringMutants,
   ...historyMutants,
   ...toolMutants,
+  ...phaseMutants,
 ];
 const dist = fileURLToPath(new URL('../..', import.meta.url));
 /** Seeds before a mutant counts as not found. */
