@@ -32,17 +32,20 @@ for (const [name, is] of Object.entries(classes)) {
   globals[`${name}OfAnyRealm`] = { [Symbol.hasInstance]: (value) => value instanceof own || is(value) };
 }
 
+const standIns = new Map([
+  ['import.meta.url', '$url'],
+  ['import(', '$import('],
+]);
+/** This passes over strings and the beginnings of templates, as error messages name `import.meta.url` too. */
+const importOrString = /(['"])(?:\\.|(?!\1).)*\1|`.*?(?:`|\$\{)|\bimport\.meta\.url\b|\bimport\(/g;
+
 /** The body of a function that does what a module does, and returns its exports. */
 function convert(source) {
   const exported = [];
   const pattern = (names) => names.replace(/ as /g, ': ');
   const body = source
     .replace(instanceOf, 'instanceof $1OfAnyRealm')
-    // outside of strings, as error messages name it too
-    .replace(/(['"`])(?:\\.|(?!\1).)*\1|\bimport\.meta\.url\b|\bimport\(/g, (found, quote) => {
-      if (quote) return found;
-      return found === 'import(' ? '$import(' : '$url';
-    })
+    .replace(importOrString, (found) => standIns.get(found) ?? found)
     .replace(/^import (['"].*['"]);$/gm, '$require($1);')
     .replace(/^import \* as (\w+) from (.*);$/gm, 'const $1 = $require($2);')
     .replace(

@@ -36,6 +36,16 @@ test('every export loads, and all share their classes', () => {
   expect(() => new SessionStore(5)).toThrow(InvalidOption);
 });
 
+test('a stack names the files and lines of the library', () => {
+  let stack;
+  try {
+    new SessionStore(5);
+  } catch (error) {
+    ({ stack } = error);
+  }
+  expect(stack).toMatch(/new SessionStore \(.*dist\/actors\/adapters\/express-session\.js:\d+:\d+\)/);
+});
+
 test('values of both realms reach another node, and come back from the disk', async () => {
   const value = {
     map: new Map([[1n, new Set([new Date(5)])]]),
