@@ -45,6 +45,8 @@ const mutants = [
 const dist = fileURLToPath(new URL('../..', import.meta.url));
 /** Seeds before a mutant counts as not found. */
 const seedsMax = 1000;
+/** The seeds, in a run of all, of a mutant that the simulator may miss. With 1,000 these few would take longest of all. */
+const seedsOfSurvivors = 50;
 /** Of all mutants so many have to be found, however well the others are explained. */
 const shareMin = 0.95;
 /** A mutant may make the core go round in circles for ever; then its process is ended. */
@@ -269,7 +271,8 @@ async function main(): Promise<boolean> {
   const lane = async (mutated: string): Promise<void> => {
     for (let mutant = queue.shift(); mutant !== undefined; mutant = queue.shift()) {
       const from = performance.now();
-      const outcome = await find(mutant, { clean, mutated }, seeds);
+      const isBrief = mutant.survives !== undefined && positionals.length === 0;
+      const outcome = await find(mutant, { clean, mutated }, isBrief ? Math.min(seeds, seedsOfSurvivors) : seeds);
       const seconds = Math.round((performance.now() - from) / 100) / 10;
       if (values.remember) remember(mutant, outcome);
       if (json) console.log(JSON.stringify({ rule: mutant.rule, name: mutant.name, ...outcome, seconds }));

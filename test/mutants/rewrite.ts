@@ -82,6 +82,8 @@ export function rewrite(mutants: readonly Mutant[]): boolean {
   }
   writeFileSync(pinsFile, formatPins(pins));
   for (const fault of faults) console.error(fault);
-  console.log(`${done.size} of ${mutants.length} mutants rewritten, ${faults.length} left to mend; now format and build`);
+  console.log(
+    `${done.size} of ${mutants.length} mutants rewritten, ${faults.length} left to mend; now format and build`,
+  );
   return faults.length === 0;
 }
