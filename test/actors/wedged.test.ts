@@ -234,7 +234,13 @@ test.serial('forceOn refuses anything but a list of names, and gives up after a 
   }
   await t.throwsAsync(force(['e']), { instanceOf: CannotForce, message: /goes on by itself/ });
 
-  const core = { phase: 'running', life: { core: {} }, inbox: [], log: { warn: () => undefined } };
+  const core = {
+    phase: 'running',
+    life: { core: {} },
+    inbox: [],
+    loop: { wake: () => undefined },
+    log: { warn: () => undefined },
+  };
   const silent = { ...core, options: { domain: 'd', timeout: 10 }, runtime: systemRuntime() } as unknown as Host;
   for (const round of [1, 2]) {
     const forced = forceOn(silent, ['a']);
