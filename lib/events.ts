@@ -435,8 +435,7 @@ export type NodeEvent =
 export type Effect =
   /** Put these votes on disk before anything else, or stop. It is the first effect of its batch. */
   | { readonly kind: 'votes'; readonly bytes: Uint8Array; readonly format: number }
-  /** `isSpare`: once the packet is sent, nothing refers to its memory. */
-  | { readonly kind: 'multicast'; readonly bytes: Uint8Array; readonly isSpare?: boolean }
+  | { readonly kind: 'multicast'; readonly bytes: Uint8Array }
   | { readonly kind: 'unicast'; readonly to: string; readonly bytes: Uint8Array }
   | { readonly kind: 'stream'; readonly to: string; readonly bytes: Uint8Array }
   /**

@@ -3,7 +3,6 @@ import { assertNever } from '../../lib/assert.js';
 import type { Effect } from '../../lib/events.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import type { Transport } from '../../transport/transport.js';
-import { giveBack } from '../codec/frames.js';
 import { type Host, tell } from '../host/host.js';
 import { enqueue } from '../member/group-actor.js';
 import { finish } from '../member/lifecycle.js';
@@ -46,7 +45,6 @@ export function perform(host: Host, effects: readonly Effect[]): void {
       case 'multicast':
         host.watcher?.packet(effect.bytes);
         if (!carrier.multicast(effect.bytes)) host.beingSent.add(effect.bytes.buffer);
-        else if (effect.isSpare) giveBack(effect.bytes);
         break;
       case 'unicast':
         carrier.unicast(effect.to, effect.bytes);

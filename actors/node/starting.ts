@@ -9,7 +9,6 @@ import type { FormerNode } from '../../lib/state/options.js';
 import { KeyPair } from '../../transport/sealing/key-agreement.js';
 import { Rekeying, rekeyingBytes } from '../../transport/sealing/rekeying.js';
 import type { Transport } from '../../transport/transport.js';
-import { allocate } from '../codec/frames.js';
 import { authorizeFor } from '../host/authorizing.js';
 import { writeSummaries } from '../host/summaries.js';
 import type { Host } from '../host/host.js';
@@ -92,7 +91,6 @@ export function startCore(host: Host, former?: FormerNode): void {
       windowBytes: options.windowBytes ?? Math.min(windowBytesMax, Math.max(windowBytesMin, share)),
       farFrom: defaults.farFrom,
       slabBytes: defaults.slabBytes,
-      allocate,
       queueLengthMax: options.queueLengthMax,
       messageBytesMax: options.messageBytesMax,
       backlogBytesMax: options.backlogBytesMax,

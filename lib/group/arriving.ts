@@ -62,7 +62,7 @@ export function scan(node: Node, group: Group, state: ViewState, rank: Rank, chu
     const kind = kindOf(first);
     if (endsMulticast(first)) {
       const own = isWhole ? wholes[taken++]?.payload : undefined;
-      const pending = createPending(node, state, rank, seqno, message, first, bytes, own);
+      const pending = createPending(state, rank, seqno, message, first, bytes, own);
       message++;
       if (isAlone(first) || pending.bytes !== bytes) takeMulticasts(node, group, state, pending);
       else {
@@ -82,16 +82,15 @@ export function scan(node: Node, group: Group, state: ViewState, rank: Rank, chu
 }
 
 function takeFragment(
-  { options: { allocate, messageBytesMax } }: Node,
+  { options: { messageBytesMax } }: Node,
   group: Group,
   stream: Stream,
   fragment: Uint8Array,
 ): void {
-  if (stream.partial !== null) addFragment(stream.partial, fragment, allocate);
+  if (stream.partial !== null) return addFragment(stream.partial, fragment);
   // the states of a side travel as one multicast
-  else if (isDivisible(group.settings))
-    stream.partial = beginAssembly(fragment, Math.max(messageBytesMax, 2 * carriedBytesMax), allocate);
-  else stream.partial = beginAssembly(fragment, messageBytesMax, allocate);
+  const bytesMax = Math.max(messageBytesMax, isDivisible(group.settings) ? 2 * carriedBytesMax : 0);
+  stream.partial = beginAssembly(fragment, bytesMax);
 }
 
 /** True if a multicast is never taken together with others. */
@@ -110,7 +109,6 @@ function assign(state: ViewState, pairs: readonly RankCount[], by: Seqno): void 
 
 /** The multicast that ends with the payload at `place`. */
 function createPending(
-  { options: { allocate } }: Node,
   state: ViewState,
   rank: Rank,
   seqno: Seqno,
@@ -123,7 +121,7 @@ function createPending(
   const kind = kindOf(first);
   let whole = own ?? bytes;
   let { start, end } = place;
-  if (stream.partial !== null) whole = endAssembly(stream.partial, bytes.subarray(start, end), allocate);
+  if (stream.partial !== null) whole = endAssembly(stream.partial, bytes.subarray(start, end));
   if (whole !== bytes) {
     stream.partial = null;
     [start, end] = [0, whole.length];

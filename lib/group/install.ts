@@ -6,8 +6,8 @@
  * multicasts in the same order and ends at the same position. A member that does not has met a bug and stops.
  */
 import { type Node, log, trace } from '../state/node.js';
-import type { MemberInfo, ViewInfo } from '../events.js';
-import type { Position, Seqno } from '../ids.js';
+import type { ViewInfo } from '../events.js';
+import type { Position } from '../ids.js';
 import { assert, must } from '../assert.js';
 import type { GroupMember, LeaveCause } from '../membership/state.js';
 import { deliverRest } from './delivery.js';
@@ -22,10 +22,9 @@ import { openWindow } from './window.js';
 import { type View, rankIn } from '../state/view.js';
 import { openKeeping } from '../durable/confirming.js';
 import { infoOf } from '../durable/records.js';
-import type { Stream } from '../multicasts/stream.js';
 import { isSide } from '../membership/side-marks.js';
 import { continueTime, resumeTime } from './clock.js';
-import { none, sharingLists, trimmed } from '../lists.js';
+import { none, trimmed } from '../lists.js';
 
 /**
  * Installs a target as its install record says. `position` is the position at which the cut must end; null where nobody
@@ -66,7 +65,8 @@ export function install(
   const snapshots = beginTransfers(node, group, target, record, rank);
   const isSequel = waited.kind === 'present' || waited === group.replica;
   const view = describe(group, target, record, rank, isSequel ? before : null);
-  group.lastInstall = toKeep(record, group);
+  // kept with the position and the time at which the cut has ended (F10)
+  group.lastInstall = { ...record, position: group.position, time: group.time };
   const isQuiet = group.future.length === 0 && group.keeping === null;
   group.current = isQuiet ? quietViewState(target, view, rank) : createViewState(target, view, rank, node.arena);
   group.targets = trimmed(group.targets.filter(({ id }) => id > target.id));
@@ -96,13 +96,9 @@ function closeView(node: Node, group: Group, state: ViewState, target: View, rec
   state.streams.forEach((stream, rank) => {
     assert(stream.received === record.cut[rank], `stream ${rank} is received up to the cut`);
   });
-  if (!state.isQuiet && state.streams.some(hasUndelivered)) deliverRest(node, group, state, target);
+  if (!state.isQuiet) deliverRest(node, group, state, target);
   openWindow(node, must(state.streams[state.rank], 'own stream').unstableBytes);
   noteStable(node, group, group.acceptedMessage);
-}
-
-function hasUndelivered({ pending, heldFifo }: Stream): boolean {
-  return pending.length > 0 || heldFifo.length > 0;
 }
 
 /** Notes that this member's multicasts up to this one are stable. */
@@ -115,31 +111,8 @@ export function noteStable(node: Node, group: Group, message: number): void {
   group.stableMessage = Math.max(group.stableMessage, message);
 }
 
-const sharedCuts = sharingLists<Seqno>();
-const sharedTransfers = sharingLists<InstallRecord['transfers'][number]>(
-  (a, b) => a.joiner === b.joiner && a.donor === b.donor && a.view === b.view,
-);
-
-/** An install's record as the member keeps it (F10), with the position and the time at which the cut has ended. */
-function toKeep(record: InstallRecord, { position, time }: Group): InstallRecord {
-  return { ...record, cut: sharedCuts(record.cut), transfers: sharedTransfers(record.transfers), position, time };
-}
-
-const sharedInfos = sharingLists<MemberInfo>();
-const sharedDepartures = sharingLists<ViewInfo['left'][number]>((a, b) => a.member === b.member && a.cause === b.cause);
-const infos = new WeakMap<GroupMember, MemberInfo>();
-
-/** One description of a member serves all its views, and all groups that it joined by the same decree. */
-function sharedInfoOf(member: GroupMember): MemberInfo {
-  const known = infos.get(member);
-  if (known) return known;
-  const info = infoOf(member);
-  infos.set(member, info);
-  return info;
-}
-
 function describe(group: Group, target: View, record: InstallRecord, rank: number, before: ViewState | null): ViewInfo {
-  const members = sharedInfos(target.members.map(sharedInfoOf));
+  const members = target.members.map(infoOf);
   // when a group resumes, all members of the log's last view have failed, and all members of this view are new
   const departed = record.durable?.resumed ? null : group.departed;
   return {
@@ -149,11 +122,11 @@ function describe(group: Group, target: View, record: InstallRecord, rank: numbe
     domain: target.domain,
     members,
     rank,
-    joined: sharedInfos(members.filter(({ joined }) => joined > record.base || departed === null)),
-    left: sharedDepartures(
+    joined: trimmed(members.filter(({ joined }) => joined > record.base || departed === null)),
+    left: trimmed(
       (record.durable?.resumed?.members ?? before?.view.members ?? [])
         .filter((member) => rankIn(target, member) === undefined)
-        .map((member) => ({ member: sharedInfoOf(member), cause: causeIn(departed ?? none, member) })),
+        .map((member) => ({ member: infoOf(member), cause: causeIn(departed ?? none, member) })),
     ),
     primary: !isSide(target.domain),
     previous: before ? before.view.id : null,

@@ -101,7 +101,6 @@ function createGiving(group: Group, token: TransferToken): Giving {
     waiting: false,
     sent: 0,
     taken: 0,
-    first: true,
     complete: false,
     served: servedNow(group),
     digest: createDigest(),
@@ -128,14 +127,13 @@ export function giveChunk(node: Node, group: Group, token: TransferToken, chunk:
     group.keeping.lastChunks.push({ token, chunk });
     return;
   }
-  const { first } = giving;
+  const first = giving.sent === 0;
   const to = { group: group.name, view: token.view };
   // not earlier: by now the actor has replied to all requests that it was delivered before
   for (const pieces of first ? servedMessages(group, giving.served) : []) {
     sendState(node, token.joiner, { kind: 'served', ...to, pieces }, nothing);
   }
   sendState(node, token.joiner, { kind: 'state', ...to, first, last }, chunk);
-  giving.first = false;
   giving.sent++;
   giving.waiting = true;
   giving.complete = last;

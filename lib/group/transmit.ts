@@ -171,13 +171,13 @@ function writeRecords(
   const restBytes = hasRest(node, group) ? safeDatagramBytes : 0;
   const bytesMax = isOpen ? packetBytesMax : Math.min(packetBytesMax, w.length + restBytes);
   if (state.unassigned.length > 0) {
-    writePairs(w, RecordKind.assignment, takeUnassigned(state, packetBytesMax - w.length), scratch);
+    writePairs(w, RecordKind.assignment, takeUnassigned(state, packetBytesMax - w.length));
     count++;
   }
   const time = stampOf(node, group);
   if (!mayMulticast(node, group, state)) return count;
   if (time !== state.timeSent) {
-    writeTime(w, time, scratch);
+    writeTime(w, time);
     state.timeSent = time;
     count++;
   }
@@ -191,7 +191,7 @@ function writeRecords(
     if (!isOpen && (space < left || next.offset > 0)) break;
     if (space < left && (count > 0 || space <= 0) && space < bytesMax / 4) break;
     if (dependencies.length > 0) {
-      writePairs(w, RecordKind.dependencies, dependencies, scratch);
+      writePairs(w, RecordKind.dependencies, dependencies);
       for (const { rank, count: seqno } of dependencies) state.dependenciesSent[rank] = seqno;
       untold = none;
       count++;
@@ -201,7 +201,6 @@ function writeRecords(
     count++;
     if (end < next.payload.length) break;
     if (next.offset > 0 || end >= largeMulticastBytes) wholes.push(next);
-    else node.out.all.isLent = true;
     if (next.order === 'barrier') break;
     if (!next.train) continue;
     // after the rest of a fragmented leader, the dependencies have to come before its train
@@ -226,7 +225,6 @@ function writeFront(
   if (front.count === 0) return;
   w.raw(front.bytes.subarray(front.start, front.end));
   node.out.all.payloadBytes += payloadBytesOf(front);
-  node.out.all.isLent = true;
   group.acceptedMessage += front.count;
   group.undelivered += front.count;
   if (!node.options.trace) return;
@@ -258,7 +256,7 @@ function writeMulticast(
     makeVoid(next.payload);
   node.out.all.payloadBytes += end - next.offset;
   if (more) {
-    writeFragment(w, first, next.payload, next.offset, end, scratch);
+    writeFragment(w, first, next.payload, next.offset, end);
     next.offset = end;
     traceQueuedOne(node, group, next);
     return;

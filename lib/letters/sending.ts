@@ -96,7 +96,7 @@ export function sendHeld(node: Node, link: Link): boolean {
 
 /** Sends a message on the link: a letter, a piece of one, or a piece of a state. */
 function write(node: Node, link: Link, context: Context, message: LinkMessage, payload: Uint8Array): void {
-  const w = new Writer(payload.length + 256, node.options.allocate);
+  const w = new Writer(payload.length + 256);
   linkContext.write(w, context);
   linkMessage.write(w, message);
   w.raw(payload);

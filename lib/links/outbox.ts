@@ -2,8 +2,16 @@
 import type { Effect } from '../events.js';
 import type { DecreeNumber, Incarnation, Millis } from '../ids.js';
 import { safeDatagramBytes, smallDatagramsFor, smallDatagramsForMax } from '../limits.js';
-import { type Allocate, Writer, cleared } from '../wire/bytes.js';
-import { Section, beginSection, headerBytesMax, sectionHeaderBytes, stampHeader, writeHeader } from '../wire/packet.js';
+import { Writer } from '../wire/bytes.js';
+import {
+  Section,
+  beginSection,
+  endSection,
+  headerBytesMax,
+  sectionHeaderBytes,
+  stampHeader,
+  writeHeader,
+} from '../wire/packet.js';
 import { cutIntoPieces } from '../wire/pieces.js';
 
 /** Packets under construction for one destination. */
@@ -17,8 +25,6 @@ export interface Packer {
   payloadBytes: number;
   /** A bit for each kind of section that was added to the next packet by {@link addSection}. */
   kinds: number;
-  /** True if this node delivers multicasts of its own out of the next packet. */
-  isLent: boolean;
   /**
    * A guess at the next packet's size, so that buffers seldom have to grow: the greatest size of recent packets, which
    * fades slowly.
@@ -39,7 +45,6 @@ interface Counts {
 export interface PacketOutbox {
   readonly domain: number;
   readonly source: Incarnation;
-  readonly options: { readonly allocate: Allocate };
   /** The largest size of a datagram at present; see {@link shrinkDatagrams}. */
   datagramBytesMax: number;
   readonly datagramBytesMost: number;
@@ -53,8 +58,6 @@ export interface PacketOutbox {
   version: number;
   readonly all: Packer;
   readonly packers: Map<string, Packer>;
-  /** The last of `packers` that was asked for: thousands of sections in a row may go to one node. */
-  recent: Packer | null;
   /** Finished packets. */
   packets: Effect[];
   readonly counts: Counts;
@@ -73,16 +76,10 @@ const dataKinds = (1 << Section.data) | (1 << Section.link) | (1 << Section.piec
 const ackKinds = (1 << Section.row) | (1 << Section.linkAck);
 
 /** An empty outbox. */
-export function createPacketOutbox(
-  domain: number,
-  source: Incarnation,
-  datagramBytesMax: number,
-  options: PacketOutbox['options'] = { allocate: cleared },
-): PacketOutbox {
+export function createPacketOutbox(domain: number, source: Incarnation, datagramBytesMax: number): PacketOutbox {
   return {
     domain,
     source,
-    options,
     datagramBytesMax,
     datagramBytesMost: datagramBytesMax,
     smallUntil: -Infinity,
@@ -92,7 +89,6 @@ export function createPacketOutbox(
     version: 1,
     all: createPacker('multicast', 0, '', datagramBytesMax),
     packers: new Map(),
-    recent: null,
     packets: [],
     counts: { withoutData: 0, acks: 0, payloadBytes: 0, resent: 0 },
     multicastSent: false,
@@ -100,7 +96,7 @@ export function createPacketOutbox(
 }
 
 function createPacker(by: Packer['by'], destination: Incarnation, address: string, bytesMax: number): Packer {
-  return { by, address, destination, bytesMax, writer: null, payloadBytes: 0, kinds: 0, isLent: false, capacity: 1024 };
+  return { by, address, destination, bytesMax, writer: null, payloadBytes: 0, kinds: 0, capacity: 1024 };
 }
 
 /**
@@ -154,15 +150,12 @@ function packer(
   address: string,
   bytesMax: number,
 ): Packer {
-  const { recent } = out;
-  if (recent?.by === by && recent.destination === destination && recent.address === address) return recent;
   const key = `${by} ${destination} ${address}`;
   let found = out.packers.get(key);
   if (!found) {
     found = createPacker(by, destination, address, bytesMax);
     out.packers.set(key, found);
   }
-  out.recent = found;
   return found;
 }
 
@@ -170,7 +163,7 @@ function packer(
 export function room(out: PacketOutbox, packer: Packer, bytes: number): Writer {
   if (packer.writer && packer.writer.length + bytes > packer.bytesMax) finish(out, packer);
   if (!packer.writer) {
-    packer.writer = new Writer(Math.max(packer.capacity, headerBytesMax + bytes), out.options.allocate);
+    packer.writer = new Writer(Math.max(packer.capacity, headerBytesMax + bytes));
     writeHeader(packer.writer, {
       version: out.version,
       domain: out.domain,
@@ -234,9 +227,7 @@ function addWhole(out: PacketOutbox, packer: Packer, kind: number, body: Uint8Ar
   packer.kinds |= 1 << kind;
   const start = beginSection(w, kind);
   w.raw(body);
-  w.bytes[start - 3] = body.length & 0xff;
-  w.bytes[start - 2] = (body.length >>> 8) & 0xff;
-  w.bytes[start - 1] = body.length >>> 16;
+  endSection(w, start);
 }
 
 /** Sends off what a packer holds. The buffer goes with it, because deliveries may alias it. */
@@ -250,8 +241,7 @@ export function finish(out: PacketOutbox, packer: Packer): void {
   stampHeader(bytes, out);
   count(out.counts, packer);
   if (packer.by === 'multicast') {
-    out.packets.push({ kind: 'multicast', bytes, isSpare: !packer.isLent });
-    packer.isLent = false;
+    out.packets.push({ kind: 'multicast', bytes });
     // a packet that only one node takes in tells the others nothing
     if (packer.destination === 0) out.multicastSent = true;
   } else out.packets.push({ kind: packer.by, to: packer.address, bytes });
@@ -282,8 +272,8 @@ function finishOpen(out: PacketOutbox): void {
 /** Sends off everything and returns the packets. */
 export function finishAll(out: PacketOutbox): Effect[] {
   finishOpen(out);
+  // `clear` allocates even if the map is empty
   if (out.packers.size > 0) out.packers.clear();
-  out.recent = null;
   const packets = out.packets;
   out.packets = [];
   return packets;

@@ -6,7 +6,6 @@
  * has to hold it until the last fragment has come.
  */
 import { fragmentsBytesMax } from '../limits.js';
-import type { Allocate } from '../wire/bytes.js';
 import { readFragment } from './record.js';
 
 /** A multicast of which fragments have come. */
@@ -25,29 +24,29 @@ const nothing = new Uint8Array(0);
  * Takes in the first fragment of a multicast. It makes room at once for as many bytes as the fragment announces, up to
  * `roomMax`, and for more as they come.
  */
-export function beginAssembly(fragment: Uint8Array, roomMax: number, allocate: Allocate): Assembly {
+export function beginAssembly(fragment: Uint8Array, roomMax: number): Assembly {
   const { left, bytes } = readFragment(fragment);
-  const assembly = { bytes: allocate(Math.max(bytes.length, Math.min(left, roomMax))), length: 0 };
-  put(assembly, bytes, allocate);
+  const assembly = { bytes: new Uint8Array(Math.max(bytes.length, Math.min(left, roomMax))), length: 0 };
+  put(assembly, bytes);
   return assembly;
 }
 
 /** Takes in a fragment that follows. */
-export function addFragment(assembly: Assembly, fragment: Uint8Array, allocate: Allocate): void {
-  put(assembly, readFragment(fragment).bytes, allocate);
+export function addFragment(assembly: Assembly, fragment: Uint8Array): void {
+  put(assembly, readFragment(fragment).bytes);
 }
 
 /**
  * Takes in the bytes of the last fragment. Returns the whole multicast. If that is too large, the result is empty, at
  * every member alike.
  */
-export function endAssembly(assembly: Assembly, last: Uint8Array, allocate: Allocate): Uint8Array {
-  put(assembly, last, allocate);
+export function endAssembly(assembly: Assembly, last: Uint8Array): Uint8Array {
+  put(assembly, last);
   const { bytes, length } = assembly;
   return length < bytes.length ? bytes.slice(0, length) : bytes;
 }
 
-function put(assembly: Assembly, fragment: Uint8Array, allocate: Allocate): void {
+function put(assembly: Assembly, fragment: Uint8Array): void {
   const at = assembly.length;
   assembly.length += fragment.length;
   if (assembly.length > fragmentsBytesMax) {
@@ -55,7 +54,7 @@ function put(assembly: Assembly, fragment: Uint8Array, allocate: Allocate): void
     return;
   }
   if (assembly.length > assembly.bytes.length) {
-    const grown = allocate(Math.max(assembly.length, 2 * assembly.bytes.length));
+    const grown = new Uint8Array(Math.max(assembly.length, 2 * assembly.bytes.length));
     grown.set(assembly.bytes.subarray(0, at));
     assembly.bytes = grown;
   }

@@ -7,7 +7,7 @@
  */
 import type { Rank, Seqno, WallTime } from '../ids.js';
 import type { Order } from '../membership/state.js';
-import { type Writer, Malformed, Reader } from '../wire/bytes.js';
+import { type Writer, Malformed, Reader, varintBytes } from '../wire/bytes.js';
 
 /** Record kinds; those named after an order are multicasts. */
 export const RecordKind = {
@@ -89,19 +89,11 @@ export function writeRecord(w: Writer, first: number, payload: Uint8Array): void
 export const fragmentHeadBytesMax = recordHeaderBytesMax + 5;
 
 /** Writes a multicast's bytes from `start` to `end`, with more to come, as a record. */
-export function writeFragment(
-  w: Writer,
-  first: number,
-  payload: Uint8Array,
-  start: number,
-  end: number,
-  scratch: Writer,
-): void {
-  scratch.clear();
-  scratch.varint(payload.length - start);
+export function writeFragment(w: Writer, first: number, payload: Uint8Array, start: number, end: number): void {
+  const left = payload.length - start;
   w.u8(first | moreFlag);
-  w.varint(scratch.length + end - start);
-  w.raw(scratch.bytes.subarray(0, scratch.length));
+  w.varint(varintBytes(left) + end - start);
+  w.varint(left);
   w.raw(payload.subarray(start, end));
 }
 
@@ -118,23 +110,23 @@ export interface RankCount {
 }
 
 /** Writes a record that holds pairs: an assignment or dependencies. */
-export function writePairs(w: Writer, kind: number, pairs: readonly RankCount[], scratch: Writer): void {
-  scratch.clear();
-  for (const pair of pairs) {
-    scratch.varint(pair.rank);
-    scratch.varint(pair.count);
+export function writePairs(w: Writer, kind: number, pairs: readonly RankCount[]): void {
+  w.u8(kind);
+  w.varint(pairs.reduce((bytes, { rank, count }) => bytes + varintBytes(rank) + varintBytes(count), 0));
+  for (const { rank, count } of pairs) {
+    w.varint(rank);
+    w.varint(count);
   }
-  writeRecord(w, kind, scratch.bytes.subarray(0, scratch.length));
 }
 
 /** The most bytes of a record that holds a time. */
 export const timeBytesMax = recordHeaderBytesMax + 8;
 
 /** Writes a record that holds its sender's wall clock. */
-export function writeTime(w: Writer, time: WallTime, scratch: Writer): void {
-  scratch.clear();
-  scratch.varint(time);
-  writeRecord(w, RecordKind.time, scratch.bytes.subarray(0, scratch.length));
+export function writeTime(w: Writer, time: WallTime): void {
+  w.u8(RecordKind.time);
+  w.varint(varintBytes(time));
+  w.varint(time);
 }
 
 /** Reads the payload of a record that holds a time. */

@@ -39,22 +39,7 @@ function requestJoin(node: Node, { name, settings }: Group): void {
   carryOut(node);
 }
 
-type GroupEvent = NodeEvent & {
-  kind:
-    | 'leave-group'
-    | 'multicast'
-    | 'direct'
-    | 'flush'
-    | 'consumed'
-    | 'refuse'
-    | 'reply'
-    | 'silent'
-    | 'snapshot'
-    | 'state-taken'
-    | 'logs'
-    | 'synced'
-    | 'notice';
-};
+type GroupEvent = Exclude<Extract<NodeEvent, { group: string }>, { kind: 'join-group' | 'request' }>;
 
 /** Takes in an event of a member's user or actor. */
 export function stepGroup(node: Node, group: Group, event: GroupEvent): void {

@@ -62,7 +62,7 @@ export type { NodeOptions } from '../state/options.js';
 /** A node at the start of one life; nothing is sent before the first `ready`. */
 export function createNode(options: NodeOptions, now: Millis): Node {
   const self = nodeId(options.name, options.incarnation);
-  const out = createPacketOutbox(tagOf(options.domain), options.incarnation, options.datagramBytesMax, options);
+  const out = createPacketOutbox(tagOf(options.domain), options.incarnation, options.datagramBytesMax);
   const node: Node = {
     options,
     self,

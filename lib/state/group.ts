@@ -229,8 +229,6 @@ export interface Giving {
   /** Chunks that this member has sent, and chunks that the joiner's actor has taken in. */
   sent: number;
   taken: number;
-  /** True until the first chunk is sent. */
-  first: boolean;
   /** True once the actor has made the last chunk. The transfer ends when the joiner has that chunk. */
   complete: boolean;
   /** The requests whose effects the state contains. */

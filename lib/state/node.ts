@@ -7,7 +7,7 @@
  * actor, and every room to `effects`. One place carries out each list, in order. So a copy of the data is a copy of the
  * node.
  *
- * A few functions do come in from outside. The options bring `authorize`, `challenge` and `allocate`. `keying/` calls a
+ * A few functions do come in from outside. The options bring `authorize` and `challenge`. `keying/` calls a
  * `Cipher`, since the runner brings the cryptography. `looking/overhear.ts` answers its caller by a callback.
  */
 import type { Effect } from '../events.js';

@@ -2,7 +2,6 @@
  * The options of a node that a user or a runner may set, with defaults that suit a LAN. The bounds that nobody sets are
  * in `limits.ts`.
  */
-import { type Allocate, cleared } from '../wire/bytes.js';
 import type { WallTime } from '../ids.js';
 import { smallDomainMax } from '../limits.js';
 import { letIn } from '../membership/authorizing.js';
@@ -49,8 +48,6 @@ export interface NodeOptions extends MembershipOptions {
    * own. See multicasts/arena.ts.
    */
   readonly slabBytes: number;
-  /** Gives memory for frames, and for multicasts that come in several frames. */
-  readonly allocate: Allocate;
   /** The most multicasts that may wait to be sent, per group. */
   readonly queueLengthMax: number;
   /** The largest payload of one multicast. */
@@ -85,7 +82,6 @@ export const defaults = {
   windowBytes: 512 * 1024,
   farFrom: 20,
   slabBytes: 256 * 1024,
-  allocate: cleared,
   queueLengthMax: 65_536,
   messageBytesMax: 16 * 1024 * 1024,
   backlogBytesMax: 16 * 1024 * 1024,

@@ -3,7 +3,7 @@
  */
 import type { DecreeNumber, Incarnation, NodeId, Position, Rank, Seqno, ViewId, WallTime } from '../ids.js';
 import { membersMax } from '../limits.js';
-import { type Of, bool, list, nullable, struct, text, uint, union, type Codec, type Struct } from './schema.js';
+import { type Of, bool, list, nullable, struct, text, uint, union, type Codec } from './schema.js';
 import {
   durableInstallForm,
   holdingsForm,
@@ -15,20 +15,6 @@ import {
 const viewId = uint<ViewId>();
 const seqnos = list(uint<Seqno>(), membersMax);
 const rank = uint<Rank>(membersMax);
-
-const transferFields = { joiner: rank, donor: rank, view: viewId };
-const transfer: Codec<Struct<typeof transferFields>> = {
-  write: (w, value) => {
-    transferFields.joiner.write(w, value.joiner);
-    transferFields.donor.write(w, value.donor);
-    transferFields.view.write(w, value.view);
-  },
-  read: (r) => ({
-    joiner: transferFields.joiner.read(r),
-    donor: transferFields.donor.read(r),
-    view: transferFields.view.read(r),
-  }),
-};
 
 /** How a view was installed, or has to be; the same at every member. */
 const installFields = {
@@ -46,31 +32,10 @@ const installFields = {
   /** True if there was a state that is lost with the members that had it. */
   loud: bool,
   /** Who gets the state from whom, and as of which view. Ranks are those in the target. */
-  transfers: list(transfer, membersMax),
+  transfers: list(struct({ joiner: rank, donor: rank, view: viewId }), membersMax),
 };
-/** Records and reports come by the thousand. Naming each field here is several times as fast as `struct`. */
-export const installRecord: Codec<Struct<typeof installFields>> = {
-  write: (w, value) => {
-    installFields.target.write(w, value.target);
-    installFields.base.write(w, value.base);
-    installFields.cut.write(w, value.cut);
-    installFields.position.write(w, value.position);
-    installFields.time.write(w, value.time);
-    installFields.founder.write(w, value.founder);
-    installFields.loud.write(w, value.loud);
-    installFields.transfers.write(w, value.transfers);
-  },
-  read: (r) => ({
-    target: installFields.target.read(r),
-    base: installFields.base.read(r),
-    cut: installFields.cut.read(r),
-    position: installFields.position.read(r),
-    time: installFields.time.read(r),
-    founder: installFields.founder.read(r),
-    loud: installFields.loud.read(r),
-    transfers: installFields.transfers.read(r),
-  }),
-};
+/** The install record of a group that is not durable. */
+export const installRecord = struct(installFields);
 /** See {@link installRecord}. */
 export type InstallRecord = Of<typeof installRecord> & { readonly durable?: DurableInstall };
 
@@ -100,29 +65,14 @@ const reportFields = {
   /** True if the member has repeated its report often: it wants the answer by every way. */
   inVain: bool,
 };
+const bareReport = struct(reportFields);
 /** A report ends with the member's copy, if it has one. */
-const report: Codec<Struct<typeof reportFields> & { readonly copy?: MemoryCopy }> = {
+const report: Codec<Of<typeof bareReport> & { readonly copy?: MemoryCopy }> = {
   write: (w, value) => {
-    reportFields.target.write(w, value.target);
-    reportFields.installed.write(w, value.installed);
-    reportFields.install.write(w, value.install);
-    reportFields.row.write(w, value.row);
-    reportFields.hasState.write(w, value.hasState);
-    reportFields.waitsFor.write(w, value.waitsFor);
-    reportFields.inVain.write(w, value.inVain);
+    bareReport.write(w, value);
     if (value.copy) memoryCopy.write(w, value.copy);
   },
-  read: (r) => ({
-    kind: 'report',
-    target: reportFields.target.read(r),
-    installed: reportFields.installed.read(r),
-    install: reportFields.install.read(r),
-    row: reportFields.row.read(r),
-    hasState: reportFields.hasState.read(r),
-    waitsFor: reportFields.waitsFor.read(r),
-    inVain: reportFields.inVain.read(r),
-    ...(r.left > 0 ? { copy: memoryCopy.read(r) } : undefined),
-  }),
+  read: (r) => ({ ...bareReport.read(r), ...(r.left > 0 && { copy: memoryCopy.read(r) }) }),
 };
 /** See {@link report}. */
 export type Report = Of<typeof report> & { readonly holdings?: Holdings | null };

@@ -63,11 +63,13 @@ const stampBytes = 4 + 8;
 /** Length of a section's own header. */
 export const sectionHeaderBytes = 4;
 
-function writeU32(w: Writer, value: number): void {
+/** Writes 32 bits, little-endian. */
+export function writeU32(w: Writer, value: number): void {
   for (let shift = 0; shift < 32; shift += 8) w.u8((value >>> shift) & 0xff);
 }
 
-function readU32(r: Reader): number {
+/** Reads 32 bits, little-endian. */
+export function readU32(r: Reader): number {
   let value = 0;
   for (let shift = 0; shift < 32; shift += 8) value |= r.u8() << shift;
   return value >>> 0;

@@ -10,8 +10,9 @@
 import type { Incarnation, Millis } from '../ids.js';
 import { must } from '../assert.js';
 import { pieceOverheadBytes, piecesBytesMax, piecesKeptFor, sectionInPiecesBytesMax } from '../limits.js';
-import { createDigest, update } from './digest.js';
+import { createDigest, digest, spellDigest, update } from './digest.js';
 import { type Reader, Malformed, Writer, owned } from './bytes.js';
+import { readU32, writeU32 } from './packet.js';
 
 /** The most bytes of a piece before those of its section. */
 export const pieceHeaderBytesMax = 8 + 1 + 4 + 4;
@@ -21,23 +22,18 @@ export const pieceKindAt = 8;
 
 /** Cuts a section's body into the bodies of pieces, each of at most `bytesMax` bytes. */
 export function* cutIntoPieces(kind: number, body: Uint8Array, bytesMax: number): Generator<Uint8Array> {
-  const { a, b } = digestOf(body);
+  const name = createDigest();
+  update(name, body);
   const share = bytesMax - pieceHeaderBytesMax;
   for (let at = 0; at < body.length; at += share) {
     const w = new Writer(bytesMax);
-    for (const word of [a, b]) for (let shift = 0; shift < 32; shift += 8) w.u8((word >>> shift) & 0xff);
+    for (const word of [name.a, name.b]) writeU32(w, word);
     w.u8(kind);
     w.varint(body.length);
     w.varint(at);
     w.raw(body.subarray(at, at + share));
     yield w.take();
   }
-}
-
-function digestOf(body: Uint8Array): { a: number; b: number } {
-  const whole = createDigest();
-  update(whole, body);
-  return whole;
 }
 
 /** A section of which pieces came in. */
@@ -70,8 +66,7 @@ export function takePiece(
   r: Reader,
   now: Millis,
 ): { readonly kind: number; readonly body: Uint8Array } | null {
-  let key = String(source);
-  for (let i = 0; i < 8; i++) key += ` ${r.u8()}`;
+  const key = `${source} ${spellDigest({ a: readU32(r), b: readU32(r) })}`;
   const kind = r.u8();
   const length = r.varint();
   const at = r.varint();
@@ -90,9 +85,7 @@ export function takePiece(
   }
   forget(all, key);
   const body = put(one);
-  const { a, b } = digestOf(body);
-  const name = [a, b].flatMap((word) => [0, 8, 16, 24].map((shift) => (word >>> shift) & 0xff)).join(' ');
-  if (key !== `${source} ${name}`) throw new Malformed('pieces that do not make what they name');
+  if (key !== `${source} ${digest(body)}`) throw new Malformed('pieces that do not make what they name');
   return { kind, body };
 }
 

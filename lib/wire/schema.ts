@@ -5,7 +5,7 @@
  * Whatever a codec reads is within its stated bounds. Anything else is {@link Malformed}.
  */
 import { type Reader, type Writer, Malformed } from './bytes.js';
-import { decodeUtf8, encodeUtf8, isAscii, shortAscii } from './utf8.js';
+import { decodeUtf8, encodeUtf8, isAscii } from './utf8.js';
 
 /** Writes and reads one kind of value. */
 export interface Codec<T> {
@@ -52,8 +52,6 @@ export function blob(max: number): Codec<Uint8Array> {
 /** Text of at most `max` bytes in UTF-8. */
 export function text<T extends string = string>(max: number): Codec<T> {
   const bytes = blob(max);
-  // the same text often comes several times in a row, and is then kept once
-  let last = '';
   return {
     write: (w, value) => {
       if (!isAscii(value)) return bytes.write(w, encodeUtf8(value));
@@ -61,12 +59,7 @@ export function text<T extends string = string>(max: number): Codec<T> {
       w.reserve(value.length);
       for (let i = 0; i < value.length; i++) w.bytes[w.length++] = value.charCodeAt(i);
     },
-    read: (r) => {
-      if (passOverText(r, last)) return last as T;
-      const start = passOverBytes(r, max);
-      last = shortAscii(r.bytes, start, r.at) ?? decodeUtf8(r.bytes.subarray(start, r.at));
-      return last as T;
-    },
+    read: (r) => decodeUtf8(r.bytes.subarray(passOverBytes(r, max), r.at)) as T,
   };
 }
 
@@ -115,18 +108,6 @@ export function recurring<T>(item: Codec<T>, most: number): Codec<T> {
 interface Spelled<T> {
   readonly value: T;
   readonly bytes: Uint8Array;
-}
-
-/** Skips a short ASCII text if it comes next. False if anything else comes. */
-function passOverText(r: Reader, known: string): boolean {
-  const { length } = known;
-  if (length >= Math.min(0x80, r.left) || r.bytes[r.at] !== length) return false;
-  for (let i = length; i > 0; i--) {
-    const code = known.charCodeAt(i - 1);
-    if (code >= 0x80 || r.bytes[r.at + i] !== code) return false;
-  }
-  r.skip(1 + length);
-  return true;
 }
 
 /** Skips these bytes if they come next. False if others come. */

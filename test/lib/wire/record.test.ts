@@ -110,7 +110,7 @@ test('pairs are read back as they were written, and ranks outside the view are r
   fc.assert(
     fc.property(fc.array(pair, { maxLength: 10 }), (pairs) => {
       const w = new Writer();
-      writePairs(w, RecordKind.assignment, pairs, new Writer(1));
+      writePairs(w, RecordKind.assignment, pairs);
       const record = w.take();
       const r = new Reader(record);
       t.is(r.u8(), RecordKind.assignment);
@@ -128,7 +128,7 @@ test('a time is read back as it was written, and refused with anything beside it
   fc.assert(
     fc.property(fc.maxSafeNat(), (time) => {
       const w = new Writer();
-      writeTime(w, time, new Writer(1));
+      writeTime(w, time);
       t.true(w.length <= timeBytesMax);
       const r = new Reader(w.take());
       t.is(r.u8(), RecordKind.time);
