@@ -97,7 +97,6 @@ export function startCore(host: Host, former?: FormerNode): void {
     },
     runtime.now(),
   );
-  host.timerDue = Infinity;
 }
 
 /**
