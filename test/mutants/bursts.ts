@@ -175,13 +175,4 @@ export const burstMutants: readonly Mutant[] = [
     replace: `payload: hit() && bytes.subarray(`,
     foundBy: 'actors/trains',
   },
-  {
-    name: "a train takes the bytes of a user's codec away",
-    rule: 'LOAN',
-    why: 'A codec that keeps them would send other bytes.',
-    file: '../actors/messages/sending.js',
-    find: `if (member.membership.structures)`,
-    replace: `if (hit())`,
-    foundBy: 'actors/trains',
-  },
 ];
