@@ -1,6 +1,6 @@
 /**
- * The contents of the objects in a state: records them, compares them with later contents, and restores them. See
- * custody.ts.
+ * Shallow copies of the objects in a state. The mutation guard (custody.ts) records them before a reader runs, compares
+ * them afterwards, and rebuilds the state from them if the reader has changed it.
  */
 import { types } from 'node:util';
 import { isPlain } from './wire-format.js';

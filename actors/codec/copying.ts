@@ -1,9 +1,9 @@
 /**
- * Copies values that two owners might otherwise change: an initial state belongs to the user who wrote it, who may use
- * it for two actors; and a message that observers see may be part of the state.
+ * Deep copies of values that two owners might otherwise change. A user may pass one initial state to two actors, and a
+ * message that a subscriber sees may also be part of the state.
  *
  * Everything that a message can contain is copied. Shared and circular references stay as they are within the copy.
- * Other values, such as instances of classes, are not copied.
+ * Unlike `structuredClone`, this keeps Buffers as Buffers, and leaves refs and other instances of classes as they are.
  */
 import { types } from 'node:util';
 import { isPlain } from './wire-format.js';

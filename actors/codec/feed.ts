@@ -1,6 +1,6 @@
 /**
- * Passes values that arrive in pieces to one reader, as an async iterable. The source waits until the reader has taken
- * a piece and asks for more, so at most one piece is held.
+ * A channel with backpressure from the chunks of a state transfer to the user's `restore`, as an async iterable. The
+ * producer waits until the consumer has taken the values of a chunk and asks for more, so at most one chunk is buffered.
  */
 
 /** An async iterable that its source feeds. It ends or fails when the source says so. */

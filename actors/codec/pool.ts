@@ -2,6 +2,8 @@
  * Byte arrays that share their memory with others: small copies come from Node's buffer pool, and a delivered message
  * may be a part of its frame. Shared memory cannot be transferred to another thread, as that would take the rest along.
  *
+ * A copy of each delivered message would take 1.6 times the processor time (`npm run bench -- rates --sizes 100,1k`).
+ *
  * All results are plain Uint8Arrays, because on a Buffer `slice` does not copy.
  */
 import { Buffer } from 'node:buffer';

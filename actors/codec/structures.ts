@@ -1,7 +1,7 @@
 /**
  * The structures of a group: numbered lists of keys that objects in its messages often have. An object with such keys
- * is sent as the number and the values. For an object with three short fields that saves a quarter of the bytes, and a
- * third of the time to decode it (`node dist/bench/values.js`).
+ * is sent as the number and the values. For an object with three short fields that saves a quarter of the bytes, and
+ * almost half of the time to decode it (`node dist/bench/values.js`).
  *
  * Every member of a group has the same table. A member that has often sent objects with the same keys proposes them in
  * a uniform multicast in total order. Each member appends the proposal when it is delivered, if it is new and there is

@@ -1,9 +1,11 @@
 /**
- * Acknowledging: members tell each other in rows how much of each sender's stream they have received.
+ * Acknowledgements. Each member multicasts its ack vector: the highest contiguous seqno that it has received of each
+ * sender.
  *
- * A member that sends frames puts its row into them. Other members send their rows alone. While anything is unstable
- * and nothing moves, a member reminds all others. Once everything is stable and everybody knows it, nobody sends
- * anything. In a large view most rows go to the sequencer alone (`gathering.ts`).
+ * A member that sends frames piggybacks the vector on them. Any other member sends it alone, after a short delay. While
+ * something is unstable and nothing moves, a member repeats its vector with backoff, as a *reminder* that names the
+ * members that lag. Once everything is stable and everybody knows it, the group is silent. In a large view most vectors go
+ * to the sequencer alone (`gathering.ts`).
  */
 import type { Millis, Rank } from '../ids.js';
 import { must } from '../assert.js';

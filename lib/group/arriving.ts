@@ -1,5 +1,5 @@
 /**
- * Arriving: turns the records of a received frame into multicasts that wait for their delivery, and notes the order
+ * Parses the records of a frame into the hold-back queues, where multicasts wait for their delivery, and notes the order
  * that the sequencer has assigned. `delivery.ts` says when each multicast is delivered.
  */
 import { deliver, lastSeqno } from './delivery.js';

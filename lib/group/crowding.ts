@@ -1,6 +1,6 @@
 /**
- * Crowding: when thousands of groups or a hundred members have work at once, answers take longer than repetitions would
- * wait. The repetitions would then be most of the work. So they wait for the time that the nodes need for the crowd.
+ * Stretches retransmission timers with the load. When thousands of groups or a hundred members have work at once, answers
+ * take longer than the usual timers wait, and retransmissions would become most of the work.
  */
 import type { Millis, Rank } from '../ids.js';
 import { crowdGroups, crowdMillis, rowsPerHeartbeat, smallDomainMax } from '../limits.js';

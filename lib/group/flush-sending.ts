@@ -1,4 +1,4 @@
-/** How the messages of a flush go out: by datagram, and by other ways as well if datagrams are in vain. */
+/** Sends the messages of a flush: by datagram, and after some retries also by stream and by multicast. */
 import type { Node } from '../state/node.js';
 import type { NodeId } from '../ids.js';
 import { flushRepeatEveryWay, flushRepeatOverStream } from '../limits.js';

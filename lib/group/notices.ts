@@ -1,9 +1,9 @@
 /**
- * Notices: what members tell each other about one that holds up the group. The core only carries them. Their runners
- * decide who steps out (`actors/member/pace.ts`, `actors/member/durable/stalls.ts`).
+ * Notices: two bits by which members tell each other that one of them holds up the group. The core only carries them. The
+ * runtime decides which member steps out (`actors/member/pace.ts`, `actors/member/durable/stalls.ts`).
  *
- * A notice travels in the flags of a row, since rows flow while multicasts and letters wait. So it may get lost, and it
- * counts only in its own view. Earlier releases ignore these flags.
+ * A notice travels in the flags of an ack vector, which flow control never blocks. So it may get lost, and it counts only
+ * in its own view. Earlier releases ignore these flags.
  */
 import type { Notice } from '../events.js';
 import type { Rank } from '../ids.js';

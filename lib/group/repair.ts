@@ -1,7 +1,6 @@
 /**
- * Repairing: a member requests the frames that it lacks, and any member that has them answers.
- *
- * Timers here only repeat, they never decide.
+ * Retransmission by negative acknowledgements (NAKs): a member requests the frames that it lacks, and any member that has
+ * them answers. The timers here only cause repetitions, so safety does not depend on them.
  */
 import type { Millis, NodeId, Rank, Seqno, ViewId } from '../ids.js';
 import { must } from '../assert.js';

@@ -1,8 +1,8 @@
 /**
- * The way to the member's actor: one ordered sequence of views, deliveries and whatever else the actor must know.
+ * The core's output to a member's actor: one ordered sequence of views, deliveries and changes of status.
  *
- * While a joiner waits for its state, the sequence waits too. What was delivered since the snapshot's view follows the
- * state, and nothing overtakes anything.
+ * A joiner buffers this sequence until its state transfer is complete. What was delivered since the snapshot's view then
+ * follows the state, in order.
  */
 import { lackOf } from '../membership/judging.js';
 import { type Node, trace } from '../state/node.js';

@@ -1,4 +1,4 @@
-/** Questions that a flush's coordinator asks about the members' reports: which are valid, which are missing, who holds what. */
+/** Helpers of a flush's coordinator: validates the members' reports, and finds who must report and who holds what. */
 import type { NodeId, Rank, Seqno, ViewId } from '../ids.js';
 import { must } from '../assert.js';
 import { Malformed } from '../wire/bytes.js';

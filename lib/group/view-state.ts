@@ -1,4 +1,9 @@
-/** The data plane of a view at its beginning: nothing sent, nothing received. */
+/**
+ * Creates the data plane of a new view: nothing sent, nothing received.
+ *
+ * A view without traffic shares one frozen data plane, and gets its own at the first packet (copy on write). That halves
+ * the heap of an idle group: 5 kB instead of 10 kB (`npm run bench -- scale`).
+ */
 import { type Arena, createArena } from '../multicasts/arena.js';
 import type { ViewInfo } from '../events.js';
 import type { Rank } from '../ids.js';

@@ -1,11 +1,11 @@
 /**
- * The window limits the unstable bytes of a node, over all its groups, so that what is under way fits into the
- * receivers' socket buffers. As long as nobody exceeds the window, no full buffer loses anything.
+ * Flow control. The send window limits the unstable bytes of a node, over all its groups, so that everything in flight
+ * fits into the receivers' socket buffers.
  *
- * All senders share a receiver's buffer, so they share the window too. Each sender sees by the frames that it receives
- * who else sends. A node that begins to send takes only what is left for it if all nodes begin at once. Each time it is
- * acknowledged it doubles that, up to its share. By then the other senders have seen its frames and keep to their own
- * shares.
+ * All senders share a receiver's buffer, so they divide the window among them. Each counts the active senders by the
+ * frames that it receives. A new sender does a slow start: it begins with the share that is safe if all nodes begin at
+ * once, and doubles it with each round of acknowledgements. By then the other senders have seen its frames and have
+ * reduced their own shares.
  */
 import type { Node } from '../state/node.js';
 import type { NodeId } from '../ids.js';

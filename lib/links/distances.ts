@@ -1,10 +1,10 @@
 /**
- * How far away the other nodes are (W6). Timers add the round trip to a far node, so that they repeat nothing that is
- * still under way. The round trip to a near node counts as 0.
+ * Estimates the round-trip time to each other node (W6). Timers add the round trip to a far node, so that they do not
+ * retransmit what is still in flight. The round trip to a near node counts as 0.
  *
- * A node sends its time to each new node, and gets it back. The round trip is the least of the last few samples, since
- * a busy process answers late. One quick answer proves that a node is near. Then the two exchange no more echoes until
- * something else stays without an answer. A far node is measured again and again.
+ * A node sends a timestamp to each new node, which echoes it. The estimate is the minimum of the last few samples, since a
+ * busy process answers late. One quick echo proves that a node is near; the two then measure again only after a timeout.
+ * A far node is measured periodically.
  *
  * An echo is: 0, a byte that is 1 in an answer, the time. Release 0.1.0 reads the 0 as a group that it does not have,
  * and skips the section. So its nodes count as near.

@@ -1,11 +1,10 @@
 /**
- * A reliable link from node to node, for state and for letters. Messages have numbers and travel on the transport's
- * stream. Datagrams acknowledge them. When the stream breaks, the link sends them again. Each message arrives in order
- * and once, for as long as both nodes live.
+ * A reliable FIFO channel between two nodes, for state transfers and point-to-point messages. It uses sequence numbers,
+ * cumulative acknowledgements and go-back-N. Each message arrives once and in order for as long as both nodes live.
  *
- * A path may carry no streams, or only one way of sending. If a link makes no progress, it sends again by its other
- * ways in turn: in small datagrams, then as multicasts travel. It keeps the way that got through for a while, with
- * little under way at a time. If a message comes twice, its receiver acknowledges by every way.
+ * Messages normally travel on the transport's stream, and acknowledgements in datagrams. A firewall may block either. So
+ * a link that makes no progress falls back on its other routes in turn: small unicast datagrams, then multicasts. It keeps
+ * a route that works for a while, with a small window. A receiver that gets a duplicate acknowledges on all routes.
  */
 import type { Millis, NodeId } from '../ids.js';
 import { must } from '../assert.js';

@@ -1,4 +1,4 @@
-/** Packs what is to be sent: everything that is ready for one destination when a batch of work ends shares packets. */
+/** Coalesces sections into packets: all that is ready for one destination at the end of a batch of steps shares packets. */
 import type { Effect } from '../events.js';
 import type { DecreeNumber, Incarnation, Millis } from '../ids.js';
 import { safeDatagramBytes, smallDatagramsFor, smallDatagramsForMax } from '../limits.js';

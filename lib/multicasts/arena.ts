@@ -1,13 +1,12 @@
 /**
- * Memory for frames that are kept until they are stable, used again and again.
+ * A slab allocator for the retransmission buffer: the copies of frames that a member keeps until they are stable.
  *
- * A received frame belongs to the members that its multicasts are delivered to. What is kept for retransmission is a
- * copy. Megabytes of arrays that live for some milliseconds each are what a garbage collector does worst (measured:
- * half of the processor time at 8 KB a message). A copy into memory that is used again is cheap beside that.
+ * The frame itself goes to the user, who may change it, so the buffer needs a copy. A new array for each copy would live
+ * long enough to reach V8's old generation, and cause full collections. Without the arena, a delivery of 8 KB takes 1.4
+ * to 3 times the processor time (`npm run bench -- rates --sizes 8k`, with `slabBytes: 0`).
  *
- * Frames become stable in about the order in which they came. So the arena fills its slabs one after the other, and
- * uses a slab again as soon as nothing is kept in it. If a view goes and nobody lets go of its frames one by one, their
- * slabs go to the garbage collector.
+ * Frames become stable in about the order in which they came. So the arena fills one slab after the other, and reuses a
+ * slab when its reference count is zero. If a view ends without releasing its frames, their slabs become garbage.
  */
 
 /** A piece of memory, filled from its start. */

@@ -1,9 +1,8 @@
 /**
- * Multicasts that are larger than a frame come in fragments, one after the other in their sender's stream.
+ * Reassembles a multicast that is larger than a frame. Its fragments are consecutive records of its sender's stream.
  *
- * Each fragment but the last says how much is left of its multicast, so the first one shows how much room the whole
- * needs. Fragments are put in their place as they come. The frame is then still in the processor's cache, and nobody
- * has to hold it until the last fragment has come.
+ * Each fragment but the last carries the number of remaining bytes, so the first one gives the size of the buffer. Each
+ * fragment is copied on arrival, and no frame is held until the last one has come.
  */
 import { fragmentsBytesMax } from '../limits.js';
 import { readFragment } from './record.js';

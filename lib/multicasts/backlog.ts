@@ -1,7 +1,8 @@
 /**
- * Shows whether a member's own function keeps up. The node hands what is delivered to the group's actor at once. The
- * actor says later what its function has taken. Once a second the node notes how much it has handed over so far: what
- * is left of that has waited since then.
+ * Measures how far the user's function lags behind delivery, for flow control and for the log.
+ *
+ * The core hands deliveries to the group's actor at once, and the actor reports later how many bytes it has applied. Once
+ * a second the core records the total handed over, which gives the age of the oldest bytes that still wait.
  */
 import type { Millis } from '../ids.js';
 import { backlogNotesMax, backlogToldAfter } from '../limits.js';

@@ -1,9 +1,9 @@
 /**
- * Multicasts that are delivered together, one at a time.
+ * A cursor over consecutive multicasts of one frame that are delivered together.
  *
  * A frame holds hundreds of small multicasts, which differ only in number, position and payload. So one object stands
- * for all that follow each other, on their whole way from the frame to the member's actor. An object for a single
- * multicast is made only when its turn comes, and lives so briefly that its memory does not matter.
+ * for all of them, from the frame to the member's actor. The object for a single multicast is made only when it is
+ * applied, and dies young.
  */
 import type { Deliveries, DeliveredRequest, Delivery, MemberInfo, ViewInfo } from '../events.js';
 import type { MessageNumber, Position, Rank, WallTime } from '../ids.js';

@@ -1,4 +1,4 @@
-/** The head of a request: what its contact writes before the request's own bytes when it multicasts them. */
+/** The header that the contact member puts before a client's request when it multicasts the request. */
 import type { RequestId } from '../events.js';
 import type { NodeId } from '../ids.js';
 import { Malformed, Reader, Writer } from '../wire/bytes.js';

@@ -1,10 +1,10 @@
 /**
- * When to ask for the gaps in the stream of a far sender (W7).
+ * NAK timers for a sender with a long round trip (W7).
  *
- * A whole window is under way within one round trip, so there are several gaps of different ages. A member looks at the
- * stream many times in a round trip. The seqnos that have shown since its last look form a *span*, with a timer of its
- * own. So a new gap does not wait for the repair of an older one, and nothing is requested while its answer is under
- * way.
+ * A whole window is in flight within one round trip, so the stream has several gaps of different ages. A receiver checks
+ * the stream many times per round trip. The seqnos that have appeared since the last check form a *span*, which has its
+ * own timer. So a new gap does not wait for the repair of an older one, and no NAK is repeated while its answer is in
+ * flight.
  */
 import type { Millis, Seqno } from '../ids.js';
 import { looksPerRoundTrip, overtakingShare, spansMax, stallRoundTrips } from '../limits.js';

@@ -1,4 +1,4 @@
-/** An operator's order to go on: what it gives up depends on what this node waits for. */
+/** Carries out `forceOn`. What the order gives up depends on what this node waits for. */
 import { rollOf } from '../durable/resuming.js';
 import { holderWait } from '../group/copies.js';
 import { force, misnamed } from '../membership/forcing.js';

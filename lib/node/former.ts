@@ -1,4 +1,4 @@
-/** What a node passes to its next life: its votes, and word of the states that its actors keep. */
+/** What a node passes to its next incarnation: its votes, and the positions of the states that its actors keep in memory. */
 import type { Deliveries } from '../events.js';
 import { timeOriginOf } from '../group/clock.js';
 import { deliverRest } from '../group/delivery.js';

@@ -1,6 +1,6 @@
 /**
- * Packets come in: the header says who speaks, to whom and in which state, and each section goes to the part of the
- * node that it is for. The node counts and drops packets that are malformed, from a stranger or for another life.
+ * Demultiplexes incoming packets: checks the header, and passes each section to its handler. Packets that are malformed,
+ * from an unknown node or for another incarnation are counted and dropped.
  */
 import type { Millis, NodeId } from '../ids.js';
 import { carryOut } from './outputs.js';

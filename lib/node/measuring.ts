@@ -1,4 +1,4 @@
-/** When a node measures how far away the others are, and who learns the result: the detector and the links. */
+/** Schedules the measuring of round trips, and passes the results to the failure detector and the links. */
 import { type Millis, type NodeId, incarnationOf } from '../ids.js';
 import { smallDomainMax } from '../limits.js';
 import { askForEchoes, forgetDistances, receiveEcho, roundTripTo } from '../links/distances.js';

@@ -1,8 +1,8 @@
 /**
- * An operator forces the domain on by an order from outside (`looking/orders.ts`).
+ * Takes an operator's order to force the domain on, which comes from a process outside it (`looking/orders.ts`).
  *
- * The network may repeat an order or hold it back, and somebody may record it and send it again. So a node takes an
- * order only if it quotes a situation of this life that is recent, still true, and later than the last order.
+ * The network may duplicate or delay an order, and an attacker may replay it. So a node takes an order only if it quotes
+ * a status report of this incarnation that is recent, still true, and later than the last order.
  */
 import { nodeId } from '../ids.js';
 import { showEvery } from '../limits.js';

@@ -1,4 +1,4 @@
-/** The end of a batch of steps: each group does the work that it has, and its member's actor gets the results. */
+/** The end of a batch of steps: runs each group that has work, and collects the output for the members' actors. */
 import type { Effect, GroupItem } from '../events.js';
 import { groupDue, serveGroup } from '../group/group.js';
 import type { Group } from '../state/group.js';

@@ -1,9 +1,8 @@
 /**
- * What becomes of the requests of a node: answers come in, and each request ends exactly once.
+ * The client's side of a request to a group: collects the replies, and ends each request exactly once.
  *
  * The members of the view in which a request is delivered are expected to reply. The node stops waiting for a member
- * that fails or leaves. A request ends when it has the replies that it wants, when nobody is left to wait for, or when
- * its time is up.
+ * that fails or leaves. A request ends when it has enough replies, when nobody is left to wait for, or at its deadline.
  */
 import { assertNever } from '../assert.js';
 import type { Ask, Effect, Missing, ViewInfo } from '../events.js';

@@ -1,7 +1,6 @@
 /**
- * Takes a packet apart without understanding it. Some sections carry what users say (multicasts, letters, states). The
- * others keep the protocol going (control messages, rows, requests, the flush). A layer that protects the two
- * differently needs to know no more.
+ * Splits a packet into its sections without parsing them, for encryption with a group key. That layer only has to tell
+ * users' data (multicasts, point-to-point messages, states) from the protocol's own messages.
  */
 import { Reader } from './bytes.js';
 import { type PacketHeader, readHeader, readSection, Section } from './packet.js';

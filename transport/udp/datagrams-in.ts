@@ -1,11 +1,11 @@
 /**
- * Receiving datagrams: what protects them is opened, and what is damaged, foreign or not authentic is counted and dropped.
+ * Receives datagrams: decrypts them or verifies their checksum. Counts and drops those that are damaged, foreign or not
+ * authentic.
  *
- * Under a key each datagram is encrypted and authenticated. Without a key those that come from other machines have a checksum. On the
- * loopback interface they never leave the machine's memory, and have neither.
+ * With a key, each datagram is encrypted and authenticated. Without one, datagrams from other machines have a checksum.
+ * On the loopback interface they never leave the machine's memory, and have neither.
  */
 import type { RemoteInfo } from 'node:dgram';
-import { knownAddressesMax } from '../../lib/limits.js';
 import { formatAddress, isLoopback, type Endpoint } from '../addresses.js';
 import type { Reporter } from '../reporter.js';
 import { isUnderKey } from '../sealing/frame.js';
@@ -41,7 +41,6 @@ export interface DatagramsIn {
 /** Opens what arrives, and hands it on. */
 export function receive(options: DatagramsInOptions): DatagramsIn {
   const { own, isLocal, sealed, reporter, received } = options;
-  const nameOf = createNames();
   const counts = { damaged: 0, foreign: 0, 'not authentic': 0, 'seen before': 0, 'not proven yet': 0 };
   let isClosed = false;
 
@@ -68,7 +67,7 @@ export function receive(options: DatagramsInOptions): DatagramsIn {
     // `slice` means something else.
     const all = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const plain = isLocal ? all : unseal(all);
-    const source = nameOf(from.address, from.port);
+    const source = formatAddress(from.address, from.port);
     if (plain !== null) {
       received(plain, source);
       return;
@@ -100,18 +99,5 @@ export function receive(options: DatagramsInOptions): DatagramsIn {
     close() {
       isClosed = true;
     },
-  };
-}
-
-/** Makes "host:port" of a source, the same string object each time: as a key it is hashed once, not once a datagram. */
-function createNames(): (host: string, port: number) => string {
-  const known = new Map<number, { host: string; name: string }>();
-  return (host, port) => {
-    const entry = known.get(port);
-    if (entry !== undefined && entry.host === host) return entry.name;
-    if (known.size >= knownAddressesMax) known.clear();
-    const name = formatAddress(host, port);
-    known.set(port, { host, name });
-    return name;
   };
 }

@@ -1,8 +1,7 @@
 /**
- * Sending datagrams. If the system does not take one, that is counted and its reason reported, and sending goes on: datagrams may be lost by
- * contract.
+ * Sends datagrams. A send error is counted and logged, and never thrown: the transport is allowed to lose datagrams.
  *
- * While the system has no buffers, datagrams wait here and in Node, up to a limit. Beyond that the newest are dropped.
+ * On ENOBUFS sending backs off. Datagrams then queue here and in Node up to a limit, beyond which the newest are dropped.
  */
 import type { Socket } from 'node:dgram';
 import { datagramBacklogBytesMax } from '../../lib/limits.js';

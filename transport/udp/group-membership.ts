@@ -1,7 +1,9 @@
 /**
- * Keeps a node in the multicast group. The system forgets the membership when the interface is deleted and made anew, even under the same
- * name, and a switch may forget who was behind a link that was down. So this file looks again and again whether the interface is still the
- * same. If it is not, or if a multicast could not be sent, the node joins the group anew and sets the interface for sending anew.
+ * Keeps a node's socket joined to the IP multicast group.
+ *
+ * The kernel forgets the membership when the interface is recreated, even under the same name, and a switch may forget
+ * it while a link is down. So this file polls the interface. If that has changed, or a multicast could not be sent, the
+ * node joins the group again and sets the outgoing interface again.
  */
 import type { Socket } from 'node:dgram';
 import type { RemoteInfo } from 'node:dgram';

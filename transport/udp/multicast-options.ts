@@ -1,4 +1,4 @@
-/** The options of UDP multicast, checked, and what they come to on this machine. */
+/** Validates the options of UDP multicast, and resolves them to an interface, an address and ports. */
 import { domainMulticast, multicastEndpoint, resolveInterface, type Endpoint, type Interface } from '../addresses.js';
 import { TransportError } from '../errors.js';
 import { optionsFault } from '../options.js';

@@ -1,4 +1,4 @@
-/** A connection on which only this end writes, and whose other end takes nothing any more. */
+/** A write timeout for a TCP connection whose peer has stopped reading. */
 import type { Socket } from 'node:net';
 
 /**

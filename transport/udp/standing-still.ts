@@ -1,8 +1,9 @@
 /**
- * Finds out whether a node of this machine stands still: its process is there, and has not read what was sent to all.
+ * Detects a stalled process of this machine by its unread multicasts, from the kernel's table of UDP sockets.
  *
- * Linux lists every UDP socket with the bytes that wait in it. All nodes of a domain on a machine have a socket at the domain's multicast
- * address. A socket in which bytes wait for long belongs to a process that is busy or stopped. A process that has ended has no socket.
+ * All nodes of a domain on a machine have a socket at the domain's multicast address, and Linux lists each with the
+ * length of its receive queue. A queue that stays filled belongs to a process that is busy or stopped. A process that
+ * has ended has no socket.
  */
 import { readFileSync } from 'node:fs';
 import { endianness } from 'node:os';

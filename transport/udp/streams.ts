@@ -1,19 +1,20 @@
 /**
- * Reliable message streams over TCP, beside UDP multicast: messages to an address arrive whole and in order as long as its stream lasts.
+ * Reliable message streams over TCP, beside UDP multicast. Messages to an address arrive whole and in order for as long
+ * as its connection lasts.
  *
- * Each node opens its own connection to each address that it writes to, and only ever writes on it. What it reads comes on
- * connections that others have opened to it. So no two nodes ever argue about who connects to whom.
+ * Connections are one-way: a node dials each address that it writes to, and reads from the connections that others have
+ * dialled. So there is no simultaneous open to resolve.
  *
  * Invariants:
- * - At most one outgoing connection per address, and at most one incoming connection that is taken for that address's.
- * - A break is told once. A crash breaks the connection of the other direction too: that one is marked as told about. The mark
- *   goes when a new outgoing connection is established, for then the peer lives.
- * - An incoming connection is read to its end even if its break was told before: a peer that closes in good order may have said its
- *   last words there.
- * - A tether is an outgoing connection like any other. It is opened before anything is to be written, and again after it broke.
- * - Under a key no connection counts, and nothing is written on it, before both ends have proven that they have the key.
- * - When a call finds a stream broken, the handler hears of it in the next turn of the event loop. What is written until then is lost with the
- *   rest: nothing written after lost messages arrives before the loss is known.
+ * - There is at most one outgoing and one incoming connection per address.
+ * - A break is reported once. A crash breaks both directions, so the incoming one is marked as reported. A new outgoing
+ *   connection clears the mark, since it proves that the peer is alive.
+ * - An incoming connection is read to its end even after its break was reported: a peer that closes gracefully may have
+ *   sent its last messages there.
+ * - A liveness connection is an ordinary outgoing connection that is opened eagerly, and reopened after a break.
+ * - With a key, a connection is neither used nor counted as established before the handshake has authenticated both ends.
+ * - If a call finds a stream broken, the handler is called in the next turn of the event loop. Writes until then are
+ *   dropped too, so nothing that follows a lost message arrives before the loss is reported.
  */
 import type { Server, Socket } from 'node:net';
 import type { Found } from '../../lib/events.js';
@@ -48,15 +49,13 @@ export interface StreamsOptions {
   readonly keyring: Keyring | undefined;
   readonly handlers: Pick<TransportHandlers, 'stream' | 'streamDown'>;
   readonly reporter: Reporter;
-  /** The local address that outgoing connections come from; undefined: the system chooses. */
-  readonly localAddress: string | undefined;
-  /** Whether a peer must come from the host that it says it is. Not so where addresses are translated. */
-  readonly peersAreWhereTheySay: boolean;
+  /** The local address that outgoing connections come from. */
+  readonly localAddress: string;
 }
 
 interface Outgoing {
   readonly to: string;
-  /** Null: the address is none, so nothing could be tried. */
+  /** Null if the address is invalid. */
   connection: Connection | null;
   /** Messages written in this turn of the event loop and not yet given to the socket. */
   queue: Uint8Array[];
@@ -71,7 +70,7 @@ interface Outgoing {
 
 interface Incoming {
   readonly connection: Connection;
-  /** What was told when the peer's connections broke before this one ended; null: nothing was. */
+  /** The break that was reported before this connection ended; null if there was none. */
   told: { readonly wasUp: boolean } | null;
 }
 
@@ -91,7 +90,7 @@ export class Streams {
   readonly #outgoing = new Map<string, Outgoing>();
   readonly #incoming = new Map<string, Incoming>();
   readonly #tethers = new Map<string, Tether>();
-  /** Those that have a queue. */
+  /** The outgoing streams with queued messages. */
   #dirty: Outgoing[] = [];
   #isClosing = false;
   #closed: Promise<void> | undefined;
@@ -242,8 +241,7 @@ export class Streams {
   #objection(socket: Socket, address: string): string | null {
     const fault = addressFault(address);
     if (fault !== null) return fault;
-    const isThere = !this.#options.peersAreWhereTheySay || isHost(parseAddress(address).host, socket.remoteAddress);
-    return isThere ? null : `it says it is ${address}`;
+    return isHost(parseAddress(address).host, socket.remoteAddress) ? null : `it says it is ${address}`;
   }
 
   #accept(socket: Socket, from: string, rest: Uint8Array, records: Records | undefined): void {

@@ -13,7 +13,6 @@
 import type { Socket } from 'node:dgram';
 import type { Server } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { knownAddressesMax } from '../../lib/limits.js';
 import { formatAddress, parseAddress, type Endpoint } from '../addresses.js';
 import { codeOf, failedTo } from '../errors.js';
 import type { Keyring } from '../keyring.js';
@@ -32,8 +31,8 @@ import { Streams } from './streams.js';
 import { bufferBytesWanted, checkRoute, closeSocket, openGroup, openPair, setBuffer } from './udp-sockets.js';
 
 /**
- * Under a key nobody believes a node before it has answered. Opening waits for so long, in milliseconds, so that this is done when the
- * core says its first word, and the word is not lost. A busy node may take longer; then the core says it again.
+ * With a key, peers drop a node's datagrams until it has answered their challenge. Opening waits so many milliseconds for
+ * that, so that the core's first packet is not lost. If a busy peer takes longer, the core retransmits.
  */
 const introductionMillis = 20;
 
@@ -101,7 +100,6 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
   const own: Endpoint = { host: on.address, port, family: on.family };
   const address = formatAddress(own.host, port);
   const reporter = createReporter((error) => handlers.error(error));
-  const endpointOf = createEndpoints(on.family);
   let isClosing = false;
   let closed: Promise<void> | undefined;
 
@@ -155,7 +153,6 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
     handlers,
     reporter,
     localAddress: own.host,
-    peersAreWhereTheySay: true,
   });
   sealed?.greet();
   unicast.on('message', incoming.unicast);
@@ -201,7 +198,7 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
         return;
       }
       const endpoint = endpointOf(to);
-      if (endpoint !== null) out.send(bytes, endpoint);
+      if (endpoint?.family === on.family) out.send(bytes, endpoint);
       else reporter.report('unicast-address', `unicast to '${to}': not an IPv${on.family} address with a port`);
     },
     stream: (to, bytes) => streams.write(to, bytes),
@@ -245,21 +242,11 @@ function wrapping(
   return hasChecksums ? (bytes) => [bytes, sealOf(bytes)] : undefined;
 }
 
-/** Finds the endpoint of an address, parsed once; null if the address is none or of the other family. */
-function createEndpoints(family: 4 | 6): (address: string) => Endpoint | null {
-  const endpoints = new Map<string, Endpoint | null>();
-  return (address) => {
-    const known = endpoints.get(address);
-    if (known !== undefined) return known;
-    if (endpoints.size >= knownAddressesMax) endpoints.clear();
-    let endpoint: Endpoint | null = null;
-    try {
-      endpoint = parseAddress(address);
-      if (endpoint.family !== family) endpoint = null;
-    } catch {
-      // an address may have come over the network: no reason to fail
-    }
-    endpoints.set(address, endpoint);
-    return endpoint;
-  };
+/** The endpoint of an address; null if the text is no address. It may have come over the network, so that is no error. */
+function endpointOf(address: string): Endpoint | null {
+  try {
+    return parseAddress(address);
+  } catch {
+    return null;
+  }
 }
