@@ -1,11 +1,11 @@
 /** What code on top of groups needs from its node: clocks, timers, the codec, the log, and word of the end. */
 import type { Ref } from 'nact';
-import { hasStalled } from '../lib/membership/detector.js';
 import { isOnlyDelayed } from '../lib/membership/outliving.js';
 import { leadOf, restoreLead } from '../lib/group/clock.js';
 import type { Group } from '../lib/state/group.js';
 import { coreOf, type Node } from '../lib/state/node.js';
 import { defaultCodec } from './codec/codec.js';
+import { beforeSend } from './host/before-send.js';
 import { followClock } from './host/clock.js';
 import type { Host } from './host/host.js';
 import { inside, type NactParent, outside } from './host/nact-internals.js';
@@ -48,6 +48,11 @@ export interface Environment {
   readonly after: (millis: number, run: () => void) => () => void;
   /** Calls `run` when the event loop has had a turn, like `setImmediate`. */
   readonly soon: (run: () => void) => void;
+  /**
+   * Calls `run` once, just before the node next sends, and outside of any member's function. What `run` multicasts
+   * leaves without a further wait. Use it to put all the small changes of one turn into one message.
+   */
+  readonly beforeSend: (run: () => void) => void;
   /** Writes a warning to the node's log. Warnings of one `kind` are limited to one a second. */
   readonly warn: (kind: string, message: string) => void;
   /** The same for an error. */
@@ -60,8 +65,8 @@ export interface Environment {
    */
   readonly isOnlyDelayed: () => boolean;
   /**
-   * A number that changes with each standstill of this process, such as a long computation. The others may have excluded
-   * it meanwhile, and it learns that only a little later.
+   * When the last standstill of this process ended, by `now()`; 0 if it had none. A long computation is one. The others
+   * may have excluded the process meanwhile, and it learns that only a little later.
    */
   readonly standstill: () => number;
   /**
@@ -117,6 +122,7 @@ function create(host: Host, ref: Ref<never>): Environment {
     restoreLead: (group, lead) => withGroup(host, group, (_, found) => restoreLead(found, lead)),
     after: (millis, run) => after(host, millis, run),
     soon: (run) => void (host.runtime.isVirtual ? host.runtime.after(0, run) : setImmediate(run)),
+    beforeSend: (run) => beforeSend(host, run),
     warn: (kind, message) => host.notes.note('warn', kind, message, {}),
     error: (kind, message) => host.notes.note('error', kind, message, {}),
     isCutOff: () => host.domain.value !== undefined && host.life.core?.quorate === false,
@@ -131,11 +137,9 @@ function create(host: Host, ref: Ref<never>): Environment {
   };
 }
 
-function standstillOf({ life, runtime }: Host): number {
-  const detector = life.core?.membership.detector;
-  if (!detector) return 0;
-  const now = runtime.now();
-  return hasStalled(detector, now) ? now : (detector.resumedAt ?? 0);
+function standstillOf(host: Host): number {
+  followClock(host);
+  return host.stall.wall;
 }
 
 /** Calls `f` with this node's part of a group, if it has one. The core's wall clock is up to date then. */

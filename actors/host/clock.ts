@@ -1,6 +1,7 @@
 /** Keeps the core's wall clock in step with the system's, which may be set, and runs on while the machine sleeps. */
 import { setClock } from '../../lib/group/clock.js';
 import { clockSkewMax } from '../../lib/limits.js';
+import { hasStalled } from '../../lib/membership/detector.js';
 import type { Host } from './host.js';
 
 /**
@@ -9,12 +10,16 @@ import type { Host } from './host.js';
  */
 const wallDriftMillis = 10;
 
-/** Tells the core and the log if the wall clock has moved against the monotonic one. May be called between turns. */
+/**
+ * Tells the core and the log if the wall clock has moved against the monotonic one, and notes a stall of this process.
+ * Call it before the core is stepped. It may also be called between turns.
+ */
 export function followClock(host: Host): void {
   const { runtime, life, notes } = host;
   const now = runtime.now();
   const wall = runtime.wall() - now;
   const step = wall - host.wall;
+  noteStall(host, now, step);
   if (Math.abs(step) <= wallDriftMillis || !life.core) return;
   // a process that has stood still between the two readings has seen no step
   if (runtime.now() - now > wallDriftMillis) return;
@@ -31,4 +36,12 @@ export function followClock(host: Host): void {
       fields,
     );
   else notes.note('warn', 'clock back', `the clock was set back by ${by}: the time of the groups runs on`, fields);
+}
+
+/** The record outlasts an exclusion. A sleep of the machine counts too: it shows only as a `step` of the wall clock. */
+function noteStall(host: Host, now: number, step: number): void {
+  const detector = host.life.core?.membership.detector;
+  if (!detector) return;
+  const noted = Math.max(0, host.stall.at - detector.awakeAt);
+  if (hasStalled(detector, now - noted + Math.max(0, step))) host.stall = { at: now, wall: host.runtime.wall() };
 }

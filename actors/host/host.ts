@@ -115,6 +115,11 @@ export interface Host {
   inbox: NodeEvent[];
   /** True if a turn is coming that will empty the inbox. */
   woken: boolean;
+  /** The callbacks of `Environment.beforeSend`, and whether a running turn will call them at its end. */
+  readonly beforeSend: (() => void)[];
+  isTurning: boolean;
+  /** When the last stall of this process was noticed, by the monotonic clock and by the wall clock: see clock.ts. */
+  stall: { readonly at: number; readonly wall: number };
   /** Takes a turn of the transport actor without a nact message: see waking.ts. Undefined in virtual time. */
   hurriedTurn: (() => void) | undefined;
   /** The time when the last turn ended. */

@@ -12,6 +12,7 @@ import { gauge } from '../../lib/looking/inspect.js';
 import { nextTick, ready, step } from '../../lib/sides/node.js';
 import type { Node } from '../../lib/state/node.js';
 import { maybeCollect } from '../codec/scavenging.js';
+import { runBeforeSend } from '../host/before-send.js';
 import { followClock } from '../host/clock.js';
 import { type Host, wake } from '../host/host.js';
 import type { TraceWriter } from '../host/trace-writer.js';
@@ -39,14 +40,21 @@ const gaugeMillis = 1000;
 
 /** Takes one turn: steps the core with all events since the last one. */
 export function turn(host: Host, isHurried: boolean): void {
+  runBeforeSend(host);
   const now = host.runtime.now();
   const { core } = host.life;
   if (!isHurried) noteUnhurried(host);
   // a tick judges silence, so it belongs behind the event loop's look at the sockets (E6)
   else if (core && now >= nextTick(core)) return postpone(host);
-  work(host, now);
+  host.isTurning = true;
+  try {
+    work(host, now);
+  } finally {
+    host.isTurning = false;
+  }
   maybeCollect();
   noteTurn(host, now);
+  runBeforeSend(host);
 }
 
 function work(host: Host, now: number): void {
