@@ -98,7 +98,7 @@ export const toolMutants: readonly Mutant[] = [
     rule: 'WRITE',
     why: 'A write would take effect although its error denies that.',
     file: '../actors/toolkit/link/calls.js',
-    find: "call.stage = 'withdrawn';",
+    find: 'call.op = null;',
     replace: 'hit();',
     foundBy: 'toolkit/map',
   },

@@ -128,8 +128,7 @@ export class Attempt extends LateSignal {
     try {
       if (result instanceof Unsendable) throw new Error(result.why);
       const outcome = pack(env.codec, result);
-      const size = this.id.length + sizeOf(outcome);
-      this.link.measure(['late', this.id, 'done', outcome, this.ticket, this.addedAt, ''], size);
+      this.link.measure(['late', this.id, 'done', outcome, this.ticket, this.addedAt, '']);
       return ['done', outcome, ''];
     } catch (error) {
       const why = `the work is done, but its result cannot be sent: ${thrownText(error)}`;
@@ -151,11 +150,11 @@ export class Attempt extends LateSignal {
     this.#newestProgress = undefined;
     if (!this.#end || this.session === undefined) return;
     if (this.#progressUnderWay >= progressWindow && !isLast) {
-      link.measure(['progress', id, ticket, progress], id.length + sizeOf(progress));
+      link.measure(['progress', id, ticket, progress]);
       this.#newestProgress = progress;
       return;
     }
-    link.tell(['progress', id, ticket, progress], id.length + sizeOf(progress), () => {
+    link.tell(['progress', id, ticket, progress], () => {
       this.#progressUnderWay -= 1;
       if (this.#newestProgress !== undefined) this.#progress(this.#newestProgress);
     });

@@ -20,14 +20,14 @@ class Events implements Listener {
   add(subscriber: Subscriber<JobEvent<unknown>>): () => void {
     if (this.#subscribers.add(subscriber).size === 1) this.opened();
     return () => {
-      if (this.#subscribers.delete(subscriber) && this.#subscribers.size === 0) this.link.tell(['listen', false], 0);
+      if (this.#subscribers.delete(subscriber) && this.#subscribers.size === 0) this.link.tell(['listen', false]);
     };
   }
 
   opened(): void {
     const { env, group } = this.link;
     const warn = () => env.warn('mixed', `'${group}' has no events until its last process of release 0.2.0 has gone`);
-    if (this.#subscribers.size > 0) this.link.tell(['listen', true], 0, (isOn: boolean | undefined) => isOn ?? warn());
+    if (this.#subscribers.size > 0) this.link.tell(['listen', true], (isOn: boolean | undefined) => isOn ?? warn());
   }
 
   notice(notice: Notice): void {

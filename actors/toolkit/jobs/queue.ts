@@ -5,7 +5,7 @@ import { domain, environment, NotAMember } from '../../index.js';
 import { checkChoice, checkCount, checkName, invalid } from '../base/checks.js';
 import { needsUpgrade } from '../base/errors.js';
 import { nextNumber } from '../base/numbers.js';
-import { pack, sizeOf } from '../base/packing.js';
+import { pack } from '../base/packing.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, ignore, limited, none, type Settler, waitNames } from '../base/waiting.js';
 import { Handle } from '../link/handle.js';
@@ -78,7 +78,7 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
     super(kind, parent, name, options, durable);
     this.#terms = terms;
     this.#pool = pool;
-    if (bounds) this.listen({ opened: () => this.link.tell(['bound', bounds], 0) });
+    if (bounds) this.listen({ opened: () => this.link.tell(['bound', bounds]) });
     this.listen(this.#results);
     this.listen({ viewed: () => this.#warnOfLostPause() });
     planFor(this.link);
@@ -122,7 +122,7 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
 
   async cancel(id: string, options: WaitOptions = none): Promise<boolean> {
     checkId('cancel', id, options);
-    return this.#callLater('cancelling a job', ['cancel', id], id.length, options);
+    return this.#callLater('cancelling a job', ['cancel', id], options);
   }
 
   async remove(id: string, options: RemoveOptions = none): Promise<boolean> {
@@ -131,20 +131,20 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
     const { force } = options;
     if (force !== undefined) checkChoice('force', force);
     const isForced = force ?? this.#givenUp.has(id);
-    const isRemoved = isForced ? await this.call<boolean | undefined>(['discard', id], id.length, options) : undefined;
+    const isRemoved = isForced ? await this.call<boolean | undefined>(['discard', id], options) : undefined;
     this.#givenUp.delete(id);
     // replicas of release 0.2.0 remove no running job
-    return isRemoved ?? this.call(['remove', id], id.length, options);
+    return isRemoved ?? this.call(['remove', id], options);
   }
 
   async retry(id: string, options: WaitOptions = none): Promise<boolean> {
     checkId('retry', id, options);
-    return this.unlessFull(await this.call<boolean | Full>(['retry', id], id.length, options));
+    return this.unlessFull(await this.call<boolean | Full>(['retry', id], options));
   }
 
   async get(id: string, options: WaitOptions = none): Promise<JobInfo<Data, Result> | undefined> {
     checkId('get', id, options);
-    const row = await this.#query<Described | undefined>(['get', id], id.length, options);
+    const row = await this.#query<Described | undefined>(['get', id], options);
     return row && this.#describe(row);
   }
 
@@ -163,17 +163,17 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
 
   async counts(options: WaitOptions = none): Promise<Record<Stage, number>> {
     checkWait('counts', options);
-    return this.#query(['counts'], 0, options);
+    return this.#query(['counts'], options);
   }
 
   async pause(options: WaitOptions = none): Promise<void> {
     checkWait('pause', options);
-    await this.#callLater('pausing a queue', ['pause', true], 0, options);
+    await this.#callLater('pausing a queue', ['pause', true], options);
   }
 
   async resume(options: WaitOptions = none): Promise<void> {
     checkWait('resume', options);
-    await this.call(['bound', { isPaused: false }], 0, options);
+    await this.call(['bound', { isPaused: false }], options);
   }
 
   async isPaused(options: WaitOptions = none): Promise<boolean> {
@@ -190,8 +190,7 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
     const { priority, delay, attempts, backoff, timeLimit } = termsOf(this.#terms, options);
     const terms = [priority, delay, attempts, backoff, timeLimit] as const;
     const schedule = { ...timingOf(options, since), data: pack(this.env.codec, value), terms, since };
-    const size = name.length + schedule.cron.length + sizeOf(schedule.data) + 100;
-    if (await this.call(['bound', { [`${scheduleMark}${name}`]: schedule }], size, options)) return;
+    if (await this.call(['bound', { [`${scheduleMark}${name}`]: schedule }], options)) return;
     this.env.warn(
       'mixed',
       `schedule '${name}' of ${this.title} begins when the last process of release 0.2.0 has gone`,
@@ -203,7 +202,7 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
     checkWait('stopRepeating', options);
     const key = `${scheduleMark}${name}` as const;
     const [settings] = await this.#standing(options);
-    await this.call(['bound', { [key]: undefined }], key.length, options);
+    await this.call(['bound', { [key]: undefined }], options);
     return settings[key] !== undefined;
   }
 
@@ -233,18 +232,18 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
     await this.#worker?.retire();
     this.#worker?.end();
     await Promise.all([this.link.drained(), this.#pool?.close()]);
-    this.#results.end(new NotAMember(this.link.group, `${this.title} was closed; the job goes on without it`));
+    this.#results.ended(new NotAMember(this.link.group, `${this.title} was closed; the job goes on without it`));
   }
 
-  async #callLater<T>(what: string, op: LaterOp, size: number, options: WaitOptions): Promise<T> {
-    const result = await this.call<T | undefined>(op, size, options);
+  async #callLater<T>(what: string, op: LaterOp, options: WaitOptions): Promise<T> {
+    const result = await this.call<T | undefined>(op, options);
     if (result === undefined) throw needsUpgrade(what);
     return result;
   }
 
   /** Replicas of release 0.2.0 give a client no answer. */
   async #standing(options: WaitOptions): Promise<Standing> {
-    const standing = await this.#ask<Standing | undefined>(['settings'], 0, options, (machine) => machine.standing());
+    const standing = await this.#ask<Standing | undefined>(['settings'], options, (machine) => machine.standing());
     return standing ?? [{ ...boundsDefault }, new Map()];
   }
 
@@ -263,7 +262,7 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
         this.#await(id, options, result, isNew, since && Math.max(0, this.env.now() - since));
         resolve(isNew);
       };
-      this.send(op, id.length + sizeOf(op[2]), options, { resolve: answered, reject });
+      this.send(op, options, { resolve: answered, reject });
     });
     submitted.catch((error) => result.reject(error));
     return submitted;
@@ -284,20 +283,20 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
     const { limit = 1000 } = options;
     checkCount('limit', limit);
     const sizeMax = this.hasReplica ? Infinity : this.env.messageBytesMax / 4;
-    return (await this.#query<Described[]>(['list', stages, limit, sizeMax], 0, options)).map((row) =>
+    return (await this.#query<Described[]>(['list', stages, limit, sizeMax], options)).map((row) =>
       this.#describe(row),
     );
   }
 
-  #query<T>(op: Query, size: number, options: WaitOptions): Promise<T> {
-    return this.#ask(op, size, options, (machine) => machine.query(op) as T);
+  #query<T>(op: Query, options: WaitOptions): Promise<T> {
+    return this.#ask(op, options, (machine) => machine.query(op) as T);
   }
 
   /** A replica answers by itself, after all that the group has done so far; if it is cut off, at once. */
-  async #ask<T>(op: Query | LaterOp, size: number, options: WaitOptions, read: (machine: JobState) => T): Promise<T> {
-    if (!this.hasReplica) return this.call(op, size, options);
+  async #ask<T>(op: Query | LaterOp, options: WaitOptions, read: (machine: JobState) => T): Promise<T> {
+    if (!this.hasReplica) return this.call(op, options);
     this.admit('queue');
-    if (!this.link.cutOff || !this.link.machine) await this.call(null, 0, options);
+    if (!this.link.cutOff || !this.link.machine) await this.call(null, options);
     return read(this.link.machine as JobState);
   }
 

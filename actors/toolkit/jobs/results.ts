@@ -19,7 +19,7 @@ export class Results implements Listener {
     const others = this.#waiting.get(id);
     if (others) others.push(settler);
     else this.#waiting.set(id, [settler]);
-    if (!isWatched) this.link.tell(['watch', id], id.length);
+    if (!isWatched) this.link.tell(['watch', id]);
   }
 
   delete(id: string, settler: Settler<unknown>): void {
@@ -29,7 +29,7 @@ export class Results implements Listener {
   }
 
   opened(): void {
-    for (const id of this.#waiting.keys()) this.link.tell(['watch', id], id.length);
+    for (const id of this.#waiting.keys()) this.link.tell(['watch', id]);
   }
 
   notice(notice: Notice): void {
@@ -47,12 +47,8 @@ export class Results implements Listener {
     this.#waiting.delete(id);
   }
 
-  /** A job outlasts a time without a replica if it is on disk, so its callers wait on. */
-  failed(why: Error): void {
-    if (this.link.over) this.end(why);
-  }
-
-  end(why: Error): void {
+  /** A job outlasts a time without a replica if it is on disk, so its callers wait until the link ends. */
+  ended(why: Error): void {
     for (const settlers of this.#waiting.values()) for (const settler of settlers) settler.reject(why);
     this.#waiting.clear();
   }

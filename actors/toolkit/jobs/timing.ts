@@ -52,8 +52,7 @@ export const planFor = onePerLink((link: Link<JobState>) => {
     const now = link.env.now();
     try {
       const tick = tickAfter(timing, now - last > catchUpMillis ? now : last);
-      const size = name.length + timing.cron.length + 100;
-      if (tick !== undefined) link.tell(['plan', name, last, tick, tick + link.lead, timing], size);
+      if (tick !== undefined) link.tell(['plan', name, last, tick, tick + link.lead, timing]);
     } catch (error) {
       link.env.warn('schedule', `this process cannot follow schedule '${name}' of '${link.group}': ${String(error)}`);
     }

@@ -1,13 +1,11 @@
 /** Runs a user's function for the jobs that the group gives to this process, and follows them through an exclusion. */
 import { NotAMember } from '../../index.js';
 import { nextNumber } from '../base/numbers.js';
-import { sizeOf } from '../base/packing.js';
 import { ignore } from '../base/waiting.js';
 import type { Link } from '../link/link.js';
 import type { Listener } from '../link/listener.js';
 import { Attempt, type Ending, interrupted, type Work } from './attempt.js';
 import type { JobPool } from './pool/pool.js';
-import { Pulse } from './pulse.js';
 import type { Claim, Notice } from './records.js';
 import { inOwnTurn } from './starts.js';
 import type { JobState } from './state.js';
@@ -32,10 +30,6 @@ export class Worker implements Listener {
   #session: string | undefined;
   #offered: number | undefined;
   #isRetired = false;
-  readonly #pulse: Pulse;
-  /** The last standstill after which the group has answered. Until it has, this process may be out without knowing it. */
-  #checkedAt = -Infinity;
-  #isChecking = false;
   readonly #awaitingIdle: (() => void)[] = [];
   readonly #unwatch: () => void;
 
@@ -46,7 +40,6 @@ export class Worker implements Listener {
     private readonly timeLimit: number,
   ) {
     this.#number = nextNumber(link.env);
-    this.#pulse = new Pulse(link.env, () => !this.isIdle);
     this.#isRetired = link.env.isLeaving();
     this.#unwatch = link.env.onLeave(() => {
       const idle = this.retire();
@@ -63,7 +56,13 @@ export class Worker implements Listener {
   get #isSettled(): boolean {
     if (!this.isIdle) return false;
     if (this.link.over || this.#unconfirmed.size + this.#former.length === 0) return true;
-    return this.link.env.now() - this.#pulse.stalledAt >= returnMillis;
+    return !this.#mayComeBack;
+  }
+
+  /** True shortly after a standstill of this process. */
+  get #mayComeBack(): boolean {
+    const { standstill, now } = this.link.env;
+    return standstill() > 0 && Math.abs(now() - standstill()) <= returnMillis;
   }
 
   opened(): void {
@@ -88,18 +87,17 @@ export class Worker implements Listener {
   /** A job that computes cuts its own process off. That ends by itself, so the job goes on. */
   cut(why: Error): void {
     const { link } = this;
-    if (link.over || link.env.now() - this.#pulse.stalledAt > returnMillis) return this.#abortLost(why);
+    if (link.over || !this.#mayComeBack) return this.#abortLost(why);
     link.env.after(returnMillis, () => this.cut(why));
   }
 
-  mended(): void {
+  confirmed(): void {
     this.#startSoon();
   }
 
   closed(): void {
     if (this.#session !== undefined) this.#former = [...this.#former.slice(-15), this.#session];
     this.#session = undefined;
-    this.#isChecking = false;
     this.#queued.clear();
     for (const attempt of this.#running) this.#stray(attempt);
     this.#changed();
@@ -109,8 +107,7 @@ export class Worker implements Listener {
     void this.retire();
   }
 
-  failed(why: Error): void {
-    if (!this.link.over) return;
+  ended(why: Error): void {
     this.abort(why);
     this.#unwatch();
   }
@@ -154,7 +151,7 @@ export class Worker implements Listener {
     const places = this.#isRetired ? 0 : Math.max(0, this.concurrency - this.#strays.size);
     if (this.#session === undefined || places === this.#offered) return;
     this.#offered = places;
-    this.link.tell(['work', this.#number, places], 0);
+    this.link.tell(['work', this.#number, places]);
   }
 
   #startSoon(): void {
@@ -165,10 +162,10 @@ export class Worker implements Listener {
 
   readonly #startNext = (): void => {
     const [attempt] = this.#queued;
-    if (!attempt || this.#running.size >= this.concurrency || !this.link.isCurrent || !this.#isSurelyMember()) return;
+    // after a standstill the job may be another worker's by now
+    if (!attempt || this.#running.size >= this.concurrency || !this.link.isSurelyMember()) return;
     this.#queued.delete(attempt);
     this.#running.add(attempt);
-    this.#pulse.start();
     attempt.run(this.f, this.timeLimit, (ending) => {
       this.#running.delete(attempt);
       this.#strays.delete(attempt);
@@ -178,30 +175,15 @@ export class Worker implements Listener {
     this.#startSoon();
   };
 
-  /** After a standstill the next job may be another worker's by now. So it waits for an answer of the group. */
-  #isSurelyMember(): boolean {
-    const { stalledAt } = this.#pulse;
-    if (stalledAt === this.#checkedAt) return true;
-    if (this.#isChecking) return false;
-    this.#isChecking = true;
-    this.link.tell(['counts'], 0, () => {
-      this.#isChecking = false;
-      this.#checkedAt = stalledAt;
-      this.#startSoon();
-    });
-    return false;
-  }
-
   #report(attempt: Attempt, ending: Ending): void {
     const { id, ticket, addedAt, session } = attempt;
     const [how, outcome, details] = ending;
     const isOwn = session !== undefined && session === this.link.session;
     if (!isOwn && ticket === 0) return;
     if (ticket > 0) this.#unconfirmed.set(attempt, ending);
-    const size = id.length + sizeOf(outcome) + sizeOf(details);
     const confirmed =
       ticket > 0 ? () => this.#unconfirmed.delete(attempt) && this.#isRetired && this.#changed() : ignore;
-    this.link.tell([isOwn ? 'end' : 'late', id, how, outcome, ticket, addedAt, details], size, confirmed);
+    this.link.tell([isOwn ? 'end' : 'late', id, how, outcome, ticket, addedAt, details], confirmed);
   }
 
   /** Tells the group that this process has not crashed, and asks for the jobs that it still runs. */
@@ -210,8 +192,7 @@ export class Worker implements Listener {
     const strays = [...this.#strays];
     const wanted = strays.filter(({ ticket, isStopping }) => ticket > 0 && !isStopping);
     const claims = wanted.map(({ id, ticket, addedAt }): Claim => [id, ticket, addedAt]);
-    const size = [...this.#former, ...wanted.map(({ id }) => id)].reduce((sum, text) => sum + text.length + 10, 0);
-    link.tell(['back', this.#number, this.#former, claims], size, (tickets: readonly number[] | undefined) => {
+    link.tell(['back', this.#number, this.#former, claims], (tickets: readonly number[] | undefined) => {
       this.#former = [];
       for (const attempt of strays) {
         if (tickets?.includes(attempt.ticket) && this.#strays.delete(attempt)) attempt.adopt(link.session);

@@ -38,11 +38,7 @@ class Estimates {
     if (link.isCurrent) {
       if ((this.#underWay.get(idOf(name, key)) ?? 0) + cost > slack) return undefined;
       if (used === 0 && (link.machine.limits.get(name)?.size ?? 0) >= maxKeys) return undefined;
-      const call = link.enqueue(
-        ['take', name, key, cost, Infinity, window, Infinity],
-        name.length + key.length,
-        'refuse',
-      );
+      const call = link.enqueue(['take', name, key, cost, Infinity, window, Infinity], 'refuse');
       const arrived = this.track(op);
       call.settler = { resolve: arrived, reject: arrived };
     } else {

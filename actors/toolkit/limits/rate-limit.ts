@@ -56,7 +56,7 @@ class Limit extends Handle<LimitState> implements RateLimit {
   async take(key: string, options: TakeOptions = none): Promise<Allowance> {
     const { limit, window, maxKeys } = this.#terms;
     const op: Take = ['take', this.name, key, costOf('take', key, options), limit, window, maxKeys];
-    const count = await (this.#isExact ? this.#ask(op, key, options) : this.#estimate(op, key, options));
+    const count = await (this.#isExact ? this.call<Count | Full>(op, options) : this.#estimate(op, options));
     if (this.#otherGroup) noteSwitch(this, this.#otherGroup);
     this.#otherGroup = undefined;
     return this.#allowance(count, this.#isExact);
@@ -71,7 +71,7 @@ class Limit extends Handle<LimitState> implements RateLimit {
     checkKey(key);
     checkMillis('the time of prolong', millis);
     checkWait('prolong', options);
-    const count = await this.#ask(['prolong', this.name, key, 0, this.#terms.window, millis], key, options);
+    const count = await this.call<Count>(['prolong', this.name, key, 0, this.#terms.window, millis], options);
     return this.#allowance(count, this.#isExact);
   }
 
@@ -88,30 +88,26 @@ class Limit extends Handle<LimitState> implements RateLimit {
   async reset(key: string, options: WaitOptions = none): Promise<void> {
     checkKey(key);
     checkWait('reset', options);
-    await this.#ask(['reset', this.name, key], key, options);
+    await this.call(['reset', this.name, key], options);
     estimatesOf(this.link).forget(this.name, key);
   }
 
   async clear(options: WaitOptions = none): Promise<void> {
     checkWait('clear', options);
-    await this.#ask(['clear', this.name], '', options);
+    await this.call(['clear', this.name], options);
     estimatesOf(this.link).forget(this.name);
   }
 
   async #lower(key: string, cost: number, options: WaitOptions): Promise<Allowance> {
     const fields = [this.name, key, cost] as const;
     const op = this.#hasWindow ? (['lower', ...fields, this.#terms.window] as const) : (['refund', ...fields] as const);
-    return this.#allowance(await this.#ask(op, key, options), this.#isExact);
+    return this.#allowance(await this.call<Count | Full>(op, options), this.#isExact);
   }
 
-  #ask(op: Parameters<LimitState['apply']>[0], key: string, options: WaitOptions): Promise<Count | Full> {
-    return this.call(op, this.name.length + key.length, options);
-  }
-
-  #estimate(op: Take, key: string, options: WaitOptions): Count | Full | Promise<Count | Full> {
+  #estimate(op: Take, options: WaitOptions): Count | Full | Promise<Count | Full> {
     this.admit('queue');
     const estimates = estimatesOf(this.link);
-    return estimates.take(op, this.#terms.slack) ?? this.#ask(op, key, options).finally(estimates.track(op));
+    return estimates.take(op, this.#terms.slack) ?? this.call<Count | Full>(op, options).finally(estimates.track(op));
   }
 
   #allowance(count: Count | Full, isExact: boolean): Allowance {

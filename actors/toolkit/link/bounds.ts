@@ -37,7 +37,7 @@ const claimantOf = onePerLink((link: Link) => {
     const isNew = since === undefined;
     since ??= nextStamp(0, timeOf(link));
     const claim = { given, since, isNew };
-    link.tell(['bound', { ...given, [prefix + link.session]: claim }], link.session.length + 100, (agreed?: number) => {
+    link.tell(['bound', { ...given, [prefix + link.session]: claim }], (agreed?: number) => {
       if (claim.given === given) since = agreed ?? since;
     });
   };

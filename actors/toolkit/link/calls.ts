@@ -1,4 +1,7 @@
-/** The calls of a process to one group, from the user's call to the result. They leave in batches, within a window. */
+/**
+ * The calls of a process to one group, in the order in which they were made. The calls of one turn leave as one batch,
+ * and their results come back in the same order.
+ */
 import { ignore, type Settler } from '../base/waiting.js';
 import type { Operation } from './machine.js';
 
@@ -7,151 +10,149 @@ export type Mode = 'refuse' | 'patient' | 'queue';
 
 /** One operation and whoever waits for its result. */
 export interface Call {
-  readonly op: Operation | null;
+  /** Null only marks a place in the order. */
+  op: Operation | null;
   /** The encoded operation has no more bytes than this. */
   readonly bytes: number;
   /** A `session` call waits during a cut, and ends with its session. */
   readonly mode: Mode | 'session';
   settler: Settler<unknown> | undefined;
-  stage: 'queued' | 'sent' | 'withdrawn';
+  /** The number of the batch in which it was sent; 0 while it is queued. */
+  batch: number;
 }
 
 const batchCalls = 256;
-/** Limits of what is sent and has no result yet. */
-const windowBatches = 64;
-const windowBytes = 16 * 1024 * 1024;
 /** The most that may wait to be sent. */
 const queueBytesMax = 256 * 1024 * 1024;
 
-/** Calls in the order in which they were made. */
+/** One list, with two cursors: answered calls, then sent ones, then queued ones. */
 export class Calls {
-  #queued: Call[] = [];
-  /** The calls before this place in `#queued` have left. */
-  #next = 0;
+  #calls: Call[] = [];
+  #firstSent = 0;
+  #firstQueued = 0;
   #withdrawn = 0;
-  #sent: Call[][] = [];
-  /** So many calls of the oldest sent batch have their results. */
-  #answered = 0;
-  #sentBytes = 0;
+  /** The number of the session's last batch. A replica ends the session at a gap: see sessions.ts. */
+  #batches = 0;
+  sentBytes = 0;
   queuedBytes = 0;
 
-  constructor(private readonly batchBytes: number) {}
+  constructor(
+    private readonly batchBytes: number,
+    private readonly transmit: (number: number, ops: (Operation | null)[]) => void,
+  ) {}
 
   get queued(): number {
-    return this.#queued.length - this.#next;
+    return this.#calls.length - this.#firstQueued;
+  }
+
+  /** The number of batches from the oldest unanswered one on. */
+  get sentBatches(): number {
+    return this.#firstSent < this.#firstQueued ? this.#batches + 1 - (this.#calls[this.#firstSent] as Call).batch : 0;
   }
 
   get isEmpty(): boolean {
-    return this.queued === 0 && this.#sent.length === 0;
+    return this.#firstSent === this.#calls.length;
   }
 
   get isFull(): boolean {
     return this.queuedBytes > queueBytesMax;
   }
 
-  get isWindowOpen(): boolean {
-    return this.#sent.length < windowBatches && this.#sentBytes < windowBytes;
-  }
-
-  /** The calls that are sent and have no result yet. */
-  get #unanswered(): Call[] {
-    return this.#sent.flat().slice(this.#answered);
-  }
-
   add(call: Call): void {
-    this.#queued.push(call);
+    call.batch = 0;
+    this.#calls.push(call);
     this.queuedBytes += call.bytes;
   }
 
-  /** Keeps a call from being sent. Returns false if it is too late. */
+  /** Keeps a call from taking effect. Returns false if it is too late. */
   withdraw(call: Call): boolean {
-    if (call.stage === 'sent') return false;
-    call.stage = 'withdrawn';
+    if (call.batch > 0) return false;
+    call.op = null;
+    call.settler = undefined;
     if (2 * ++this.#withdrawn > this.queued) this.takeQueued(() => false);
     return true;
   }
 
-  /** Removes the chosen calls from those that wait to be sent, and returns them. */
-  takeQueued(isChosen: (call: Call) => boolean): Call[] {
-    const all = this.#queued.slice(this.#next).filter(({ stage }) => stage === 'queued');
-    this.#queued = [];
-    this.#next = this.queuedBytes = this.#withdrawn = 0;
+  /** Removes the chosen calls from the queued ones, and returns them. Drops those that were withdrawn. */
+  takeQueued(isChosen: (call: Call) => boolean = () => true): Call[] {
+    const all = this.#calls.splice(this.#firstQueued).filter(({ op, settler }) => op ?? settler);
+    this.queuedBytes = this.#withdrawn = 0;
     for (const call of all) if (!isChosen(call)) this.add(call);
     return all.filter(isChosen);
   }
 
-  /** Fails the calls that were sent, since nobody knows what became of them. Those that only wait are sent again. */
-  endSession(uncertain: Error): void {
-    for (const call of this.#unanswered) {
-      if (call.op === null && call.mode === 'queue') this.add(Object.assign(call, { stage: 'queued' }));
+  /**
+   * Ends the session. Its sent calls fail as `uncertain`, except those that only wait. Without `uncertain` none of them
+   * has taken effect, and all go back to the head of the queue.
+   */
+  endSession(uncertain?: Error): void {
+    const queued = this.takeQueued();
+    const sent = this.#calls.splice(0).slice(this.#firstSent);
+    this.#firstSent = this.#firstQueued = this.#batches = this.sentBytes = 0;
+    for (const call of uncertain ? queued : [...sent, ...queued]) if (call.mode !== 'session') this.add(call);
+    if (!uncertain) return;
+    for (const call of sent) {
+      if (call.op === null && call.mode === 'queue') this.add(call);
       else reject([call], uncertain);
     }
-    this.#sent = [];
-    this.#answered = this.#sentBytes = 0;
-    this.takeQueued(({ mode }) => mode === 'session');
-  }
-
-  /** Puts the sent calls back at the head of the queue. Their session has ended, and none of them has taken effect. */
-  sendAgain(): void {
-    const calls = [...this.#unanswered, ...this.takeQueued(() => true)];
-    this.#sent = [];
-    this.#answered = this.#sentBytes = 0;
-    for (const call of calls) if (call.mode !== 'session') this.add(Object.assign(call, { stage: 'queued' }));
   }
 
   /** Fails the calls that may not wait while the process is cut off. */
   refuse(unsent: Error, uncertain: Error, mayWait: (mode: Call['mode']) => boolean): void {
     const isRefused = ({ mode }: Call) => !mayWait(mode);
     reject(this.takeQueued(isRefused), unsent);
-    reject(this.#unanswered.filter(isRefused), uncertain);
+    reject(this.#calls.slice(this.#firstSent, this.#firstQueued).filter(isRefused), uncertain);
   }
 
-  /** Fails the calls that wait to be sent: all, or all but the operations that may wait. */
+  /** Fails the queued calls: all, or all but the operations that may wait. */
   fail(why: Error, isAll: boolean): void {
-    for (const { settler } of this.takeQueued(({ mode, op }) => isAll || mode !== 'queue' || op === null))
-      settler?.reject(why);
+    const isRefused = ({ mode, op }: Call) => isAll || mode !== 'queue' || op === null;
+    reject(this.takeQueued(isRefused), why);
   }
 
   /** Sends an empty operation ahead of the queue. */
-  sendProbe(send: (ops: null[]) => void, resolve: () => void): void {
-    send([null]);
-    this.#sent.push([{ op: null, bytes: 0, mode: 'session', stage: 'sent', settler: { resolve, reject: ignore } }]);
+  sendProbe(resolve: () => void): void {
+    this.send([null]);
+    const probe: Call = {
+      op: null,
+      bytes: 0,
+      mode: 'session',
+      settler: { resolve, reject: ignore },
+      batch: this.#batches,
+    };
+    this.#calls.splice(this.#firstQueued++, 0, probe);
   }
 
-  /** Gives the next batch to `send`. If that throws, the calls stay in the queue. */
-  sendBatch(send: (ops: (Operation | null)[]) => void): void {
-    const batch: Call[] = [];
+  /** Sends the next batch. If that throws, the calls stay in the queue. */
+  sendBatch(): void {
+    const ops: Call['op'][] = [];
     let bytes = 0;
-    let end = this.#next;
-    for (; end < this.#queued.length && batch.length < batchCalls; end++) {
-      const call = this.#queued[end] as Call;
+    while (ops.length < Math.min(this.queued, batchCalls)) {
+      const call = this.#calls[this.#firstQueued + ops.length] as Call;
       if (bytes > 0 && bytes + call.bytes > this.batchBytes) break;
       bytes += call.bytes;
-      if (call.stage === 'queued') batch.push(call);
+      ops.push(call.op);
     }
-    if (batch.length > 0) {
-      send(batch.map(({ op }) => op));
-      this.#sent.push(batch);
-    }
-    for (const call of batch) {
-      call.stage = 'sent';
-      this.#sentBytes += call.bytes;
-    }
+    this.send(ops);
+    for (let left = ops.length; left > 0; left--) (this.#calls[this.#firstQueued++] as Call).batch = this.#batches;
     this.queuedBytes -= bytes;
-    this.#next = end;
-    if (2 * end < this.#queued.length) return;
-    this.#queued = this.#queued.slice(end);
-    this.#next = 0;
+    this.sentBytes += bytes;
+  }
+
+  /** Sends operations as the session's next batch. Each needs its call among the sent ones. */
+  send(ops: Call['op'][]): void {
+    this.transmit(this.#batches + 1, ops);
+    this.#batches += 1;
   }
 
   /** Gives the oldest sent call its result. */
   answer(result: unknown): void {
-    const batch = this.#sent[0] as Call[];
-    const call = batch[this.#answered++] as Call;
-    this.#sentBytes -= call.bytes;
-    if (this.#answered === batch.length) {
-      this.#sent.shift();
-      this.#answered = 0;
+    const call = this.#calls[this.#firstSent++] as Call;
+    this.sentBytes -= call.bytes;
+    if (2 * this.#firstSent >= this.#calls.length) {
+      this.#calls = this.#calls.slice(this.#firstSent);
+      this.#firstQueued -= this.#firstSent;
+      this.#firstSent = 0;
     }
     call.settler?.resolve(result);
   }

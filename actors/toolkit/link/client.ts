@@ -26,6 +26,12 @@ const patienceMillis = 10_000;
 const pauseMillis = 500;
 /** Notes are confirmed with the next batch, or after this time, in milliseconds. */
 const confirmMillis = 20;
+/**
+ * Limits of what is sent and has no result yet. No flow control covers a client: its results wait in the replicated
+ * state until it confirms them.
+ */
+const sentBatchesMax = 64;
+const sentBytesMax = 16 * 1024 * 1024;
 
 /** See the top of this file. */
 export class ClientLink<M extends Machine> extends Link<M> {
@@ -62,11 +68,15 @@ export class ClientLink<M extends Machine> extends Link<M> {
     );
     this.follow();
     const watching = domain(system).views.subscribe(({ number }) => this.#takeDomain(number));
-    this.listeners.add({ mended: () => this.#confirmSoon(), failed: () => this.over && watching.unsubscribe() });
+    this.listeners.add({ confirmed: () => this.#confirmSoon(), ended: () => watching.unsubscribe() });
   }
 
   override get lead(): number {
     return this.#lead > skewMillisMax ? this.#lead : 0;
+  }
+
+  protected override get hasRoom(): boolean {
+    return this.calls.sentBatches < sentBatchesMax && this.calls.sentBytes < sentBytesMax;
   }
 
   override leave(): Promise<void> {
@@ -156,7 +166,7 @@ export class ClientLink<M extends Machine> extends Link<M> {
     this.env.after(confirmMillis, () => {
       this.#isConfirming = false;
       this.attempt(
-        () => this.isCurrent && this.sendOps([]),
+        () => this.isCurrent && this.calls.send([]),
         () => this.#confirmSoon(),
       );
     });

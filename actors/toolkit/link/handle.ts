@@ -83,7 +83,7 @@ export class Handle<M extends Machine> implements Tool {
   ready(options: WaitOptions = none): Promise<void> {
     return new Promise((resolve, reject) => {
       checkWait('ready', options);
-      this.send(null, 0, options, { resolve: () => resolve(), reject }, 'queue');
+      this.send(null, options, { resolve: () => resolve(), reject }, 'queue');
     });
   }
 
@@ -110,22 +110,16 @@ export class Handle<M extends Machine> implements Tool {
     if ((this.#isClosed && (this.#isSettled || !this.isFinishing)) || this.env.isStopped()) throw this.#closed();
   }
 
-  /** Sends an operation whose texts and values have this size. Throws if nothing is sent. */
-  send<T>(
-    op: Parameters<M['apply']>[0] | null,
-    size: number,
-    options: WaitOptions,
-    settler: Settler<T>,
-    mode = this.mode,
-  ): void {
+  /** Sends an operation. Throws if nothing is sent. */
+  send<T>(op: Parameters<M['apply']>[0] | null, options: WaitOptions, settler: Settler<T>, mode = this.mode): void {
     this.admit(mode);
-    const call = this.link.enqueue(op, size, mode);
+    const call = this.link.enqueue(op, mode);
     call.settler = options === none ? settler : limited(this, options, settler, () => !this.link.calls.withdraw(call));
   }
 
   /** Like {@link send}, with a promise of the result. */
-  call<T>(op: Parameters<M['apply']>[0] | null, size: number, options: WaitOptions): Promise<T> {
-    return new Promise((resolve, reject) => this.send(op, size, options, { resolve, reject }));
+  call<T>(op: Parameters<M['apply']>[0] | null, options: WaitOptions): Promise<T> {
+    return new Promise((resolve, reject) => this.send(op, options, { resolve, reject }));
   }
 
   /** Waits for a promise for as long as the options allow. */

@@ -24,14 +24,14 @@ import { ignore } from '../base/waiting.js';
 import { type Call, Calls } from './calls.js';
 import type { Listener } from './listener.js';
 import type { Machine, Operation } from './machine.js';
-import { batchBytesMax, type Encoded, encodeOperations } from './operations.js';
+import { batchBytesMax, bytesAtMost, type Encoded, encodeOperations } from './operations.js';
 import type { Note } from './sessions.js';
 
 /** Calls that were under way at a cut fail after this time, unless they may wait. In milliseconds. */
 const graceMillis = 1000;
 /** The pause after the node's own queue was full, in milliseconds. */
 const retryMillis = 10;
-/** Room for what surrounds the operations in a message, and for an operation's numbers. */
+/** Room for what surrounds the operations in a message, and for the tags of one operation. */
 const envelopeBytes = 512;
 const operationBytes = 80;
 
@@ -67,18 +67,20 @@ export abstract class Link<M extends Machine = Machine> {
   readonly #held: Note[] = [];
   /** Why this link has left its group by itself. */
   #fault: Error | undefined;
-  #batches = 0;
   #isScheduled = false;
-  /** The last standstill after which the group has answered, and whether a probe asks it now. */
+  /** The last standstill after which the group has answered. */
   #standstill = 0;
-  #isAsking = false;
+  /** The probe whose answer counts: none from before a cut does. */
+  #probe: object | undefined;
   #cancelGrace = ignore;
 
   constructor(
     readonly env: Environment,
     readonly group: string,
   ) {
-    this.calls = new Calls(Math.min(batchBytesMax, env.messageBytesMax - envelopeBytes));
+    this.calls = new Calls(Math.min(batchBytesMax, env.messageBytesMax - envelopeBytes), (number, ops) =>
+      this.transmit(this.session as string, number, encodeOperations(ops)),
+    );
   }
 
   protected abstract transmit(session: string, number: number, ops: Encoded): void;
@@ -108,6 +110,11 @@ export abstract class Link<M extends Machine = Machine> {
     return true;
   }
 
+  /** False while calls have to stay in the queue. A replica leaves that to its member's flow control. */
+  protected get hasRoom(): boolean {
+    return true;
+  }
+
   /** Explains the group, with the summary for the tool of this title. */
   explain(title: string): Explanation {
     this.explained = title;
@@ -127,44 +134,55 @@ export abstract class Link<M extends Machine = Machine> {
   readonly mayWait = (mode: Call['mode']): boolean =>
     mode === 'patient' ? this.env.isOnlyDelayed() : mode !== 'refuse';
 
-  /** An upper bound for the bytes of an operation whose texts and values have this size. Throws `MessageTooLarge`. */
-  measure(op: Operation | null, size: number): number {
+  /** An upper bound for the bytes of an operation. Throws `MessageTooLarge`. */
+  measure(op: Operation | null): number {
     const { messageBytesMax, codec } = this.env;
-    const bound = 3 * size + operationBytes;
+    const bound = bytesAtMost(op);
     if (bound + envelopeBytes <= messageBytesMax) return bound;
     const bytes = codec.encode(op).length + operationBytes;
     if (bytes + envelopeBytes > messageBytesMax) throw new MessageTooLarge(bytes + envelopeBytes, messageBytesMax);
     return bytes;
   }
 
-  /** Queues an operation for the end of this turn. The caller may give the call a settler. */
-  enqueue(op: Operation | null, size: number, mode: Call['mode']): Call {
-    const call: Call = { op, bytes: this.measure(op, size), mode, settler: undefined, stage: 'queued' };
+  /** Queues an operation until the node next sends. The caller may give the call a settler. */
+  enqueue(op: Operation | null, mode: Call['mode']): Call {
+    const call: Call = { op, bytes: this.measure(op), mode, settler: undefined, batch: 0 };
     this.calls.add(call);
     this.#schedule();
     return call;
   }
 
   /** Sends an operation, and resolves with its result. */
-  call<T>(op: Parameters<M['apply']>[0], size: number, mode: Call['mode']): Promise<T> {
+  call<T>(op: Parameters<M['apply']>[0], mode: Call['mode']): Promise<T> {
     return new Promise((resolve, reject) => {
       this.admit(mode);
-      this.enqueue(op, size, mode).settler = { resolve, reject };
+      this.enqueue(op, mode).settler = { resolve, reject };
     });
   }
 
   /** Sends an operation that means something only in the present session. Without a session it does nothing. */
-  tell(op: Parameters<M['apply']>[0], size: number, then?: (result: never) => void): void {
+  tell(op: Parameters<M['apply']>[0], then?: (result: never) => void): void {
     if (this.session === undefined || this.over) return;
-    this.enqueue(op, size, 'session').settler = then && { resolve: then, reject: ignore };
+    this.enqueue(op, 'session').settler = then && { resolve: then, reject: ignore };
   }
 
   /** Resolves when the calls so far have their results, or when this process is cut off. */
   drained(): Promise<void> {
     return new Promise((resolve) => {
       if (this.cutOff || (this.session === undefined && this.calls.isEmpty)) resolve();
-      else this.enqueue(null, 0, 'refuse').settler = { resolve: () => resolve(), reject: () => resolve() };
+      else this.enqueue(null, 'refuse').settler = { resolve: () => resolve(), reject: () => resolve() };
     });
+  }
+
+  /**
+   * False if the others may have excluded this process: it is cut off, or has stood still since the group last
+   * answered. Then a probe asks the group, and the listeners get `confirmed` or `closed`.
+   */
+  isSurelyMember(): boolean {
+    if (!this.isCurrent) return false;
+    if (!this.needsQuorum || this.#standstill === this.env.standstill()) return true;
+    this.#sendProbe();
+    return false;
   }
 
   /** Leaves the group. A process that is cut off does not wait for that. */
@@ -205,11 +223,9 @@ export abstract class Link<M extends Machine = Machine> {
   protected open(session: string): void {
     if (this.over) return;
     this.session = session;
-    this.#batches = 0;
     this.#standstill = this.env.standstill();
-    this.#isAsking = false;
     if (this.state !== 'wedged') this.#uncut();
-    const waiting = this.calls.takeQueued(() => true);
+    const waiting = this.calls.takeQueued();
     for (const listener of [...this.listeners]) detached.runInAsyncScope(() => listener.opened?.());
     for (const call of waiting) this.calls.add(call);
     this.#schedule();
@@ -221,7 +237,7 @@ export abstract class Link<M extends Machine = Machine> {
     if (session === undefined) return;
     this.#cut(this.#wedged(why));
     this.receive(session, last);
-    this.session = undefined;
+    this.session = this.#probe = undefined;
     this.#held.length = 0;
     this.endCalls(session, new MulticastFailed(session, true, why));
     for (const listener of [...this.listeners]) listener.closed?.();
@@ -258,12 +274,6 @@ export abstract class Link<M extends Machine = Machine> {
     if (this.calls.queued > 0) this.#schedule();
   }
 
-  /** Sends the session's next batch. */
-  protected readonly sendOps = (ops: (Operation | null)[]): void => {
-    this.transmit(this.session as string, this.#batches + 1, encodeOperations(ops));
-    this.#batches += 1;
-  };
-
   /** Calls `send`. If the node's queue is full, calls `again` a little later. */
   protected attempt(send: () => void, again: () => void): void {
     if (this.over) return;
@@ -284,59 +294,52 @@ export abstract class Link<M extends Machine = Machine> {
   }
 
   #schedule(): void {
-    if (this.#isScheduled) return;
+    if (!this.#isScheduled) this.env.beforeSend(this.#flush);
     this.#isScheduled = true;
-    process.nextTick(() => {
-      this.#isScheduled = false;
-      this.#send(false);
-    });
   }
 
-  #send(isLast: boolean, isSure = isLast): void {
+  /** Calls that are sent in a session that is over would fail as uncertain. So in doubt they stay in the queue. */
+  readonly #flush = (): void => {
+    this.#isScheduled = false;
+    if (this.calls.queued > 0 && this.isSurelyMember()) this.#send();
+  };
+
+  #send(isLast = false): void {
     const { calls } = this;
     const send = () => {
-      if (!isSure && this.isCurrent && calls.queued > 0 && this.#doubts()) return;
-      while (this.isCurrent && calls.queued > 0 && (isLast || calls.isWindowOpen)) calls.sendBatch(this.sendOps);
+      while (this.isCurrent && calls.queued > 0 && (isLast || this.hasRoom)) calls.sendBatch();
     };
     this.attempt(send, () => this.#schedule());
   }
 
-  /**
-   * After a standstill the session may be over, and calls in it would fail as uncertain. So they wait for the answer to a
-   * probe, or for the next session.
-   */
-  #doubts(): boolean {
-    if (this.#isAsking) return true;
-    if (!this.needsQuorum || this.#standstill === this.env.standstill()) return false;
-    this.calls.sendProbe(this.sendOps, () => {
-      this.#isAsking = false;
-      this.#standstill = this.env.standstill();
-      process.nextTick(() => this.#send(false, true));
-    });
-    return (this.#isAsking = true);
-  }
-
   #takeStatus(state: GroupStatus, why: string): void {
     this.state = state;
-    if (state === 'wedged') this.#cut(this.#wedged(why));
-    else if (state !== 'active' && state !== 'changing') this.close(`this process is out of the group: ${why}`);
-    else this.#probe();
+    if (state === 'wedged') {
+      this.#probe = undefined;
+      this.#cut(this.#wedged(why));
+    } else if (state !== 'active' && state !== 'changing') this.close(`this process is out of the group: ${why}`);
+    // a process may hear a quorum that has gone on without it. So a cut ends only when the group has answered
+    else if (this.cutOff) this.#sendProbe();
   }
 
-  /** A process may hear a quorum that has gone on without it. So a cut ends only when the group has answered. */
-  #probe(): void {
-    if (!this.cutOff || this.session === undefined) return;
-    this.attempt(
-      () => this.calls.sendProbe(this.sendOps, () => this.#mend()),
-      () => this.#probe(),
-    );
+  /** Asks the group whether the session lives, unless a probe is under way. */
+  #sendProbe(): void {
+    if (this.#probe || this.session === undefined) return;
+    const probe = (this.#probe = { standstill: this.env.standstill() });
+    const answered = () => this.#probe === probe && this.#confirm(probe.standstill);
+    const send = (): void => this.attempt(() => this.#probe === probe && this.calls.sendProbe(answered), send);
+    send();
   }
 
-  #mend(): void {
-    if (!this.cutOff || this.over || (this.state !== 'active' && this.state !== 'changing')) return;
+  #confirm(standstill: number): void {
+    this.#probe = undefined;
+    this.#standstill = standstill;
+    if (this.over) return;
     this.#uncut();
+    // at once, or a process that stands still again and again would only ever send probes
+    this.#send();
     this.receive(this.session, this.#held.splice(0));
-    for (const listener of [...this.listeners]) listener.mended?.();
+    for (const listener of [...this.listeners]) listener.confirmed?.();
   }
 
   #wedged(why: string): Error {
@@ -376,5 +379,6 @@ export abstract class Link<M extends Machine = Machine> {
     this.#cancelGrace();
     this.close(why.message);
     this.fail(why);
+    for (const listener of [...this.listeners]) listener.ended?.(why);
   }
 }

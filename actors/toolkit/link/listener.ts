@@ -9,12 +9,14 @@ export interface Listener {
   cut?(why: Error): void;
   /** A cut has lasted so long that calls fail, unless they may wait. */
   refused?(why: Error): void;
-  /** The session has survived a cut. */
-  mended?(): void;
+  /** The session has survived a cut or a standstill. */
+  confirmed?(): void;
   /** The process leaves the group. What this function tells the group is the last that is sent. */
   stopping?(): void;
   /** The session is over. Comes after `cut`. */
   closed?(): void;
   /** There is no session, and none in sight. */
   failed?(why: Error): void;
+  /** The link is over for good. Comes after `failed`. */
+  ended?(why: Error): void;
 }

@@ -54,8 +54,8 @@ export class MergingLink<M extends Divisible> extends ReplicaLink<M> {
     this.#wanted = this.#former = undefined;
     this.machine = machine;
     // the former session is over, so what the group has not applied by now it never will
-    if (former && machine.applied(former.session) !== former.applied) this.calls.endSession(former.uncertain);
-    else this.calls.sendAgain();
+    const isUncertain = former && machine.applied(former.session) !== former.applied;
+    this.calls.endSession(isUncertain ? former.uncertain : undefined);
     this.open(session);
   }
 

@@ -2,7 +2,9 @@
  * The operations of a batch as bytes. Each has its number of fields, then a tag and a value for each field. Kinds, names
  * and options seldom change from one operation to the next, so one tag says "as before".
  *
- * The library's codec would do, but it takes longer, and the short texts that it decodes keep their neighbours in memory.
+ * The format is fixed: replicas of release 0.2.0 read no other, and logs hold it. The library's codec only copies these
+ * bytes, and encodes the `others`. It would take longer for all fields, and the short texts that it decodes keep their
+ * neighbours in memory.
  */
 import type { Operation } from './machine.js';
 
@@ -19,6 +21,15 @@ const comparedMax = 64;
 const textMax = 8192;
 
 let scratch: Buffer | undefined;
+
+/** An upper bound for the bytes of an operation, or of a part of one, by either encoding. It encodes nothing. */
+export function bytesAtMost(value: unknown): number {
+  if (typeof value === 'string' || value instanceof Uint8Array) return 3 * value.length + 9;
+  if (typeof value !== 'object' || value === null) return 9;
+  let bytes = 32;
+  for (const part of Array.isArray(value) ? value : Object.entries(value)) bytes += bytesAtMost(part);
+  return bytes;
+}
 
 /** Encodes a batch. The bytes are valid until the next call. */
 export function encodeOperations(ops: readonly (Operation | null)[]): Encoded {

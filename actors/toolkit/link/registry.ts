@@ -41,7 +41,7 @@ export function openLink<M extends Machine>(
     const link =
       sides?.link(env, group) ??
       (create ? new ReplicaLink(env, group, create, durable) : new ClientLink<M>(env, group, durable));
-    link.listeners.add({ failed: () => link.over && links.get(key)?.link === link && links.delete(key) });
+    link.listeners.add({ ended: () => links.get(key)?.link === link && links.delete(key) });
     opened = { link, durable, rule, users: 0 };
     links.set(key, opened);
   }

@@ -86,7 +86,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
       this.#domain = view;
       this.#dismissClients();
     });
-    this.listeners.add({ failed: () => watching.unsubscribe() });
+    this.listeners.add({ ended: () => watching.unsubscribe() });
   }
 
   override get isMixed(): boolean {
@@ -152,13 +152,13 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     this.#shared = state;
     this.#steppedAt = time;
     this.time = Math.max(0, time - this.lead);
-    if (!this.#isReleasing) void Promise.resolve().then(() => this.#release());
+    if (!this.#isReleasing) this.env.beforeSend(this.#release);
     this.#isReleasing = true;
     return new Step(state, this, time);
   }
 
   /** Lets out what the last steps have produced: in a durable group, once those steps are on the disks. */
-  #release(): void {
+  readonly #release = (): void => {
     this.#isReleasing = false;
     this.stepped(this.#shared as Shared<M>);
     this.#keepTime();
@@ -179,7 +179,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     if (!this.durable) return letOut();
     this.#unsynced.set(notes, letOut);
     this.#sync(notes);
-  }
+  };
 
   /** Lets these notes out, and all earlier ones, once their steps are on the disks. */
   #sync(notes: Note[]): void {

@@ -92,7 +92,7 @@ class Claims implements Listener {
 
   constructor(private readonly link: Link<LockState>) {
     const cancel = link.env.onLeave(() => this.#finish());
-    link.listeners.add(this).add({ failed: () => link.over && cancel() });
+    link.listeners.add(this).add({ ended: cancel });
   }
 
   /** Claims a lock, and returns the ticket. */
@@ -116,7 +116,7 @@ class Claims implements Listener {
   withdraw(ticket: number): void {
     const wish = this.#waiting.get(ticket);
     this.#waiting.delete(ticket);
-    if (wish) this.link.tell(['release', wish.name, ticket], wish.name.length);
+    if (wish) this.link.tell(['release', wish.name, ticket]);
   }
 
   /** Ends a use. Resolves when the group knows, or when this process is cut off. */
@@ -192,7 +192,7 @@ class Claims implements Listener {
   }
 
   #send({ name, permits, isTry }: Wish, ticket: number): void {
-    this.link.tell(['claim', name, ticket, permits, isTry], name.length);
+    this.link.tell(['claim', name, ticket, permits, isTry]);
   }
 
   #take({ name, permits }: Wish, ticket: number, fence: number): Use {
@@ -210,7 +210,7 @@ class Claims implements Listener {
     const grant = this.#granted.get(ticket);
     if (!grant) return;
     this.#unkeep(grant);
-    if (grant.uses.size > 0) this.link.tell(['busy', grant.name, ticket], grant.name.length);
+    if (grant.uses.size > 0) this.link.tell(['busy', grant.name, ticket]);
   }
 
   #unkeep(grant: Grant): void {
@@ -221,7 +221,7 @@ class Claims implements Listener {
   /** Returns false if the grant has ended with its session. */
   #giveBack({ name, ticket }: Grant, then?: () => void): boolean {
     if (!this.#granted.delete(ticket)) return false;
-    this.link.tell(['release', name, ticket], name.length, then);
+    this.link.tell(['release', name, ticket], then);
     return true;
   }
 

@@ -61,20 +61,20 @@ class Watchers implements Listener {
     const alike = this.#byName.get(name) ?? new Set();
     this.#byName.set(name, alike.add(subscriber));
     if (this.link.cutOff) subscriber.next(null);
-    else this.link.tell(['watch', name], name.length);
+    else this.link.tell(['watch', name]);
     return () => {
       alike.delete(subscriber);
       if (alike.size > 0) return;
       this.#byName.delete(name);
-      this.link.tell(['unwatch', name], name.length);
+      this.link.tell(['unwatch', name]);
     };
   }
 
   opened(): void {
-    for (const name of this.#byName.keys()) this.link.tell(['watch', name], name.length);
+    for (const name of this.#byName.keys()) this.link.tell(['watch', name]);
   }
 
-  mended(): void {
+  confirmed(): void {
     this.opened();
   }
 

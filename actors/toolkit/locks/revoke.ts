@@ -5,7 +5,7 @@ import type { LockState } from './state.js';
 
 /** Aborts the holders' signals, and hands the lock on at once. Resolves with the names of the holders. */
 export async function revoke(link: Link<LockState>, title: string): Promise<string[]> {
-  const holders = await link.call<string[] | undefined>(['revoke', title], title.length, 'refuse');
+  const holders = await link.call<string[] | undefined>(['revoke', title], 'refuse');
   if (holders === undefined) throw needsUpgrade(`releasing ${title}`);
   return holders;
 }

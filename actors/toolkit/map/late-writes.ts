@@ -9,7 +9,6 @@ import type { MapState, Op, Pairs } from './state.js';
 /** Entries that are written in one step. */
 export interface Part {
   readonly pairs: Pairs;
-  readonly size: number;
   readonly isLast: boolean;
 }
 
@@ -36,11 +35,11 @@ export class LateWrite<T> {
   }
 
   /** Sends the next step, unless the caller has given up. */
-  send<Result>(op: Op | null, size: number, settler: Settler<Result>): void {
+  send<Result>(op: Op | null, settler: Settler<Result>): void {
     if (this.#isOver) return this.onOver?.();
     try {
       this.map.link.admit(this.mode);
-      this.#call = this.map.link.enqueue(op, size, this.mode);
+      this.#call = this.map.link.enqueue(op, this.mode);
       this.#call.settler = settler;
       this.#steps += 1;
     } catch (error) {
@@ -61,7 +60,7 @@ export function sendParts(
     write.settler.reject(error);
     write.onOver?.();
   };
-  const send = ({ pairs, size, isLast }: Part) => {
+  const send = ({ pairs, isLast }: Part) => {
     const resolve = (full: Full | undefined) => {
       try {
         write.map.unlessFull(full);
@@ -71,7 +70,7 @@ export function sendParts(
         reject(error);
       }
     };
-    write.send(['many', pairs, ttl], size, { resolve, reject });
+    write.send(['many', pairs, ttl], { resolve, reject });
     if (isLast) write.onOver?.();
   };
   send(first);

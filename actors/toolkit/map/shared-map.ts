@@ -128,6 +128,6 @@ class Remote<Value> extends Writer<Value> implements RemoteMap<Value> {
 
   async count(options: WaitOptions = none): Promise<number> {
     checkWait('count', options);
-    return this.call(['count'], 0, options);
+    return this.call(['count'], options);
   }
 }

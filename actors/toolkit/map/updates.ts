@@ -3,7 +3,7 @@
  * write, so a thousand of them do not compete with each other.
  */
 import { invalid } from '../base/checks.js';
-import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
+import { pack, type Packed, unpack } from '../base/packing.js';
 import type { WaitOptions } from '../base/types.js';
 import { limited, type Settler } from '../base/waiting.js';
 import type { Handle } from '../link/handle.js';
@@ -39,7 +39,7 @@ export class Updates {
   ) {}
 
   add(key: string, f: Update['f'], ttl: number | null, options: WaitOptions, settler: Settler<unknown>): void {
-    this.map.link.measure(['yield', key], key.length);
+    this.map.link.measure(['yield', key]);
     const giveUp = (): boolean => {
       const wasSent = update.stage === 'sent';
       update.stage = 'over';
@@ -71,7 +71,7 @@ export class Updates {
     } catch (error) {
       for (const { settler } of updates) settler.reject(error);
     }
-    if (mayBeInLine) this.map.link.tell(['yield', key], key.length);
+    if (mayBeInLine) this.map.link.tell(['yield', key]);
   }
 
   /**
@@ -122,18 +122,18 @@ export class Updates {
   #pack(key: string, value: unknown): Packed {
     if (value === undefined) throw invalid('the result of the function of update', 'the new value', value);
     const data = pack(this.map.env.codec, value);
-    this.map.link.measure(['update', key, data], key.length + sizeOf(data));
+    this.map.link.measure(['update', key, data]);
     return data;
   }
 
   /** Writes if the entry still has this version. Without `data` it only compares. */
   async #commit(key: string, data: Packed | undefined, ttl: number | null, version: number): Promise<boolean | Full> {
     if (data === undefined) return ((await this.#fetch(key))?.[2] ?? 0) === version;
-    return this.map.link.call(['update', key, data, ttl, version], key.length + sizeOf(data), this.map.mode);
+    return this.map.link.call(['update', key, data, ttl, version], this.map.mode);
   }
 
   #fetch(key: string): Promise<Row | undefined> {
-    return this.map.link.call(['get', key], key.length, this.map.mode);
+    return this.map.link.call(['get', key], this.map.mode);
   }
 }
 

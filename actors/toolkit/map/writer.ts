@@ -55,7 +55,7 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
       const ttl = this.#check('set', key, options) ?? 0;
       const data = pack(this.env.codec, value);
       const answered = (full?: Full) => (full ? reject(this.fullError(full)) : resolve());
-      this.send(['set', key, data, ttl], key.length + sizeOf(data), options, { resolve: answered, reject });
+      this.send(['set', key, data, ttl], options, { resolve: answered, reject });
     });
   }
 
@@ -73,12 +73,12 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
   }
 
   /** A write waits for the earlier updates of its key, and for an earlier `setMany`. */
-  override send<T>(op: Op | null, size: number, options: WaitOptions, settler: Settler<T>, mode = this.mode): void {
+  override send<T>(op: Op | null, options: WaitOptions, settler: Settler<T>, mode = this.mode): void {
     if (this.#sequence.isEmpty || op?.[0] === 'get' || op?.[0] === 'count')
-      return super.send(op, size, options, settler, mode);
+      return super.send(op, options, settler, mode);
     this.admit(mode);
     const write = new LateWrite(this, options, settler, mode);
-    const task = () => void write.send(op, size, write.settler);
+    const task = () => void write.send(op, write.settler);
     if (op === null) void this.#sequence.before()?.then(task);
     else this.#sequence.add(typeof op[1] === 'string' ? op[1] : undefined, task);
   }
@@ -87,8 +87,7 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
     const ttl = this.#check('replace', key, options) ?? 0;
     if (!Number.isSafeInteger(version)) throw invalid('version', 'that of entry(key), or 0 for no entry', version);
     const data = pack(this.env.codec, value);
-    const size = key.length + sizeOf(data);
-    return this.unlessFull(await this.call<boolean | Full>(['replace', key, data, ttl, version], size, options));
+    return this.unlessFull(await this.call<boolean | Full>(['replace', key, data, ttl, version], options));
   }
 
   update(
@@ -113,29 +112,29 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
         else if (sum) reject(this.fullError(sum));
         else reject(new InvalidOption(`'${key}' of ${this.title} is not a number; set it to one, or use update`));
       };
-      this.send(['add', key, by, ttl], key.length, options, { resolve: answered, reject });
+      this.send(['add', key, by, ttl], options, { resolve: answered, reject });
     });
   }
 
   async touch(key: string, options: WriteOptions = none): Promise<boolean> {
     const ttl = this.#check('touch', key, options);
     if (ttl === null) throw invalid('the ttl of touch or of its map', 'a number of milliseconds', undefined);
-    return this.call(['touch', key, ttl], key.length, options);
+    return this.call(['touch', key, ttl], options);
   }
 
   async delete(key: string, options: WaitOptions = none): Promise<boolean> {
     this.#check('delete', key, options, waitNames);
-    return this.call(['delete', key], key.length, options);
+    return this.call(['delete', key], options);
   }
 
   async clear(options: WaitOptions = none): Promise<void> {
     checkWait('clear', options);
-    await this.call(['clear'], 0, options);
+    await this.call(['clear'], options);
   }
 
   async fetch(key: string, options: WaitOptions = none): Promise<MapEntry<Value> | undefined> {
     this.#check('fetch', key, options, waitNames);
-    const row = await this.call<Row | undefined>(['get', key], key.length, options);
+    const row = await this.call<Row | undefined>(['get', key], options);
     if (!row) return undefined;
     const expiresAt = row[3] === 0 ? undefined : row[3] - this.link.lead;
     return { value: unpack(this.env.codec, row[1]) as Value, version: row[2], expiresAt };
@@ -157,13 +156,13 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
   #introduce(bounds: Partial<Bounds> | undefined, seed: Part | undefined): void {
     const { link } = this;
     const seeding = ['seed', seed?.pairs ?? [], this.#ttl ?? 0] as const;
-    link.measure(seeding, seed?.size ?? 0);
+    link.measure(seeding);
     const seeded = (full: Full | undefined) => {
       this.#unseeded = full;
       if (full) this.env.warn('initial entries', `the initial entries of ${this.title} exceed its ${full.option}`);
     };
     claimBounds(link, bounds);
-    if (seed) this.listen({ opened: () => link.tell(seeding, seed.size, seeded) });
+    if (seed) this.listen({ opened: () => link.tell(seeding, seeded) });
   }
 }
 
@@ -202,12 +201,12 @@ function* partsOf(
     // the 4 stands for the pair's own bytes in the message
     const more = key.length + sizeOf(data) + 4;
     if (pairs.size >= entriesMax || (size > 0 && size + more > sizeMax)) {
-      yield { pairs: [...pairs], size, isLast: false };
+      yield { pairs: [...pairs], isLast: false };
       pairs.clear();
       size = 0;
     }
     pairs.set(key, data);
     size += more;
   }
-  if (size > 0) yield { pairs: [...pairs], size, isLast: true };
+  if (size > 0) yield { pairs: [...pairs], isLast: true };
 }

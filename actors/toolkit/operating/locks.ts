@@ -19,7 +19,7 @@ export const serveLocks = onePerLink((link: Link<LockState>): void => {
       },
     },
   });
-  link.listeners.add({ failed: () => link.over && end() });
+  link.listeners.add({ ended: end });
 });
 
 async function list(link: Link<LockState>) {

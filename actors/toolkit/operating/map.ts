@@ -170,5 +170,5 @@ async function importRows(map: Shared, rows: readonly EntryRow[]) {
 
 function write(map: Shared, key: string, data: Packed, end: number): Promise<Full | undefined> {
   const ends = end === Infinity ? ([0] as const) : ([Math.max(1, end - timeOf(map.link)), end] as const);
-  return map.link.call(['set', key, data, ...ends], key.length + sizeOf(data), map.mode);
+  return map.link.call(['set', key, data, ...ends], map.mode);
 }

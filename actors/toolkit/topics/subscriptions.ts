@@ -43,7 +43,7 @@ class Subscriptions implements Listener {
     this.#live.delete(pattern, subscription);
     if (alike.size > 0) return;
     this.#byPattern.delete(pattern);
-    if (!this.link.machine) this.link.tell(['unsubscribe', pattern], pattern.length);
+    if (!this.link.machine) this.link.tell(['unsubscribe', pattern]);
   }
 
   opened(): void {
@@ -59,8 +59,8 @@ class Subscriptions implements Listener {
     });
   }
 
-  failed(why: Error): void {
-    if (this.link.over) for (const subscription of this.#all()) subscription.fail(why);
+  ended(why: Error): void {
+    for (const subscription of this.#all()) subscription.fail(why);
   }
 
   #all(): Subscription[] {
@@ -79,7 +79,7 @@ class Subscriptions implements Listener {
       for (const post of posts) subscription.next(post);
     };
     if (link.machine) take(link.machine.backlog(pattern, start));
-    else link.tell(['subscribe', pattern, start, link.env.messageBytesMax / 4], pattern.length, take);
+    else link.tell(['subscribe', pattern, start, link.env.messageBytesMax / 4], take);
   }
 }
 

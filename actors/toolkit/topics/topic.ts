@@ -3,7 +3,7 @@ import type { Ref } from 'nact';
 import { Observable } from 'rxjs';
 import { checkCount, checkFunction, checkOptions, invalid } from '../base/checks.js';
 import { thrownText } from '../base/errors.js';
-import { pack, sizeOf, unpack } from '../base/packing.js';
+import { pack, unpack } from '../base/packing.js';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 import { checkWait, none } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';
@@ -112,7 +112,7 @@ class OpenTopic<Message> extends Handle<TopicState> implements Topic<Message> {
       try {
         checkWait('publish', options);
         const op = ['post', name, data, this.#keep, this.#maxBytes] as const;
-        this.send(op, name.length + sizeOf(data), options, { resolve, reject });
+        this.send(op, options, { resolve, reject });
       } catch (error) {
         reject(error as Error);
       }
