@@ -13,9 +13,8 @@ import {
   type WaitOptions,
 } from '../toolkit/index.js';
 import { FormerCounts, skewMillis } from './limiters/former.js';
-import { textOf } from './limiters/keys.js';
-import { digestOfText, type Origin, originOf, Unnamed } from './limiters/names.js';
-import { checkOptions, type Lease, leaseNode, openOn } from './node.js';
+import { digestOfText, limiterOptionNames, type Origin, originOf, textOf, Unnamed } from './limiters/names.js';
+import { checkOptions, type Lease, openOn } from './node.js';
 
 /**
  * Options of {@link RateLimitStore}.
@@ -34,8 +33,6 @@ export interface RateLimitStoreOptions extends Omit<RateLimitOptions, 'limit' | 
   /** How many clients may have a count. The request of another one fails. Default 1,000,000. */
   readonly maxKeys?: number | undefined;
 }
-
-const optionNames = ['name', 'exact', 'slack', 'maxKeys', 'durable', 'replica', 'whileWedged'];
 
 const unnamed = new WeakMap<object, Unnamed>();
 /** How many stores each system has had. */
@@ -56,25 +53,23 @@ let storeCount = 0;
 export class RateLimitStore {
   /** Tells express-rate-limit which stores of this process count together. */
   readonly prefix: string;
-  readonly #lease: Lease;
   /** Set if the store has no name. */
   readonly #unnamed: { readonly all: Unnamed; readonly origin: Origin } | undefined;
-  /** Only joins the group. The counts are opened at their first use, when their name and their window are known. */
-  readonly #opener: RateLimit;
+  /** Its limit only joins the group. The counts are opened at their first use, when their name and their window are known. */
+  readonly #lease: Lease<RateLimit>;
   #options: RateLimitOptions & { readonly window: number };
   #name: (() => string) | undefined;
   #opened: { readonly own: RateLimit; readonly former: FormerCounts | undefined } | undefined;
 
   /** `where` is an actor system, or the options of `groups`. */
   constructor(where: Ref<never> | GroupsOptions, options: RateLimitStoreOptions = {}) {
-    checkOptions('RateLimitStore', options, optionNames);
-    this.#lease = leaseNode(where);
+    checkOptions('RateLimitStore', options, limiterOptionNames);
     const { name, ...ofLimit } = options;
     // the middleware compares the count with its limit, which may differ for each request
     this.#options = { ...ofLimit, limit: Infinity, window: 60_000 };
     const label = name === undefined ? `express-rate-limit #${++storeCount}` : name;
     // opened before `init`, because the middleware only logs what that throws
-    this.#opener = openOn(this.#lease, (system) => rateLimit(system, label, this.#options));
+    this.#lease = openOn(where, (system) => rateLimit(system, label, this.#options));
     storeCounts.set(this.#lease.system, (storeCounts.get(this.#lease.system) ?? 0) + 1);
     this.prefix = `${label}:`;
     if (name !== undefined) this.#name = () => name;
@@ -87,12 +82,12 @@ export class RateLimitStore {
     this.#opened = undefined;
     if (this.#unnamed) this.#name = this.#unnamed.all.add(termsOf(options), this.#unnamed.origin);
     // throws if the window is none
-    void rateLimit(this.#lease.system, this.#opener.name, this.#options).close();
+    void rateLimit(this.#lease.system, this.#lease.opened.name, this.#options).close();
   }
 
   /** Resolves when this process has the counts. Requests need not wait for that: their calls do. */
   ready(options?: WaitOptions): Promise<void> {
-    return this.#opener.ready(options);
+    return this.#lease.opened.ready(options);
   }
 
   /** Counts a request. */
@@ -124,13 +119,13 @@ export class RateLimitStore {
   /** Closes the store. The other processes keep the counts. */
   shutdown(): Promise<void> {
     this.#opened = undefined;
-    return this.#opener.close().finally(this.#lease.release);
+    return this.#lease.opened.close().finally(this.#lease.release);
   }
 
   #open(): { readonly own: RateLimit; readonly former: FormerCounts | undefined } {
     if (this.#opened) return this.#opened;
     // its calls fail with the reason
-    if (this.#opener.status.state === 'left') return { own: this.#opener, former: undefined };
+    if (this.#lease.opened.status.state === 'left') return { own: this.#lease.opened, former: undefined };
     if (!this.#name) this.init({ windowMs: this.#options.window });
     const { system } = this.#lease;
     const own = rateLimit(system, (this.#name as () => string)(), this.#options);

@@ -7,8 +7,8 @@ import type { Ref } from 'nact';
 import type { GroupsOptions } from '../index.js';
 import { rateLimit, type RateLimitOptions, type WaitOptions } from '../toolkit/index.js';
 import { Limiter, shortened, type Source, type LimiterCounts, type Terms, textOfTerms } from './limiters/fastify.js';
-import { originOf, Unnamed } from './limiters/names.js';
-import { checkOptions, leaseNode, openOn } from './node.js';
+import { limiterOptionNames, originOf, Unnamed } from './limiters/names.js';
+import { checkOptions, openOn } from './node.js';
 
 export type { CountCallback, LimiterCounts } from './limiters/fastify.js';
 
@@ -46,7 +46,6 @@ export interface FastifyRateLimitStore {
   close(): Promise<void>;
 }
 
-const optionNames = ['name', 'exact', 'slack', 'maxKeys', 'durable', 'replica', 'whileWedged'];
 const remedy = "give each registration a store with a name of its own, as in { name: 'admin' }";
 
 const unnamed = new WeakMap<object, Unnamed>();
@@ -68,13 +67,11 @@ export function rateLimitStore(
   where: Ref<never> | GroupsOptions,
   options: FastifyRateLimitOptions = {},
 ): FastifyRateLimitStore {
-  checkOptions('rateLimitStore', options, optionNames);
-  const lease = leaseNode(where);
-  const { system } = lease;
+  checkOptions('rateLimitStore', options, limiterOptionNames);
   const { name = 'fastify', ...rest } = options;
   // the plugin compares the count with its `max`, which may differ for each request
   const ofLimit = { ...rest, limit: Infinity };
-  const opener = openOn(lease, () => rateLimit(system, name, ofLimit));
+  const { opened: opener, system, release } = openOn(where, (node) => rateLimit(node, name, ofLimit));
   const source: Source = {
     system,
     // the calls of the closed opener fail with the reason
@@ -94,7 +91,7 @@ export function rateLimitStore(
       return opener.ready(wait);
     }
     static close(): Promise<void> {
-      return opener.close().finally(lease.release);
+      return opener.close().finally(release);
     }
   };
 }

@@ -8,7 +8,7 @@ import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import { environment, type GroupsOptions, InvalidOption } from '../index.js';
 import { type MapEntry, sharedMap, type SharedMap, type SharedMapOptions, type WaitOptions } from '../toolkit/index.js';
-import { checkOptions, type Lease, leaseNode, mapOptionNames, openOn } from './node.js';
+import { checkOptions, type Lease, mapOptionNames, openOn } from './node.js';
 
 /**
  * Options of {@link KeyvStore}.
@@ -51,7 +51,7 @@ export class KeyvStore extends EventEmitter {
   readonly #namespaces = new Map<number, string>();
   #isShared = false;
   #isForKeyv6 = false;
-  readonly #lease: Lease;
+  readonly #lease: Lease<SharedMap<unknown>>;
   readonly #map: SharedMap<unknown>;
   readonly #isLinearizable: boolean;
 
@@ -64,8 +64,8 @@ export class KeyvStore extends EventEmitter {
       throw new InvalidOption(`linearizable must be true or false, not ${inspect(linearizable)}`);
     }
     this.#isLinearizable = linearizable;
-    this.#lease = leaseNode(where);
-    this.#map = openOn(this.#lease, (system) => sharedMap(system, name, ofMap));
+    this.#lease = openOn(where, (system) => sharedMap(system, name, ofMap));
+    this.#map = this.#lease.opened;
   }
 
   /** Resolves when this process has a copy of the entries. */

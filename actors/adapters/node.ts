@@ -8,8 +8,9 @@ import { type Ref, start } from 'nact';
 import { groups, type GroupsOptions, InvalidOption, leaveDomain } from '../index.js';
 import { listenAfter } from './listening.js';
 
-/** A node that an adapter uses. */
-export interface Lease {
+/** What an adapter has opened, and its node. */
+export interface Lease<T> {
+  readonly opened: T;
   readonly system: Ref<never>;
   /** Gives the node back. Only the first call counts. */
   readonly release: () => Promise<void>;
@@ -18,44 +19,44 @@ export interface Lease {
 interface Shared {
   readonly system: Ref<never>;
   readonly options: GroupsOptions;
-  readonly leases: Set<Lease>;
+  readonly leases: Set<object>;
 }
 
 /** The nodes that adapters have started, by domain. */
 const nodes = new Map<string, Shared>();
 
-/** Returns the node for the first argument of an adapter. Throws {@link InvalidOption}. */
-export function leaseNode(where: Ref<never> | GroupsOptions): Lease {
+/**
+ * Opens something on the node that the first argument of an adapter names. The servers of a cluster's worker wait until
+ * it is ready. If `open` throws, the node is given back, so that it does not keep the process alive.
+ */
+export function openOn<T extends { ready(): Promise<unknown> }>(
+  where: Ref<never> | GroupsOptions,
+  open: (system: Ref<never>) => T,
+): Lease<T> {
+  const { system, release } = takeNode(where);
+  try {
+    const opened = open(system);
+    listenAfter(() => opened.ready());
+    return { opened, system, release };
+  } catch (error) {
+    void release();
+    throw error;
+  }
+}
+
+function takeNode(where: Ref<never> | GroupsOptions): Omit<Lease<never>, 'opened'> {
   if (typeof where !== 'object' || where === null) {
     throw new InvalidOption(`an adapter takes { domain: 'name' } or an actor system first, not ${inspect(where)}`);
   }
   if (isRef(where)) return { system: where, release: () => Promise.resolve() };
   const { system, options, leases } = sharedNode(where);
-  const lease: Lease = {
-    system,
-    async release() {
-      if (!leases.delete(lease) || leases.size > 0) return;
-      nodes.delete(options.domain);
-      await leaveDomain(system);
-    },
+  const release = async (): Promise<void> => {
+    if (!leases.delete(release) || leases.size > 0) return;
+    nodes.delete(options.domain);
+    await leaveDomain(system);
   };
-  leases.add(lease);
-  return lease;
-}
-
-/**
- * Opens something on a node. If that throws, the node is given back, so that it does not keep the process alive. If it
- * has `ready`, the servers of a cluster's worker wait for that.
- */
-export function openOn<T>(lease: Lease, open: (system: Ref<never>) => T): T {
-  try {
-    const opened = open(lease.system);
-    if (hasReady(opened)) listenAfter(() => opened.ready());
-    return opened;
-  } catch (error) {
-    void lease.release();
-    throw error;
-  }
+  leases.add(release);
+  return { system, release };
 }
 
 /** The options that stores pass on to their shared map. */
@@ -73,10 +74,6 @@ export function checkOptions(adapter: string, options: unknown, known: readonly 
 /** A worker that its primary has disconnected has closed its servers, and is meant to end. The nodes would keep it alive. */
 function leaveAll(): void {
   for (const { system } of nodes.values()) void leaveDomain(system);
-}
-
-function hasReady(opened: unknown): opened is { ready(): Promise<unknown> } {
-  return typeof (opened as { ready?: unknown } | undefined)?.ready === 'function';
 }
 
 function isRef(where: object): where is Ref<never> {

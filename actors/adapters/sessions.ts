@@ -9,7 +9,7 @@ import { callbackify } from 'node:util';
 import type { Ref } from 'nact';
 import { environment, type GroupsOptions } from '../index.js';
 import { sharedMap, type SharedMap, type SharedMapOptions, type WaitOptions } from '../toolkit/index.js';
-import { type Lease, leaseNode, mapOptionNames, openOn } from './node.js';
+import { type Lease, mapOptionNames, openOn } from './node.js';
 
 /** A session as far as a store looks at it. */
 export interface Session {
@@ -25,9 +25,9 @@ const slackMillisMax = 1000;
 /** Thrown to call an update off. */
 const ended = new Error('the session has ended');
 
-/** See the top of this file. */
+/** The sessions of one store. */
 export class Sessions {
-  readonly #lease: Lease;
+  readonly #lease: Lease<SharedMap<string>>;
   readonly #map: SharedMap<string>;
   readonly #ttl: number;
   /** The objects that stand for a stored session, with its id. */
@@ -39,8 +39,8 @@ export class Sessions {
     { ttl = dayMillis, ...ofMap }: Omit<SharedMapOptions<string>, 'replica'>,
   ) {
     this.#ttl = ttl;
-    this.#lease = leaseNode(where);
-    this.#map = openOn(this.#lease, (system) => sharedMap<string>(system, name, { ...ofMap, ttl }));
+    this.#lease = openOn(where, (system) => sharedMap<string>(system, name, { ...ofMap, ttl }));
+    this.#map = this.#lease.opened;
   }
 
   ready(options?: WaitOptions): Promise<void> {

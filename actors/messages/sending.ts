@@ -1,5 +1,6 @@
 /**
- * Hands the multicasts of this node's members to the core. Refuses those that cannot be sent with an error that the caller sees.
+ * Checks, encodes and numbers the multicasts of this node's members, and puts them into the core's inbox. If a multicast
+ * cannot be sent, the caller gets an error, and the multicast has used no number.
  */
 import type { Ask, NodeEvent, RequestId } from '../../lib/events.js';
 import type { Order } from '../../lib/membership/state.js';

@@ -1,14 +1,15 @@
 /**
- * Couples the small multicasts of a burst into trains, on their way to the core: see lib/multicasts/train.ts.
+ * Packs the small multicasts of a burst into one event for the core, a train: see lib/multicasts/train.ts. That halves the
+ * sender's processor time for messages of 100 bytes. Receivers cannot tell.
  *
  * Invariant: a train grows only while its leader is the last event in the inbox. So the core gets all events in their
  * order, and never sees a train change.
  *
  * Trains wait for flow control, often through several minor collections. V8 would then free their memory only by marking
- * the whole heap, which takes a third of the rate if all members send. So the memory is used again.
+ * the whole heap, which takes a third of the rate if all members send. So their memory comes from a pool.
  *
- * Invariant: that happens only when both the core and the waiting room are done with a train. If either never is, the
- * memory goes to the garbage collector.
+ * Invariant: memory goes back to the pool only when both the core and queues/waiting.ts are done with its train. If
+ * either never is, the memory goes to the garbage collector.
  */
 import type { NodeEvent } from '../../lib/events.js';
 import { largeMulticastBytes } from '../../lib/limits.js';

@@ -3,8 +3,7 @@ import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import { environment } from '../../index.js';
 import type { Allowance, RateLimit } from '../../toolkit/index.js';
-import { textOf } from './keys.js';
-import { digestOfText, originOf, Unnamed } from './names.js';
+import { digestOfText, originOf, textOf, Unnamed } from './names.js';
 
 /**
  * Takes the count of a client, and the milliseconds until it ends.
@@ -60,7 +59,7 @@ type Count = NonNullable<Parameters<CountCallback>[1]>;
 const partMax = 200;
 const remedy = "give each rateLimit() and createRateLimit() a name, as in { groupId: 'logins' }";
 
-/** See the top of this file. */
+/** The store that the plugin calls for one limiter. */
 export class Limiter implements LimiterCounts {
   readonly #source: Source;
   readonly #terms: Terms;

@@ -15,7 +15,7 @@ const lookMillis = 100;
 /** Clocks may differ by this much, in milliseconds. */
 export const skewMillis = 1000;
 
-/** See the top of this file. */
+/** The counts under the name that release 0.2.0 gave to its first limiter. */
 export class FormerCounts {
   readonly #limit: RateLimit;
   readonly #now: () => number;

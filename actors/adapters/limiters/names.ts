@@ -17,6 +17,9 @@ type Frame = readonly [file: string, line: number, column: number];
 /** The calls that have led to a limiter, innermost first. */
 export type Origin = readonly Frame[];
 
+/** The options that the stores of both packages take. */
+export const limiterOptionNames = ['name', 'exact', 'slack', 'maxKeys', 'durable', 'replica', 'whileWedged'];
+
 const framesMax = 50;
 /** Further twins are only numbered, since a program may make a limiter for each customer. */
 const comparedMax = 100;
@@ -75,6 +78,11 @@ export class Unnamed {
     let name: string | undefined;
     return () => (name ??= twins.count === 1 ? terms : `${terms} (${placeOf(at, twins.origins)})`);
   }
+}
+
+/** A `keyGenerator` may return a number, nothing, or a client's malformed text. The default stores count those too. */
+export function textOf(key: unknown): string {
+  return String(key).replace(/\p{Surrogate}/gu, '\ufffd');
 }
 
 /** A short digest of a text. */

@@ -7,7 +7,7 @@ import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import type { Adapter } from 'socket.io-adapter';
 import { type GroupsOptions, InvalidOption } from '../../index.js';
-import { checkOptions, type Lease, leaseNode, openOn } from '../node.js';
+import { checkOptions, type Lease, openOn } from '../node.js';
 import { Link, type Server } from './link.js';
 import { type Namespace, NamespaceAdapter } from './namespace.js';
 import { Servers } from './servers.js';
@@ -46,12 +46,6 @@ export type ServerAdapter = typeof Adapter & {
   ready(): Promise<void>;
 };
 
-/** One use of a node's member. */
-interface Seat {
-  readonly lease: Lease;
-  readonly servers: Servers;
-}
-
 const timeoutMax = 2 ** 31 - 1;
 
 /**
@@ -77,24 +71,25 @@ export function createAdapter(where: Ref<never> | GroupsOptions, options: Adapte
   if (!Number.isSafeInteger(maxBytes) || maxBytes < 1) {
     throw new InvalidOption(`maxBytes must be a whole number of bytes from 1, not ${inspect(maxBytes)}`);
   }
-  const opened = new Map<Server, { readonly link: Link; readonly lease: Lease }>();
-  /** The seat that `ready` has taken for the first server. */
-  let reserved: Seat | undefined;
+  const opened = new Map<Server, { readonly link: Link; readonly lease: Lease<Servers> }>();
+  const join = () => openOn(where, (system) => Servers.open(system, name));
+  /** The lease that `ready` has taken for the first server. */
+  let reserved: Lease<Servers> | undefined;
   let latest: Servers | undefined;
 
   function linkOf(server: Server): Link {
     const known = opened.get(server);
     if (known) return known.link;
-    const { lease, servers } = reserved ?? takeSeat(where, name);
-    const link = new Link(lease.system, servers, server, { timeout, maxBytes });
+    const lease = reserved ?? join();
+    const link = new Link(lease.system, lease.opened, server, { timeout, maxBytes });
     opened.set(server, { link, lease });
-    [reserved, latest] = [undefined, servers];
+    [reserved, latest] = [undefined, lease.opened];
     return link;
   }
 
   return class extends NamespaceAdapter {
     static async ready(): Promise<void> {
-      await (latest ?? (reserved ??= takeSeat(where, name)).servers).ready();
+      await (latest ?? (reserved ??= join()).opened).ready();
     }
 
     constructor(namespace: Namespace) {
@@ -113,9 +108,4 @@ export function createAdapter(where: Ref<never> | GroupsOptions, options: Adapte
       await open.link.close(open.lease.release);
     }
   };
-}
-
-function takeSeat(where: Ref<never> | GroupsOptions, name: string): Seat {
-  const lease = leaseNode(where);
-  return { lease, servers: openOn(lease, (system) => Servers.open(system, name)) };
 }

@@ -25,7 +25,7 @@ const graceMillis = 2000;
 /** While so many reports of progress are under way, only the newest further one is kept. */
 const progressWindow = 64;
 
-/** See the top of this file. */
+/** One run of a job in this process. */
 export class Attempt extends LateSignal {
   readonly id: string;
   readonly ticket: number;

@@ -20,7 +20,7 @@ const backoffMax = 3_600_000;
 /** The most that is kept of jobs that are done, and of those that have failed. */
 const keptBytesMax = 64 * 1024 * 1024;
 
-/** See the top of this file. A move that gets a `loose` job expects one that {@link Backlog.loosen} has taken. */
+/** The data of a queue's state machine. A move that gets a `loose` job expects one that {@link Backlog.loosen} has taken. */
 export class Backlog {
   readonly jobs = new Map<string, JobRecord>();
   readonly workers = new Map<string, WorkerRecord>();

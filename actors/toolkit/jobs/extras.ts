@@ -33,7 +33,7 @@ export interface Plan {
   readonly next?: { readonly tick: number; readonly dueAt: number };
 }
 
-/** See the top of this file. Entries are replaced, never changed. The first four maps go by the id of a job. */
+/** The state beyond that of release 0.2.0. Entries are replaced, never changed. The first four maps go by the id of a job. */
 export interface Extras {
   readonly running: Map<string, Running>;
   readonly timeLimits: Map<string, number>;

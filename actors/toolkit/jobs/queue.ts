@@ -1,6 +1,6 @@
 /** A queue of jobs as one user has opened it. */
 import type { Ref } from 'nact';
-import { Observable } from 'rxjs';
+import type { Observable } from 'rxjs';
 import { domain, environment, NotAMember } from '../../index.js';
 import { checkChoice, checkCount, checkName, invalid } from '../base/checks.js';
 import { needsUpgrade } from '../base/errors.js';
@@ -23,6 +23,7 @@ import {
   type Query,
   scheduleMark,
   type Stage,
+  stageNames,
 } from './records.js';
 import { Results } from './results.js';
 import { JobState, type Standing } from './state.js';
@@ -44,11 +45,10 @@ import { Worker } from './worker.js';
 const kind = { noun: 'jobs', create: () => new JobState() };
 const addNames = [...waitNames, ...termNames, 'id'];
 const repeatNames = [...waitNames, ...termNames, 'every', 'cron', 'timeZone'];
-const stageNames = ['delayed', 'waiting', 'running', 'done', 'failed'];
 /** An object remembers so many jobs for which it has given up waiting. */
 const givenUpMax = 10_000;
 
-/** See the top of this file. */
+/** What `jobs` returns. */
 export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, Result> {
   readonly #terms: Terms;
   readonly #results = new Results(this.link);
@@ -88,11 +88,7 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
   }
 
   get events(): Observable<JobEvent<Result>> {
-    return new Observable((subscriber) => {
-      this.admit('queue');
-      subscriber.add(this.during(() => void (this.isFinishing || subscriber.complete())));
-      return eventsOf(this.link).add(subscriber);
-    });
+    return this.observe((subscriber) => eventsOf(this.link).add(subscriber));
   }
 
   add(value: Data, options: AddOptions = none): AddedJob<Result> {

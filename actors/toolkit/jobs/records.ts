@@ -5,6 +5,9 @@ import type { Packed } from '../base/packing.js';
 /** Where a job stands. */
 export type Stage = 'delayed' | 'waiting' | 'running' | 'done' | 'failed';
 
+/** All stages, in the order in which a job passes them. */
+export const stageNames: readonly Stage[] = ['delayed', 'waiting', 'running', 'done', 'failed'];
+
 /** One job. */
 export interface JobRecord {
   readonly id: string;
@@ -178,40 +181,23 @@ export interface Described extends JobRow {
 /** The `outcome` of a job that was cancelled. */
 export const cancelled = 'it was cancelled';
 
-/** A copy of a job as it is now. */
+/** A copy of a job as it is now. A rest pattern would be slow, and a snapshot copies all jobs at once. */
 export function rowOf(job: JobRecord): JobRow {
-  const {
-    id,
-    data,
-    priority,
-    attempts,
-    backoff,
-    addedAt,
-    number,
-    stage,
-    dueAt,
-    attempt,
-    failures,
-    crashes,
-    worker,
-    watchers,
-    outcome,
-  } = job;
   return {
-    id,
-    data,
-    priority,
-    attempts,
-    backoff,
-    addedAt,
-    number,
-    stage,
-    dueAt,
-    attempt,
-    failures,
-    crashes,
-    worker,
-    watchers,
-    outcome,
+    id: job.id,
+    data: job.data,
+    priority: job.priority,
+    attempts: job.attempts,
+    backoff: job.backoff,
+    addedAt: job.addedAt,
+    number: job.number,
+    stage: job.stage,
+    dueAt: job.dueAt,
+    attempt: job.attempt,
+    failures: job.failures,
+    crashes: job.crashes,
+    worker: job.worker,
+    watchers: job.watchers,
+    outcome: job.outcome,
   };
 }

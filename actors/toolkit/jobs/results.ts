@@ -8,7 +8,7 @@ import { cancelled, type Notice } from './records.js';
 import type { JobState } from './state.js';
 import { revive, stackOf, unpackDetails } from './thrown.js';
 
-/** See the top of this file. */
+/** The waiting callers, by the id of their job. */
 export class Results implements Listener {
   readonly #waiting = new Map<string, Settler<unknown>[]>();
 

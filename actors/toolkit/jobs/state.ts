@@ -25,7 +25,7 @@ import { bytesOf } from './shelves.js';
 /** The answer to the operation `settings`: the settings, and the next tick of each schedule that has one. */
 export type Standing = readonly [settings: Settings, ticks: ReadonlyMap<string, number | undefined>];
 
-/** See the top of this file. Without `extras` it does exactly what release 0.2.0 does. */
+/** The state machine of a queue. Without `extras` it does exactly what release 0.2.0 does. */
 export class JobState extends Backlog implements Machine<Op, Notice> {
   /** When a suspect or a schedule needs the next step. */
   #wakeAt = Infinity;

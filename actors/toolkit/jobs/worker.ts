@@ -15,7 +15,7 @@ const returnMillis = 3000;
 
 const abortTexts = { cancelled: 'was cancelled', removed: 'was removed', taken: 'has gone to another attempt' };
 
-/** See the top of this file. */
+/** One function of a queue in this process, with its attempts. */
 export class Worker implements Listener {
   readonly #number: number;
   /** The attempts that wait for their turn, and those that hold a place. */

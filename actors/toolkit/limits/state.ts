@@ -45,7 +45,7 @@ type Moment = Pick<Turn<never>, 'time' | 'isMixed'>;
 /** Counters that have ended are only garbage, so an idle group sweeps them this much later, in milliseconds. */
 const sweepMillis = 1000;
 
-/** See the top of this file. */
+/** The state machine of the rate limits. */
 export class LimitState implements Machine<Op, never> {
   readonly limits = new Map<string, Map<string, Counter>>();
   opened = 0;

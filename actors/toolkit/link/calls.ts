@@ -1,6 +1,6 @@
 /**
- * The calls of a process to one group, in the order in which they were made. The calls of one turn leave as one batch,
- * and their results come back in the same order.
+ * The calls of a process to one group, in the order in which they were made. The calls of one turn share a multicast, a
+ * *batch*: each of its own would cost four times the processor time. Results come back in the order of the calls.
  */
 import { ignore, type Settler } from '../base/waiting.js';
 import type { Operation } from './machine.js';

@@ -1,6 +1,7 @@
 /**
- * The link of a process that holds no state. It sends its batches as requests, and the oldest replica writes back.
- * The process is a member of a group without messages, whose status says when the process is cut off.
+ * The link of a process that holds no replica. It sends its batches as requests from outside the group, and the oldest
+ * replica sends the results back. The process also joins a group without messages, only to learn from that group's status
+ * when it is cut off.
  */
 import { type Ref, spawnStateless, stop } from 'nact';
 import {
@@ -33,7 +34,7 @@ const confirmMillis = 20;
 const sentBatchesMax = 64;
 const sentBytesMax = 16 * 1024 * 1024;
 
-/** See the top of this file. */
+/** A link that reaches the state machine in other processes. */
 export class ClientLink<M extends Machine> extends Link<M> {
   protected readonly member: GroupRef<never>;
   readonly #target: GroupRef<Message>;

@@ -1,4 +1,7 @@
-/** The letters of the oldest replica to the clients. A node drops what exceeds its backlog, so letters have a window. */
+/**
+ * Sends results and notices from the oldest replica to the clients. A node drops messages to an actor beyond a limit, so
+ * each client has a window of unacknowledged bytes.
+ */
 import { dispatch, type Ref } from 'nact';
 import { MessageTooLarge } from '../../index.js';
 import { type Client, type Letter, weightOf } from './sessions.js';

@@ -1,6 +1,7 @@
 /** What the objects that users get have in common: options, calls with a signal and a timeout, and their end. */
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
+import { Observable, type Subscriber } from 'rxjs';
 import { environment, type Environment, type Explanation, NotAMember, DiskFailed } from '../../index.js';
 import { checkChoice, checkName, invalid } from '../base/checks.js';
 import { ToolFull } from '../base/errors.js';
@@ -149,6 +150,16 @@ export class Handle<M extends Machine> implements Tool {
     };
     const settler = limited(this, options, { resolve, reject }, giveUp);
     return settler;
+  }
+
+  /** An observable that completes when this object is closed. `subscribe` returns what ends a subscription. */
+  observe<T>(subscribe: (subscriber: Subscriber<T>) => () => void): Observable<T> {
+    return new Observable((subscriber) => {
+      this.admit('queue');
+      // a user's function that `close` waits for may still cause events
+      subscriber.add(this.during(() => void (this.isFinishing || subscriber.complete())));
+      return subscribe(subscriber);
+    });
   }
 
   /** Returns a result, or throws {@link ToolFull} if the result says so. */

@@ -1,6 +1,13 @@
 /**
- * A process's connection to the group of a tool: it sends calls, hands out results and notices, and follows the session.
- * replica.ts and client.ts have the two ways to reach the group.
+ * A process's connection to the replicated state machine of a tool. It sends calls, hands out results and notices, and
+ * follows the process's session, which ends when the process is out of the view. replica.ts and client.ts are the two
+ * ways to reach the group.
+ *
+ * A call takes one path: it is queued (calls.ts), and `Environment.beforeSend` puts all queued calls into one multicast
+ * (operations.ts). The member does the rest: flow control, order and retransmission.
+ *
+ * Invariant: after a partition or a stall, the link sends no call and hands out no grant until the group has answered a
+ * probe in the same session.
  */
 import { AsyncResource } from 'node:async_hooks';
 import {
@@ -40,7 +47,7 @@ const detached = new AsyncResource('nact-groups/toolkit');
 // otherwise Jest reports it as an open handle
 detached.emitDestroy();
 
-/** See the top of this file. */
+/** The client side of a replicated state machine: one session at a time, and its calls. */
 export abstract class Link<M extends Machine = Machine> {
   readonly listeners = new Set<Listener>();
   session: string | undefined;

@@ -1,8 +1,8 @@
 /**
- * What a tool supplies to be replicated: a state machine without clock, timers or effects.
+ * The interface of a tool's deterministic state machine, which has no clock, timers or effects.
  *
  * A process takes part through a *session*, which ends when the process is out of the view. Locks, running jobs and
- * subscriptions belong to sessions. A process that comes back has a new session.
+ * subscriptions belong to sessions, like ZooKeeper's ephemeral nodes. A process that rejoins has a new session.
  */
 import type { Codec, Environment, SummaryTable } from '../../index.js';
 

@@ -11,7 +11,7 @@ import type { Divisible } from './machine.js';
 import { ReplicaLink } from './replica.js';
 import type { Shared, Step } from './sessions.js';
 
-/** See the top of this file. */
+/** The link of a map with `whenCut: 'both'`. */
 export class MergingLink<M extends Divisible> extends ReplicaLink<M> {
   #view: View | undefined;
   /** The session that this process has asked for. */
@@ -25,7 +25,7 @@ export class MergingLink<M extends Divisible> extends ReplicaLink<M> {
     create: () => M,
     private readonly rule: string,
   ) {
-    super(env, group, create, false, mergeStates);
+    super(env, group, create, false, (state, other, step) => mergeStates(env, state, other, step));
   }
 
   override get status(): ToolStatus {
@@ -75,6 +75,7 @@ export class MergingLink<M extends Divisible> extends ReplicaLink<M> {
 
 /** Merges in steps, between which the process does its other work. */
 async function mergeStates<M extends Divisible>(
+  { soon }: Environment,
   { machine, clients }: Shared<M>,
   other: M,
   step: () => Step,
@@ -83,5 +84,5 @@ async function mergeStates<M extends Divisible>(
   const ahead = [...clients].filter(([session]) => other.applied(session) > machine.applied(session));
   for (const [session, { ref }] of ahead) step().dismiss(session, ref);
   const steps = machine.merge(other, step)[Symbol.iterator]();
-  while (!steps.next().done) await new Promise(setImmediate);
+  while (!steps.next().done) await new Promise<void>(soon);
 }

@@ -1,6 +1,9 @@
 /**
- * The link of a process that holds the state. Every message is uniform, so a process acts only on what all who go on
- * will apply too. The oldest replica also keeps the group's time going and writes to the clients.
+ * The link of a process that holds a replica. Every multicast is uniform, so a process acts only on what all survivors
+ * will apply too. The state machine has no effects: its results wait until the member has applied its batch of messages,
+ * and in a durable group until they are on the disks.
+ *
+ * The oldest replica also multicasts a tick when a deadline is due, and sends the clients their results.
  */
 import type { Ref } from 'nact';
 import {
@@ -26,7 +29,7 @@ import { emptyState, restore, snapshot } from './snapshots.js';
 const lossText = 'has lost its earlier state, confirmed writes included: the domain has gone on without it';
 const uniformly = { uniform: true };
 
-/** See the top of this file. */
+/** A link that runs the state machine in this process. */
 export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   protected readonly member: GroupRef<Message>;
   #shared: Shared<M> | undefined;

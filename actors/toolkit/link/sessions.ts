@@ -1,8 +1,11 @@
 /**
- * The replicated state of a tool's group: its machine and its sessions.
+ * The replicated state of a tool's group: its state machine, and a table of sessions like that of Raft's clients.
  *
- * A replica reads its results and notices off its own machine. Those for a *client*, a process without a replica, stay in
- * the state until the client has confirmed them, so any replica can send them again.
+ * A replica takes its results and notices from its own state machine. Those for a *client*, a process without a replica,
+ * stay in the replicated state until the client has acknowledged them, so any replica can send them again.
+ *
+ * A session numbers its batches. The member's own numbers cannot serve: they also count other messages, and a client has
+ * none. Replicas of release 0.2.0 check the numbers too.
  */
 import type { Ref } from 'nact';
 import type { View } from '../../index.js';

@@ -5,9 +5,10 @@
  */
 import { NotAMember } from '../../index.js';
 import { LateSignal } from '../base/late-signal.js';
+import type { WaitOptions } from '../base/types.js';
 import type { Settler } from '../base/waiting.js';
 import type { Mode } from '../link/calls.js';
-import type { Kind } from '../link/handle.js';
+import type { Handle, Kind } from '../link/handle.js';
 import type { Link } from '../link/link.js';
 import type { Listener } from '../link/listener.js';
 import { onePerLink } from '../link/registry.js';
@@ -23,13 +24,15 @@ export const lockKind: Kind<LockState> = {
 };
 
 /** What a caller wants. The settler gets undefined if a try is refused. */
-export interface Wish {
-  readonly name: string;
+interface Terms {
   readonly permits: number;
   readonly isTry: boolean;
   readonly mode: Mode;
   readonly settler: Settler<Use | undefined>;
 }
+
+/** A claim that waits. */
+type Wish = Terms & { readonly name: string };
 
 /** A claim that the group has granted. */
 interface Grant {
@@ -71,7 +74,10 @@ export class Use extends LateSignal {
 
 /** A process keeps so many read locks at most. */
 const keptMax = 16_384;
-/** A process that has stood still may be out of the view without knowing it. So it gives up the read locks that it keeps. */
+/**
+ * A process that has stalled may be out of the view without knowing it. So it gives up the read locks that it keeps.
+ * Mutual exclusion rests on this, so the bound is fixed: that of `Environment.standstill` grows with the node's timeout.
+ */
 const pulseMillis = 100;
 const stallMillis = 400;
 /** The log reports a claim that has waited this long for a holder in its own process. */
@@ -95,25 +101,25 @@ class Claims implements Listener {
     link.listeners.add(this).add({ ended: cancel });
   }
 
-  /** Claims a lock, and returns the ticket. */
-  claim(wish: Wish): number {
+  /** Claims the lock of a user's object. The claim is withdrawn at the signal or the timeout, or if the object closes. */
+  claim(handle: Handle<LockState>, { permits, isTry, mode, settler: caller }: Terms, options: WaitOptions): void {
+    const name = handle.title;
+    if (this.#leaving?.isFinal) return caller.reject(this.#leaving.why);
+    const kept = permits === reading ? this.#keptFor(name) : undefined;
+    if (kept) return caller.resolve(new Use(kept));
     const ticket = ++this.#tickets;
-    if (this.#leaving?.isFinal) {
-      wish.settler.reject(this.#leaving.why);
-      return ticket;
-    }
-    const kept = wish.permits === reading ? this.#keptFor(wish.name) : undefined;
-    if (kept) wish.settler.resolve(new Use(kept));
-    else {
-      this.#send(wish, ticket);
-      this.#waiting.set(ticket, wish);
-      if (!this.#isLooking) this.#lookLater(ticket - 1);
-    }
-    return ticket;
+    const giveUp = () => {
+      this.#withdraw(ticket);
+      return false;
+    };
+    const wish = { name, permits, isTry, mode, settler: handle.untilClosed(options, caller, giveUp) };
+    this.#send(wish, ticket);
+    this.#waiting.set(ticket, wish);
+    if (!this.#isLooking) this.#lookLater(ticket - 1);
   }
 
   /** Takes back a claim that waits. The same message releases the lock if a grant is on its way. */
-  withdraw(ticket: number): void {
+  #withdraw(ticket: number): void {
     const wish = this.#waiting.get(ticket);
     this.#waiting.delete(ticket);
     if (wish) this.link.tell(['release', wish.name, ticket]);
@@ -162,7 +168,7 @@ class Claims implements Listener {
   refused(why: Error, mayWait = this.link.mayWait): void {
     for (const [ticket, { mode, settler }] of this.#waiting) {
       if (mayWait(mode) && !this.link.over) continue;
-      this.withdraw(ticket);
+      this.#withdraw(ticket);
       settler.reject(why);
     }
   }

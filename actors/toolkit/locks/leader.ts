@@ -1,6 +1,6 @@
 /** `leader`: who leads, as an observable. */
 import type { Ref } from 'nact';
-import { distinctUntilChanged, Observable, type Subscriber } from 'rxjs';
+import { distinctUntilChanged, type Observable, type Subscriber } from 'rxjs';
 import { domain } from '../../index.js';
 import { checkOptions } from '../base/checks.js';
 import { Handle } from '../link/handle.js';
@@ -41,11 +41,8 @@ export interface Leader {
 export function leader(parent: Ref<never>, name: string, options: LeaderOptions = {}): Observable<Leader | null> {
   checkOptions('leader', options, ['replica']);
   const handle = new Handle(leaderKind, parent, name, options);
-  return new Observable<Leader | null>((subscriber) => {
-    handle.admit('queue');
-    subscriber.add(handle.during(() => subscriber.complete()));
-    return watchersOf(handle.link).add(handle.title, subscriber);
-  }).pipe(distinctUntilChanged((one, other) => one?.term === other?.term));
+  const leaders = handle.observe<Leader | null>((subscriber) => watchersOf(handle.link).add(handle.title, subscriber));
+  return leaders.pipe(distinctUntilChanged((one, other) => one?.term === other?.term));
 }
 
 /** The subscribers of one process. */

@@ -3,7 +3,7 @@ import type { Ref } from 'nact';
 import { NotAMember, WouldDeadlock } from '../../index.js';
 import { checkChoice, checkCount, checkFunction, checkOptions, invalid } from '../base/checks.js';
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
-import { checkWait, ignore, none, type Settler, waitNames } from '../base/waiting.js';
+import { checkWait, ignore, none, waitNames } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';
 import { claimsOf, lockKind, Use } from './claims.js';
 import { runWithin, usesAround } from './nesting.js';
@@ -212,18 +212,10 @@ class OpenLock extends Handle<LockState> implements Lock {
       const permits = shared ? reading : this.#permits;
       const isTry = owner === 'tryAcquire';
       const nested = this.#nested(permits, isTry);
-      if (nested) resolve(take(nested));
-      else this.#wait(permits, isTry, options, { resolve: (use) => resolve(take(use)), reject });
+      if (nested) return resolve(take(nested));
+      const settler = { resolve: (use: Use | undefined) => resolve(take(use)), reject };
+      claimsOf(this.link).claim(this, { permits, isTry, mode: this.mode, settler }, options);
     });
-  }
-
-  #wait(permits: number, isTry: boolean, options: WaitOptions, caller: Settler<Use | undefined>): void {
-    const claims = claimsOf(this.link);
-    const settler = this.untilClosed(options, caller, () => {
-      claims.withdraw(ticket);
-      return false;
-    });
-    const ticket: number = claims.claim({ name: this.title, permits, isTry, mode: this.mode, settler });
   }
 
   /** Lets a reader read again. Throws if the caller would wait for itself. */

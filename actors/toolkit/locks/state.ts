@@ -36,7 +36,7 @@ interface Lock {
   queue: Claim[];
 }
 
-/** See the top of this file. */
+/** The state machine of the locks and leaders. */
 export class LockState implements Machine<Op, Notice> {
   readonly locks = new Map<string, Lock>();
   /** The sessions that want to know who holds a lock, by its name. */

@@ -103,13 +103,8 @@ class Candidate extends Handle<LockState> implements Candidacy {
 
   #stand(): void {
     if (this.#hasResigned || this.link.over || this.env.isLeaving()) return;
-    const claims = claimsOf(this.link);
-    const resolve = (use: Use) => void (this.#term = this.#lead(use));
-    const settler = this.untilClosed(none, { resolve, reject: ignore }, () => {
-      claims.withdraw(ticket);
-      return false;
-    });
-    const ticket: number = claims.claim({ name: this.title, permits: 1, isTry: false, mode: 'queue', settler });
+    const settler = { resolve: (use: Use) => void (this.#term = this.#lead(use)), reject: ignore };
+    claimsOf(this.link).claim(this, { permits: 1, isTry: false, mode: 'queue', settler }, none);
   }
 
   async #lead(use: Use): Promise<void> {

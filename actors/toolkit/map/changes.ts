@@ -1,5 +1,5 @@
 /** The changes of a map as an observable. */
-import { Observable } from 'rxjs';
+import type { Observable } from 'rxjs';
 import type { Handle } from '../link/handle.js';
 import type { Listener } from '../link/listener.js';
 import { timeOf } from '../link/machine.js';
@@ -10,8 +10,7 @@ import type { MapChange } from './types.js';
 /** The changes that this process applies from now on. Completes when the map is closed. */
 export function changesOf<Value>(map: Handle<MapState>): Observable<MapChange<Value>> {
   const { link, env } = map;
-  return new Observable((subscriber) => {
-    map.admit('queue');
+  return map.observe((subscriber) => {
     let known = link.machine;
     const notice = ([kind, now, old]: Change) => {
       const change = { kind, key: (now ?? old)?.key, value: now?.read(env.codec), old: old?.read(env.codec) };
@@ -26,7 +25,6 @@ export function changesOf<Value>(map: Handle<MapState>): Observable<MapChange<Va
     const listener: Listener = { notice, opened, failed: (why) => subscriber.error(why) };
     link.listeners.add(listener);
     link.observers += 1;
-    subscriber.add(map.during(() => subscriber.complete()));
     return () => {
       link.listeners.delete(listener);
       link.observers -= 1;

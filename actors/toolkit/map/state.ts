@@ -47,7 +47,7 @@ const byEnd = () =>
   );
 const byAge = () => new Heap<Entry, typeof agePlace>(agePlace, isOlder);
 
-/** See the top of this file. */
+/** The state machine of a map. */
 export class MapState implements Machine<Op, Change> {
   readonly entries = new Map<string, Entry>();
   bytes = 0;

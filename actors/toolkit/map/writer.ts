@@ -21,7 +21,7 @@ const writeNames = [...waitNames, 'ttl'];
 const stepEntries = 1000;
 const stepSize = 1024 * 1024;
 
-/** See the top of this file. */
+/** What a map with a replica and one without have in common. */
 export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> {
   readonly #ttl: number | null;
   readonly #sequence = new Sequence();

@@ -3,7 +3,7 @@ import { serveOperators } from '../../index.js';
 import { checkChoice, checkCount, checkName } from '../base/checks.js';
 import { infoOf } from '../jobs/describing.js';
 import type { Queue } from '../jobs/queue.js';
-import type { Described, Stage } from '../jobs/records.js';
+import { type Described, type Stage, stageNames } from '../jobs/records.js';
 import type { JobInfo } from '../jobs/types.js';
 import { caughtUp, pageBytes, patience, quoted, stateOf } from './reading.js';
 
@@ -13,7 +13,6 @@ interface Chosen {
   readonly force?: boolean;
 }
 
-const stages: readonly Stage[] = ['delayed', 'waiting', 'running', 'done', 'failed'];
 /** The most jobs of one answer. */
 const pageRows = 2000;
 /** A list has only the size of a larger value. */
@@ -56,7 +55,7 @@ async function get(queue: Jobs, id: string) {
 
 /** Decodes only the jobs of the page. */
 async function list(queue: Jobs, { state, offset, limit }: { state: Stage; offset: number; limit: number }) {
-  checkChoice('the state of a list', state, stages);
+  checkChoice('the state of a list', state, stageNames);
   checkCount('offset', offset, 0);
   checkCount('limit', limit);
   const read = await caughtUp(queue);

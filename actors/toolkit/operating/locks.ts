@@ -1,10 +1,10 @@
 /** What an operator can do to locks and leaders. */
 import { serveOperators } from '../../index.js';
 import { checkKey } from '../base/checks.js';
+import { needsUpgrade } from '../base/errors.js';
 import type { Link } from '../link/link.js';
 import { nameOf } from '../link/machine.js';
 import { onePerLink } from '../link/registry.js';
-import { revoke } from '../locks/revoke.js';
 import type { LockState } from '../locks/state.js';
 
 /** Answers operators for as long as the link lasts. */
@@ -13,14 +13,19 @@ export const serveLocks = onePerLink((link: Link<LockState>): void => {
     'locks.list': { run: () => list(link) },
     'locks.release': {
       changes: ({ title }: { title: string }) => `releases ${title}`,
-      run({ title }: { title: string }) {
-        checkKey(title);
-        return revoke(link, title);
-      },
+      run: ({ title }: { title: string }) => revoke(link, title),
     },
   });
   link.listeners.add({ ended: end });
 });
+
+/** Aborts the holders' signals, and hands the lock on at once. Resolves with the names of the holders. */
+async function revoke(link: Link<LockState>, title: string): Promise<string[]> {
+  checkKey(title);
+  const holders = await link.call<string[] | undefined>(['revoke', title], 'refuse');
+  if (holders === undefined) throw needsUpgrade(`releasing ${title}`);
+  return holders;
+}
 
 async function list(link: Link<LockState>) {
   await link.drained();

@@ -1,5 +1,4 @@
 /** What an operator can do to a map. The actions use an object that the program has opened, and so change no setting. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { domain, NotAMember, serveOperators } from '../../index.js';
 import { checkCount, checkKey, checkMillis } from '../base/checks.js';
 import { nextNumber } from '../base/numbers.js';
@@ -96,7 +95,7 @@ async function keysOf(map: Shared, { prefix, after, limit }: { prefix: string; a
   const found: string[] = [];
   let [bound, seen]: [string | undefined, number] = [undefined, 0];
   for (const key of stateOf(map).entries.keys()) {
-    if (++seen % stride === 0) await nextTurn();
+    if (++seen % stride === 0) await new Promise<void>(map.env.soon);
     if ((after !== null && key <= after) || (bound !== undefined && key >= bound) || !key.startsWith(prefix)) continue;
     if (found.push(key) > 2 * wanted) bound = found.sort().splice(wanted)[0];
   }

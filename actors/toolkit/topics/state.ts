@@ -44,7 +44,7 @@ const totalBytesMax = 64 * 1024 * 1024;
 const postBytes = 100;
 const topicBytes = 300;
 
-/** See the top of this file. */
+/** The state machine of the topics. */
 export class TopicState implements Machine<Op, Post> {
   readonly topics = new Map<string, History>();
   /** The patterns of each client. */

@@ -1,6 +1,6 @@
 /** `topic`, and a topic as its users see it. */
 import type { Ref } from 'nact';
-import { Observable } from 'rxjs';
+import type { Observable } from 'rxjs';
 import { checkCount, checkFunction, checkOptions, invalid } from '../base/checks.js';
 import { thrownText } from '../base/errors.js';
 import { pack, unpack } from '../base/packing.js';
@@ -141,8 +141,7 @@ class OpenTopic<Message> extends Handle<TopicState> implements Topic<Message> {
     const { last = 0, onGap = warn } = options;
     checkCount('last', last, 0);
     checkFunction('onGap', onGap);
-    return new Observable((subscriber) => {
-      this.admit('queue');
+    return this.observe((subscriber) => {
       const fail = (why: unknown) => subscriber.error(why);
       const gap = () => {
         try {
@@ -154,7 +153,6 @@ class OpenTopic<Message> extends Handle<TopicState> implements Topic<Message> {
       const next = (post: Post) => subscriber.next(read(post));
       const since = this.link.session === undefined ? nextStamp(0, this.env.now()) : Infinity;
       const subscription: Subscription = { pattern: this.name, last, since, after: undefined, next, gap, fail };
-      subscriber.add(this.during(() => subscriber.complete()));
       subscriptionsOf(this.link).add(subscription);
       return () => subscriptionsOf(this.link).delete(subscription);
     });

@@ -38,7 +38,7 @@ function locate(module: unknown): string {
   throw new InvalidOption(`a job's module must be a file, but there is none at ${file}`);
 }
 
-/** See the top of this file. */
+/** The threads or processes of one queue. */
 export class JobPool {
   readonly #module: string;
   readonly #runners = new Set<Runner>();

@@ -32,7 +32,7 @@ export interface Signals {
 
 const ignore = (): undefined => undefined;
 
-/** See the top of this file. */
+/** One worker thread or child process. */
 export class Runner {
   readonly #handler: Handler;
   readonly #worker: ChildProcess | Worker;

@@ -8,7 +8,7 @@ import type { Knowledge, Origin } from './knowledge.js';
 const weightMax = 4_000_000;
 const weightOf = (key: string): number => 100 + key.length;
 
-/** See the top of this file. */
+/** The tombstones of a map, bounded in size. */
 export class Deletions {
   /** Oldest first. */
   readonly byKey = new Map<string, Origin>();

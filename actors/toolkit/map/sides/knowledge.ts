@@ -33,7 +33,7 @@ const refusedMax = 256;
 /** A round lasts for so many new sessions. A session is forgotten when it has not mattered for a whole round. */
 const roundSessions = 4096;
 
-/** See the top of this file. */
+/** A version vector by session, with the writes that were refused as exceptions. */
 export class Knowledge {
   readonly sessions = new Map<string, Known>();
   /** The sessions that have sent operations to this state, and have not ended. */

@@ -21,7 +21,7 @@ export function ruleOf(combine: Combine | undefined): string {
   return `whenCut: 'both' and ${combine ? 'a' : 'no'} merge function`;
 }
 
-/** See the top of this file. */
+/** The state machine of a map that can merge. */
 export class DivisibleMap extends MapState implements Divisible<Op, Change> {
   readonly origins = new Map<string, Origin>();
   readonly deletions = new Deletions();
