@@ -5,7 +5,6 @@ import { leadOf, restoreLead } from '../lib/group/clock.js';
 import type { Group } from '../lib/state/group.js';
 import { coreOf, type Node } from '../lib/state/node.js';
 import { defaultCodec } from './codec/codec.js';
-import { beforeSend } from './host/before-send.js';
 import { followClock } from './host/clock.js';
 import type { Host } from './host/host.js';
 import { inside, type NactParent, outside } from './host/nact-internals.js';
@@ -121,8 +120,8 @@ function create(host: Host, ref: Ref<never>): Environment {
     leadOf: (group) => withGroup(host, group, leadOf) ?? 0,
     restoreLead: (group, lead) => withGroup(host, group, (_, found) => restoreLead(found, lead)),
     after: (millis, run) => after(host, millis, run),
-    soon: (run) => void (host.runtime.isVirtual ? host.runtime.after(0, run) : setImmediate(run)),
-    beforeSend: (run) => beforeSend(host, run),
+    soon: (run) => host.runtime.scheduler.defer(run),
+    beforeSend: (run) => host.loop.beforeSend(() => callLogged(host, 'beforeSend', run)),
     warn: (kind, message) => host.notes.note('warn', kind, message, {}),
     error: (kind, message) => host.notes.note('error', kind, message, {}),
     isCutOff: () => host.domain.value !== undefined && host.life.core?.quorate === false,
@@ -157,16 +156,20 @@ function after({ runtime }: Host, millis: number, run: () => void): () => void {
   return () => runtime.cancel(timer);
 }
 
-function onStop({ log }: Host, line: readonly NactParent[], run: () => void): () => void {
+function onStop(host: Host, line: readonly NactParent[], run: () => void): () => void {
   const cancel = () => line.forEach((actor) => stopListenersOf(actor).delete(listener));
   const listener = () => {
     cancel();
-    try {
-      run();
-    } catch (error) {
-      log.error(`a function that was given to onStop threw: ${String(error)}`);
-    }
+    callLogged(host, 'onStop', run);
   };
   for (const actor of line) stopListenersOf(actor).add(listener);
   return cancel;
+}
+
+function callLogged({ log }: Host, owner: string, run: () => void): void {
+  try {
+    run();
+  } catch (error) {
+    log.error(`a function that was given to ${owner} threw: ${String(error)}`);
+  }
 }

@@ -9,6 +9,7 @@ import type { Logger } from 'winston';
 import type { Delivery, GroupItem, NodeEvent } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import type { DomainState, GroupSettings, Order } from '../../lib/membership/state.js';
+import type { Phase } from '../../lib/member/phase.js';
 import type { Queue } from '../../lib/queue.js';
 import type { Transport } from '../../transport/transport.js';
 import type { Contents } from '../codec/contents.js';
@@ -27,7 +28,7 @@ import type { Membership } from './membership.js';
 import type { NactActor, NactParent, NactRef, NactSystem } from './nact-internals.js';
 import type { GroupStream } from './observables.js';
 import type { ResolvedOptions } from './options.js';
-import type { Round } from './round.js';
+import type { RunLoop } from './run-loop.js';
 import type { Runtime, Timer } from './runtime.js';
 import type { Disk } from './journal.js';
 import type { Merging } from './merging.js';
@@ -113,25 +114,11 @@ export interface Host {
   phase: 'opening' | 'running' | 'leaving' | 'left' | 'refused';
   /** Events for the core that it has not seen yet. */
   inbox: NodeEvent[];
-  /** True if a turn is coming that will empty the inbox. */
-  woken: boolean;
-  /** The callbacks of `Environment.beforeSend`, and whether a running turn will call them at its end. */
-  readonly beforeSend: (() => void)[];
-  isTurning: boolean;
+  readonly loop: RunLoop<Member>;
   /** When the last stall of this process was noticed, by the monotonic clock and by the wall clock: see clock.ts. */
   stall: { readonly at: number; readonly wall: number };
-  /** Takes a turn of the transport actor without a nact message: see waking.ts. Undefined in virtual time. */
-  hurriedTurn: (() => void) | undefined;
-  /** The time when the last turn ended. */
-  turnedAt: number;
-  /** The number of hurried turns since the last one that a nact message began. */
-  hurried: number;
-  /** True if the last turn was hurried for a multicast of this node. */
-  hasJustSent: boolean;
   /** The buffers of packets to all nodes that the transport has taken but not sent at once. It may still read them. */
   readonly beingSent: WeakSet<ArrayBufferLike>;
-  /** The members that have got something into their mailboxes in this turn. */
-  readonly fed: Member[];
   /** The timer that wakes the core, and when it is due. */
   timer: Timer | undefined;
   timerDue: number;
@@ -147,7 +134,6 @@ export interface Host {
   datagramsTaken: number;
   /** The time when the trace last recorded the sizes of the buffers. */
   gaugedAt: number;
-  readonly round: Round;
   /** The times when a bug ended a life of this node. The node gives up if there are too many. */
   bugs: number[];
   readonly ready: Deferred;
@@ -296,8 +282,6 @@ export interface Member {
   membership: Membership;
   /** The member's state before the node's present life. Set until the member has a state again. */
   former: Former | undefined;
-  /** The number of new lives of the node that the actor has not handled yet: they wait in its mailbox. */
-  rebirths: number;
   readonly behavior: Behavior;
   readonly queueLengthMax: number;
   /** Whether to refuse or queue multicasts while the member is cut off from most of its domain; undefined if the user has not chosen. */
@@ -313,24 +297,15 @@ export interface Member {
   rejoins: { count: number; last: number; timer: Timer | undefined } | undefined;
   /** The error of the member's function. Set while the parent of the actor decides what to do about it. */
   blame: string | undefined;
-  /**
-   * `waiting`: the member waits until an earlier member of the group has gone, or until it may join again. `rejoining`: the member has left
-   * the group to fetch the state anew.
-   */
-  phase: 'waiting' | 'member' | 'rejoining' | 'leaving' | 'gone';
-  /** The reason why the member is gone. */
-  gone: Error | undefined;
+  /** Only member/stepping.ts assigns it. */
+  readonly phase: Phase;
   readonly left: Deferred;
   outbox: Outbox;
   /** Multicasts that wait until the member has joined the group, or joined it again. */
   held: NodeEvent[];
   readonly mailbox: Mailbox;
-  /** True if a nact message is under way that will make the actor handle its mailbox. */
-  tokened: boolean;
-  /** True while the actor handles its mailbox. */
-  draining: boolean;
-  /** The reason why the member stops, if the user has not stopped it. */
-  fault: string | undefined;
+  /** `runnable`: the member waits in the run loop. `running`: it applies a batch, and perhaps awaits its function. */
+  batch: 'none' | 'runnable' | 'running';
   /** Set once a read has shown the state to the user. */
   custody: Custody | undefined;
   /** True if the log already says that copying the state for a transfer took long. */
@@ -354,22 +329,8 @@ export interface Member {
   restoring: Promise<void> | undefined;
 }
 
-/** Puts an event into the inbox of the core, which handles it in the transport actor's next turn. */
+/** Puts an event into the inbox of the core, which handles it in the run loop's next turn. */
 export function tell(host: Host, event: NodeEvent): void {
   host.inbox.push(event);
-  wake(host);
-}
-
-/** Wakes the transport actor with a nact message. One message is enough for all events that arrive until the actor runs. */
-export function wake(host: Host): void {
-  if (host.woken || !host.actor) return;
-  host.woken = true;
-  host.actor.dispatch(wakeUp);
-}
-
-const wakeUp = { type: 'wake' } as const;
-
-/** True if what the member sends goes to the core at once. Otherwise it waits in `held`. */
-export function isSending({ phase, merging }: Member): boolean {
-  return phase === 'member' && merging?.isHolding !== true;
+  host.loop.wake();
 }

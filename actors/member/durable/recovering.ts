@@ -12,23 +12,21 @@ import {
 } from '../../../lib/durable/records.js';
 import type { TransferToken, ViewInfo } from '../../../lib/events.js';
 import { must } from '../../../lib/assert.js';
+import { isDiscarding } from '../../../lib/member/phase.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
 import type { Member } from '../../host/host.js';
 import type { Journal, OpenLog } from '../../host/journal.js';
 import { emitStatus } from '../../host/observables.js';
+import { Budget, nextRound } from '../../host/run-loop.js';
 import { memberMaker } from '../../messages/references.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { applyMessage, applyView } from '../replaying.js';
 import { abandonState, reportProgress, restoreChunk } from '../restore.js';
+import { noteReplica } from '../stepping.js';
 import { viewOf, withRelease } from '../views.js';
 import { stopNode } from './failing.js';
-import { beginRejoin } from '../joining.js';
+import { beginRejoin } from '../lifecycle.js';
 import { checksumOf } from './snapshots.js';
-
-/** The actor gives the event loop a turn after this time, in milliseconds. */
-const sliceMillis = 10;
-/** While messages are quick, it looks at the clock only once for this many. */
-const stride = 32;
 
 interface Recovery {
   readonly member: Member;
@@ -42,8 +40,7 @@ interface Recovery {
   early: LogRecord[] | undefined;
   chunks: number;
   bytes: number;
-  turnAt: number;
-  lookIn: number;
+  budget: Budget;
 }
 
 /**
@@ -56,8 +53,10 @@ export function recoverFrom(member: Member, journal: Journal, log: OpenLog, chec
   const run = async () => {
     const { membership, stream, group } = member;
     const token = { view: 0, donor: journal.life.id, joiner: journal.life.id };
-    const recovery: Recovery = { member, journal, log, token, early: [], chunks: 0, bytes: 0, turnAt: 0, lookIn: 1 };
+    const budget = new Budget(member.host.runtime.scheduler);
+    const recovery: Recovery = { member, journal, log, token, early: [], chunks: 0, bytes: 0, budget };
     emitStatus(stream, 'transferring', `reads ${what} from its disk`);
+    noteReplica(member, { kind: 'state-dropped' });
     membership.isRecovering = membership.isLater = true;
     try {
       await readLog(recovery, log, records);
@@ -68,13 +67,12 @@ export function recoverFrom(member: Member, journal: Journal, log: OpenLog, chec
       else if (checksum === undefined) throw error;
       else recovery.fault = `its snapshot cannot be restored: ${String(error)}`;
     } finally {
-      membership.isRecovering = membership.hasState = false;
+      membership.isRecovering = false;
       membership.view = membership.viewInfo = undefined;
     }
     if (recovery.fault !== undefined && !journal.isOver) reject(recovery, recovery.fault, checksum !== undefined);
-    membership.discarding = isOver(recovery);
-    if (membership.discarding) return abandonState(member, 'the member is out of its group');
-    membership.hasState = true;
+    noteReplica(member, { kind: isOver(recovery) ? 'state-failed' : 'state-installed' });
+    if (isDiscarding(member)) return abandonState(member, 'the member is out of its group');
     reportProgress(member, token, recovery.bytes, true);
     member.log.info(`'${group}' has read ${what} from its disk`);
   };
@@ -95,7 +93,7 @@ export function noteThrown({ host, group, isDurable }: Member, { position }: { r
 }
 
 function isOver({ member, journal, fault }: Recovery): boolean {
-  return fault !== undefined || journal.isOver || member.membership.discarding;
+  return fault !== undefined || journal.isOver || isDiscarding(member);
 }
 
 async function readLog(recovery: Recovery, { writer }: OpenLog, records: number): Promise<void> {
@@ -124,9 +122,7 @@ async function takeRecord(recovery: Recovery, record: LogRecord): Promise<void> 
       first: recovery.chunks++ === 0,
       last,
     });
-    // reads must not see the state before it has all messages
-    member.membership.hasState = false;
-    if (!last) return breathe(recovery);
+    if (!last) return recovery.budget.isSpent ? breathe(recovery) : undefined;
     recovery.early = undefined;
     for (const next of early ?? []) if (!isOver(recovery)) await takeRecord(recovery, next);
   } else if (early) early.push(record);
@@ -138,19 +134,16 @@ async function takeRecord(recovery: Recovery, record: LogRecord): Promise<void> 
     while (deliveries.count > 0) {
       const pending = skippingFaults(recovery, applyMessage, takeOne(deliveries));
       if (pending) await pending;
-      if (--recovery.lookIn === 0) await breathe(recovery);
+      if (recovery.budget.spend()) await breathe(recovery);
     }
   }
 }
 
-/** Gives the event loop a turn if it is time, so that the node stays in touch. */
+/** Gives the event loop a round, so that the node stays in touch. */
 async function breathe(recovery: Recovery): Promise<void> {
-  const { runtime } = recovery.member.host;
-  const late = runtime.now() - recovery.turnAt;
-  recovery.lookIn = late > sliceMillis ? 1 : stride;
-  if (late < 0) return;
-  await new Promise(setImmediate);
-  recovery.turnAt = runtime.now() + sliceMillis;
+  const { scheduler } = recovery.member.host.runtime;
+  await nextRound(scheduler);
+  recovery.budget = new Budget(scheduler);
 }
 
 function enterView({ membership, host, group }: Member, logged: LoggedView, isUpToDate = false): ViewInfo {
