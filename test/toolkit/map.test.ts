@@ -222,3 +222,28 @@ test.serial('an update does not spin while another process has its turn', async 
   await shop.until(() => slow === 2);
   await t.notThrowsAsync(now(a.update('n', () => (++quick < 200 ? 0 : Promise.reject(new Error('it spins'))))));
 });
+
+test.serial('a partition leaves the outcome of a bounded number of calls unknown', async (t) => {
+  const { shop, a, c, now } = await trio(t, (system) => sharedMap<number>(system, 'busy', { whileWedged: 'queue' }));
+  await now(c.ready());
+  shop.partition(['a', 'b'], ['c']);
+  const writes: Promise<unknown>[] = [];
+  for (let n = 0; n < 150; n++) {
+    writes.push(c.increment('sum').catch(({ name }: Error) => name));
+    await shop.advance(2);
+  }
+  await shop.advance(5000);
+  shop.heal();
+  const uncertain = (await now(Promise.all(writes))).filter((result) => result === 'MulticastFailed');
+  t.is(uncertain.length, 64);
+  t.like(await now(a.fetch('sum')), { value: 150 - 64 });
+});
+
+test.serial('a call just after a standstill waits for the next session', async (t) => {
+  const { shop, c, now } = await trio(t, (system) => sharedMap<number>(system, 'late', { whileWedged: 'queue' }));
+  await now(c.ready());
+  shop.pause('c');
+  await shop.advance(10_000);
+  shop.resume('c');
+  t.is(await now(c.increment('sum')), 1);
+});

@@ -27,11 +27,7 @@ const patienceMillis = 10_000;
 const pauseMillis = 500;
 /** Notes are confirmed with the next batch, or after this time, in milliseconds. */
 const confirmMillis = 20;
-/**
- * Limits of what is sent and has no result yet. No flow control covers a client: its results wait in the replicated
- * state until it confirms them.
- */
-const sentBatchesMax = 64;
+/** The most that is sent and has no result yet. A client has no member, and so no other flow control. */
 const sentBytesMax = 16 * 1024 * 1024;
 
 /** A link that reaches the state machine in other processes. */
@@ -77,7 +73,7 @@ export class ClientLink<M extends Machine> extends Link<M> {
   }
 
   protected override get hasRoom(): boolean {
-    return this.calls.sentBatches < sentBatchesMax && this.calls.sentBytes < sentBytesMax;
+    return super.hasRoom && this.calls.sentBytes < sentBytesMax;
   }
 
   override leave(): Promise<void> {

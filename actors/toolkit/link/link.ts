@@ -38,6 +38,11 @@ import type { Note } from './sessions.js';
 const graceMillis = 1000;
 /** The pause after the node's own queue was full, in milliseconds. */
 const retryMillis = 10;
+/**
+ * Bounds the calls whose outcome a partition can leave unknown. Later ones stay queued, so they fail cleanly or go out
+ * in the next session. This is not flow control: the member's window would take every call until the partition is noticed.
+ */
+const uncertainBatchesMax = 64;
 /** Room for what surrounds the operations in a message, and for the tags of one operation. */
 const envelopeBytes = 512;
 const operationBytes = 80;
@@ -117,9 +122,9 @@ export abstract class Link<M extends Machine = Machine> {
     return true;
   }
 
-  /** False while calls have to stay in the queue. A replica leaves that to its member's flow control. */
+  /** False while calls have to stay in the queue. */
   protected get hasRoom(): boolean {
-    return true;
+    return this.calls.sentBatches < uncertainBatchesMax;
   }
 
   /** Explains the group, with the summary for the tool of this title. */
