@@ -114,7 +114,10 @@ export class RunLoop<Task> {
     this.#start();
   }
 
-  /** Calls `flush` at the beginning of the next turn, so that what it sends leaves in that turn. */
+  /**
+   * Calls `flush` at the beginning of the next turn, so that what it sends leaves in that turn. If a member's function
+   * asks for this, the running turn calls it at its end: results then wait for no further round.
+   */
   beforeSend(flush: () => void): void {
     this.#flushes.push(flush);
     this.#start();
@@ -143,7 +146,7 @@ export class RunLoop<Task> {
   };
 
   readonly #turn = (): void => {
-    if (this.#flushes.length > 0) for (const flush of this.#flushes.splice(0)) flush();
+    this.#flush();
     this.#hasInput = false;
     this.stages.step();
     if (!this.hasBacklog) return;
@@ -152,5 +155,10 @@ export class RunLoop<Task> {
     const share = Math.max(budgetMillis / runnable.length, shareMillisMin);
     do this.stages.apply(runnable.shift() as Task, new Budget(this.scheduler, share));
     while (runnable.length > 0 && !turn.isSpent);
+    this.#flush();
   };
+
+  #flush(): void {
+    if (this.#flushes.length > 0) for (const flush of this.#flushes.splice(0)) flush();
+  }
 }

@@ -1,6 +1,7 @@
 /** What the objects that users get have in common: options, calls with a signal and a timeout, and their end. */
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
+import { Observable, type Subscriber } from 'rxjs';
 import { environment, type Environment, type Explanation, NotAMember, DiskFailed } from '../../index.js';
 import { checkChoice, checkName, invalid } from '../base/checks.js';
 import { ToolFull } from '../base/errors.js';
@@ -83,7 +84,7 @@ export class Handle<M extends Machine> implements Tool {
   ready(options: WaitOptions = none): Promise<void> {
     return new Promise((resolve, reject) => {
       checkWait('ready', options);
-      this.send(null, 0, options, { resolve: () => resolve(), reject }, 'queue');
+      this.send(null, options, { resolve: () => resolve(), reject }, 'queue');
     });
   }
 
@@ -110,22 +111,16 @@ export class Handle<M extends Machine> implements Tool {
     if ((this.#isClosed && (this.#isSettled || !this.isFinishing)) || this.env.isStopped()) throw this.#closed();
   }
 
-  /** Sends an operation whose texts and values have this size. Throws if nothing is sent. */
-  send<T>(
-    op: Parameters<M['apply']>[0] | null,
-    size: number,
-    options: WaitOptions,
-    settler: Settler<T>,
-    mode = this.mode,
-  ): void {
+  /** Sends an operation. Throws if nothing is sent. */
+  send<T>(op: Parameters<M['apply']>[0] | null, options: WaitOptions, settler: Settler<T>, mode = this.mode): void {
     this.admit(mode);
-    const call = this.link.enqueue(op, size, mode);
+    const call = this.link.enqueue(op, mode);
     call.settler = options === none ? settler : limited(this, options, settler, () => !this.link.calls.withdraw(call));
   }
 
   /** Like {@link send}, with a promise of the result. */
-  call<T>(op: Parameters<M['apply']>[0] | null, size: number, options: WaitOptions): Promise<T> {
-    return new Promise((resolve, reject) => this.send(op, size, options, { resolve, reject }));
+  call<T>(op: Parameters<M['apply']>[0] | null, options: WaitOptions): Promise<T> {
+    return new Promise((resolve, reject) => this.send(op, options, { resolve, reject }));
   }
 
   /** Waits for a promise for as long as the options allow. */
@@ -155,6 +150,16 @@ export class Handle<M extends Machine> implements Tool {
     };
     const settler = limited(this, options, { resolve, reject }, giveUp);
     return settler;
+  }
+
+  /** An observable that completes when this object is closed. `subscribe` returns what ends a subscription. */
+  observe<T>(subscribe: (subscriber: Subscriber<T>) => () => void): Observable<T> {
+    return new Observable((subscriber) => {
+      this.admit('queue');
+      // a user's function that `close` waits for may still cause events
+      subscriber.add(this.during(() => void (this.isFinishing || subscriber.complete())));
+      return subscribe(subscriber);
+    });
   }
 
   /** Returns a result, or throws {@link ToolFull} if the result says so. */

@@ -1,6 +1,9 @@
 /**
- * The link of a process that holds the state. Every message is uniform, so a process acts only on what all who go on
- * will apply too. The oldest replica also keeps the group's time going and writes to the clients.
+ * The link of a process that holds a replica. Every multicast is uniform, so a process acts only on what all survivors
+ * will apply too. The state machine has no effects: its results wait until the member has applied its batch of messages,
+ * and in a durable group until they are on the disks.
+ *
+ * The oldest replica also multicasts a tick when a deadline is due, and sends the clients their results.
  */
 import type { Ref } from 'nact';
 import {
@@ -26,7 +29,7 @@ import { emptyState, restore, snapshot } from './snapshots.js';
 const lossText = 'has lost its earlier state, confirmed writes included: the domain has gone on without it';
 const uniformly = { uniform: true };
 
-/** See the top of this file. */
+/** A link that runs the state machine in this process. */
 export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   protected readonly member: GroupRef<Message>;
   #shared: Shared<M> | undefined;
@@ -86,7 +89,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
       this.#domain = view;
       this.#dismissClients();
     });
-    this.listeners.add({ failed: () => watching.unsubscribe() });
+    this.listeners.add({ ended: () => watching.unsubscribe() });
   }
 
   override get isMixed(): boolean {
@@ -152,13 +155,13 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     this.#shared = state;
     this.#steppedAt = time;
     this.time = Math.max(0, time - this.lead);
-    if (!this.#isReleasing) void Promise.resolve().then(() => this.#release());
+    if (!this.#isReleasing) this.env.beforeSend(this.#release);
     this.#isReleasing = true;
     return new Step(state, this, time);
   }
 
   /** Lets out what the last steps have produced: in a durable group, once those steps are on the disks. */
-  #release(): void {
+  readonly #release = (): void => {
     this.#isReleasing = false;
     this.stepped(this.#shared as Shared<M>);
     this.#keepTime();
@@ -179,7 +182,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     if (!this.durable) return letOut();
     this.#unsynced.set(notes, letOut);
     this.#sync(notes);
-  }
+  };
 
   /** Lets these notes out, and all earlier ones, once their steps are on the disks. */
   #sync(notes: Note[]): void {

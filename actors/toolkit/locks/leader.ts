@@ -1,6 +1,6 @@
 /** `leader`: who leads, as an observable. */
 import type { Ref } from 'nact';
-import { distinctUntilChanged, Observable, type Subscriber } from 'rxjs';
+import { distinctUntilChanged, type Observable, type Subscriber } from 'rxjs';
 import { domain } from '../../index.js';
 import { checkOptions } from '../base/checks.js';
 import { Handle } from '../link/handle.js';
@@ -41,11 +41,8 @@ export interface Leader {
 export function leader(parent: Ref<never>, name: string, options: LeaderOptions = {}): Observable<Leader | null> {
   checkOptions('leader', options, ['replica']);
   const handle = new Handle(leaderKind, parent, name, options);
-  return new Observable<Leader | null>((subscriber) => {
-    handle.admit('queue');
-    subscriber.add(handle.during(() => subscriber.complete()));
-    return watchersOf(handle.link).add(handle.title, subscriber);
-  }).pipe(distinctUntilChanged((one, other) => one?.term === other?.term));
+  const leaders = handle.observe<Leader | null>((subscriber) => watchersOf(handle.link).add(handle.title, subscriber));
+  return leaders.pipe(distinctUntilChanged((one, other) => one?.term === other?.term));
 }
 
 /** The subscribers of one process. */
@@ -61,20 +58,20 @@ class Watchers implements Listener {
     const alike = this.#byName.get(name) ?? new Set();
     this.#byName.set(name, alike.add(subscriber));
     if (this.link.cutOff) subscriber.next(null);
-    else this.link.tell(['watch', name], name.length);
+    else this.link.tell(['watch', name]);
     return () => {
       alike.delete(subscriber);
       if (alike.size > 0) return;
       this.#byName.delete(name);
-      this.link.tell(['unwatch', name], name.length);
+      this.link.tell(['unwatch', name]);
     };
   }
 
   opened(): void {
-    for (const name of this.#byName.keys()) this.link.tell(['watch', name], name.length);
+    for (const name of this.#byName.keys()) this.link.tell(['watch', name]);
   }
 
-  mended(): void {
+  confirmed(): void {
     this.opened();
   }
 
