@@ -38,7 +38,7 @@ export function nodeId(name: string, incarnation: Incarnation): NodeId {
 }
 
 /** The name in a node id. */
-export function nameOf(id: NodeId): string {
+export function nameOf(id: string): string {
   return id.slice(0, id.lastIndexOf('#'));
 }
 

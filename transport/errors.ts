@@ -1,6 +1,6 @@
 /**
- * What can go wrong when a transport is opened. Once it is open, failures of the network are no exceptions: the transport counts them and
- * tells its `error` handler.
+ * Errors of opening a transport, and helpers that put any error into words. An open transport never throws for a
+ * network failure: it counts the failure and calls its `error` handler.
  */
 import { types } from 'node:util';
 
@@ -18,6 +18,16 @@ import { types } from 'node:util';
  */
 export class TransportError extends Error {
   override readonly name: string = 'TransportError';
+}
+
+/** The message of anything that was thrown. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** Throws a RangeError if a datagram or a stream message is larger than the transport takes. */
+export function checkSize(what: 'datagram' | 'stream message', { length }: Uint8Array, max: number): void {
+  if (length > max) throw new RangeError(`a ${what} has ${length} bytes; the limit is ${max}`);
 }
 
 /** The system's short name of a failure (`EADDRINUSE`), or the error's own name. */
@@ -50,8 +60,7 @@ const reservedPorts =
 
 /** The error for a socket that could not be opened: what failed, why, and what to do about it. */
 export function failedTo(what: string, error: unknown, remedy: string): TransportError {
-  const reason = error instanceof Error ? error.message : String(error);
   const isReserved = process.platform === 'win32' && codeOf(error) === 'EACCES';
   const hint = isReserved ? ` (${reservedPorts})` : '';
-  return new TransportError(`${what}: ${reason}${hint}; ${remedy}`, { cause: error });
+  return new TransportError(`${what}: ${messageOf(error)}${hint}; ${remedy}`, { cause: error });
 }

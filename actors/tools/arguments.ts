@@ -1,6 +1,6 @@
-/** Parsers for arguments of the command line. Each returns the value or throws an error that says what is allowed. */
+/** Parsers and checks for the arguments of the command line. Each error says what is allowed. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
-import { propertyNames } from './check.js';
+import { properties, type Property } from '../../lib/trace/finding.js';
 
 /** A whole number from `least` to `most`. */
 export function wholeNumber(least: number, most: number): (text: string) => number {
@@ -23,32 +23,33 @@ export function weight(text: string): number {
 }
 
 /**
- * Ends the command with an error if one of these options is missing. commander's own `requiredOption` would report the
- * missing option before a mistyped one, and so hide the cause.
+ * Ends the command with an error for a surplus argument, a missing option, or a flag of another transport. The help text
+ * declares the last two: an option's description ends with `(required)`, or begins with the name of its transport.
+ * commander's own `requiredOption` would report the missing option before a mistyped one, and so hide the cause.
  */
-export function requireOptions(command: Command, ...names: readonly string[]): void {
-  for (const option of command.options) {
-    const name = option.attributeName();
-    if (!names.includes(name) || command.getOptionValue(name) !== undefined) continue;
-    command.error(`error: option '${option.flags}' is missing`);
-  }
-}
-
-/** Ends the command with an error that names the first argument that it does not take. */
-export function refuseSurplus(command: Command): void {
-  const { registeredArguments: taken, args } = command;
+export function checkArguments(command: Command): void {
+  const { registeredArguments: taken, args, options } = command;
+  const { transport, servers } = command.opts<{ transport?: string; servers?: unknown }>();
+  const isGiven = (option: Option): boolean => command.getOptionValue(option.attributeName()) !== undefined;
   const surplus = args[taken.length];
   if (surplus !== undefined && taken.at(-1)?.variadic !== true)
     command.error(`error: unexpected argument '${surplus}'`);
+  const missing = options.find((option) => option.description.endsWith('(required)') && !isGiven(option));
+  if (missing) command.error(`error: option '${missing.flags}' is missing`);
+  for (const option of options.filter(isGiven)) {
+    const needed = /^(udp|tcp|nats): /.exec(option.description)?.[1] ?? transport;
+    if (needed !== transport) command.error(`error: --${option.name()} works only with --transport ${String(needed)}`);
+  }
+  if (transport === 'nats' && servers === undefined) command.error('error: --transport nats needs --servers');
 }
 
 /** Names of the checker's properties, with commas between. */
-export function propertiesIn(text: string): ReturnType<typeof propertyNames> {
-  try {
-    return propertyNames(text);
-  } catch (error) {
-    throw new InvalidArgumentError(error instanceof Error ? error.message : String(error));
-  }
+export function propertiesIn(text: string): readonly Property[] {
+  return text.split(',').map((word) => {
+    const property = properties.find((name) => name === word.trim());
+    if (property) return property;
+    throw new InvalidArgumentError(`'${word}' is not a property; known are ${properties.join(', ')}.`);
+  });
 }
 
 /** The flag `--metadata` of the commands that ask a domain from outside. */

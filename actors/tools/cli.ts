@@ -7,72 +7,67 @@
  */
 import { readFileSync } from 'node:fs';
 import { Argument, Command, CommanderError, Option } from 'commander';
-import { metadataOption, propertiesIn, refuseSurplus, requireOptions, wholeNumber } from './arguments.js';
+import { checkArguments, metadataOption, propertiesIn, wholeNumber } from './arguments.js';
 import { addBenchmarks, runBench } from './bench.js';
 import { runCheck } from './check.js';
 import { completionScript, shells } from './completion.js';
 import type { runDemo } from './demo.js';
 import { addDisk } from './disk-command.js';
-import { errorText } from './error-text.js';
 import type { runForce } from './force.js';
-import { addKeyCommands } from './key-commands.js';
+import { addKeyCommands } from './keys.js';
 import type { runMember } from './member.js';
 import { addMemberFlags, addNatsFlags, addNodeFlags, directoryPath } from './node-flags.js';
 import { addOperatorCommands } from './operator-commands.js';
-import { misplacedFlag, type TransportFlags } from './transport-flags.js';
+import { errorText } from './output.js';
 import type { runWatch } from './watch.js';
 
 const misunderstood = 2;
 const failed = 1;
-
-/** Takes the exit status of a command. */
-type Done = (code: number) => void;
 
 function version(): string {
   const text = readFileSync(new URL('../../../package.json', import.meta.url), 'utf8');
   return (JSON.parse(text) as { version: string }).version;
 }
 
-function program(done: Done): Command {
+function program(): Command {
   const cli = new Command('nact-groups')
     .description('Virtually synchronous process groups for nact.')
     .version(version())
     .showHelpAfterError('(--help lists commands and options)');
-  addDemo(cli, done);
-  addMember(cli, done);
-  addWatch(cli, done);
-  addForce(cli, done);
-  addOperatorCommands(cli, done);
-  const bench = addBench(cli, done);
-  addKeyCommands(cli, done);
-  addCheck(cli, done);
-  addDisk(cli, done);
-  addCompletion(cli, bench, done);
+  addDemo(cli);
+  addMember(cli);
+  addWatch(cli);
+  addForce(cli);
+  addOperatorCommands(cli);
+  const bench = addBench(cli);
+  addKeyCommands(cli);
+  addCheck(cli);
+  addDisk(cli);
+  addCompletion(cli, bench);
   for (const command of [cli, ...cli.commands, ...cli.commands.flatMap(({ commands }) => commands)]) {
     // commander then throws errors instead of ending the process
     command.exitOverride();
     command.allowExcessArguments();
   }
-  cli.hook('preAction', (_, command) => refuseSurplus(command));
+  cli.hook('preAction', (_, command) => checkArguments(command));
   return cli;
 }
 
-function addDemo(cli: Command, done: Done): void {
+function addDemo(cli: Command): void {
   const demo = cli
     .command('demo')
     .description(
       'replicate a stream of events over several processes, kill one, add one, restart all, and compare the results',
     )
-    .addOption(new Option('--nodes <N>', 'number of processes at the start').argParser(wholeNumber(3, 16)).default(4))
+    .option('--nodes <N>', 'number of processes at the start', wholeNumber(3, 16), 4)
     .option(
       '--input <FILE.jsonl>',
       'events to replicate, one JSON value a line (default: the flights of vega-datasets, or made-up ones if it is not installed)',
     )
-    .addOption(
-      new Option(
-        '--events <N>',
-        'number of events; the input is repeated as needed (default: 200000, or each event of --input once)',
-      ).argParser(wholeNumber(30, 10_000_000)),
+    .option(
+      '--events <N>',
+      'number of events; the input is repeated as needed (default: 200000, or each event of --input once)',
+      wholeNumber(30, 10_000_000),
     )
     .option(
       '--directory <DIR>',
@@ -84,9 +79,8 @@ function addDemo(cli: Command, done: Done): void {
     );
   addNatsFlags(demo)
     .option('--json', 'print one JSON object a line')
-    .action(async (options: Parameters<typeof runDemo>[0], command: Command) => {
-      refuseMisplacedFlags(options, command);
-      done((await (await import('./demo.js')).runDemo(options)) ? 0 : failed);
+    .action(async (options: Parameters<typeof runDemo>[0]) => {
+      if (!(await (await import('./demo.js')).runDemo(options))) process.exitCode = failed;
     });
 }
 
@@ -111,7 +105,7 @@ Commands on standard input, one a line:
 With --directory, all messages go in total order, and send, say and set are done when all members have them on disk.
 A line 'waiting' names the nodes for which a restart waits, and what force would give up.`;
 
-function addMember(cli: Command, done: Done): void {
+function addMember(cli: Command): void {
   const member = cli
     .command('member')
     .description('run one member of a group, which takes commands from standard input')
@@ -123,12 +117,11 @@ function addMember(cli: Command, done: Done): void {
       'keep the state on disk here, so that it outlives all processes; set it at all members or at none',
       directoryPath,
     )
-    .addOption(
-      new Option(
-        '--behind-max <MS>',
-        'rejoin the group with a fresh state once more than 16 MiB of deliveries (limits.backlogBytesMax) ' +
-          'or a write to its disk have waited for this long; if all members are slow, one of them stays',
-      ).argParser(wholeNumber(10, 3_600_000)),
+    .option(
+      '--behind-max <MS>',
+      'rejoin the group with a fresh state once more than 16 MiB of deliveries (limits.backlogBytesMax) ' +
+        'or a write to its disk have waited for this long; if all members are slow, one of them stays',
+      wholeNumber(10, 3_600_000),
     )
     .option(
       '--trace <FILE>',
@@ -136,10 +129,8 @@ function addMember(cli: Command, done: Done): void {
     )
     .option('--json', 'print one JSON object a line')
     .addHelpText('after', memberHelp)
-    .action(async (options: Parameters<typeof runMember>[0], command: Command) => {
-      requireOptions(command, 'domain', 'group');
-      refuseMisplacedFlags(options, command);
-      done(await (await import('./member.js')).runMember(options));
+    .action(async (options: Parameters<typeof runMember>[0]) => {
+      process.exitCode = await (await import('./member.js')).runMember(options);
     });
 }
 
@@ -150,28 +141,23 @@ Without a terminal it prints one line for each change. The page of --web is serv
 The page shows keys, values, jobs and locks only with a token. The command prints a second address with a random one to standard
 error, unless NACT_GROUPS_INSPECTOR_TOKEN sets the token.`;
 
-function addWatch(cli: Command, done: Done): void {
+function addWatch(cli: Command): void {
   const watch = cli
     .command('watch')
     .description('show the nodes, groups, views and rates of a domain, in the terminal or in the browser')
     .argument('[trace...]', 'with --web: trace files to show instead of a domain')
     .option('--domain <NAME>', 'domain to watch')
     .option('--web', 'serve a page for the browser and print its address')
-    .addOption(
-      new Option('--port <N>', 'web: port to listen on; 0 takes a free one')
-        .argParser(wholeNumber(0, 65_535))
-        .default(0),
-    )
+    .option('--port <N>', 'web: port to listen on; 0 takes a free one', wholeNumber(0, 65_535), 0)
     .option('--host <ADDR>', 'web: address to listen on; only keys, jobs and locks need the token', '127.0.0.1')
     .option('--allow-changes', 'web: let whoever has the token change keys and jobs, and release locks')
     .addOption(metadataOption());
   addNodeFlags(watch)
     .option('--json', 'print one JSON object for each change')
     .addHelpText('after', watchHelp)
-    .action(async (traces: string[], options: Parameters<typeof runWatch>[1], command: Command) => {
-      refuseMisplacedFlags(options, command);
-      done(await (await import('./watch.js')).runWatch(traces, options));
-    });
+    .action(async (traces: string[], options: Parameters<typeof runWatch>[1]) =>
+      (await import('./watch.js')).runWatch(traces, options),
+    );
 }
 
 const forceHelp = `
@@ -181,7 +167,7 @@ It refuses while the domain has a quorum, unless it waits for more nodes, or a g
 
 Exit status: 0 if the domain goes on (with --dry-run: if there is something to force), 1 if not, 2 for wrong arguments.`;
 
-function addForce(cli: Command, done: Done): void {
+function addForce(cli: Command): void {
   const force = cli
     .command('force')
     .description('let a domain go on without the nodes or disks that it waits for; shows first what is given up')
@@ -189,29 +175,22 @@ function addForce(cli: Command, done: Done): void {
     .option('--domain <NAME>', 'domain to force on (required)')
     .addOption(new Option('--dry-run', 'only show what would be given up').conflicts('yes'))
     .option('--yes', 'do not ask')
-    .addOption(
-      new Option('--wait <SECONDS>', 'how long to wait for an answer, and then for the domain to go on')
-        .argParser(wholeNumber(1, 3600))
-        .default(20),
+    .option(
+      '--wait <SECONDS>',
+      'how long to wait for an answer, and then for the domain to go on',
+      wholeNumber(1, 3600),
+      20,
     )
     .addOption(metadataOption());
   addNodeFlags(force)
     .option('--json', 'print one JSON object a line')
     .addHelpText('after', forceHelp)
-    .action(async (nodes: string[], options: Parameters<typeof runForce>[1], command: Command) => {
-      requireOptions(command, 'domain');
-      refuseMisplacedFlags(options, command);
-      await (await import('./force.js')).runForce(nodes, options);
-      done(0);
-    });
+    .action(async (nodes: string[], options: Parameters<typeof runForce>[1]) =>
+      (await import('./force.js')).runForce(nodes, options),
+    );
 }
 
-function refuseMisplacedFlags(options: TransportFlags, command: Command): void {
-  const misplaced = misplacedFlag(options);
-  if (misplaced !== null) command.error(`error: ${misplaced}`);
-}
-
-function addBench(cli: Command, done: Done): Command {
+function addBench(cli: Command): Command {
   return cli
     .command('bench')
     .description('run benchmarks, each with its baseline; --help lists them')
@@ -219,25 +198,26 @@ function addBench(cli: Command, done: Done): Command {
     .argument('[options...]', 'options of the benchmark')
     .allowUnknownOption()
     .helpOption(false)
-    .action(async (_name: unknown, _rest: unknown, _options: unknown, command: Command) =>
-      done((await runBench(command.args)) ?? failed),
-    );
+    .action(async (_name: unknown, _rest: unknown, _options: unknown, command: Command) => {
+      process.exitCode = (await runBench(command.args)) ?? failed;
+    });
 }
 
-function addCheck(cli: Command, done: Done): void {
+function addCheck(cli: Command): void {
   cli
     .command('check')
     .description('check traces against all properties of virtual synchrony')
     .argument('<trace...>', 'trace files of all nodes, including crashed ones')
     .option('--quiesced', 'check liveness too: only for a run that ended idle, with all partitions healed')
-    .addOption(
-      new Option(
-        '--expect <NAMES>',
-        'properties (VSYNC,TOTAL,...) that the traces must put to the test; the check fails if they do not',
-      ).argParser(propertiesIn),
+    .option(
+      '--expect <NAMES>',
+      'properties (VSYNC,TOTAL,...) that the traces must put to the test; the check fails if they do not',
+      propertiesIn,
     )
     .option('--json', 'print the report as one JSON object')
-    .action((files: string[], options: Parameters<typeof runCheck>[1]) => done(runCheck(files, options)));
+    .action(
+      (files: string[], options: Parameters<typeof runCheck>[1]) => void (process.exitCode = runCheck(files, options)),
+    );
 }
 
 const completionHelp = `
@@ -245,7 +225,7 @@ const completionHelp = `
   zsh:   nact-groups completion zsh > "\${fpath[1]}/_nact-groups"
   fish:  nact-groups completion fish > ~/.config/fish/completions/nact-groups.fish`;
 
-function addCompletion(cli: Command, bench: Command, done: Done): void {
+function addCompletion(cli: Command, bench: Command): void {
   cli
     .command('completion')
     .description('print a script with which a shell completes commands and options')
@@ -254,7 +234,6 @@ function addCompletion(cli: Command, bench: Command, done: Done): void {
     .action(async (shell: (typeof shells)[number]) => {
       await addBenchmarks(bench);
       process.stdout.write(completionScript(cli, shell));
-      done(0);
     });
 }
 
@@ -267,16 +246,12 @@ function endWithReader(error: NodeJS.ErrnoException): void {
 
 for (const stream of [process.stdout, process.stderr]) stream.on('error', endWithReader);
 
-let code = 0;
 try {
-  await program((result) => {
-    code = result;
-  }).parseAsync();
+  await program().parseAsync();
 } catch (error) {
-  if (error instanceof CommanderError) code = error.exitCode === 0 ? 0 : misunderstood;
+  if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : misunderstood;
   else {
     process.stderr.write(`error: ${errorText(error)}\n`);
-    code = failed;
+    process.exitCode = failed;
   }
 }
-process.exitCode = code;

@@ -2,7 +2,7 @@
  * `nact-groups completion`: prints a script with which a shell completes commands and options. The script is made from
  * the declared commands, so that no second list has to be kept.
  */
-import type { Argument, Command, Option } from 'commander';
+import { type Command, Option } from 'commander';
 
 /** Shells for which there are scripts. */
 export const shells = ['bash', 'zsh', 'fish'] as const;
@@ -11,7 +11,6 @@ export const shells = ['bash', 'zsh', 'fish'] as const;
 interface Entry {
   /** The words after the program's name; empty for the program itself. */
   readonly path: readonly string[];
-  readonly description: string;
   readonly commands: readonly { readonly name: string; readonly description: string }[];
   readonly options: readonly Flag[];
   /** The allowed words for the argument; empty if anything is allowed. */
@@ -38,38 +37,24 @@ export function completionScript(program: Command, shell: (typeof shells)[number
 }
 
 function entriesOf(command: Command, path: readonly string[]): Entry[] {
-  const { commands, options } = command;
-  const named = commands.map((each) => ({ name: each.name(), description: each.description() }));
-  const flags = options.flatMap(flagOf);
+  const { commands, options, registeredArguments: args } = command;
   // commander adds --help to the program itself only when it prints help
-  if (!flags.some(({ long }) => long === '--help'))
-    flags.push({ ...noValue, long: '--help', description: 'shows help' });
-  const args = command.registeredArguments;
+  const help = options.some(({ long }) => long === '--help') ? [] : [new Option('--help', 'shows help')];
   const entry: Entry = {
     path,
-    description: command.description(),
-    commands: named,
-    options: flags,
-    words: args.flatMap(({ argChoices }: Argument) => argChoices ?? []),
+    commands: commands.map((each) => ({ name: each.name(), description: each.description() })),
+    options: [...options, ...help].flatMap(flagOf),
+    words: args.flatMap(({ argChoices }) => argChoices ?? []),
     takesFiles: args.some((argument) => /trace|file/i.test(argument.name())),
   };
   return [entry, ...commands.flatMap((each) => entriesOf(each, [...path, each.name()]))];
 }
 
-const noValue = { takesValue: false, isOptional: false, takesFile: false, choices: [] } as const;
-
-function flagOf(option: Option): Flag[] {
-  if (!option.long) return [];
-  const { long, description, flags, argChoices, required, optional } = option;
-  return [
-    {
-      ...{ long, description, choices: argChoices ?? [] },
-      takesValue: required || optional,
-      // commander sets both for a value like <NAME[:PORT]>
-      isOptional: optional && !required,
-      takesFile: /[<[](FILE|FOLDER)/.test(flags),
-    },
-  ];
+function flagOf({ long, description, flags, argChoices: choices = [], required, optional }: Option): Flag[] {
+  // commander sets both for a value like <NAME[:PORT]>
+  const isOptional = optional && !required;
+  const takesFile = /[<[](FILE|FOLDER)/.test(flags);
+  return long ? [{ long, description, choices, takesValue: required || optional, isOptional, takesFile }] : [];
 }
 
 /** A text in single quotes for a shell. */
@@ -179,15 +164,8 @@ function fishLines(name: string, { path, commands, options, words, takesFiles }:
     ...words.map((word) => `complete -c ${name} -n ${when} -a ${word}`),
     ...(takesFiles ? [`complete -c ${name} -n ${when} -F`] : []),
     ...options.map(({ long, description, takesValue, isOptional, takesFile, choices }) => {
-      const value = isOptional
-        ? ''
-        : takesFile
-          ? ' -r -F'
-          : choices.length > 0
-            ? ` -x -a ${quoted(choices.join(' '))}`
-            : takesValue
-              ? ' -x'
-              : '';
+      const among = choices.length > 0 ? ` -a ${quoted(choices.join(' '))}` : '';
+      const value = isOptional || !takesValue ? '' : takesFile ? ' -r -F' : ` -x${among}`;
       return `complete -c ${name} -n ${when} -l ${long.slice(2)}${value} -d ${quoted(description)}`;
     }),
   ];

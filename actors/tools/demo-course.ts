@@ -48,12 +48,7 @@ function take(demo: Demo, child: Child, notice: Notice): void {
       beginEntering(demo, notice);
       break;
     case 'receipts':
-      for (const id of notice.stable) {
-        child.open.delete(id);
-        if (demo.stable[id]) continue;
-        demo.stable[id] = 1;
-        demo.stableCount += 1;
-      }
+      for (const id of notice.stable) noteStable(demo, child, id);
       // a slow machine can cause a wrong exclusion: the member rejoins by itself, and its events are treated like those
       // of a dead one
       if (notice.failed.length > 0) demo.doubtful.push({ child, ids: notice.failed, view: child.viewId });
@@ -80,6 +75,12 @@ function take(demo: Demo, child: Child, notice: Notice): void {
       return;
   }
   advance(demo);
+}
+
+function noteStable(demo: Demo, child: Child, id: number): void {
+  child.open.delete(id);
+  if (!demo.stable[id]) demo.stableCount += 1;
+  demo.stable[id] = 1;
 }
 
 function takeView(demo: Demo, child: Child, view: Extract<Notice, { kind: 'view' }>): void {
@@ -201,10 +202,8 @@ function enterAgain(demo: Demo, question: number, missing: readonly number[]): v
   // an event on one survivor's board after the view change is on all boards
   const again = new Set(missing);
   for (const id of ids) {
-    child.open.delete(id);
-    if (again.has(id) || demo.stable[id]) continue;
-    demo.stable[id] = 1;
-    demo.stableCount += 1;
+    if (again.has(id)) child.open.delete(id);
+    else noteStable(demo, child, id);
   }
   for (const id of missing) demo.work.unshift([id, id + 1]);
 }

@@ -6,6 +6,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { formatTextFault, readUserText } from '../../lib/user-text.js';
+import { messageOf } from '../../transport/errors.js';
 import { between, createRandom, integer, pick } from '../../transport/simulation/random.js';
 
 /** One event of the stream, as the demo multicasts it. */
@@ -55,12 +56,11 @@ function makeUpFlights(): unknown[] {
   });
 }
 
-function parseWhole(file: string, text: string): unknown {
+function parse(place: string, text: string, hint: string): unknown {
   try {
     return JSON.parse(text) as unknown;
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw new Error(`${file}: not JSON: ${why} (a file with one value a line must be named .jsonl)`);
+    throw new Error(`${place}: not JSON: ${messageOf(error)} (${hint})`);
   }
 }
 
@@ -72,22 +72,12 @@ export function readInput(file: string | null): DemoInput {
   if (!read.ok) throw new Error(formatTextFault(file, read.fault));
   const { text } = read;
   if (/\.json$/i.test(file)) {
-    const value = parseWhole(file, text);
+    const value = parse(file, text, 'a file with one value a line must be named .jsonl');
     if (!Array.isArray(value)) throw new Error(`${file}: not a JSON array`);
     return { file, records: value };
   }
-  const records: unknown[] = [];
-  for (const [index, line] of text.split('\n').entries()) {
-    if (line.trim() === '') continue;
-    try {
-      records.push(JSON.parse(line));
-    } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
-      throw new Error(
-        `${file}:${index + 1}: not JSON: ${why} (one value a line is expected; a file with one array must be named .json)`,
-      );
-    }
-  }
+  const hint = 'one value a line is expected; a file with one array must be named .json';
+  const records = text.split('\n').flatMap((line, i) => (line.trim() ? [parse(`${file}:${i + 1}`, line, hint)] : []));
   if (records.length === 0) throw new Error(`${file}: contains no events`);
   return { file, records };
 }

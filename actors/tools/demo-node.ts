@@ -21,7 +21,7 @@ import { apply, copy, emptyBoard, rowsOf, type Board, type BoardMessage } from '
 import { eventOf, readInput } from './demo-input.js';
 import { demoNetwork } from './demo-network.js';
 import type { Notice, Order } from './demo-protocol.js';
-import { errorText } from './error-text.js';
+import { errorText } from './output.js';
 
 /** Time between two reports of receipts and progress to the parent, in milliseconds. */
 const noticeMillis = 20;

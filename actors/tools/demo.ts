@@ -10,16 +10,18 @@
  * process computes from the input without the library. Then all processes are killed and started again, and must find
  * the same boards on disk.
  */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { messageOf } from '../../transport/errors.js';
 import { defaultInput, readInput, type DemoInput } from './demo-input.js';
 import type { Range } from './demo-protocol.js';
 import { number, openScreen, type Screen } from './demo-screen.js';
 import { type Demo, type Child, send, living, reports } from './demo-state.js';
 import { addChild } from './demo-course.js';
-import { temporaryDirectory } from './demo-directory.js';
 import { demoEnvironment } from './demo-network.js';
-import { restartAll } from './demo-restart.js';
-import { compareBoards, conclude, expectedSums } from './demo-result.js';
+import { conclude } from './demo-result.js';
+import { atExit } from './signals.js';
 import type { TransportFlags } from './transport-flags.js';
 
 /** Options of the command. */
@@ -46,9 +48,9 @@ export async function runDemo(options: DemoCommand): Promise<boolean> {
   if (total < 3)
     throw new Error(`${String(input.file)}: the demo needs at least 3 events (or --events N to repeat them)`);
   const screen = openScreen(total, options.json ?? false);
-  const directory =
-    options.directory ?? temporaryDirectory(() => living(demo).forEach((child) => child.process.kill('SIGKILL')));
-  const demo: Demo = createDemo(input, total, screen, directory, demoEnvironment(options));
+  const directory = options.directory ?? mkdtempSync(path.join(tmpdir(), 'nact-groups-demo-'));
+  const demo = createDemo(input, total, screen, directory, demoEnvironment(options));
+  if (options.directory === undefined) removeAtExit(demo);
   const names = Array.from({ length: options.nodes }, (_, i) => String.fromCharCode(97 + i));
   const meter = startMeter(demo);
   try {
@@ -63,11 +65,9 @@ export async function runDemo(options: DemoCommand): Promise<boolean> {
     await reports(demo);
     clearInterval(meter);
     screen.close();
-    const expected = expectedSums(demo);
-    const problems = compareBoards(demo, expected);
-    return conclude(demo, expected, problems.length > 0 ? problems : await restartAll(demo));
+    return await conclude(demo);
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     screen.say(`FAILED: ${message}`, { event: 'failed', message });
     return false;
   } finally {
@@ -105,6 +105,16 @@ function createDemo(input: DemoInput, total: number, screen: Screen, directory: 
     joined: false,
     done: () => undefined,
   };
+}
+
+/** Removes the demo's directory when this process ends, also by a signal. */
+function removeAtExit(demo: Demo): void {
+  atExit(['SIGINT', 'SIGTERM', 'SIGHUP'], () => {
+    for (const child of living(demo)) child.process.kill('SIGKILL');
+    rmSync(demo.directory, { recursive: true, force: true, maxRetries: 5 });
+  });
+  // a command that handles signals also has to end by itself when the reader of its output has gone
+  for (const stream of [process.stdout, process.stderr]) stream.once('error', () => process.exit(1));
 }
 
 function rangesOf(total: number, length: number): Range[] {

@@ -12,8 +12,8 @@ member and demo. The module of --module may also export the actor's onView, rest
 Values that JSON lacks look like {"$Map":[[key,value]]}, {"$bigint":"1"} or {"$Uint8Array":"base64"}. A key of yours
 that begins with $ gets a second $.`;
 
-/** Adds the command. `done` takes its exit status. */
-export function addDisk(cli: Command, done: (code: number) => void): void {
+/** Adds the command. */
+export function addDisk(cli: Command): void {
   cli
     .command('disk')
     .description("show and check what nodes keep on disk, or print a group's state")
@@ -32,6 +32,6 @@ export function addDisk(cli: Command, done: (code: number) => void): void {
       ] as const) {
         if (flag in options && !(needed in options)) command.error(`error: --${flag} works only with --${needed}`);
       }
-      done((await (await import('./disk.js')).runDisk(directory, options)) ? 0 : 1);
+      if (!(await (await import('./disk.js')).runDisk(directory, options))) process.exitCode = 1;
     });
 }

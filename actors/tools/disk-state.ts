@@ -23,11 +23,26 @@ import { contextOf } from '../member/context.js';
 import { restoreChunk } from '../member/restore.js';
 import { viewOf, withRelease } from '../member/views.js';
 import { decodePayload, isInternal, takeInternal } from '../messages/payload.js';
+import { jsonPieces } from '../operating/json.js';
 import { ShownRef } from '../operating/values.js';
 import { builtInFunction, type Apply, type Functions } from './disk-functions.js';
-import { printLine } from './disk-json.js';
 import type { WholeLog } from './disk-survey.js';
+import { print } from './output.js';
 import { printable } from './terminal.js';
+
+const writeLength = 96 * 1024;
+
+/** Prints a value as a line of JSON, piece by piece: a state may be larger than a string. */
+async function printLine(value: unknown): Promise<void> {
+  let text = '';
+  for (const piece of jsonPieces(value)) {
+    text += piece;
+    if (text.length < writeLength) continue;
+    await print(text);
+    text = '';
+  }
+  await print(`${text}\n`);
+}
 
 /** The parts of a member that restoring, decoding and contexts use. So the command reads a log with a node's own code. */
 function memberWithoutNode({ group, cursor }: WholeLog, { restore, codec }: Functions): Member {

@@ -4,6 +4,7 @@ import { nameOf } from '../../lib/ids.js';
 import { loadFunctions } from './disk-functions.js';
 import { printState } from './disk-state.js';
 import { lastVotes, newestLog, setAsideIn, survey, type Survey, type WholeLog } from './disk-survey.js';
+import { printEvent } from './output.js';
 import { columns, paintFor, printable } from './terminal.js';
 import { hasFolder } from '../../lib/membership/restart/marks.js';
 
@@ -24,7 +25,7 @@ export async function runDisk(directory: string, options: DiskOptions): Promise<
   const found = await survey(directory);
   if (group === undefined) {
     const report = reportOf(found);
-    process.stdout.write(`${json ? JSON.stringify(report) : linesOf(found.path, report).join('\n')}\n`);
+    printEvent(json, linesOf(found.path, report).join('\n'), report);
   }
   for (const { message } of found.faults) process.stderr.write(`error: ${printable(message)}\n`);
   if (group !== undefined) await printState(logOf(found, group), functions, options.messages === true);

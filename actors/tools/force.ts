@@ -9,8 +9,8 @@ import { type Situation, orderHoldsFor } from '../../lib/looking/orders.js';
 import { type Lookout, openLookout } from '../inspector/lookout.js';
 import { whyUnconfirmed } from './confirming.js';
 import { lossesIn, planText, situationText, waitsIn } from './force-text.js';
-import type { NodeFlags } from './node-flags.js';
-import { outsideOptions } from './outside-options.js';
+import { type NodeFlags, outsideOptions } from './node-flags.js';
+import { printEvent } from './output.js';
 
 /** Options of the command. */
 export interface ForceCommand extends NodeFlags {
@@ -18,8 +18,6 @@ export interface ForceCommand extends NodeFlags {
   readonly yes?: boolean;
   /** In seconds. */
   readonly wait: number;
-  readonly metadata?: Readonly<Record<string, string>>;
-  readonly json?: boolean;
 }
 
 /** After the first node, the others get this long to answer, in milliseconds: three rounds of questions. */
@@ -29,24 +27,23 @@ const lookMillis = 25;
 
 /** Forces the domain on with the nodes `named`, or with those that wait. Throws if the domain does not go on. */
 export async function runForce(named: readonly string[], options: ForceCommand): Promise<void> {
-  const { domain, metadata, json = false, dryRun = false, yes = false } = options;
-  const say = (text: string, event: object): void =>
-    void process.stdout.write(`${json ? JSON.stringify(event) : text}\n`);
-  const lookout = openLookout({ ...outsideOptions(options), metadata }, { isOperator: true });
+  const { domain, json, dryRun, yes } = options;
+  const lookout = openLookout(outsideOptions(options), { isOperator: true });
   try {
     await lookout.opened;
     const target = await findTarget(lookout, named, options.wait * 1000);
     const { id, place, nodes, missing, lost } = target;
     const plan = { node: id, place, nodes, missing, lost, waits: waitsIn(target), givenUp: lossesIn(target) };
-    say(planText(target), { event: 'plan', domain, ...plan });
+    printEvent(json, planText(target), { event: 'plan', domain, ...plan });
     if (dryRun) return;
     if (!yes) {
-      await confirm(domain);
+      const why = await whyUnconfirmed('To give this up, type the name of the domain', domain);
+      if (why !== null) throw new Error(`domain '${domain}' is not forced on: ${why}`);
       // a quorum may have come back elsewhere while the operator was reading
       choose(lookout, nodes);
     }
-    const after = await order(lookout, target, options.wait * 1000);
-    say(`Domain '${domain}' goes on with ${after.nodes.join(', ')}.`, { event: 'forced', domain, nodes: after.nodes });
+    const { nodes: going } = await order(lookout, target, options.wait * 1000);
+    printEvent(json, `Domain '${domain}' goes on with ${going.join(', ')}.`, { event: 'forced', domain, nodes: going });
   } finally {
     await lookout.close();
   }
@@ -68,12 +65,6 @@ function choose({ onlooker, now }: Lookout, named: readonly string[]): Situation
   const plan = planOf(onlooker, named, now());
   if (!plan.ok) throw new Error(`domain '${onlooker.options.domain}' is not forced on: ${plan.why}`);
   return plan.target;
-}
-
-/** Has the operator type the domain's name. Throws at anything else. */
-async function confirm(domain: string): Promise<void> {
-  const why = await whyUnconfirmed('To give this up, type the name of the domain', domain);
-  if (why !== null) throw new Error(`domain '${domain}' is not forced on: ${why}`);
 }
 
 /** Gives the order, and waits until the domain goes on. Throws if it does not. */

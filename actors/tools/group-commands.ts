@@ -6,8 +6,8 @@ import { valueIn } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';
 import { RequestFailed } from '../operating/requests.js';
 import { whyUnconfirmed } from './confirming.js';
-import { errorText } from './error-text.js';
-import { counted, type Hands, print, printTable, toolOfGroup } from './operating.js';
+import { type Hands, printTable, toolOfGroup } from './operating.js';
+import { counted, errorText, print } from './output.js';
 import { printable } from './terminal.js';
 
 /** A table names so many nodes of a group. */
@@ -112,14 +112,9 @@ async function awaitDisks({ operator, flags }: Hands, group: string): Promise<vo
 }
 
 /** Asks for an action that a program offers, and prints its result as JSON. */
-export async function runAction(
-  { operator, flags }: Hands,
-  group: string,
-  action: string,
-  args?: string,
-): Promise<void> {
+export async function runAction(hands: Hands, group: string, action: string, args?: string): Promise<void> {
   if (action === 'group.delete') throw new Error('use nact-groups group delete, which asks first');
   const request = { group, action, args: args === undefined ? undefined : valueIn(args) };
-  const result = await operator.send(request, { wait: flags.wait * 1000 });
+  const result = await hands.operator.send(request, { wait: hands.flags.wait * 1000 });
   if (result !== undefined) await print(`${jsonOf(result)}\n`);
 }

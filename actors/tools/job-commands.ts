@@ -2,7 +2,8 @@
 import { jsonOf } from '../operating/json.js';
 import { type Encoded, type JobRow, type JobState, jobStates } from '../operating/requests.js';
 import { decodeShown } from '../operating/values.js';
-import { counted, type Hands, openGroup, print } from './operating.js';
+import { type Hands, openGroup } from './operating.js';
+import { counted, print } from './output.js';
 import { cutTo, printable } from './terminal.js';
 
 /** The ids in one request. */
@@ -20,13 +21,7 @@ export interface ListFlags {
 /** Which jobs a command is for: those with these ids, or all in a state. */
 export type Chosen = readonly string[] | JobState;
 
-async function* jobsIn(
-  { ask }: Hands,
-  group: string,
-  state: JobState,
-  offset: number,
-  limit: number,
-): AsyncGenerator<JobRow> {
+async function* jobsIn({ ask }: Hands, group: string, state: JobState, offset: number, limit: number) {
   for (let count = 0; count < limit;) {
     const { jobs, hasMore } = await ask(group, 'jobs.list', { state, offset: offset + count, limit: limit - count });
     yield* jobs;
@@ -40,8 +35,10 @@ function valueOf(value: Encoded | number): unknown {
   return typeof value === 'number' ? `(${value} bytes: see jobs get)` : decodeShown(value);
 }
 
+type ShownJob = Omit<JobRow, 'data' | 'result' | 'cause' | 'progress'> & Record<string, unknown>;
+
 /** A job with its values. `--json` gives whole values, whatever it takes. */
-async function shown({ ask, flags }: Hands, group: string, row: JobRow) {
+async function shown({ ask, flags }: Hands, group: string, row: JobRow): Promise<ShownJob> {
   const isCut = [row.data, row.result, row.cause, row.progress].some((value) => typeof value === 'number');
   const job = (isCut && flags.json ? (await ask(group, 'jobs.get', { id: row.id })).job : null) ?? row;
   const { data, result, cause, progress, ...rest } = job;
@@ -52,11 +49,7 @@ async function shown({ ask, flags }: Hands, group: string, row: JobRow) {
 }
 
 async function printJob(hands: Hands, group: string, row: JobRow, width: number): Promise<void> {
-  const job: Omit<JobRow, 'data' | 'result' | 'cause' | 'progress'> & Record<string, unknown> = await shown(
-    hands,
-    group,
-    row,
-  );
+  const job = await shown(hands, group, row);
   if (hands.flags.json) return print(`${jsonOf(job)}\n`);
   const { id, state, attempt, addedAt, dueAt, error, stack } = job;
   const due = state === 'delayed' ? `, due ${timeText(dueAt)}` : '';

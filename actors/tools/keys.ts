@@ -3,55 +3,77 @@
  * key comes from standard input: every user of the machine could read it among the arguments.
  */
 import { randomBytes } from 'node:crypto';
-import { renameSync } from 'node:fs';
+import { existsSync, renameSync } from 'node:fs';
 import { chmod, chown, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { Option, type Command } from 'commander';
 import { patiently } from '../disk/busy-files.js';
 import { keyBytes } from '../../transport/keyring.js';
 import { withUsed, without } from '../node/domain-keys.js';
 import { keyFrom, keyLinesIn, keysFrom, keysIn, readKeyFile } from '../host/keys.js';
+import { printEvent } from './output.js';
 
-/** Prints a new key. */
-export function generateKey(json: boolean): number {
+interface KeyFlags {
+  readonly keyFile: string;
+  readonly json?: boolean;
+}
+
+const keysHelp = `
+To change the key of a running domain, finish each step at all nodes before you begin the next:
+  (umask 077; nact-groups keys generate > new)         copy the file to every machine, privately
+  nact-groups keys install --key-file KEYS < new       prints the key's id
+  nact-groups keys use ID --key-file KEYS
+  nact-groups keys remove OLD-ID --key-file KEYS
+Nodes read their file again once a second. A node hears only nodes whose key is in its own file.`;
+
+/** Adds the command with its subcommands. */
+export function addKeyCommands(cli: Command): void {
+  const keys = cli
+    .command('keys')
+    .description("make keys, and change a domain's key file while its nodes run")
+    .addHelpText('after', keysHelp);
+  const keyFile = new Option('--key-file <FILE>', 'keys, one a line; nodes encrypt with the first (required)');
+  const onFile = (name: string, description: string): Command =>
+    keys.command(name).description(description).addOption(keyFile.env('NACT_GROUPS_KEY_FILE'));
+  keys.command('generate').description('print a new key').action(generateKey);
+  onFile('list', 'print the ids of the keys; nodes encrypt with the first').action(listKeys);
+  onFile('install', 'accept one more key, read from standard input; creates the file if there is none').action(
+    installKey,
+  );
+  onFile('use <id>', 'encrypt with this key from now on').action(useKey);
+  onFile('remove <id>', 'stop accepting this key').action(removeKey);
+  for (const command of keys.commands) command.option('--json', 'print one JSON object a line');
+}
+
+function generateKey({ json }: Pick<KeyFlags, 'json'>): void {
   const key = randomBytes(keyBytes).toString('hex');
-  process.stdout.write(json ? `${JSON.stringify({ key })}\n` : `${key}\n`);
-  return 0;
+  printEvent(json, key, { key });
 }
 
-/** Prints the ids of the keys in a file; nodes encrypt with the first. */
-export async function listKeys(file: string, json: boolean): Promise<number> {
-  for (const [i, { name: id }] of (await keysIn(file)).entries()) {
-    const used = i === 0;
-    process.stdout.write(json ? `${JSON.stringify({ id, used })}\n` : `${id}${used ? ' used' : ''}\n`);
-  }
-  return 0;
+async function listKeys({ keyFile, json }: KeyFlags): Promise<void> {
+  for (const [i, { name: id }] of (await keysIn(keyFile)).entries())
+    printEvent(json, i === 0 ? `${id} used` : id, { id, used: i === 0 });
 }
 
-/** Adds the key on standard input to the end of a file; creates the file if there is none. */
-export async function installKey(file: string, json: boolean): Promise<number> {
+async function installKey({ keyFile, json }: KeyFlags): Promise<void> {
   const [given, ...others] = keyLinesIn('standard input', await buffer(process.stdin));
   if (typeof given !== 'string' || others.length > 0)
     throw new Error('give one key on standard input: 64 hexadecimal digits');
-  const key = keyFrom('standard input', given);
-  const lines = await keyLines(file, true);
-  if (!lines.some((line) => idOf(line) === key.name)) await replace(file, [...lines, given]);
-  process.stdout.write(json ? `${JSON.stringify({ id: key.name })}\n` : `${key.name}\n`);
-  return 0;
+  const id = keyFrom('standard input', given).name;
+  const lines = existsSync(keyFile) ? await keyLines(keyFile) : [];
+  if (!lines.some((line) => idOf(line) === id)) await replace(keyFile, [...lines, given]);
+  printEvent(json, id, { id });
 }
 
-/** Moves a key to the front of a file. */
-export async function useKey(file: string, id: string, json: boolean): Promise<number> {
-  await replace(file, withUsed(await keyLines(file, false), id, idOf));
-  if (json) process.stdout.write(`${JSON.stringify({ id, used: true })}\n`);
-  return 0;
+async function useKey(id: string, { keyFile, json }: KeyFlags): Promise<void> {
+  await replace(keyFile, withUsed(await keyLines(keyFile), id, idOf));
+  if (json) printEvent(json, '', { id, used: true });
 }
 
-/** Removes a key from a file. */
-export async function removeKey(file: string, id: string, json: boolean): Promise<number> {
-  await replace(file, without(await keyLines(file, false), id, idOf));
-  if (json) process.stdout.write(`${JSON.stringify({ id, removed: true })}\n`);
-  return 0;
+async function removeKey(id: string, { keyFile, json }: KeyFlags): Promise<void> {
+  await replace(keyFile, without(await keyLines(keyFile), id, idOf));
+  if (json) printEvent(json, '', { id, removed: true });
 }
 
 function idOf(line: string): string {
@@ -59,20 +81,11 @@ function idOf(line: string): string {
 }
 
 /** The keys in a file, as text. */
-async function keyLines(file: string, mayBeMissing: boolean): Promise<readonly string[]> {
-  try {
-    // throws if a key is malformed
-    await keysIn(file);
-    const given = await readKeyFile(file);
-    return given instanceof Uint8Array ? [Buffer.from(given).toString('hex')] : given;
-  } catch (error) {
-    const isMissing = await stat(file).then(
-      () => false,
-      () => true,
-    );
-    if (isMissing && mayBeMissing) return [];
-    throw error;
-  }
+async function keyLines(file: string): Promise<readonly string[]> {
+  // throws if a key is malformed
+  await keysIn(file);
+  const given = await readKeyFile(file);
+  return given instanceof Uint8Array ? [Buffer.from(given).toString('hex')] : given;
 }
 
 /** Replaces a file in one step. Only its owner can read it. */

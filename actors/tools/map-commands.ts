@@ -6,7 +6,8 @@ import { decodeShown } from '../operating/values.js';
 import { formatTextFault, readUserText } from '../../lib/user-text.js';
 import { whyUnconfirmed } from './confirming.js';
 import { encodedValue } from './entry-lines.js';
-import { counted, type Hands, openGroup, print } from './operating.js';
+import { type Hands, openGroup } from './operating.js';
+import { counted, print } from './output.js';
 import { printable } from './terminal.js';
 
 /** Options of `map keys`. */

@@ -5,8 +5,8 @@ import { NoValue } from '../operating/json-reading.js';
 import { type EntryRow, RequestFailed, type Requests } from '../operating/requests.js';
 import { decodeShown, encodeShown } from '../operating/values.js';
 import { entryIn, lineOf } from './entry-lines.js';
-import { errorText } from './error-text.js';
-import { counted, type Hands, openGroup, print } from './operating.js';
+import { type Hands, openGroup } from './operating.js';
+import { counted, errorText, print } from './output.js';
 import { Spool } from './spool.js';
 import { LineFault, linesOf } from './text-lines.js';
 

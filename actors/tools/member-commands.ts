@@ -1,10 +1,10 @@
 /** The commands that `nact-groups member` takes from standard input. */
 import { domain, explain, leave, multicast, read, type Order } from '../index.js';
-import { errorText } from './error-text.js';
 import { runAsk, parseAsk, type AskResult } from './member-ask.js';
 import { runSend, parseSend, type SendResult } from './member-send.js';
-import { spawnMember, drain, exit, type Session } from './member-session.js';
+import { spawnMember, drain, exit, stopSending, type Session } from './member-session.js';
 import { stateDigest } from './member-state.js';
+import { errorText } from './output.js';
 
 /** Runs the command in a line of input, and prints its result. */
 export async function run(session: Session, line: string): Promise<void> {
@@ -28,7 +28,7 @@ async function execute(session: Session, command: string, words: string[], rest:
   const until = session.options.directory === undefined ? 'stable' : 'durable';
   switch (command) {
     case 'send':
-      return runSend(ref, parseSend(words, until), session.stops);
+      return runSend(ref, parseSend(words, until), session.sending.signal);
     case 'say':
       await multicast(ref, { type: 'say', text: rest }, total)[until];
       return {};
@@ -44,11 +44,7 @@ async function execute(session: Session, command: string, words: string[], rest:
       if (words.length !== 1) throw new Error('give one key: get KEY');
       return { key: words[0], value: (await read(ref, (state) => state.entries.get(words[0] as string))) ?? null };
     case 'digest':
-      return read(ref, (state) => ({
-        digest: stateDigest(state),
-        position: state.position,
-        keys: state.entries.size,
-      }));
+      return read(ref, (state) => ({ digest: stateDigest(state), position: state.position, keys: state.entries.size }));
     case 'leave':
       await leave(ref);
       return {};
@@ -68,7 +64,7 @@ async function execute(session: Session, command: string, words: string[], rest:
       return {};
     }
     case 'stop':
-      for (const stop of session.stops) stop();
+      stopSending(session);
       return {};
     case 'stat': {
       // fields of the node stand at the top, as in the trace's gauge; fields of this member alone are under `own`

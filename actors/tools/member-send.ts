@@ -75,37 +75,22 @@ export function parseSend(words: readonly string[], until: Confirmation): Send {
   return { count, size, order, uniform, rate, batch, until };
 }
 
-/**
- * Sends. Resolves when every message is confirmed or has failed. Adds a function to `stops` that ends the sending early.
- */
-export async function runSend(
-  ref: GroupRef<MemberMessage>,
-  { count, size, order, uniform, rate, batch, until }: Send,
-  stops: Set<() => void>,
-): Promise<SendResult> {
-  let stopped = false;
-  const stop = () => {
-    stopped = true;
-  };
-  stops.add(stop);
+/** Sends until all is sent or the signal aborts. Resolves when every message is confirmed or has failed. */
+export async function runSend(ref: GroupRef<MemberMessage>, send: Send, signal: AbortSignal): Promise<SendResult> {
+  const { count, size, order, uniform, rate, batch, until } = send;
   let sent = 0;
   let stable = 0;
   let failed = 0;
-  let settled!: () => void;
-  const over = new Promise<void>((resolve) => {
-    settled = resolve;
-  });
-  let sending = true;
+  let allSettled: (() => void) | undefined;
   const note = (ok: boolean) => {
     if (ok) stable += 1;
     else failed += 1;
-    if (!sending && stable + failed === sent) settled();
+    if (stable + failed === sent) allSettled?.();
   };
   const from = performance.now();
   let last: Receipt | undefined;
-  let error: Error | undefined;
   try {
-    while (sent < count && !stopped) {
+    while (sent < count && !signal.aborted) {
       const due =
         rate === undefined
           ? sent + burst
@@ -125,14 +110,11 @@ export async function runSend(
       else if (sent < count) await sleep(pauseUntil(from + (1000 * due) / rate));
     }
   } catch (failure) {
-    error = failure instanceof Error ? failure : new Error(String(failure));
+    if (sent === 0) throw failure;
   }
-  sending = false;
-  stops.delete(stop);
-  if (stable + failed < sent) await over;
-  if (error !== undefined && sent === 0) throw error;
-  const ms = Math.round(performance.now() - from);
-  return { ok: failed === 0 && (sent === count || stopped), sent, stable, failed, ms };
+  const isDone = sent === count || signal.aborted;
+  if (stable + failed < sent) await new Promise<void>((resolve) => (allSettled = resolve));
+  return { ok: failed === 0 && isDone, sent, stable, failed, ms: Math.round(performance.now() - from) };
 }
 
 /** How long to sleep for a message that is due at this time. */

@@ -1,11 +1,11 @@
 /** The member that `nact-groups member` runs: its start, its leave, and the events that it prints. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { start } from 'nact';
-import { domain, explain, leaveDomain, spawnReplicated, status, views, type GroupRef } from '../index.js';
-import { errorText } from './error-text.js';
-import { diskFailureOf, watchWaiting } from './member-disk.js';
+import { DiskFailed, domain, explain, flush, leaveDomain, spawnReplicated, status, views } from '../index.js';
+import type { GroupRef } from '../index.js';
 import { emptyState, copyState, applyMessage, type MemberMessage, type MemberState } from './member-state.js';
 import type { NodeFlags } from './node-flags.js';
+import { errorText } from './output.js';
 import { openTransfers } from './transfer-progress.js';
 
 /** Options of the command. */
@@ -19,8 +19,10 @@ export interface MemberCommand extends NodeFlags {
   readonly behindMax?: number;
   readonly directory?: string;
   readonly trace?: string;
-  readonly json?: boolean;
 }
+
+/** Time between two looks at a member that has no state, in milliseconds. */
+const lookMillis = 1000;
 
 /** After so many milliseconds a graceful leave is given up. */
 const leaveMillisMax = 15_000;
@@ -40,8 +42,8 @@ export interface Session {
   /** Set by the command `exit`. Resolves when the commands before it have had their time. */
   drained?: Promise<unknown>;
   hasFailed: boolean;
-  /** Functions that end running sends. */
-  readonly stops: Set<() => void>;
+  /** Aborts the sends that run. */
+  sending: AbortController;
   readonly running: Set<Promise<void>>;
   readonly print: (event: Readonly<Record<string, unknown>>) => void;
   readonly end: (code: number) => void;
@@ -83,14 +85,37 @@ export function spawnMember(session: Session): void {
     const { why } = explain(session.ref);
     print({ event: 'status', status: value, why });
   });
-  if (options.directory !== undefined) watchWaiting(session.ref, (waiting) => print({ event: 'waiting', waiting }));
+  if (options.directory !== undefined) printWaiting(session);
+}
+
+/** Prints what the member waits for, once it has waited for a second and whenever that changes. */
+function printWaiting({ ref, print }: Session): void {
+  let shown = '';
+  const timer = setInterval(() => {
+    const now = explain(ref);
+    const waiting = now.status === 'active' ? [] : lasting(now.waiting);
+    if (waiting.length > 0 && waiting.join() !== shown) print({ event: 'waiting', waiting });
+    shown = waiting.join();
+  }, lookMillis).unref();
+  status(ref).subscribe({ complete: () => clearInterval(timer) });
+}
+
+/** The causes that have a duration, without it. They name the command `force` in the place of the library's call. */
+function lasting(causes: readonly string[]): string[] {
+  return causes
+    .flatMap((cause) => /^(.*), for \d+ s$/s.exec(cause)?.[1] ?? [])
+    .map((cause) =>
+      cause.replace(/forceOn\(\['(.*?)'\]\)/, (_, names: string) => `'force ${names.replaceAll("', '", ' ')}'`),
+    );
 }
 
 /** Ends the command with an error once its node has stopped by itself, or for its disk. */
 export function failWithNode(session: Session): void {
   const look = async (): Promise<void> => {
-    const failure = await diskFailureOf(session.ref);
-    if (failure || !session.exiting) fail(session, failure ?? 'the node has stopped; its log says why');
+    // a member that has ended rejects a flush with the cause
+    const cause: unknown = await flush(session.ref).catch((error: unknown) => error);
+    if (cause instanceof DiskFailed) fail(session, cause);
+    else if (!session.exiting) fail(session, 'the node has stopped; its log says why');
   };
   domain(session.system).views.subscribe({ complete: () => void look() });
 }
@@ -102,16 +127,22 @@ export function fail(session: Session, error: unknown): void {
   session.end(1);
 }
 
+/** Ends the sends that run. */
+export function stopSending(session: Session): void {
+  session.sending.abort();
+  session.sending = new AbortController();
+}
+
 /** Ends running sends, and waits a limited time for the commands so far. */
-export function drain({ stops, running }: Session): Promise<unknown> {
-  for (const stop of stops) stop();
-  return Promise.race([Promise.all(running), sleep(drainMillisMax)]);
+export function drain(session: Session): Promise<unknown> {
+  stopSending(session);
+  return Promise.race([Promise.all(session.running), sleep(drainMillisMax)]);
 }
 
 /** Leaves the domain and ends the command. */
 export async function exit(session: Session): Promise<void> {
   session.exiting = true;
-  for (const stop of session.stops) stop();
+  stopSending(session);
   const timer = setTimeout(() => fail(session, `could not leave within ${leaveMillisMax / 1000} s`), leaveMillisMax);
   await leaveDomain(session.system);
   clearTimeout(timer);

@@ -8,13 +8,16 @@ import { createInterface } from 'node:readline';
 import { start } from 'nact';
 import { defaults } from '../../lib/state/options.js';
 import { domain, groups, ready } from '../index.js';
+import { deferred } from '../queues/deferred.js';
 import { nodeOptions } from './node-flags.js';
 import { exit, fail, failWithNode, spawnMember, type MemberCommand, type Session } from './member-session.js';
 import { run } from './member-commands.js';
+import { printEvent } from './output.js';
+import { onStopRequest } from './signals.js';
 
 /** Runs a member until it is told to exit. Returns the exit status. */
 export async function runMember(options: MemberCommand): Promise<number> {
-  const print = options.json ? printJson : printText;
+  const print: Session['print'] = (event) => printEvent(options.json, textOf(event), event);
   const { heartbeat, timeout = Math.max(defaults.timeout, 10 * heartbeat) } = options;
   const system = start(
     groups({
@@ -24,14 +27,11 @@ export async function runMember(options: MemberCommand): Promise<number> {
       directory: options.directory,
       weights: options.weight,
       detector: { heartbeat, timeout },
-      ...(options.behindMax === undefined ? {} : { limits: { behindMax: options.behindMax } }),
-      ...(options.trace === undefined ? {} : { trace: options.trace }),
+      limits: { behindMax: options.behindMax },
+      trace: options.trace,
     }),
   );
-  let end!: (code: number) => void;
-  const ended = new Promise<number>((resolve) => {
-    end = resolve;
-  });
+  const { promise: ended, resolve: end } = deferred<number>();
   const session: Session = {
     options,
     system,
@@ -39,7 +39,7 @@ export async function runMember(options: MemberCommand): Promise<number> {
     slow: 0,
     exiting: false,
     hasFailed: false,
-    stops: new Set(),
+    sending: new AbortController(),
     running: new Set(),
     print,
     end,
@@ -80,30 +80,16 @@ function listen(session: Session): ReturnType<typeof createInterface> {
   lines.on('close', () => {
     if (seen) void Promise.all(session.running).then(() => exit(session));
   });
-  let signalled = false;
-  const onSignal = () => {
-    if (signalled) process.exit(130);
-    signalled = true;
-    void exit(session);
-  };
-  process.on('SIGTERM', onSignal);
-  process.on('SIGINT', onSignal);
-  // the reader of the output has gone
-  process.stdout.on('error', () => {
+  onStopRequest(() => {
     if (!session.exiting) void exit(session);
   });
   return lines;
 }
 
-function printJson(event: Readonly<Record<string, unknown>>): void {
-  process.stdout.write(`${JSON.stringify(event)}\n`);
-}
-
-function printText(event: Readonly<Record<string, unknown>>): void {
-  const { event: kind, ...fields } = event;
+function textOf({ event, ...fields }: Readonly<Record<string, unknown>>): string {
   const text = Object.entries(fields)
     .filter(([, value]) => value !== undefined && value !== '')
     .map(([key, value]) => `${key}=${typeof value === 'string' ? value : JSON.stringify(value)}`)
     .join(' ');
-  process.stdout.write(`${String(kind)} ${text}\n`);
+  return `${String(event)} ${text}`;
 }

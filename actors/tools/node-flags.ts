@@ -2,6 +2,7 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { votersMax } from '../../lib/limits.js';
 import { defaults } from '../../lib/state/options.js';
+import { keySource } from '../host/keys.js';
 import type { GroupsOptions } from '../index.js';
 import { endpoint, weight, wholeNumber } from './arguments.js';
 import { transportOf, type TransportFlags } from './transport-flags.js';
@@ -15,7 +16,11 @@ export interface NodeFlags extends TransportFlags {
   readonly rekey?: boolean;
   readonly quorum?: 'majority' | 'verified-deaths';
   readonly minimumWeight?: number;
+  readonly metadata?: Readonly<Record<string, string>>;
+  readonly json?: boolean;
 }
+
+const list = (text: string): string[] => text.split(',');
 
 /** Adds the flags of all commands that reach a domain. */
 export function addNodeFlags(
@@ -35,22 +40,13 @@ export function addNodeFlags(
     )
     .option('--insecure', 'run without a key on an interface other than loopback: trust everybody on the network')
     .option('--interface <IP>', 'udp: address or name of the network interface (default: loopback)')
-    .addOption(
-      new Option(
-        '--multicast <ADDR:PORT>',
-        "udp: multicast address (default: derived from the domain's name)",
-      ).argParser(endpoint),
-    )
+    .option('--multicast <ADDR:PORT>', "udp: multicast address (default: derived from the domain's name)", endpoint)
     .option('--listen <HOST:PORT>', 'tcp: address to listen on (default: a free port of 127.0.0.1)')
     .option(
       '--advertise <HOST:PORT>',
       'tcp: address at which other nodes reach this one (default: the address of --listen)',
     )
-    .addOption(
-      new Option('--seeds <HOST:PORT,...>', 'tcp: addresses of nodes that may be running').argParser((text) =>
-        text.split(','),
-      ),
-    )
+    .option('--seeds <HOST:PORT,...>', 'tcp: addresses of nodes that may be running', list)
     .option('--dns <NAME[:PORT]>', 'tcp: name whose DNS records list the nodes: A and AAAA with a port, SRV without')
     .option('--seeds-file <FILE>', 'tcp: file with one HOST:PORT a line; it is read again when it changes');
   return addNatsFlags(command);
@@ -59,9 +55,7 @@ export function addNodeFlags(
 /** Adds the flags of `--transport nats`. */
 export function addNatsFlags(command: Command): Command {
   return command
-    .option('--servers <URL,...>', 'nats: servers; NATS_USER and NATS_PASSWORD, or NATS_TOKEN, log in there', (text) =>
-      text.split(','),
-    )
+    .option('--servers <URL,...>', 'nats: servers; NATS_USER and NATS_PASSWORD, or NATS_TOKEN, log in there', list)
     .option('--subject <PREFIX>', 'nats: how all subjects begin (default: nact-groups)')
     .option('--creds-file <FILE>', "nats: file with a user's JWT and seed")
     .option('--tls-ca <FILE>', 'nats: demand TLS, and trust these authorities')
@@ -76,11 +70,10 @@ export function addMemberFlags(command: Command): Command {
       '--rekey',
       'change the group key whenever a node goes, so that it can read nothing new; set it at all nodes or at none',
     )
-    .addOption(
-      new Option(
-        '--voters <N>',
-        'number of processes that vote, for several machines: a majority of it goes on, and a minority never does',
-      ).argParser(wholeNumber(1, votersMax)),
+    .option(
+      '--voters <N>',
+      'number of processes that vote, for several machines: a majority of it goes on, and a minority never does',
+      wholeNumber(1, votersMax),
     )
     .addOption(
       new Option(
@@ -88,31 +81,24 @@ export function addMemberFlags(command: Command): Command {
         'when the remaining nodes may go on (default: verified-deaths on loopback without --voters, else majority)',
       ).choices(['majority', 'verified-deaths']),
     )
-    .addOption(
-      new Option('--minimum-weight <W>', 'groups go on only while their nodes weigh more than this in total')
-        .argParser(weight)
-        .default(0),
+    .option('--minimum-weight <W>', 'groups go on only while their nodes weigh more than this in total', weight, 0)
+    .option('--minimum-nodes <N>', 'form no group before so many nodes are there', wholeNumber(1, 1024), 1)
+    .option(
+      '--weight <N>',
+      'weight of this node in a quorum; with --voters, 0 means no vote',
+      wholeNumber(0, 1_000_000),
+      1,
     )
-    .addOption(
-      new Option('--minimum-nodes <N>', 'form no group before so many nodes are there')
-        .argParser(wholeNumber(1, 1024))
-        .default(1),
+    .option(
+      '--heartbeat <MS>',
+      'time between signs of life; raise it if many processes share few cores',
+      wholeNumber(1, 360_000),
+      defaults.heartbeat,
     )
-    .addOption(
-      new Option('--weight <N>', 'weight of this node in a quorum; with --voters, 0 means no vote')
-        .argParser(wholeNumber(0, 1_000_000))
-        .default(1),
-    )
-    .addOption(
-      new Option('--heartbeat <MS>', 'time between signs of life; raise it if many processes share few cores')
-        .argParser(wholeNumber(1, 360_000))
-        .default(defaults.heartbeat),
-    )
-    .addOption(
-      new Option(
-        '--timeout <MS>',
-        `silence after which a node is suspected, at least two heartbeats (default: ten heartbeats, at least ${defaults.timeout})`,
-      ).argParser(wholeNumber(1, 3_600_000)),
+    .option(
+      '--timeout <MS>',
+      `silence after which a node is suspected, at least two heartbeats (default: ten heartbeats, at least ${defaults.timeout})`,
+      wholeNumber(1, 3_600_000),
     );
 }
 
@@ -124,14 +110,18 @@ export function directoryPath(text: string): string {
 
 /** The options for `groups`. */
 export function nodeOptions(flags: NodeFlags): GroupsOptions {
-  return {
-    domain: flags.domain,
-    ...(flags.name === undefined ? {} : { name: flags.name }),
-    transport: transportOf(flags),
-    ...(flags.keyFile === undefined ? {} : { key: { file: flags.keyFile } }),
-    insecure: flags.insecure ?? false,
-    rekey: flags.rekey ?? false,
-    ...(flags.quorum === undefined ? {} : { quorum: flags.quorum }),
-    ...(flags.minimumWeight === undefined ? {} : { minimumWeight: flags.minimumWeight }),
-  };
+  const { domain, name, keyFile, insecure = false, rekey = false, quorum, minimumWeight, metadata } = flags;
+  const key = keyFile === undefined ? undefined : { file: keyFile };
+  return { domain, name, transport: transportOf(flags), key, insecure, rekey, quorum, minimumWeight, metadata };
+}
+
+/**
+ * The options of a command that reaches a domain without joining it. Over TCP no node knows an address of this process.
+ * So by default it listens on all interfaces, to reach nodes on other machines. Without a key there are no such nodes.
+ */
+export function outsideOptions(flags: NodeFlags): GroupsOptions {
+  const { transport, listen, keyFile, insecure = false } = flags;
+  const isProtected = keyFile !== undefined || insecure || keySource(undefined, process.env) !== undefined;
+  const isEverywhere = transport === 'tcp' && listen === undefined && isProtected;
+  return nodeOptions(isEverywhere ? { ...flags, listen: '0.0.0.0:0' } : flags);
 }

@@ -1,5 +1,4 @@
-/** What the operator's commands share: the way to the domain, the names of tools, and the output. */
-import { once } from 'node:events';
+/** What the operator's commands share: the connection to the domain, the group names of tools, and tables. */
 import { hostname, userInfo } from 'node:os';
 import type { DomainState } from '../../lib/membership/state.js';
 import { digestOf } from '../digest-of.js';
@@ -7,19 +6,17 @@ import { openLookout } from '../inspector/lookout.js';
 import { jsonOf } from '../operating/json.js';
 import type { Operator } from '../operating/operator.js';
 import { type Action, RequestFailed, type Requests } from '../operating/requests.js';
-import type { NodeFlags } from './node-flags.js';
-import { outsideOptions } from './outside-options.js';
+import { type NodeFlags, outsideOptions } from './node-flags.js';
+import { print } from './output.js';
 import { columns, printable } from './terminal.js';
 
 /** The options of each such command. */
 export interface OperatorFlags extends NodeFlags {
   /** In seconds. */
   readonly wait: number;
-  readonly metadata?: Readonly<Record<string, string>>;
-  readonly json?: boolean;
 }
 
-/** A command's way to its domain. */
+/** A command's connection to its domain. */
 export interface Hands {
   readonly operator: Operator;
   /** The domain as the command has first seen it. */
@@ -36,9 +33,9 @@ export interface Hands {
 
 /** Runs a command with a way to the domain, and closes that afterwards. */
 export async function withHands(flags: OperatorFlags, run: (hands: Hands) => Promise<void>): Promise<void> {
-  const { metadata, name = ownName(), json = false } = flags;
+  const { name = ownName(), json = false } = flags;
   const wait = flags.wait * 1000;
-  const { operator, opened, close } = openLookout({ ...outsideOptions({ ...flags, name }), metadata }, {});
+  const { operator, opened, close } = openLookout(outsideOptions({ ...flags, name }), {});
   let hasWarned = false;
   const ask: Hands['ask'] = async (group, action, args) => {
     const answer = await operator.ask(group, action, args, { wait });
@@ -68,11 +65,6 @@ function ownName(): string {
   return `${user.slice(0, 20)}@${hostname().slice(0, 40)}`.replace(/[^\w.@-]/g, '_');
 }
 
-/** Prints, and waits if the reader is behind. */
-export async function print(text: string): Promise<void> {
-  if (!process.stdout.write(text)) await once(process.stdout, 'drain');
-}
-
 /** Prints a table, or with `--json` an object for each row. */
 export async function printTable<Row extends object>(
   { json }: Pick<OperatorFlags, 'json'>,
@@ -83,11 +75,6 @@ export async function printTable<Row extends object>(
   const table = rows.map((row) => Object.values(cells).map((cell) => printable(String(cell(row)))));
   const text = rows.length === 0 ? [printable(ifEmpty)] : columns([Object.keys(cells), ...table], { right: new Set() });
   await print((json ? rows.map(jsonOf) : text).map((line) => `${line}\n`).join(''));
-}
-
-/** A number with its noun. */
-export function counted(count: number, one: string, many = `${one}s`): string {
-  return `${count} ${count === 1 ? one : many}`;
 }
 
 /** The group of a map or a queue. The toolkit names it so, and files on disk have the name, so it never changes. */

@@ -1,16 +1,13 @@
 /** The arguments and the help of the commands with which an operator reads and changes data. They load their code late. */
 import { type Command, Option } from 'commander';
 import { type JobState, jobStates, RequestFailed } from '../operating/requests.js';
-import { metadataOption, requireOptions, wholeNumber } from './arguments.js';
-import { errorText } from './error-text.js';
+import { metadataOption, wholeNumber } from './arguments.js';
 import type { Chosen, ListFlags } from './job-commands.js';
 import type { KeysFlags } from './map-commands.js';
 import { addNodeFlags } from './node-flags.js';
 import type { Hands, OperatorFlags } from './operating.js';
+import { errorText } from './output.js';
 import { printable } from './terminal.js';
-import { misplacedFlag } from './transport-flags.js';
-
-type Done = (code: number) => void;
 
 /** The options that only some of the commands have. */
 interface Flags extends OperatorFlags, KeysFlags {
@@ -53,10 +50,8 @@ const deleteHelp = `
 Running members of the group end, and calls to them fail with NotAMember. A program that opens the group again begins
 with the initial state. A node that is down deletes its files when it is back.`;
 
-/** Adds the commands. `done` takes their exit status. */
-export function addOperatorCommands(cli: Command, done: Done): void {
-  const prepared = (command: Command, prepare: Prepare): void => addAction(command, prepare, done);
-  const act = (command: Command, work: Work): void => prepared(command, () => work);
+/** Adds the commands. */
+export function addOperatorCommands(cli: Command): void {
   cli
     .command('domains')
     .description('list the domains that have nodes on this machine')
@@ -68,44 +63,38 @@ export function addOperatorCommands(cli: Command, done: Done): void {
     .action(async (flags: Pick<Flags, 'json'>) => (await import('./domains.js')).listDomains(flags));
   const tools = cli.command('tools').description("list a domain's maps, queues and other tools, and what they hold");
   act(tools, async (hands) => (await groups()).listTools(hands));
-  addMap(cli.command('map').description('read, change, export and import the entries of a shared map'), act, prepared);
-  addJobs(cli.command('jobs').description('list, retry and remove the jobs of a queue, or pause it'), act, prepared);
-  addLock(cli.command('lock').description('list locks and leaders, or release one'), act);
-  addGroup(cli.command('group').description('list groups, or delete one with its files'), act);
+  addMap(cli.command('map').description('read, change, export and import the entries of a shared map'));
+  addJobs(cli.command('jobs').description('list, retry and remove the jobs of a queue, or pause it'));
+  addLock(cli.command('lock').description('list locks and leaders, or release one'));
+  addGroup(cli.command('group').description('list groups, or delete one with its files'));
 }
 
-type Act = (command: Command, work: Work) => void;
-type Prepared = (command: Command, prepare: Prepare) => void;
+function act(command: Command, work: Work): void {
+  prepared(command, () => work);
+}
 
-function addAction(command: Command, prepare: Prepare, done: Done): void {
+function prepared(command: Command, prepare: Prepare): void {
   command
     .option('--domain <NAME>', 'domain to ask (required)')
     .option('--json', 'print one JSON object a line')
-    .addOption(
-      new Option('--wait <SECONDS>', 'how long to wait for a node, and for each answer')
-        .argParser(wholeNumber(1, 3600))
-        .default(20),
-    )
+    .option('--wait <SECONDS>', 'how long to wait for a node, and for each answer', wholeNumber(1, 3600), 20)
     .addOption(metadataOption());
   addNodeFlags(command, "name of this command for authorize and the nodes' logs (default: user and host name)")
     .addHelpText('after', commonHelp)
     .action(async () => {
       const flags = command.opts<Flags>();
-      requireOptions(command, 'domain');
-      const misplaced = misplacedFlag(flags);
-      if (misplaced !== null) command.error(`error: ${misplaced}`);
       const work = await prepare(command, flags);
       try {
         const { withHands } = await import('./operating.js');
         await withHands(flags, (hands) => work(hands, command.args as Parameters<Work>[1], flags));
       } catch (error) {
         process.stderr.write(`error: ${printable(errorText(error))}\n`);
-        done(error instanceof RequestFailed && error.code === 'uncertain' ? 3 : 1);
+        process.exitCode = error instanceof RequestFailed && error.code === 'uncertain' ? 3 : 1;
       }
     });
 }
 
-function addMap(parent: Command, act: Act, prepared: Prepared): void {
+function addMap(parent: Command): void {
   const command = (name: string, description: string): Command =>
     parent.command(name).description(description).argument('<map>', 'name of the map');
   act(
@@ -156,7 +145,7 @@ function addMap(parent: Command, act: Act, prepared: Prepared): void {
   );
 }
 
-function addJobs(parent: Command, act: Act, prepared: Prepared): void {
+function addJobs(parent: Command): void {
   const command = (name: string, description: string): Command =>
     parent.command(name).description(description).argument('<queue>', 'name of the queue');
   const state = (description: string): Option => new Option('--state <STATE>', description).choices(jobStates);
@@ -189,7 +178,7 @@ function addJobs(parent: Command, act: Act, prepared: Prepared): void {
   );
 }
 
-function addLock(parent: Command, act: Act): void {
+function addLock(parent: Command): void {
   act(parent.command('list').description('list who holds locks and leads, and who waits'), async (hands) =>
     (await locks()).listLocks(hands),
   );
@@ -203,7 +192,7 @@ function addLock(parent: Command, act: Act): void {
   );
 }
 
-function addGroup(parent: Command, act: Act): void {
+function addGroup(parent: Command): void {
   act(parent.command('list').description('list the groups, also those that are only on disk'), async (hands) =>
     (await groups()).listGroups(hands),
   );

@@ -1,5 +1,6 @@
 /** Progress on standard error: a bar that disappears at the end. Without a terminal only lines of text are written. */
 import { SingleBar } from 'cli-progress';
+import { atExit } from './signals.js';
 
 /** A running display of progress. */
 export interface Progress {
@@ -37,7 +38,8 @@ export function openProgress(
     // after a line of text the bar is drawn again, even if it looks as before
     forceRedraw: true,
   });
-  const forget = restoreAtEnd(stream);
+  // the bar hides the cursor and switches off line wrapping: restore both if the process ends early
+  const forget = atExit(['SIGINT', 'SIGTERM'], () => stream.write('\r\u001b[K\u001b[?25h\u001b[?7h'));
   bar.start(total, 0, { note: '' });
   return {
     to: (done, note = '') => bar.update(done, { note }),
@@ -55,25 +57,6 @@ export function openProgress(
       bar.stop();
       forget();
     },
-  };
-}
-
-/**
- * The bar hides the cursor and switches off line wrapping. This restores both if the process ends early. If nobody else
- * handles the signal, the process ends from it as usual. Returns a function that undoes the registration.
- */
-function restoreAtEnd(stream: ProgressStream): () => void {
-  const restore = () => void stream.write('\r\u001b[K\u001b[?25h\u001b[?7h');
-  const onSignal = (signal: NodeJS.Signals): void => {
-    restore();
-    if (process.listenerCount(signal) === 0) process.kill(process.pid, signal);
-  };
-  const signals = ['SIGINT', 'SIGTERM'] as const;
-  process.once('exit', restore);
-  for (const signal of signals) process.once(signal, onSignal);
-  return () => {
-    process.off('exit', restore);
-    for (const signal of signals) process.off(signal, onSignal);
   };
 }
 

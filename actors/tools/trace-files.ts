@@ -40,10 +40,7 @@ export function readTraces(files: readonly string[]): TracesRead {
 }
 
 /** Reads the files as text, by name. Throws if a file cannot be read. */
-export function readTexts(files: readonly string[]): {
-  readonly texts: ReadonlyMap<string, string>;
-  readonly growing: readonly string[];
-} {
+export function readTexts(files: readonly string[]): { texts: ReadonlyMap<string, string>; growing: string[] } {
   const { texts, growing, moment } = readFiles(files);
   const isEarly = (line: string): boolean => Number(/"t":(\d+)/.exec(line)?.[1] ?? 0) <= moment;
   for (const file of growing) {

@@ -1,7 +1,5 @@
-/**
- * Chooses the transport by the flags. A flag of another transport is an error, so that no flag is ignored in silence.
- */
-import type { NatsOptions } from '../../transport/nats/nats-options.js';
+/** Chooses the transport by the flags. */
+import { subjectDefault, type NatsOptions } from '../../transport/nats/nats-options.js';
 import { tcp } from '../../transport/tcp/tcp.js';
 import type { TransportFactory } from '../../transport/transport.js';
 import { udpMulticast } from '../../transport/udp/udp-multicast.js';
@@ -24,51 +22,18 @@ export interface TransportFlags {
   readonly tlsKey?: string;
 }
 
-const flagsOf = {
-  udp: { interface: '--interface', multicast: '--multicast' },
-  tcp: { listen: '--listen', advertise: '--advertise', seeds: '--seeds', dns: '--dns', seedsFile: '--seeds-file' },
-  nats: {
-    servers: '--servers',
-    subject: '--subject',
-    credsFile: '--creds-file',
-    tlsCa: '--tls-ca',
-    tlsCert: '--tls-cert',
-    tlsKey: '--tls-key',
-  },
-} as const satisfies Readonly<Record<TransportFlags['transport'], Partial<Record<keyof TransportFlags, string>>>>;
-
-/** An error text if a flag belongs to another transport or is missing, otherwise null. */
-export function misplacedFlag(flags: TransportFlags): string | null {
-  for (const [other, itsFlags] of Object.entries(flagsOf)) {
-    if (other === flags.transport) continue;
-    for (const [name, flag] of Object.entries(itsFlags)) {
-      if (flags[name as keyof TransportFlags] !== undefined) return `${flag} works only with --transport ${other}`;
-    }
-  }
-  return flags.transport === 'nats' && flags.servers === undefined ? '--transport nats needs --servers' : null;
-}
-
 /** The transport for these flags. Opening it reports wrong values. */
 export function transportOf(flags: TransportFlags): TransportFactory {
   if (flags.transport === 'nats')
     return async (...args) => (await import('../nats.js')).nats(natsOptions(flags))(...args);
-  if (flags.transport === 'udp') {
-    return udpMulticast({
-      ...(flags.interface === undefined ? {} : { interface: flags.interface }),
-      ...(flags.multicast ?? {}),
-    });
-  }
-  return tcp({
-    ...(flags.listen === undefined ? {} : { listen: flags.listen }),
-    ...(flags.advertise === undefined ? {} : { advertise: flags.advertise }),
-    ...(flags.seeds === undefined ? {} : { seeds: flags.seeds }),
-    ...(flags.dns === undefined ? {} : { dns: flags.dns }),
-    ...(flags.seedsFile === undefined ? {} : { file: flags.seedsFile }),
-  });
+  if (flags.transport === 'udp') return udpMulticast({ interface: flags.interface, ...flags.multicast });
+  const { listen, advertise, seeds, dns, seedsFile } = flags;
+  return tcp({ listen, advertise, seeds, dns, file: seedsFile });
 }
 
 /** Secrets come from the environment, since every user of a machine can read a command's arguments. */
-function natsOptions({ servers = [], subject, credsFile, tlsCa, tlsCert, tlsKey }: TransportFlags): NatsOptions {
+function natsOptions(flags: TransportFlags): NatsOptions {
+  const { servers = [], subject = subjectDefault, credsFile, tlsCa, tlsCert, tlsKey } = flags;
   const [user, pass, token] = ['NATS_USER', 'NATS_PASSWORD', 'NATS_TOKEN'].map((name) =>
     process.env[name] === '' ? undefined : process.env[name],
   );
@@ -77,13 +42,5 @@ function natsOptions({ servers = [], subject, credsFile, tlsCa, tlsCert, tlsKey 
     ...(tlsCert === undefined ? {} : { certFile: tlsCert }),
     ...(tlsKey === undefined ? {} : { keyFile: tlsKey }),
   };
-  return {
-    servers,
-    user,
-    pass,
-    token,
-    credsFile,
-    ...(subject === undefined ? {} : { subject }),
-    ...(Object.keys(tls).length === 0 ? {} : { tls }),
-  };
+  return { servers, subject, user, pass, token, credsFile, ...(Object.keys(tls).length === 0 ? {} : { tls }) };
 }

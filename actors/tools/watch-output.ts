@@ -1,16 +1,15 @@
 /** The output of `nact-groups watch` in a terminal: one line for each change, or tables that fill the screen. */
-import type { Snapshot, Rates, Records } from '../inspector/format.js';
+import type { Snapshot } from '../inspector/format.js';
 import { clock } from '../inspector/clock.js';
+import type { Spectator } from '../inspector/watching.js';
+import { printEvent } from './output.js';
 import { createSending, sendingRates, noteSends } from './sending-rates.js';
 import { paintFor } from './terminal.js';
 import { type Change, changesBetween, summaryChanges } from './watch-changes.js';
 import { changeLine, ratesLine, watchScreen, helpLine, scrollOf, type Picture } from './watch-screen.js';
 
-/** Shows a domain. The functions that take data return false if the stream is full. */
-export interface Output {
-  snapshot(snapshot: Snapshot): boolean;
-  rates(rates: Rates): boolean;
-  records(records: Records): boolean;
+/** Shows a domain. */
+export interface Output extends Pick<Spectator, 'snapshot' | 'rates' | 'records'> {
   /** Shows a message that is in no snapshot. */
   readonly say: (text: string) => void;
   close(): void;
@@ -38,20 +37,15 @@ export function lineOutput(isJson: boolean): Output {
   const summariesOf = pacedSummaries();
   return {
     snapshot(snapshot) {
-      for (const change of [...changesBetween(last, snapshot), ...summariesOf(snapshot)]) {
-        const line = isJson ? JSON.stringify(change) : `${timeOfDay()} ${changeLine(change, paint)}`;
-        process.stdout.write(`${line}\n`);
-      }
+      for (const change of [...changesBetween(last, snapshot), ...summariesOf(snapshot)])
+        printEvent(isJson, `${timeOfDay()} ${changeLine(change, paint)}`, change);
       last = snapshot;
       return true;
     },
     rates(rates) {
       // print an idle domain's rates only once
       const isIdle = rates.multicasts === 0;
-      if (!isIdle || !wasIdle) {
-        const line = isJson ? JSON.stringify({ event: 'rates', ...rates }) : `${timeOfDay()} ${ratesLine(rates)}`;
-        process.stdout.write(`${line}\n`);
-      }
+      if (!isIdle || !wasIdle) printEvent(isJson, `${timeOfDay()} ${ratesLine(rates)}`, { event: 'rates', ...rates });
       wasIdle = isIdle;
       return true;
     },
@@ -69,7 +63,7 @@ function timeOfDay(): string {
 const saidMax = 3;
 
 /** Draws tables on the terminal's alternate screen, so that the normal one is unchanged afterwards. */
-export function screenOutput(end: (code: number) => void): Output {
+export function screenOutput(end: () => void): Output {
   const { stdout, stdin } = process;
   const paint = paintFor(stdout);
   const sending = createSending();
@@ -77,9 +71,8 @@ export function screenOutput(end: (code: number) => void): Output {
   let scrolled = 0;
   const draw = (): boolean => {
     if (picture === null) return true;
-    const { lines, scrolledMax } = watchScreen(picture, {
-      ...{ columns: stdout.columns, rows: stdout.rows - 1, paint, scrolled },
-    });
+    const screen = { columns: stdout.columns, rows: stdout.rows - 1, paint, scrolled };
+    const { lines, scrolledMax } = watchScreen(picture, screen);
     scrolled = Math.min(scrolled, scrolledMax);
     const help = helpLine(timeOfDay(), scrolledMax - scrolled, scrolledMax > 0, stdout.columns);
     const text = lines.map((line) => `${line}\u001b[K`).join('\n');
@@ -87,7 +80,7 @@ export function screenOutput(end: (code: number) => void): Output {
   };
   const onKey = (keys: Buffer): void => {
     // in raw mode control-C arrives as a character
-    if (keys.includes('q') || keys.includes('\u0003')) return end(0);
+    if (keys.includes('q') || keys.includes('\u0003')) return end();
     scrolled = Math.max(0, scrolled + scrollOf(keys.toString('latin1'), stdout.rows >> 1));
     draw();
   };

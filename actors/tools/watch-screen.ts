@@ -1,8 +1,10 @@
 /** The screen of `nact-groups watch`, as lines of text. */
+import { nameOf } from '../../lib/ids.js';
 import { listsBy } from '../../lib/lists.js';
 import type { GroupSeen, NodeSeen, Rates, Snapshot } from '../inspector/format.js';
 import type { ShownTable } from '../types/summary.js';
 import type { Change } from './watch-changes.js';
+import { counted } from './output.js';
 import { columns, cutTo, plain, printable, wrapped, type Paint } from './terminal.js';
 
 /** The contents of the screen. */
@@ -109,10 +111,6 @@ function titleOf({ domain, number, phase, nodes, groups, groupsOmitted }: Snapsh
   const suspected = nodes.filter((node) => node.suspected).length;
   const health = suspected === 0 ? '' : `, ${suspected} suspected`;
   return `${printable(domain)} · state ${number} · ${counted(nodes.length, 'node')}${health} · ${counted(groups.length + groupsOmitted, 'group')}`;
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
@@ -228,11 +226,6 @@ const byNumber = { numeric: true } as const;
 function tableOf([first = '', ...rows]: readonly string[], isBad: (row: number) => boolean): Line[] {
   const head: Line = { tone: 'soft', text: first };
   return [head, ...rows.map((text, i): Line => ({ text, head, ...(isBad(i) ? { tone: 'bad' } : {}) }))];
-}
-
-/** The name within a node's id. */
-function nameOf(id: string): string {
-  return id.slice(0, id.lastIndexOf('#'));
 }
 
 /** A change as a line for people. */

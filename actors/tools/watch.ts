@@ -11,9 +11,11 @@ import { type Advice, openInspector } from '../inspector/inspector.js';
 import { lookFromOutside, type Outside } from '../inspector/outside.js';
 import { listenAt } from '../inspector/server.js';
 import type { Vantage } from '../inspector/vantage.js';
-import { Watching, type Spectator } from '../inspector/watching.js';
-import type { NodeFlags } from './node-flags.js';
-import { outsideOptions } from './outside-options.js';
+import { Watching } from '../inspector/watching.js';
+import { deferred } from '../queues/deferred.js';
+import { type NodeFlags, outsideOptions } from './node-flags.js';
+import { printEvent } from './output.js';
+import { onStopRequest } from './signals.js';
 import { readTexts } from './trace-files.js';
 import { screenOutput, lineOutput, type Output } from './watch-output.js';
 
@@ -24,16 +26,14 @@ export interface WatchCommand extends Omit<NodeFlags, 'domain'> {
   readonly port: number;
   readonly host: string;
   readonly allowChanges?: boolean;
-  readonly metadata?: Readonly<Record<string, string>>;
-  readonly json?: boolean;
 }
 
 /** If no node has answered after this time, in milliseconds, a warning appears. */
 const silenceMillis = 3000;
 
-/** Watches until it is told to end. Returns the exit status. Throws if the options contradict each other. */
-export async function runWatch(traces: readonly string[], options: WatchCommand): Promise<number> {
-  const { domain, metadata, web = false } = options;
+/** Watches until it is told to end. Throws if the options contradict each other. */
+export async function runWatch(traces: readonly string[], options: WatchCommand): Promise<void> {
+  const { domain, web = false } = options;
   if (options.allowChanges && (!web || domain === undefined))
     throw new Error('--allow-changes is for the page of a domain: give it with --web and --domain NAME');
   if (traces.length > 0) {
@@ -46,17 +46,14 @@ export async function runWatch(traces: readonly string[], options: WatchCommand)
   }
   if (domain === undefined) throw new Error('give the domain to watch: --domain NAME');
   const isScreen = !web && process.stdout.isTTY && options.json !== true;
-  const ended = untilSignal();
-  const output = isScreen ? screenOutput(ended.end) : lineOutput(options.json ?? false);
+  const ended = deferred();
+  onStopRequest(() => ended.resolve());
+  const output = isScreen ? screenOutput(ended.resolve) : lineOutput(options.json ?? false);
   try {
     // log lines would overwrite the tables
-    const logger = isScreen ? { logger: loggerTo(output.say) } : {};
-    return await watchDomain(
-      lookFromOutside({ ...outsideOptions({ ...options, domain }), metadata, ...logger }),
-      output,
-      ended.promise,
-      options,
-    );
+    const logger = isScreen ? loggerTo(output.say) : undefined;
+    const outside = lookFromOutside({ ...outsideOptions({ ...options, domain }), logger });
+    await watchDomain(outside, output, ended.promise, options);
   } finally {
     output.close();
   }
@@ -66,9 +63,9 @@ export async function runWatch(traces: readonly string[], options: WatchCommand)
 async function watchDomain(
   outside: Outside,
   output: Output,
-  ended: Promise<number>,
+  ended: Promise<void>,
   options: WatchCommand,
-): Promise<number> {
+): Promise<void> {
   const { vantage, opened, isHeard, close } = outside;
   const unanswered = setTimeout(() => {
     if (vantage.hearing.length > 0) return;
@@ -80,7 +77,7 @@ async function watchDomain(
   let hide = (): void => undefined;
   try {
     hide = options.web ? await showPage(vantage, options) : showTerminal(vantage, output);
-    return await Promise.race([ended, opened.then(() => ended)]);
+    await Promise.race([ended, opened.then(() => ended)]);
   } finally {
     clearTimeout(unanswered);
     hide();
@@ -104,34 +101,8 @@ function loggerTo(say: (text: string) => void): winston.Logger {
   });
 }
 
-interface Ending {
-  readonly promise: Promise<number>;
-  readonly end: (code: number) => void;
-}
-
-/**
- * Resolves at SIGINT or SIGTERM, or when the reader of the output has gone. A second signal ends the process at once.
- */
-function untilSignal(): Ending {
-  let isOver = false;
-  let resolve!: (code: number) => void;
-  const promise = new Promise<number>((done) => (resolve = done));
-  const end = (code: number): void => {
-    isOver = true;
-    resolve(code);
-  };
-  const onSignal = (): void => {
-    if (isOver) process.exit(130);
-    end(0);
-  };
-  process.on('SIGTERM', onSignal);
-  process.on('SIGINT', onSignal);
-  process.stdout.on('error', () => end(0));
-  return { promise, end };
-}
-
 /** Serves the page with traces only. */
-async function showTraces(traces: readonly string[], { port, host, json }: WatchCommand): Promise<number> {
+async function showTraces(traces: readonly string[], { port, host, json }: WatchCommand): Promise<void> {
   const names = new Set(traces.map((file) => path.basename(file)));
   if (names.size < traces.length)
     throw new Error('two of the traces have the same file name; the page can show only one of them');
@@ -144,17 +115,15 @@ async function showTraces(traces: readonly string[], { port, host, json }: Watch
   const files = new Map(Array.from(texts, ([file, text]) => [path.basename(file), () => text]));
   const listening = await listenAt({ port, host, names: [] }, { files, open: () => () => undefined });
   tellUrl(listening.url, json);
-  const ended = untilSignal();
   const keep = setInterval(() => undefined, 2 ** 30);
-  const code = await ended.promise;
+  await new Promise<void>((resolve) => onStopRequest(resolve));
   clearInterval(keep);
   listening.close();
-  return code;
 }
 
 /** Scripts take the standard output for the address and pass it on, so the token is not in it. */
 function tellUrl(url: string, json = false, privateUrl?: string): void {
-  process.stdout.write(json ? `${JSON.stringify({ event: 'listening', url })}\n` : `${url}\n`);
+  printEvent(json, url, { event: 'listening', url });
   if (privateUrl !== undefined) process.stderr.write(`with keys, jobs and locks (keep it secret): ${privateUrl}\n`);
 }
 
@@ -175,16 +144,6 @@ async function showPage(from: Vantage, { port, host, allowChanges, json }: Watch
 function showTerminal(from: Vantage, show: Output): () => void {
   const watching = new Watching();
   watching.add(from);
-  const spectator: Spectator = {
-    node: null,
-    group: null,
-    snapshot: (snapshot) => show.snapshot(snapshot),
-    rates: (rates) => show.rates(rates),
-    records: (records) => show.records(records),
-  };
-  const close = watching.open(spectator);
-  return () => {
-    close();
-    watching.close();
-  };
+  watching.open({ node: null, group: null, ...show });
+  return () => watching.close();
 }

@@ -1,6 +1,22 @@
-/** The text of errors for people. */
+/** The output of commands: text for people or, with `--json`, one object a line. */
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+
+/** Prints, and waits if the reader is behind. */
+export async function print(text: string): Promise<void> {
+  if (!process.stdout.write(text)) await once(process.stdout, 'drain');
+}
+
+/** Prints one line: the event as JSON if `json` is set, otherwise the text. */
+export function printEvent(json: boolean | undefined, text: string, event: object): void {
+  process.stdout.write(`${json ? JSON.stringify(event) : text}\n`);
+}
+
+/** A number with its noun. */
+export function counted(count: number, one: string, many = `${one}s`): string {
+  return `${count} ${count === 1 ? one : many}`;
+}
 
 /** Says what went wrong. If a file could not be opened, the text names the file and the reason, not the system call. */
 export function errorText(error: unknown): string {
