@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { isIP, isIPv4, SocketAddress } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { TransportError } from './errors.js';
+import { messageOf, TransportError } from './errors.js';
 
 /** A numeric address and a port. */
 export interface Endpoint {
@@ -102,7 +102,7 @@ export function addressFault(address: string): string | null {
   try {
     if (canonicalAddress(parseAddress(address)) === address) return null;
   } catch (error) {
-    return error instanceof Error ? error.message : 'bad address';
+    return messageOf(error);
   }
   return `'${address}' is not how an address is written`;
 }

@@ -5,9 +5,8 @@
  * the network: a rule beside it looks at each packet and gives a verdict.
  */
 import { streamBacklogBytesMax, streamMessageBytesMax } from '../lib/limits.js';
-import { TransportError } from './errors.js';
-import { createReporter } from './reporter.js';
-import type { Reporter } from './reporter.js';
+import { checkSize, TransportError } from './errors.js';
+import { createReporter, type Reporter } from './reporter.js';
 import type { Transport, TransportFactory, TransportHandlers } from './transport.js';
 
 /**
@@ -185,9 +184,6 @@ export function memory(hub: MemoryHub): TransportFactory {
 }
 
 function transportOf(hub: MemoryHub, own: Endpoint): Transport {
-  const checkSize = (bytes: Uint8Array, max: number, what: string): void => {
-    if (bytes.length > max) throw new RangeError(`a ${what} has ${bytes.length} bytes; the limit is ${max}`);
-  };
   return {
     address: own.address,
     isLocal: true,
@@ -195,7 +191,7 @@ function transportOf(hub: MemoryHub, own: Endpoint): Transport {
     receiveBufferBytes,
     description: `memory ${own.address}`,
     multicast(bytes) {
-      checkSize(bytes, datagramBytesMax, 'datagram');
+      checkSize('datagram', bytes, datagramBytesMax);
       if (own.closed) return true;
       for (const to of hub.endpoints.values()) {
         if (to !== own && to.domain === own.domain) sendDatagram(hub, 'multicast', own, to, bytes);
@@ -203,12 +199,12 @@ function transportOf(hub: MemoryHub, own: Endpoint): Transport {
       return false;
     },
     unicast(to, bytes) {
-      checkSize(bytes, datagramBytesMax, 'datagram');
+      checkSize('datagram', bytes, datagramBytesMax);
       const target = hub.endpoints.get(to);
       if (!own.closed && target !== undefined) sendDatagram(hub, 'unicast', own, target, bytes);
     },
     stream(to, bytes) {
-      checkSize(bytes, streamMessageBytesMax, 'stream message');
+      checkSize('stream message', bytes, streamMessageBytesMax);
       if (!own.closed) writeStream(hub, own, to, bytes);
     },
     tether(to) {
@@ -226,13 +222,7 @@ function transportOf(hub: MemoryHub, own: Endpoint): Transport {
   };
 }
 
-function sendDatagram(
-  hub: MemoryHub,
-  kind: 'multicast' | 'unicast',
-  from: Endpoint,
-  to: Endpoint,
-  bytes: Uint8Array,
-): void {
+function sendDatagram(hub: MemoryHub, kind: Packet['kind'], from: Endpoint, to: Endpoint, bytes: Uint8Array): void {
   const verdict = hub.rule({ kind, domain: from.domain, from: from.address, to: to.address, bytes });
   if (verdict.kind === 'drop') return;
   const copies = verdict.kind === 'duplicate' ? verdict.copies : 1;
@@ -252,11 +242,8 @@ function sendDatagram(
 }
 
 function writeStream(hub: MemoryHub, from: Endpoint, to: string, bytes: Uint8Array): void {
-  let stream = from.streams.get(to);
-  if (stream === undefined) {
-    stream = { queue: [], backlog: 0, scheduled: false };
-    from.streams.set(to, stream);
-  }
+  const stream = from.streams.get(to) ?? { queue: [], backlog: 0, scheduled: false };
+  from.streams.set(to, stream);
   stream.queue.push(bytes);
   stream.backlog += bytes.length;
   if (!stream.scheduled) schedule(hub, from, to, stream);

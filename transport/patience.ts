@@ -1,8 +1,8 @@
 /**
- * Waiting and trying again.
+ * Timeouts that tolerate stalls of this process, and exponential back-off.
  *
- * A process that was stopped, or busy, finds its timers overdue before it has read what arrived meanwhile. A plain timer would then
- * give up on somebody whose answer lies unread. The waits here count turns of the event loop as well.
+ * After a stall the overdue timers fire before the process reads what arrived meanwhile. A plain timeout would then
+ * give up on a peer whose answer lies unread. So these timeouts count turns of the event loop as well.
  */
 
 /** One turn of the event loop shortens a wait by this much at most: a wait of 2 s lasts 40 turns, however long each takes. */
@@ -35,25 +35,24 @@ export function within<T>(millis: number, promise: Promise<T>, otherwise: T): Pr
 
 /** How long to wait before something that failed is tried again: twice as long each time, up to a limit. */
 export class Backoff {
-  readonly #millisMin: number;
-  readonly #millisMax: number;
   #millis: number;
 
-  constructor(millisMin: number, millisMax: number) {
-    this.#millisMin = millisMin;
-    this.#millisMax = millisMax;
+  constructor(
+    private readonly millisMin: number,
+    private readonly millisMax: number,
+  ) {
     this.#millis = millisMin;
   }
 
   /** The next wait, in milliseconds. */
   next(): number {
     const millis = this.#millis;
-    this.#millis = Math.min(this.#millisMax, millis * 2);
+    this.#millis = Math.min(this.millisMax, millis * 2);
     return millis;
   }
 
   /** It worked: the next wait is the shortest again. */
   reset(): void {
-    this.#millis = this.#millisMin;
+    this.#millis = this.millisMin;
   }
 }

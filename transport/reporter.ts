@@ -1,7 +1,7 @@
 /**
- * Reports failures that may come by the thousand a second (a full send buffer, an outsider that knocks) without
- * drowning the log. The first failure of a kind gets a line at once; after that there is at most one line a second, which says how many
- * there were. So no failure is lost silently.
+ * A rate-limited log for failures that may come by the thousand a second, such as a full send buffer or a port scan.
+ * The first failure of a kind gets a line at once. After that there is at most one line a second, with a count. So no
+ * failure is lost silently.
  */
 import { logKindsMax, logWindowMillis } from '../lib/limits.js';
 
@@ -35,10 +35,7 @@ export function createReporter(
   const windowEnds = (kind: string): void => {
     const window = windows.get(kind);
     if (window === undefined) return;
-    if (window.held === 0) {
-      windows.delete(kind);
-      return;
-    }
+    if (window.held === 0) return void windows.delete(kind);
     const times = window.held === 1 ? '' : ` (${window.held} times in the last second)`;
     tell(`${window.last}${times}`, window.fields);
     window.held = 0;

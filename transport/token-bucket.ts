@@ -5,20 +5,18 @@
 
 /** A bucket. */
 export class TokenBucket {
-  readonly #perSecond: number;
-  readonly #atOnce: number;
   #tokens = 0;
   #filledAt = -Infinity;
 
   /** `perSecond`: how many tokens come within a second; `atOnce`: how many the bucket holds. */
-  constructor(perSecond: number, atOnce: number) {
-    this.#perSecond = perSecond;
-    this.#atOnce = atOnce;
-  }
+  constructor(
+    private readonly perSecond: number,
+    private readonly atOnce: number,
+  ) {}
 
   /** Takes a token; false if there is none. `now`: milliseconds by any clock, but always the same. */
   take(now: number): boolean {
-    this.#tokens = Math.min(this.#atOnce, this.#tokens + ((now - this.#filledAt) * this.#perSecond) / 1000);
+    this.#tokens = Math.min(this.atOnce, this.#tokens + ((now - this.#filledAt) * this.perSecond) / 1000);
     this.#filledAt = now;
     if (this.#tokens < 1) return false;
     this.#tokens -= 1;

@@ -80,14 +80,12 @@ class Source {
 class Board {
   readonly histograms = new Map<Metric, Histogram>();
   readonly #sources = new Set<Source>();
-  readonly #registry: Registry;
   #read: ReadonlyMap<Metric, readonly Labelled[]> | undefined;
 
   constructor(
-    registry: Registry,
+    private readonly registry: Registry,
     readonly labelNames: readonly string[],
   ) {
-    this.#registry = registry;
     for (const metric of Object.values<Metric>(metrics)) this.#register(metric, labelNames);
   }
 
@@ -97,8 +95,8 @@ class Board {
     return () => {
       source.readings.stop();
       if (!this.#sources.delete(source) || this.#sources.size > 0) return;
-      for (const metric of Object.values<Metric>(metrics)) this.#registry.removeSingleMetric(prometheusName(metric));
-      boards.delete(this.#registry);
+      for (const metric of Object.values<Metric>(metrics)) this.registry.removeSingleMetric(prometheusName(metric));
+      boards.delete(this.registry);
     };
   }
 
@@ -107,7 +105,7 @@ class Board {
       name: prometheusName(metric),
       help: metric.description,
       labelNames: [...extra, 'nact_groups_domain', ...(metric.by === undefined ? [] : [plain(metric.by)])],
-      registers: [this.#registry],
+      registers: [this.registry],
     };
     const read = () => this.#of(metric);
     if (metric.kind === 'histogram')

@@ -34,16 +34,17 @@ class Rising {
 
 /** Reads one node's metrics. */
 export class Readings {
-  readonly #host: Host;
   readonly #tally: Tally;
   readonly #rising = new Map<string, Rising>();
   /** Ends the counting for this reader. */
   readonly stop: () => void;
 
   /** `take` receives the values for histograms as they occur. */
-  constructor(host: Host, take: Observe) {
+  constructor(
+    private readonly host: Host,
+    take: Observe,
+  ) {
     const { tally, stop } = observe(host, take);
-    this.#host = host;
     this.#tally = tally;
     this.stop = stop;
   }
@@ -51,18 +52,18 @@ export class Readings {
   /** The present values of all counters and gauges. */
   now(): Reading[] {
     const groups = [...this.#tally.groups].flatMap(([group, counted]) => this.#ofGroup(group, counted));
-    const members = [...this.#host.members.values()].flatMap((member) => this.#ofMember(member));
+    const members = [...this.host.members.values()].flatMap((member) => this.#ofMember(member));
     // report 0 for members that have stopped: no alert notices a series that ends
-    const stopped = [...this.#host.faults.keys()].map((group): Reading => ({
+    const stopped = [...this.host.faults.keys()].map((group): Reading => ({
       metric: metrics.members,
       value: 0,
-      attributes: attributesOf(this.#host, group),
+      attributes: attributesOf(this.host, group),
     }));
     return [...this.#ofNode(), ...groups, ...members, ...stopped];
   }
 
   #ofNode(): Reading[] {
-    const host = this.#host;
+    const host = this.host;
     const domain: Attributes = { 'nact_groups.domain': host.options.domain };
     const all = statisticsOf(host);
     const gauge = (metric: Metric, value: number): Reading => ({ metric, value, attributes: domain });
@@ -94,7 +95,7 @@ export class Readings {
   }
 
   #ofGroup(group: string, { attributes, viewChanges, multicasts, deliveries }: Counted): Reading[] {
-    const dropped = this.#host.members.get(group)?.dropped;
+    const dropped = this.host.members.get(group)?.dropped;
     return [
       { metric: metrics.viewChanges, value: viewChanges, attributes },
       { metric: metrics.multicasts, value: multicasts, attributes },

@@ -165,7 +165,6 @@ export class TestDomain<Actors> {
   readonly seed: number;
   /** The simulated network; `loss` and `duplication` can be changed at any time. */
   readonly network: NetworkConditions;
-  readonly #options: TestDomainOptions<Actors>;
   readonly #simulation: Simulation;
   readonly #machines: Machines;
   readonly #living = new Map<string, Living<Actors>>();
@@ -174,8 +173,7 @@ export class TestDomain<Actors> {
   #incarnations = 0;
 
   /** @internal */
-  constructor(options: TestDomainOptions<Actors>) {
-    this.#options = options;
+  constructor(private readonly options: TestDomainOptions<Actors>) {
     this.seed = seedOf(options.seed);
     this.#machines = new Machines(this.seed, options.machine);
     this.network = { ...conditionsDefault, ...options.network };
@@ -265,7 +263,7 @@ export class TestDomain<Actors> {
     const plugin = groupsIn(
       {
         quorum: 'majority',
-        ...this.#options.groups,
+        ...this.options.groups,
         domain: 'test',
         name: nodeName,
         transport: transportOf(simulation, process),
@@ -275,7 +273,7 @@ export class TestDomain<Actors> {
       runtime,
     );
     const system = start({ name: `testkit-${systems}-${name}` }, plugin);
-    const actors = this.#options.spawn(system, name);
+    const actors = this.options.spawn(system, name);
     const node = new Living(name, system, actors, hostOf(system), process);
     this.#living.set(name, node);
     // the node's own program may call leaveDomain

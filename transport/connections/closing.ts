@@ -1,4 +1,4 @@
-/** The end of a node's connections: what was written is given a while to leave, then whatever is still open is cut. */
+/** Closes a node's connections: waits a limited time for written bytes to leave, then destroys what is still open. */
 import type { Socket } from 'node:net';
 import { within } from '../patience.js';
 import type { Door } from './door.js';

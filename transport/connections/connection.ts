@@ -1,9 +1,9 @@
 /**
- * One connection: greetings, then messages. It knows nothing of nodes; it tells what it reads, and once that it has ended.
+ * One TCP connection: a handshake, then framed messages. It reports each message, and its end exactly once.
  *
- * In a mesh messages go both ways, and a connection over which nothing comes is given up: an end that has nothing to say says that it
- * lives. So a connection that is open at this end only (the other machine lost power, a middlebox forgot it) does not stay. Beside
- * multicast only one end writes.
+ * In a mesh both ends write. An idle end sends a keep-alive each second, and a silent connection is closed. So a
+ * half-open connection (the other machine lost power, a middlebox forgot it) does not stay. Beside UDP multicast only
+ * one end writes.
  */
 import type { Socket } from 'node:net';
 import { silentMillisMax } from '../../lib/limits.js';
@@ -33,7 +33,7 @@ export const noAnswer = 'ETIMEDOUT';
 /** The code with which a connection ends whose other end broke the protocol. */
 export const brokenProtocol = 'EPROTO';
 
-/** Why a connection ends whose other end cannot renew the connection's keys. */
+/** Why a connection ends whose key has reached its usage limit, if the other end is too old to renew it. */
 export const wornOut = 'its key has sealed all that it may; the next connection has another';
 
 /** How often a connection is looked at. */
@@ -50,7 +50,6 @@ export class Connection {
   readonly socket: Socket;
   /** When something last came over it. */
   heardAt = performance.now();
-  readonly #events: ConnectionEvents;
   readonly #messages: MessageReader;
   #handshake: Handshake | null;
   #records: Records | undefined;
@@ -66,13 +65,12 @@ export class Connection {
   constructor(
     socket: Socket,
     beginning: Handshake | Records | undefined,
-    events: ConnectionEvents,
+    private readonly events: ConnectionEvents,
     kindMax: number = messageKindMax,
   ) {
     this.socket = socket;
     this.#handshake = beginning !== undefined && 'push' in beginning ? beginning : null;
     this.#records = beginning !== undefined && 'writer' in beginning ? beginning : undefined;
-    this.#events = events;
     this.#messages = new MessageReader(kindMax);
     socket.on('data', (chunk: Buffer) => this.#feed(chunk));
     socket.on('error', (error) => this.fail(reasonOf(error), codeOf(error)));
@@ -94,7 +92,7 @@ export class Connection {
     if (this.#hasEnded) return;
     this.heardAt = performance.now();
     if (this.#handshake !== null) this.#shake(this.#handshake, chunk);
-    else if (this.#events.message === undefined) this.fail('it does not speak this protocol', brokenProtocol);
+    else if (this.events.message === undefined) this.fail('it does not speak this protocol', brokenProtocol);
     else if (this.#records === undefined) this.take(chunk);
     else {
       const reason = this.#records.reader.push(chunk, (bytes) => this.take(bytes));
@@ -107,12 +105,12 @@ export class Connection {
     if (result.kind === 'more') return;
     this.#handshake = null;
     if (result.kind === 'bad') return this.fail(result.reason);
-    const objection = this.#events.objection?.(result.address) ?? null;
+    const objection = this.events.objection?.(result.address) ?? null;
     if (objection !== null) return this.fail(objection);
     this.#records = result.records;
     this.#noteStep();
     if (result.answer !== undefined) this.socket.write(result.answer);
-    this.#events.greeted?.(result.address);
+    this.events.greeted?.(result.address);
     this.take(result.rest);
   }
 
@@ -120,7 +118,7 @@ export class Connection {
   take(chunk: Uint8Array): void {
     if (this.#hasEnded) return;
     const reason = this.#messages.push(chunk, (bytes, kind) => {
-      if (!this.#hasEnded) this.#events.message?.(kind, bytes);
+      if (!this.#hasEnded) this.events.message?.(kind, bytes);
     });
     if (reason !== null) this.fail(`it broke the protocol: ${reason}`, brokenProtocol);
   }
@@ -132,10 +130,7 @@ export class Connection {
 
   /** Writes a part of messages; `taken` is called when the system has it. */
   write(piece: Uint8Array, taken?: () => void): void {
-    if (this.#records === undefined) {
-      this.socket.write(piece, taken);
-      return;
-    }
+    if (this.#records === undefined) return void this.socket.write(piece, taken);
     const { writer } = this.#records;
     writeAll(this.socket, writer.seal(piece), taken);
     if (!writer.isWorn || this.#isWornOut) return;
@@ -172,13 +167,13 @@ export class Connection {
     });
   }
 
-  /** It is to stay. */
+  /** Cancels the handshake's timeout. */
   keep(): void {
     this.#patience?.clear();
     this.#patience = undefined;
   }
 
-  /** It is to stay. From now on the other end must be heard, and hears from this one. */
+  /** Cancels the handshake's timeout, and starts to send and to expect keep-alives. */
   watch(): void {
     this.keep();
     this.#timer ??= setInterval(() => this.#tick(), tickMillis).unref();
@@ -188,21 +183,21 @@ export class Connection {
   fail(why: string, code?: string): void {
     if (this.#hasEnded) return;
     this.drop();
-    this.#events.ended(why, code);
+    this.events.ended(why, code);
   }
 
-  /** Ends it without a word. */
+  /** Closes it at once, without calling `ended`. */
   drop(): void {
     this.#stop();
     this.keep();
     this.socket.destroy();
   }
 
-  /** Ends it without a word, once the system has everything that was written. */
+  /** Closes it once the system has everything that was written, without calling `ended`. */
   finish(): void {
     const { socket } = this;
     this.#stop();
-    if (this.#events.message === undefined) {
+    if (this.events.message === undefined) {
       socket.end(() => socket.destroy());
       return;
     }
@@ -221,10 +216,7 @@ export class Connection {
   #tick(): void {
     const { bytesRead, bytesWritten } = this.socket;
     this.#silentTicks = bytesRead === this.#bytesRead ? this.#silentTicks + 1 : 0;
-    if (this.#silentTicks >= silentTicksMax) {
-      this.fail(`silent for ${silentMillisMax / 1000} s`);
-      return;
-    }
+    if (this.#silentTicks >= silentTicksMax) return this.fail(`silent for ${silentMillisMax / 1000} s`);
     if (bytesWritten === this.#bytesWritten) this.say(MessageKind.alive, new Uint8Array(0));
     this.#bytesRead = bytesRead;
     this.#bytesWritten = this.socket.bytesWritten;

@@ -1,4 +1,4 @@
-/** Connecting to another node, for every kind of connection. */
+/** Dials another node: opens the socket and starts the handshake. */
 import { connect, isIP, type Socket } from 'node:net';
 import type { Endpoint } from '../addresses.js';
 import { Connection, type ConnectionEvents } from './connection.js';
@@ -22,13 +22,8 @@ export interface DialEvents extends ConnectionEvents {
 }
 
 /** Connects to an endpoint and greets whoever answers. The connection ends itself unless its `keep` is called in time. */
-export function dial(
-  endpoint: Endpoint,
-  origin: Origin,
-  { greeting, handshake }: Opening,
-  events: DialEvents,
-): Connection {
-  const socket = openSocket(endpoint, origin);
+export function dial(to: Endpoint, origin: Origin, { greeting, handshake }: Opening, events: DialEvents): Connection {
+  const socket = openSocket(to, origin);
   const connection = new Connection(socket, handshake, events);
   connection.hurry();
   socket.once('connect', () => {

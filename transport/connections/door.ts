@@ -1,14 +1,15 @@
 /**
- * The door, where connections come in. A connection must say whose it is before anything else is taken from it: until then it is a
- * *stranger*, afterwards a *guest*. Each has a limit of its own, so that idle, silent and foreign connections keep nobody out.
+ * The listener, which accepts connections and runs their handshakes. A connection is a *stranger* until its handshake
+ * is done, and a *guest* afterwards. Each kind has its own limit, so that idle or foreign connections cannot keep peers
+ * out.
  */
+import { once } from 'node:events';
 import type { Server, Socket } from 'node:net';
 import { greetingMillisMax, guestsMax, strangersMax } from '../../lib/limits.js';
 import { formatAddress } from '../addresses.js';
 import { codeOf } from '../errors.js';
 import type { Handshake, Records } from './greeting.js';
-import { afterAwake } from '../patience.js';
-import type { Patience } from '../patience.js';
+import { afterAwake, type Patience } from '../patience.js';
 import type { Reporter } from '../reporter.js';
 
 /** What a door needs to know. */
@@ -18,9 +19,9 @@ export interface DoorOptions {
   /** This node's address, for the log. */
   readonly address: string;
   readonly reporter: Reporter;
-  /** Makes this end of a connection's beginning. */
+  /** Creates the accepting end of a handshake. */
   readonly handshake: (remoteAddress: string) => Handshake;
-  /** What peers hear that speak the protocol and are not let in, so that they can tell why. */
+  /** Sent to a refused peer that speaks the protocol, so that it can log the reason. */
   readonly farewell?: Uint8Array;
   /** Says why a peer with this address is not let in, or null. */
   readonly objection: (socket: Socket, address: string) => string | null;
@@ -41,14 +42,8 @@ export interface Door {
 }
 
 /** Has a server listen. `exclusive`: otherwise the primary of a Node.js cluster would listen for all its workers. */
-export function listen(server: Server, host: string, port: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen({ host, port, exclusive: true }, () => {
-      server.off('error', reject);
-      resolve();
-    });
-  });
+export async function listen(server: Server, host: string, port: number): Promise<void> {
+  await once(server.listen({ host, port, exclusive: true }), 'listening');
 }
 
 /** Takes the connections of a server that listens. */
@@ -80,22 +75,15 @@ export function openDoor(options: DoorOptions): Door {
     strangers.delete(socket);
   }
 
-  function makeRoom(): void {
-    for (const oldest of strangers.keys()) {
-      forget(oldest);
-      hangUp(oldest, 'strangers', `${strangersMax} others are waiting to say whose they are`);
-      return;
-    }
-  }
-
   function accept(socket: Socket): void {
     // an error that no listener takes would end the process
     socket.on('error', () => socket.destroy());
-    if (closing) {
-      socket.destroy();
-      return;
+    if (closing) return void socket.destroy();
+    const [oldest] = strangers.keys();
+    if (oldest && strangers.size >= strangersMax) {
+      forget(oldest);
+      hangUp(oldest, 'strangers', `${strangersMax} others are waiting to say whose they are`);
     }
-    if (strangers.size >= strangersMax) makeRoom();
     sockets.add(socket);
     strangers.set(
       socket,
@@ -107,19 +95,10 @@ export function openDoor(options: DoorOptions): Door {
       if (result.kind !== 'bad' && result.answer !== undefined) socket.write(result.answer);
       if (result.kind === 'more') return;
       socket.off('data', readGreeting);
-      if (result.kind === 'bad') {
-        refuse(socket, result.reason, result.isStranger ? undefined : options.farewell);
-        return;
-      }
+      if (result.kind === 'bad') return refuse(socket, result.reason, result.isStranger ? undefined : options.farewell);
       const reason = options.objection(socket, result.address);
-      if (reason !== null) {
-        refuse(socket, reason, options.farewell);
-        return;
-      }
-      if (guests >= guestsMax) {
-        hangUp(socket, 'guests-max', `there are ${guestsMax} connections already`);
-        return;
-      }
+      if (reason !== null) return refuse(socket, reason, options.farewell);
+      if (guests >= guestsMax) return hangUp(socket, 'guests-max', `there are ${guestsMax} connections already`);
       forget(socket);
       guests += 1;
       socket.once('close', () => (guests -= 1));

@@ -1,6 +1,6 @@
 /**
- * How the connections of a node begin. Without a key its greeting is always the same (`greeting.ts`). Under a key each end proves to
- * the other that it has the key (`sealed-greeting.ts`).
+ * Chooses the handshake of a node's connections: the plain one without a key (`greeting.ts`), otherwise the
+ * authenticated one (`sealed-greeting.ts`).
  */
 import { domainTag } from '../addresses.js';
 import type { Keyring } from '../keyring.js';
@@ -32,19 +32,17 @@ export interface Opening {
 export class Greeter {
   /** The greeting of a node without a key; undefined under a key, where each greeting is another. */
   readonly plain: Uint8Array | undefined;
-  readonly #options: GreeterOptions;
   readonly #tag: Uint8Array;
   readonly #budget = new GreetingBudget();
 
-  constructor(options: GreeterOptions) {
-    this.#options = options;
+  constructor(private readonly options: GreeterOptions) {
     this.#tag = domainTag(options.domain);
     if (options.keyring === undefined) this.plain = encodeGreeting(this.#tag, options.address, options.magic);
   }
 
   /** Begins a connection to another node. `address`: what to tell in place of this node's own. */
-  open(address = this.#options.address): Opening {
-    const { keyring, magic, isAnswered } = this.#options;
+  open(address = this.options.address): Opening {
+    const { keyring, magic, isAnswered } = this.options;
     if (keyring === undefined) {
       const handshake = isAnswered ? new GreetingReader(this.#tag, magic) : undefined;
       return { greeting: encodeGreeting(this.#tag, address, magic), handshake };
@@ -55,7 +53,7 @@ export class Greeter {
 
   /** Reads the greeting of a connection that came from this host. */
   accept(remoteHost: string): Handshake {
-    const { keyring, magic, address } = this.#options;
+    const { keyring, magic, address } = this.options;
     if (keyring === undefined) return new GreetingReader(this.#tag, magic);
     return new AcceptingHandshake({ keyring, tag: this.#tag, address, magic }, () => this.#budget.take(remoteHost));
   }

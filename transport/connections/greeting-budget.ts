@@ -1,9 +1,10 @@
 /**
- * Limits how many greetings a node answers under a key. Each answer takes a third of a millisecond, since a secret is computed for it, and
- * whoever has recorded a greeting can send it over and over. No address gets more than a share, so that one that replays greetings leaves
- * something for others.
+ * Rate limit for encrypted handshakes. Each costs a third of a millisecond for its key agreement, and anybody can
+ * replay a recorded first message. No address gets more than a share of the rate, so a replaying one cannot starve the
+ * others.
  */
 import { greetingAddressesMax, greetingsAtOnceMax, greetingsPerSecondMax, greetingShares } from '../../lib/limits.js';
+import { setRecent } from '../../lib/lists.js';
 import { TokenBucket } from '../token-bucket.js';
 
 /** The budget of all connections that come to one port. */
@@ -20,12 +21,8 @@ export class GreetingBudget {
   #shareOf(address: string): TokenBucket {
     const known = this.#shares.get(address);
     if (known !== undefined) return known;
-    for (const oldest of this.#shares.keys()) {
-      if (this.#shares.size < greetingAddressesMax) break;
-      this.#shares.delete(oldest);
-    }
     const share = new TokenBucket(greetingsPerSecondMax / greetingShares, greetingsAtOnceMax / greetingShares);
-    this.#shares.set(address, share);
+    setRecent(this.#shares, address, share, greetingAddressesMax);
     return share;
   }
 }

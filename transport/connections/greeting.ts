@@ -1,8 +1,8 @@
 /**
- * What opens a connection without a key: a greeting, in which a node says who it is. Streams beside multicast greet in one direction only, a mesh in
- * both. Under a key the greeting is another (`sealed-greeting.ts`).
+ * The handshake of a connection without a key: one hello, in which a node names its domain and its address. Streams
+ * beside UDP multicast send it in one direction, a mesh in both. For connections with a key see `sealed-greeting.ts`.
  *
- * greeting = magic (4) · version (1) · domain tag (8) · length of the address (1) · the sender's address
+ * hello = magic (4) · version (1) · domain tag (8) · length of the address (1) · the sender's address
  */
 import type { RecordReader, RecordWriter } from '../sealing/records.js';
 
@@ -61,26 +61,24 @@ export interface Handshake {
 /** Reads a greeting. Keeps at most one chunk more than the greeting's 269 bytes. */
 export class GreetingReader implements Handshake {
   #bytes: Buffer = Buffer.alloc(0);
-  readonly #tag: Uint8Array;
-  readonly #magic: Magic;
 
-  constructor(tag: Uint8Array, magic = streamsMagic) {
-    this.#tag = tag;
-    this.#magic = magic;
-  }
+  constructor(
+    private readonly tag: Uint8Array,
+    private readonly magic = streamsMagic,
+  ) {}
 
   /** Takes in what has arrived. */
   push(chunk: Uint8Array): Greeting {
     this.#bytes = Buffer.concat([this.#bytes, chunk]);
     const bytes = this.#bytes;
     for (let i = 0; i < Math.min(magicBytes, bytes.length); i++) {
-      if (bytes[i] !== this.#magic[i]) return bad('it does not speak this protocol', true);
+      if (bytes[i] !== this.magic[i]) return bad('it does not speak this protocol', true);
     }
     if (bytes.length < greetingFixedBytes) return { kind: 'more' };
     const theirs = bytes.readUInt8(magicBytes);
     if (theirs === sealedVersion) return bad('it has a key, and this node has none');
     if (theirs !== version) return bad(`it speaks version ${theirs}, this node ${version}`);
-    if (bytes.compare(this.#tag, 0, tagBytes, magicBytes + 1, magicBytes + 1 + tagBytes) !== 0) {
+    if (bytes.compare(this.tag, 0, tagBytes, magicBytes + 1, magicBytes + 1 + tagBytes) !== 0) {
       return bad('it belongs to another domain');
     }
     const end = greetingFixedBytes + bytes.readUInt8(greetingFixedBytes - 1);

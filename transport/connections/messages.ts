@@ -1,11 +1,11 @@
 /**
- * Messages on a connection, each behind its kind and length.
+ * The framing of messages on a connection.
  *
  * message = kind (1) · length (3, big-endian) · bytes
  *
- * Under a key they travel in records (`records.ts`). Without a key they have no checksum of their own, unlike datagrams (`seal.ts`): TCP has
- * sequence numbers and a sum for each segment, and what the protocol decides by travels in datagrams wherever it fits. A damaged header
- * ends the connection.
+ * With a key they travel in encrypted records (`records.ts`). Without one they have no checksum, unlike datagrams
+ * (`seal.ts`): TCP has sequence numbers and checksums, and what the protocol decides by travels in datagrams wherever
+ * it fits. A damaged header ends the connection.
  */
 import { streamMessageBytesMax } from '../../lib/limits.js';
 
@@ -42,12 +42,9 @@ export class MessageReader {
   #body: Uint8Array | null = null;
   #bodyFilled = 0;
   #kind = 0;
-  readonly #kindMax: number;
 
   /** `kindMax`: the last kind of message that may come. */
-  constructor(kindMax = 0) {
-    this.#kindMax = kindMax;
-  }
+  constructor(private readonly kindMax = 0) {}
 
   /** True if a message has begun and not ended. */
   get isMidway(): boolean {
@@ -76,7 +73,7 @@ export class MessageReader {
       }
       // an unknown kind counts as a part of the length, which is then too large: it is garbage rather than a later version
       const kind = word >>> kindShift;
-      const length = kind <= this.#kindMax ? word & lengthMask : word;
+      const length = kind <= this.kindMax ? word & lengthMask : word;
       if (length > streamMessageBytesMax)
         return `it announced a message of ${length} bytes; the limit is ${streamMessageBytesMax}`;
       const end = at + length;

@@ -1,6 +1,6 @@
 /**
- * Finds out whether anybody listens at an address, by a connection that is closed as soon as it stands. It does not tell who is there,
- * and cannot tell a machine that is gone from one that is cut off.
+ * Probes whether anybody listens at an address: connects, and closes at once. It cannot tell who is there, nor a dead
+ * machine from an unreachable one.
  */
 import type { Found } from '../../lib/events.js';
 import { parseAddress, type Endpoint } from '../addresses.js';

@@ -1,18 +1,19 @@
 /**
- * How a connection begins under a key: each end proves to the other that it has the key and that it is there now.
+ * The handshake of an encrypted connection: mutual authentication by the domain's pre-shared key, and an ephemeral
+ * X25519 key agreement.
  *
- * greeting = magic (4) · version (1) · key id (4) · domain tag (8) · number (16) · share (32) · length of the address (1) ·
- *            address · proof (32)
+ * hello = magic (4) · version (1) · key id (4) · domain tag (8) · nonce (16) · share (32) · length of the address (1) ·
+ * address · proof (32)
  *
- *   greeting →   ← greeting   an empty record →
+ *   hello →   ← hello   an empty record →
  *
- * The numbers are drawn for this connection. The proof of the first greeting covers its bytes. The proof of the second covers both greetings, so
- * that the second cannot be a recorded one. The keys of the connection follow from both greetings, so the third message, a record, cannot be a
- * recorded one either. Until that record has come, the end that connected has no name and has taken nobody's place. A greeting that is not
- * authentic gets no answer.
+ * Each proof is an HMAC. The first covers its own hello. The second covers both, so it cannot be a replay. The
+ * connection's keys are derived from both hellos, so the empty record cannot be a replay either. Until that record
+ * arrives, the dialler counts as unauthenticated and replaces no other connection. A hello with a wrong proof gets no
+ * answer.
  *
- * The keys also follow from a secret that only the two ends know (X25519, of shares that are drawn for this connection and forgotten with it).
- * So somebody who has the domain's key and has recorded a connection cannot read it. Somebody who has that key and sits between the two ends can.
+ * The keys also depend on the ephemeral secret, which gives forward secrecy: the domain's key does not decrypt a
+ * recorded connection. It does allow a man in the middle.
  */
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { type Greeting, type Handshake, type Magic, type Records, sealedVersion } from './greeting.js';
@@ -42,33 +43,19 @@ type Role = RecordsOptions['writer'];
 const none = Buffer.alloc(0);
 
 /** A greeting of this end. `before`: what its proof covers besides. */
-function greetingOf(
-  options: SealedGreetingOptions,
-  key: DomainKey,
-  role: Role,
-  share: Share,
-  before: Uint8Array,
-): Buffer {
-  const { magic, tag, address } = options;
+function greetingOf(own: SealedGreetingOptions, key: DomainKey, role: Role, share: Share, before: Uint8Array): Buffer {
+  const { magic, tag, address } = own;
   const text = Buffer.from(address, 'latin1');
-  const id = Buffer.alloc(4);
-  id.writeUInt32BE(key.id);
-  const body = Buffer.concat([
-    Buffer.from([...magic, sealedVersion]),
-    id,
-    tag,
-    drawNumber(),
-    share.bytes,
-    Buffer.from([text.length]),
-    text,
-  ]);
-  return Buffer.concat([body, proofOf(options, key, role, before, body)]);
+  const start = Buffer.from([...magic, sealedVersion, 0, 0, 0, 0]);
+  start.writeUInt32BE(key.id, at.keyId);
+  const body = Buffer.concat([start, tag, drawNumber(), share.bytes, Buffer.from([text.length]), text]);
+  return Buffer.concat([body, proofOf(tag, key, role, before, body)]);
 }
 
 /**
- * Draws a number for one connection. Its last four bytes follow from the others, which says that this node can read records that renew a key. A node of
- * an older version, which draws all bytes, says so by chance once in 2^32 connections. Such a connection ends when its key is to be renewed, and is made
- * anew.
+ * Draws the nonce of a connection. Its last four bytes are a hash of the others: that says that this node can read
+ * records that renew a key. An older node draws all bytes, and says so by chance once in 2^32 connections. Such a
+ * connection breaks when its key is renewed, and is made anew.
  */
 function drawNumber(): Buffer {
   const drawn = randomBytes(numberBytes - markBytes);
@@ -85,17 +72,9 @@ function knowsRenewal(greeting: Uint8Array): boolean {
   return markOf(number.subarray(0, -markBytes)).equals(number.subarray(-markBytes));
 }
 
-function proofOf(
-  options: SealedGreetingOptions,
-  key: DomainKey,
-  role: Role,
-  before: Uint8Array,
-  body: Uint8Array,
-): Buffer {
-  return createHmac('sha256', key.derive(`greeting of who is ${role}`, options.tag))
-    .update(before)
-    .update(body)
-    .digest();
+function proofOf(tag: Uint8Array, key: DomainKey, role: Role, before: Uint8Array, body: Uint8Array): Buffer {
+  const macKey = key.derive(`greeting of who is ${role}`, tag);
+  return createHmac('sha256', macKey).update(before).update(body).digest();
 }
 
 interface Read {
@@ -128,7 +107,7 @@ function readGreeting(
   const bodyEnd = fixedBytes + bytes.readUInt8(at.length);
   const end = bodyEnd + proofBytes;
   if (bytes.length < end) return { kind: 'more' };
-  const proof = proofOf(options, key, role, before, bytes.subarray(0, bodyEnd));
+  const proof = proofOf(tag, key, role, before, bytes.subarray(0, bodyEnd));
   if (!timingSafeEqual(proof, bytes.subarray(bodyEnd, end))) return bad('its greeting is not authentic');
   const address = bytes.toString('latin1', fixedBytes, bodyEnd);
   const share = bytes.subarray(at.share, at.length);
@@ -162,26 +141,24 @@ export class ConnectingHandshake implements Handshake {
   /** The first bytes to write. */
   readonly greeting: Buffer;
   readonly hint = 'it may have another key, or none';
-  readonly #options: SealedGreetingOptions;
   readonly #key: DomainKey;
   readonly #share = drawShare();
   #bytes = none;
 
-  constructor(options: SealedGreetingOptions) {
-    this.#options = options;
+  constructor(private readonly options: SealedGreetingOptions) {
     this.#key = options.keyring.used;
     this.greeting = greetingOf(options, this.#key, 'connecting', this.#share, none);
   }
 
   push(chunk: Uint8Array): Greeting {
     this.#bytes = Buffer.concat([this.#bytes, chunk]);
-    const read = readGreeting(this.#options, 'accepting', this.greeting, this.#bytes);
+    const read = readGreeting(this.options, 'accepting', this.greeting, this.#bytes);
     if (read.kind !== 'read') return read;
     if (read.key.id !== this.#key.id) return bad('it answers under another key');
     const secret = this.#share.secretWith(read.share);
     if (secret === null) return bad('its share is none');
     const greetings = [this.greeting, read.bytes] as const;
-    const records = recordsOf(this.#options.keyring, read.key, secret, greetings, 'connecting');
+    const records = recordsOf(this.options.keyring, read.key, secret, greetings, 'connecting');
     const answer = Buffer.concat(records.writer.prove());
     return hello(read.address, records, read.rest, answer);
   }
@@ -189,31 +166,29 @@ export class ConnectingHandshake implements Handshake {
 
 /** The end that accepts. */
 export class AcceptingHandshake implements Handshake {
-  readonly #options: SealedGreetingOptions;
-  readonly #isAffordable: () => boolean;
   #bytes = none;
   #address = '';
   #records: Records | null = null;
 
   /** `isAffordable` is called before an authentic greeting is answered, since an answer takes time. If it returns false the connection is closed. */
-  constructor(options: SealedGreetingOptions, isAffordable = () => true) {
-    this.#options = options;
-    this.#isAffordable = isAffordable;
-  }
+  constructor(
+    private readonly options: SealedGreetingOptions,
+    private readonly isAffordable = () => true,
+  ) {}
 
   push(chunk: Uint8Array): Greeting {
     if (this.#records !== null) return this.#prove(this.#records, chunk);
     this.#bytes = Buffer.concat([this.#bytes, chunk]);
-    const read = readGreeting(this.#options, 'connecting', none, this.#bytes);
+    const read = readGreeting(this.options, 'connecting', none, this.#bytes);
     if (read.kind !== 'read') return read;
     // an honest node waits for the answer before it writes more
     if (read.rest.length > 0) return bad('it did not wait for the answer to its greeting');
-    if (!this.#isAffordable()) return bad('too many others greet as well');
+    if (!this.isAffordable()) return bad('too many others greet as well');
     const share = drawShare();
     const secret = share.secretWith(read.share);
     if (secret === null) return bad('its share is none');
-    const answer = greetingOf(this.#options, read.key, 'accepting', share, read.bytes);
-    this.#records = recordsOf(this.#options.keyring, read.key, secret, [read.bytes, answer], 'accepting');
+    const answer = greetingOf(this.options, read.key, 'accepting', share, read.bytes);
+    this.#records = recordsOf(this.options.keyring, read.key, secret, [read.bytes, answer], 'accepting');
     this.#address = read.address;
     this.#bytes = none;
     return { kind: 'more', answer };

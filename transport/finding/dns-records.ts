@@ -1,6 +1,7 @@
-/** DNS records that say where peers are. */
+/** Peer discovery by DNS: A and AAAA records with a given port, or SRV records. */
 import { Resolver } from 'node:dns/promises';
 import type { Endpoint } from '../addresses.js';
+import { messageOf } from '../errors.js';
 import type { Reporter } from '../reporter.js';
 import { questionOptions, saysNone } from './names.js';
 import type { Source } from './source.js';
@@ -55,7 +56,7 @@ export function dnsSource(dns: DnsOptions, millis: number, reporter: Reporter): 
             answers.set(what, await ask());
             soFar(found());
           } catch (error) {
-            faults.set(what, error instanceof Error ? error.message : String(error));
+            faults.set(what, messageOf(error));
           }
         }),
       );
@@ -85,11 +86,6 @@ async function services(resolver: Resolver, name: string): Promise<{ readonly na
   return records.sort((a, b) => (a.name === b.name ? a.port - b.port : a.name < b.name ? -1 : 1));
 }
 
-async function orNone<T>(records: Promise<T[]>): Promise<T[]> {
-  try {
-    return await records;
-  } catch (error) {
-    if (saysNone(error)) return [];
-    throw error;
-  }
+function orNone<T>(records: Promise<T[]>): Promise<T[]> {
+  return records.catch((error: Error) => (saysNone(error) ? [] : Promise.reject(error)));
 }

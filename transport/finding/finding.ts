@@ -1,10 +1,13 @@
 /**
- * Finding peers: by a fixed list, names that are looked up, DNS records, a file. All but the list may change while a node
- * runs, so they are read again and again. While one cannot be read, what was last found there counts.
+ * Peer discovery for the TCP transport: from a list of seeds, DNS records or a file. Names, records and the file may
+ * change while a node runs, so they are polled. If a poll fails, the last result stays in force.
  */
+import { setMaxListeners } from 'node:events';
 import { isIP } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { endpointsMax } from '../../lib/limits.js';
 import { parseHostPort, type Endpoint } from '../addresses.js';
+import { messageOf } from '../errors.js';
 import type { Reporter } from '../reporter.js';
 import { dnsSource, type DnsOptions } from './dns-records.js';
 import { endpointsOf } from './names.js';
@@ -36,14 +39,16 @@ export interface Finding {
 export function startFinding(options: FindingOptions): Finding {
   const { reporter } = options;
   const results = new Map<Source, readonly Endpoint[]>();
-  const timers = new Set<NodeJS.Timeout>();
-  let isStopped = false;
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  // each source listens to it
+  setMaxListeners(0, signal);
   let told = '';
 
   function tell(): void {
     const all = [...results.values()].flat().slice(0, endpointsMax);
     const text = all.map(({ host, port }) => `${host} ${port}`).join('\n');
-    if (text === told || isStopped) return;
+    if (text === told || signal.aborted) return;
     told = text;
     options.found(all);
   }
@@ -51,7 +56,7 @@ export function startFinding(options: FindingOptions): Finding {
   /** Reads a source until the node stops; `tried` is called after the first time. */
   async function follow(source: Source, tried: () => void): Promise<void> {
     let lastFault = '';
-    for (;;) {
+    while (!signal.aborted) {
       let isComplete = false;
       try {
         const found = await source.read((some) => {
@@ -62,37 +67,22 @@ export function startFinding(options: FindingOptions): Finding {
         isComplete = found.length > 0;
         lastFault = '';
       } catch (error) {
-        const fault = error instanceof Error ? error.message : String(error);
-        if (fault !== lastFault && !isStopped)
+        const fault = messageOf(error);
+        if (fault !== lastFault && !signal.aborted)
           reporter.report('finding', `${source.what}: ${fault}; what was known before holds`);
         lastFault = fault;
       }
-      if (isStopped) return;
+      if (signal.aborted) return;
       tell();
       tried();
       if (source.millis === Infinity) return;
-      await pause(isComplete ? source.millis : Math.min(soonMillis, source.millis));
+      const millis = isComplete ? source.millis : Math.min(soonMillis, source.millis);
+      await sleep(millis, undefined, { ref: false, signal }).catch(() => undefined);
     }
   }
 
-  function pause(millis: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(() => {
-        timers.delete(timer);
-        resolve();
-      }, millis).unref();
-      timers.add(timer);
-    });
-  }
-
   const first = sourcesOf(options).map((source) => new Promise<void>((resolve) => void follow(source, resolve)));
-  return {
-    first: Promise.all(first).then(() => undefined),
-    stop() {
-      isStopped = true;
-      for (const timer of timers) clearTimeout(timer);
-    },
-  };
+  return { first: Promise.all(first).then(() => undefined), stop: () => stopping.abort() };
 }
 
 function sourcesOf({ seeds, dns, file, refreshMillis, reporter }: FindingOptions): Source[] {

@@ -1,11 +1,10 @@
 /**
- * Addresses of names, as the system would tell them, without holding anybody up.
+ * Resolves host names as the system would, without blocking libuv's thread pool.
  *
- * The system's own look-up (`getaddrinfo`) keeps a thread of Node.js until it has an answer, and only a few of these threads may wait at once.
- * While the name servers are down, a few names that are looked up again and again would have every other look-up of the process wait for ten
- * seconds and more. So this file reads the sources that nearly every name is in, in the system's own order: the file of hosts, then DNS with the
- * search list. The system is asked only for names that these do not know (by mDNS, for one), for one name at a time, and not while the name
- * servers are silent.
+ * `getaddrinfo` holds one of a few threads until it has an answer. While the name servers are down, polling a few names
+ * would delay every other look-up of the process by ten seconds and more. So this file reads the usual sources itself,
+ * in the system's order: the hosts file, then DNS with the search list. Only other names (mDNS, for one) go to
+ * `getaddrinfo`: one at a time, and not while the name servers are silent.
  */
 import { lookup, Resolver } from 'node:dns/promises';
 import { readFile, stat } from 'node:fs/promises';

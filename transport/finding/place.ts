@@ -1,9 +1,9 @@
 /**
- * A node's place: the address that it binds to, and the address that it advertises, to which others connect.
+ * Chooses the address that a node binds to, and the address that it advertises to its peers.
  *
- * A node does not advertise an address that others cannot reach, even if a name or an option leads to one: on Debian and Ubuntu a machine's own name
- * stands for a loopback address (127.0.1.1 in the file of hosts), which leads any other machine to itself. Only a domain of one machine has such
- * addresses: its nodes listen on a loopback address, or have no seeds on other machines.
+ * A node does not advertise an address that others cannot reach, even if a name or an option leads to one. On Debian
+ * and Ubuntu a machine's own name resolves to 127.0.1.1, which leads any other machine to itself. Only a domain of one
+ * machine has such addresses: its nodes listen on loopback, or have no seeds on other machines.
  */
 import { isIP } from 'node:net';
 import { canonicalAddress, isLoopback, parseAddress, type Endpoint } from '../addresses.js';

@@ -1,9 +1,10 @@
-/** A file that says where peers are: a 'host:port' a line, '#' begins a comment. */
+/** Peer discovery by a file with one 'host:port' a line. '#' begins a comment. */
 import { readFile, stat } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { endpointsMax } from '../../lib/limits.js';
 import { readAsciiText } from '../../lib/user-text.js';
 import { parseAddress, parseHostPort, type Endpoint } from '../addresses.js';
+import { messageOf } from '../errors.js';
 import type { Reporter } from '../reporter.js';
 import { endpointsOf } from './names.js';
 import { soonMillis, type Source } from './source.js';
@@ -20,7 +21,7 @@ const fileBytesMax = 2 * endpointsMax * 264;
  */
 export function fileSource(file: string, refreshMillis: number, reporter: Reporter): Source {
   let known: string | undefined;
-  let lines: readonly Line[] = [];
+  let lines: Line[] = [];
   let names = new Map<string, Named>();
   return {
     what: `file ${file}`,
@@ -28,13 +29,12 @@ export function fileSource(file: string, refreshMillis: number, reporter: Report
     async read() {
       const text = await readList(file);
       if (text !== known) {
-        const parsed = linesOf(text);
-        lines = parsed.lines;
-        if (parsed.isMore) {
+        lines = linesOf(text);
+        if (lines.splice(endpointsMax).length > 0) {
+          const many = `it has more than ${endpointsMax} addresses, the most that are tried`;
           reporter.report(
             'finding-many',
-            `${file}: it has more than ${endpointsMax} addresses, the most that are tried; those after line ` +
-              `${lines.at(-1)?.number ?? 0} are left out`,
+            `${file}: ${many}; those after line ${lines.at(-1)?.number ?? 0} are left out`,
           );
         }
       }
@@ -65,17 +65,14 @@ interface Line {
   readonly address: string;
 }
 
-/** The lines of a file that name somebody, up to the limit. The rest of the file is not even looked at. */
-function linesOf(text: string): { readonly lines: readonly Line[]; readonly isMore: boolean } {
+/** The lines that hold an address, up to one more than the limit. */
+function linesOf(text: string): Line[] {
   const lines: Line[] = [];
   for (const [i, line] of text.split('\n').entries()) {
-    const comment = line.indexOf('#');
-    const address = (comment < 0 ? line : line.slice(0, comment)).trim();
-    if (address === '') continue;
-    if (lines.length === endpointsMax) return { lines, isMore: true };
-    lines.push({ number: i + 1, address });
+    const address = line.replace(/#.*/s, '').trim();
+    if (address !== '' && lines.push({ number: i + 1, address }) > endpointsMax) break;
   }
-  return { lines, isMore: false };
+  return lines;
 }
 
 /** What a line of a file leads to. */
@@ -100,8 +97,7 @@ async function lookUp(address: string, former: Named | undefined): Promise<Named
     const endpoints = isName ? await endpointsOf(address) : [parseAddress(address)];
     return { endpoints, fault: '', at: isName ? performance.now() : Infinity };
   } catch (error) {
-    const fault = error instanceof Error ? error.message : String(error);
-    return { endpoints: former?.endpoints ?? [], fault, at: isName ? performance.now() : Infinity };
+    return { endpoints: former?.endpoints ?? [], fault: messageOf(error), at: isName ? performance.now() : Infinity };
   }
 }
 

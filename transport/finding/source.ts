@@ -1,4 +1,4 @@
-/** A source of addresses: it may change while a node runs, so it is read again and again. */
+/** A source of peers' addresses, which discovery polls. */
 import type { Endpoint } from '../addresses.js';
 
 /** A source that found nobody is read again after this time, in milliseconds: a service that comes up has no records yet. */

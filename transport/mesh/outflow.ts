@@ -1,13 +1,14 @@
 /**
- * What waits to be written to one peer, over a connection that carries everything. Datagrams go before stream messages, so
- * that a heartbeat does not wait behind megabytes of state; but each round takes a piece of the streams along.
+ * The write queue of one peer, whose connection carries everything. Datagrams go before stream messages, so that a
+ * heartbeat does not wait behind megabytes of state. Each round still takes one unit of the stream, so that it cannot
+ * starve.
  *
- * The socket gets little more than the system takes at once, or that order would mean nothing. A peer that takes less
- * than it is sent loses datagrams, as it would if they were packets on a wire. Stream messages are kept up to a limit. The
- * caller watches that limit, and gives the connection up when it is reached.
+ * The socket's own buffer is kept short, or this priority would mean nothing. A peer that reads too slowly loses
+ * datagrams, as it would over UDP. Stream messages are never dropped: the caller breaks the connection when their
+ * backlog reaches its limit.
  */
-import type { Socket } from 'node:net';
 import { Queue } from '../../lib/queue.js';
+import type { Connection } from '../connections/connection.js';
 import { messageHeaderBytes, MessageKind, writeMessages } from '../connections/messages.js';
 
 /** Bytes that a socket gets beyond what the system takes at once: two or three of its turns at full speed. */
@@ -38,75 +39,49 @@ export function unitsOf(messages: readonly Uint8Array[], kind: number): Unit[] {
   return units;
 }
 
-interface Pending {
-  datagrams: number;
-  datagramBytes: number;
-  streamBytes: number;
-}
-
-/** Where messages are written to: a connection, which may encrypt them. */
-export interface Sink {
-  readonly socket: Socket;
-  /** Writes a part of messages; `taken` is called when the system has it. */
-  write(piece: Uint8Array, taken?: () => void): void;
-}
-
 /** The messages that wait for one peer. */
 export class Outflow {
-  #datagrams = new Queue<Unit>();
-  #messages = new Queue<Unit>();
-  #pending: Pending = nothing();
+  /** The datagrams that the system has not taken yet, their bytes, and the bytes of such stream messages. */
+  datagrams = 0;
+  datagramBytes = 0;
+  streamBytes = 0;
+  readonly #datagrams = new Queue<Unit>();
+  readonly #messages = new Queue<Unit>();
   #unicasts: Uint8Array[] = [];
   #streams: Uint8Array[] = [];
-  readonly #taken: () => void;
+  /** Counts the calls of `clear`, so that a write from before one does not lower the counts after it. */
+  #generation = 0;
 
   /** `taken` is called whenever the system has taken something, and there is room for more. */
-  constructor(taken: () => void) {
-    this.#taken = taken;
-  }
-
-  /** Datagrams that the system has not taken yet. */
-  get datagrams(): number {
-    return this.#pending.datagrams;
-  }
-
-  /** Their bytes. */
-  get datagramBytes(): number {
-    return this.#pending.datagramBytes;
-  }
-
-  /** Bytes of stream messages that the system has not taken yet. */
-  get streamBytes(): number {
-    return this.#pending.streamBytes;
-  }
+  constructor(private readonly taken: () => void) {}
 
   /** True if the system has taken everything. */
   get isEmpty(): boolean {
-    return this.#pending.datagrams === 0 && this.#pending.streamBytes === 0;
+    return this.datagrams === 0 && this.streamBytes === 0;
   }
 
   /** Adds a datagram for this peer alone. */
   addDatagram(bytes: Uint8Array): void {
     this.#unicasts.push(bytes);
-    this.#pending.datagrams += 1;
-    this.#pending.datagramBytes += messageHeaderBytes + bytes.length;
+    this.datagrams += 1;
+    this.datagramBytes += messageHeaderBytes + bytes.length;
   }
 
   /** Adds datagrams that other peers get too. */
   addShared(unit: Unit): void {
     this.#datagrams.push(unit);
-    this.#pending.datagrams += unit.count;
-    this.#pending.datagramBytes += unit.bytes;
+    this.datagrams += unit.count;
+    this.datagramBytes += unit.bytes;
   }
 
   /** Adds a stream message. */
   addMessage(bytes: Uint8Array): void {
     this.#streams.push(bytes);
-    this.#pending.streamBytes += messageHeaderBytes + bytes.length;
+    this.streamBytes += messageHeaderBytes + bytes.length;
   }
 
   /** Gives the connection as much as its socket takes now. */
-  pump(connection: Sink): void {
+  pump(connection: Connection): void {
     const { socket } = connection;
     this.#pack();
     if (this.#datagrams.length === 0 && this.#messages.length === 0) return;
@@ -127,12 +102,13 @@ export class Outflow {
 
   /** Drops everything; returns the number of datagrams. */
   clear(): number {
-    const { datagrams } = this.#pending;
+    const { datagrams } = this;
     this.#datagrams.clear();
     this.#messages.clear();
     this.#unicasts = [];
     this.#streams = [];
-    this.#pending = nothing();
+    this.datagrams = this.datagramBytes = this.streamBytes = 0;
+    this.#generation += 1;
     return datagrams;
   }
 
@@ -147,21 +123,17 @@ export class Outflow {
     }
   }
 
-  #write(connection: Sink, unit: Unit, isDatagram: boolean): void {
-    const pending = this.#pending;
+  #write(connection: Connection, unit: Unit, isDatagram: boolean): void {
+    const generation = this.#generation;
     const { pieces, bytes, count } = unit;
     const last = pieces.length - 1;
     for (let i = 0; i < last; i++) connection.write(pieces[i] as Uint8Array);
     connection.write(pieces[last] as Uint8Array, () => {
-      if (isDatagram) {
-        pending.datagrams -= count;
-        pending.datagramBytes -= bytes;
-      } else pending.streamBytes -= bytes;
-      this.#taken();
+      if (generation === this.#generation && isDatagram) {
+        this.datagrams -= count;
+        this.datagramBytes -= bytes;
+      } else if (generation === this.#generation) this.streamBytes -= bytes;
+      this.taken();
     });
   }
-}
-
-function nothing(): Pending {
-  return { datagrams: 0, datagramBytes: 0, streamBytes: 0 };
 }

@@ -1,17 +1,19 @@
 /**
- * The peers of a mesh: which connection to each is in use, what waits for it, and what is told when a connection breaks.
+ * The peers of a mesh: which connection to each is in use, what is queued for it, and when the core hears of a break.
  *
- * Two nodes may connect to each other at once, and use one of the two connections. Whoever connects decides, when it knows who answered:
+ * Two nodes may dial each other at once, and must keep one of the two connections. The dialler decides after the
+ * handshake:
  *
- *   greeting →   ← greeting, reply(has)   go →
+ *   handshake →   ← handshake, reply(has)   go →
  *
  * Invariants:
- * - At most one connection to a peer is in use. Nothing is lost by the choice: nothing is written on a connection before it is chosen.
- * - If two nodes connect to each other at once, the one with the smaller address says go, and the other waits for that. If `has` says
- *   that a go is already on its way, even the smaller waits for it.
- * - A go while there is a connection means that the peer has lost that one: its break is told, then the new connection is used.
- * - A break is told once, after everything that came over the connection. What waited for the connection is gone with it. If an
- *   attempt to connect fails for which stream messages waited, that is told once too.
+ * - At most one connection to a peer is in use. The choice loses nothing, since nothing is written before it.
+ * - If both dial at once, the node with the smaller address sends `go`, and the other waits for that. If `has` says
+ *   that a `go` is already on its way, even the smaller one waits for it.
+ * - A `go` while there is a connection means that the peer has lost that one. The core hears of the break, and then the
+ *   new connection is used.
+ * - The core hears of a break once, after everything that came over the connection. The write queue is dropped with it.
+ *   A failed dial counts as a break if stream messages were queued.
  */
 import type { Socket } from 'node:net';
 import { Connection } from '../connections/connection.js';
@@ -33,13 +35,13 @@ export interface Peer {
   readonly arriving: Set<Connection>;
   /** Connections that this node has opened and not decided about, and that lead to the peer or may. */
   readonly attempts: Set<Attempt>;
-  /** A call has found it broken. The handler hears of it in the next turn of the event loop; until then nothing more is taken. */
+  /** A send has found the connection broken. The handler hears of it in the next turn; until then sends are dropped. */
   isDoomed: boolean;
   /** Stream messages may be lost with it. */
   hasMessages: boolean;
   /** True once a datagram of it has come. */
   hasSpoken: boolean;
-  /** When the last bytes came of which the handlers know. */
+  /** The arrival time of the last bytes that were reported to the handlers. */
   toldAt: number;
 }
 
@@ -55,38 +57,23 @@ export interface Attempt {
   peerHas: boolean;
 }
 
-/** What peers need. */
-export interface PeersOptions {
-  /** This node's own address. */
-  readonly self: string;
-  readonly targets: Targets;
-  readonly handlers: TransportHandlers;
-  readonly reporter: Reporter;
-}
-
 /** All peers of a node. */
 export class Peers {
-  readonly #options: PeersOptions;
+  /** Datagrams that no peer has got. */
+  droppedCount = 0;
+  /** The node is closing: no handler is called any more. */
+  isClosing = false;
   readonly #peers = new Map<string, Peer>();
   /** Connections that are finished and that the other end has not closed yet. */
   #finishing = 0;
   #finished: (() => void) | undefined;
-  #isClosing = false;
-  #droppedCount = 0;
 
-  constructor(options: PeersOptions) {
-    this.#options = options;
-  }
-
-  /** Datagrams that no peer has got. */
-  get droppedCount(): number {
-    return this.#droppedCount;
-  }
-
-  /** The node is closing: no handler is called any more. */
-  get isClosing(): boolean {
-    return this.#isClosing;
-  }
+  constructor(
+    private readonly self: string,
+    private readonly targets: Targets,
+    private readonly handlers: TransportHandlers,
+    private readonly reporter: Reporter,
+  ) {}
 
   /** All that are known. */
   all(): Iterable<Peer> {
@@ -155,11 +142,11 @@ export class Peers {
   decide(attempt: Attempt): void {
     const { peer, connection, target } = attempt;
     if (peer.link !== null) {
-      this.#options.targets.noteSuccess(target);
+      this.targets.noteSuccess(target);
       this.abandon(attempt);
       return;
     }
-    attempt.isHeld = peer.arriving.size > 0 && (attempt.peerHas || this.#options.self > peer.address);
+    attempt.isHeld = peer.arriving.size > 0 && (attempt.peerHas || this.self > peer.address);
     if (attempt.isHeld) return;
     connection.say(MessageKind.go, new Uint8Array(0));
     this.forget(attempt);
@@ -171,7 +158,7 @@ export class Peers {
   /** An attempt is over, one way or the other. */
   forget(attempt: Attempt): void {
     attempt.peer.attempts.delete(attempt);
-    this.#options.targets.noteEnd(attempt.target);
+    this.targets.noteEnd(attempt.target);
   }
 
   /** An attempt is not needed. */
@@ -191,7 +178,7 @@ export class Peers {
   }
 
   #use(peer: Peer, connection: Connection): void {
-    const { self, targets, reporter } = this.#options;
+    const { self, targets, reporter } = this;
     const former = peer.link;
     peer.link = connection;
     connection.watch();
@@ -217,8 +204,8 @@ export class Peers {
 
   /** A message came over the connection in use. */
   receive(peer: Peer, connection: Connection, kind: number, bytes: Uint8Array): void {
-    if (this.#isClosing) return;
-    const { handlers } = this.#options;
+    if (this.isClosing) return;
+    const { handlers } = this;
     peer.toldAt = connection.heardAt;
     peer.hasSpoken ||= kind === MessageKind.datagram;
     if (kind === MessageKind.datagram) handlers.datagram(bytes, peer.address);
@@ -226,12 +213,12 @@ export class Peers {
     else if (kind !== MessageKind.alive) connection.fail('it broke the protocol: a second handshake');
   }
 
-  /** Tells of the peers from which bytes have come that complete no message. */
+  /** Reports partly received messages as signs of life: on a slow path the rest may take seconds. */
   tellOfParts(): void {
     for (const peer of this.all()) {
-      if (this.#isClosing || peer.link === null || peer.link.heardAt <= peer.toldAt) continue;
+      if (this.isClosing || peer.link === null || peer.link.heardAt <= peer.toldAt) continue;
       peer.toldAt = peer.link.heardAt;
-      this.#options.handlers.arriving?.(peer.address);
+      this.handlers.arriving?.(peer.address);
     }
   }
 
@@ -239,7 +226,7 @@ export class Peers {
   noteEnd(peer: Peer, connection: Connection, why: string): void {
     if (peer.link !== connection) return;
     peer.link = null;
-    this.#options.targets.noteBreak(peer.address, performance.now());
+    this.targets.noteBreak(peer.address, performance.now());
     this.#lose(peer, why, true);
     this.settle(peer, why);
   }
@@ -254,7 +241,7 @@ export class Peers {
     setImmediate(() => {
       peer.isDoomed = false;
       this.#lose(peer, why, link !== null, true);
-      if (link !== null) this.#options.reporter.report('backlog', `connection to ${peer.address} given up: ${why}`);
+      if (link !== null) this.reporter.report('backlog', `connection to ${peer.address} given up: ${why}`);
       this.settle(peer, why);
     });
   }
@@ -262,26 +249,26 @@ export class Peers {
   /** Drops what waits for a peer, and tells of it if there was a connection or if more than datagrams waited. */
   #lose(peer: Peer, why: string, wasUp: boolean, mustTell = wasUp): void {
     const isNews = mustTell || peer.hasMessages;
-    this.#droppedCount += peer.flow.clear();
+    this.droppedCount += peer.flow.clear();
     peer.hasMessages = false;
-    if (isNews && !this.#isClosing) this.#options.handlers.streamDown(peer.address, why, wasUp);
+    if (isNews && !this.isClosing) this.handlers.streamDown(peer.address, why, wasUp);
     this.#finishIdle();
   }
 
   /** Counts datagrams that a peer does not get. */
   drop(peer: Peer, count: number): void {
-    this.#droppedCount += count;
+    this.droppedCount += count;
     // that a peer is not connected the core knows, or will be told
     if (peer.link === null) return;
     const what = `${count} datagrams to ${peer.address} dropped: it takes less than it is sent`;
-    this.#options.reporter.report('dropped', `${what}; ${this.#droppedCount} in all`);
+    this.reporter.report('dropped', `${what}; ${this.droppedCount} in all`);
   }
 
   // --- the end ---
 
   /** Resolves when each peer has what waits for it. Connections are closed as soon as nothing does. */
   finish(): Promise<void> {
-    this.#isClosing = true;
+    this.isClosing = true;
     return new Promise((resolve) => {
       this.#finished = resolve;
       this.#finishIdle();
@@ -290,7 +277,7 @@ export class Peers {
 
   /** While the node closes: ends connections on which nothing is left to write. */
   #finishIdle(): void {
-    if (!this.#isClosing) return;
+    if (!this.isClosing) return;
     for (const peer of this.#peers.values()) {
       const { link, flow } = peer;
       if (link === null || !flow.isEmpty) continue;

@@ -1,4 +1,4 @@
-/** Sending over a mesh: datagrams to all peers or one, and stream messages. What a peer does not take in time is dropped or breaks its stream. */
+/** Sends over a mesh. A peer that reads too slowly loses datagrams, and its stream breaks once the backlog is full. */
 import {
   connectingBytesMax,
   datagramBacklogBytesMax,
@@ -7,132 +7,89 @@ import {
 } from '../../lib/limits.js';
 import { addressFault, parseAddress } from '../addresses.js';
 import { MessageKind } from '../connections/messages.js';
-import type { Reporter } from '../reporter.js';
-import type { TransportHandlers } from '../transport.js';
-import type { Attempts } from './attempts.js';
+import { checkSize } from '../errors.js';
+import { beginAttempt } from './attempts.js';
 import { unitsOf } from './outflow.js';
-import { isReachable, type Peer, type Peers } from './peers.js';
-import type { Targets } from './targets.js';
+import { isReachable, type Peer } from './peers.js';
+import type { Mesh } from './state.js';
 
-/** What sending needs. */
-export interface SenderOptions {
-  /** This node's own address. */
-  readonly self: string;
-  readonly targets: Targets;
-  readonly peers: Peers;
-  readonly attempts: Attempts;
-  readonly handlers: TransportHandlers;
-  readonly reporter: Reporter;
+/** Sends a datagram to every peer that is connected or may soon be. */
+export function multicast(mesh: Mesh, bytes: Uint8Array): void {
+  if (mesh.peers.isClosing) return;
+  mesh.multicasts.push(bytes);
+  flushSoon(mesh);
 }
 
-/** Sends for one node. */
-export class Sender {
-  readonly #options: SenderOptions;
-  /** What this turn of the event loop has for all. */
-  #multicasts: Uint8Array[] = [];
-  #isFlushDue = false;
-
-  constructor(options: SenderOptions) {
-    this.#options = options;
+/** Sends a datagram to one address. */
+export function unicast(mesh: Mesh, to: string, bytes: Uint8Array): void {
+  const { peers } = mesh;
+  if (peers.isClosing) return;
+  if (to === mesh.self) return loopBack(mesh, 'datagram', bytes);
+  const fault = peers.get(to) === undefined ? addressFault(to) : null;
+  if (fault !== null) return mesh.reporter.report('unicast-address', `unicast to '${to}': ${fault}`);
+  const peer = peers.at(to);
+  if (!reach(mesh, peer, false)) {
+    peers.drop(peer, 1);
+    peers.prune(peer);
+  } else if (!hasRoom(peer, bytes.length)) peers.drop(peer, 1);
+  else {
+    peer.flow.addDatagram(bytes);
+    flushSoon(mesh);
   }
+}
 
-  /** Sends a datagram to every peer that is connected or may soon be. */
-  multicast(bytes: Uint8Array): void {
-    if (this.#options.peers.isClosing) return;
-    this.#multicasts.push(bytes);
-    this.#flushSoon();
-  }
+/** Sends a stream message to one address. Throws if the message is over 1 MiB. */
+export function stream(mesh: Mesh, to: string, bytes: Uint8Array): void {
+  const { peers } = mesh;
+  checkSize('stream message', bytes, streamMessageBytesMax);
+  if (peers.isClosing) return;
+  if (to === mesh.self) return loopBack(mesh, 'stream', bytes);
+  const fault = peers.get(to) === undefined ? addressFault(to) : null;
+  const peer = peers.at(to);
+  if (fault !== null) return peers.doom(peer, fault);
+  if (!reach(mesh, peer, true)) return;
+  if (peer.flow.streamBytes + bytes.length > streamBacklogBytesMax)
+    return peers.doom(peer, `more than ${streamBacklogBytesMax} bytes are waiting to be written to it`);
+  peer.hasMessages = true;
+  peer.flow.addMessage(bytes);
+  flushSoon(mesh);
+}
 
-  /** Sends a datagram to one address. */
-  unicast(to: string, bytes: Uint8Array): void {
-    const { self, peers, handlers, reporter } = this.#options;
-    if (peers.isClosing) return;
-    if (to === self) {
-      this.#toItself(() => handlers.datagram(bytes.slice(), self));
-      return;
-    }
-    const known = peers.get(to);
-    const fault = known === undefined ? addressFault(to) : null;
-    if (fault !== null) {
-      reporter.report('unicast-address', `unicast to '${to}': ${fault}`);
-      return;
-    }
-    const peer = known ?? peers.at(to);
-    if (!this.#reach(peer, false)) {
-      peers.drop(peer, 1);
-      peers.prune(peer);
-    } else if (!hasRoom(peer, bytes.length)) peers.drop(peer, 1);
-    else {
-      peer.flow.addDatagram(bytes);
-      this.#flushSoon();
-    }
-  }
+function loopBack({ self, peers, handlers }: Mesh, by: 'datagram' | 'stream', bytes: Uint8Array): void {
+  setImmediate(() => {
+    if (!peers.isClosing) handlers[by](bytes.slice(), self);
+  });
+}
 
-  /** Sends a stream message to one address. Throws if the message is over 1 MiB. */
-  stream(to: string, bytes: Uint8Array): void {
-    const { self, peers, handlers } = this.#options;
-    if (bytes.length > streamMessageBytesMax) {
-      throw new RangeError(`a stream message has ${bytes.length} bytes; the limit is ${streamMessageBytesMax}`);
-    }
-    if (peers.isClosing) return;
-    if (to === self) {
-      this.#toItself(() => handlers.stream(bytes.slice(), self));
-      return;
-    }
-    const known = peers.get(to);
-    const peer = known ?? peers.at(to);
-    if (peer.isDoomed) return;
-    const fault = known === undefined ? addressFault(to) : null;
-    if (fault !== null) {
-      peers.doom(peer, fault);
-      return;
-    }
-    if (!this.#reach(peer, true)) return;
-    if (peer.flow.streamBytes + bytes.length > streamBacklogBytesMax) {
-      peers.doom(peer, `more than ${streamBacklogBytesMax} bytes are waiting to be written to it`);
-      return;
-    }
-    peer.hasMessages = true;
-    peer.flow.addMessage(bytes);
-    this.#flushSoon();
-  }
+/** True if a peer is connected or may soon be. Dials it if need be; what is urgent does not wait for the back-off. */
+function reach(mesh: Mesh, peer: Peer, isUrgent: boolean): boolean {
+  if (peer.isDoomed) return false;
+  if (isReachable(peer)) return true;
+  const target = mesh.targets.at(parseAddress(peer.address));
+  if (!isUrgent && performance.now() < target.retryAt) return false;
+  if (!target.isDialled) beginAttempt(mesh, target);
+  return !peer.isDoomed;
+}
 
-  #toItself(tell: () => void): void {
-    setImmediate(() => {
-      if (!this.#options.peers.isClosing) tell();
-    });
-  }
+function flushSoon(mesh: Mesh): void {
+  if (mesh.isFlushDue) return;
+  mesh.isFlushDue = true;
+  process.nextTick(flush, mesh);
+}
 
-  /** True if something may be sent to a peer, at once or soon. Connects to it if need be; what is urgent does not wait for the next retry. */
-  #reach(peer: Peer, isUrgent: boolean): boolean {
-    if (peer.isDoomed) return false;
-    if (isReachable(peer)) return true;
-    const target = this.#options.targets.at(parseAddress(peer.address));
-    if (!isUrgent && performance.now() < target.retryAt) return false;
-    if (!target.isDialled) this.#options.attempts.begin(target);
-    return !peer.isDoomed;
-  }
-
-  #flushSoon(): void {
-    if (this.#isFlushDue) return;
-    this.#isFlushDue = true;
-    process.nextTick(() => this.flush());
-  }
-
-  /** Once per turn: what was sent in it is encoded once, and goes to the system in one call per connection. */
-  flush(): void {
-    const { peers } = this.#options;
-    this.#isFlushDue = false;
-    const shared = unitsOf(this.#multicasts, MessageKind.datagram);
-    this.#multicasts = [];
-    for (const peer of peers.all()) {
-      for (const unit of shared) {
-        if (peer.isDoomed) continue;
-        if (hasRoom(peer, unit.bytes)) peer.flow.addShared(unit);
-        else peers.drop(peer, unit.count);
-      }
-      if (peer.link !== null) peer.flow.pump(peer.link);
+/** Frames this turn's multicasts once for all peers, and writes each connection's queue in one system call. */
+export function flush(mesh: Mesh): void {
+  const { peers } = mesh;
+  const shared = unitsOf(mesh.multicasts, MessageKind.datagram);
+  mesh.multicasts = [];
+  mesh.isFlushDue = false;
+  for (const peer of peers.all()) {
+    for (const unit of shared) {
+      if (peer.isDoomed) continue;
+      if (hasRoom(peer, unit.bytes)) peer.flow.addShared(unit);
+      else peers.drop(peer, unit.count);
     }
+    if (peer.link !== null) peer.flow.pump(peer.link);
   }
 }
 

@@ -1,9 +1,9 @@
 /**
- * Whom a mesh connects to, and when: the addresses that are wanted, what is known of each, and which of them are due. It opens nothing
- * itself, and the time is an argument.
+ * Decides which addresses a mesh dials, and when: seeds, the domain's nodes and liveness connections, each with its
+ * back-off. It opens no socket itself, and the time is an argument.
  *
- * An address and a node are two things. A seed may lead to a node that calls itself something else (a name, a forwarded port), to this node
- * itself, or to another node each time (a load balancer). So a target remembers who answered there last.
+ * An address is not a node. A seed may lead to a node that advertises another address (a name, a forwarded port), to
+ * this node itself, or to another node each time (a load balancer). So a target remembers who answered there last.
  */
 import { seedDialsMax } from '../../lib/limits.js';
 import { addressFault, canonicalAddress, parseAddress, type Endpoint } from '../addresses.js';
@@ -46,17 +46,14 @@ export interface Target {
 
 /** All targets of a node. */
 export class Targets {
-  readonly #self: string;
   readonly #targets = new Map<string, Target>();
   #seeds: ReadonlySet<string> = new Set();
   #nodes: ReadonlySet<string> = new Set();
   #tethers: ReadonlySet<string> = new Set();
-  #settling: (() => void)[] = [];
+  readonly #settling: (() => void)[] = [];
 
   /** `self`: this node's own address. */
-  constructor(self: string) {
-    this.#self = self;
-  }
+  constructor(private readonly self: string) {}
 
   /** The target at an endpoint. */
   at(endpoint: Endpoint): Target {
@@ -101,7 +98,7 @@ export class Targets {
 
   #want(addresses: readonly string[]): void {
     for (const address of addresses) {
-      if (address !== this.#self && addressFault(address) === null) this.at(parseAddress(address));
+      if (address !== this.self && addressFault(address) === null) this.at(parseAddress(address));
     }
   }
 
@@ -119,7 +116,7 @@ export class Targets {
   *seeds(): Generator<Target> {
     for (const key of this.#seeds) {
       const target = this.#targets.get(key);
-      if (target !== undefined && key !== this.#self) yield target;
+      if (target !== undefined && key !== this.self) yield target;
     }
   }
 
@@ -150,7 +147,7 @@ export class Targets {
   }
 
   #isWanted(key: string): boolean {
-    return (this.#seeds.has(key) || !this.#isOnlySeed(key)) && key !== this.#self;
+    return (this.#seeds.has(key) || !this.#isOnlySeed(key)) && key !== this.self;
   }
 
   #isOnlySeed(key: string): boolean {
@@ -168,7 +165,7 @@ export class Targets {
   /** The node of this address has answered at a target. */
   noteAnswer(target: Target, address: string, now: number): void {
     target.muteSince = null;
-    target.isFree = address === this.#self;
+    target.isFree = address === this.self;
     if (!target.isFree) target.greetedAt ??= now;
     target.peer = address;
     if (address !== target.key) target.retryAt = now + target.aliasRetry.next();
@@ -213,8 +210,6 @@ export class Targets {
   #noteSettled(): void {
     if (this.#settling.length === 0) return;
     for (const { isDialled } of this.#targets.values()) if (isDialled) return;
-    const waiting = this.#settling;
-    this.#settling = [];
-    for (const resolve of waiting) resolve();
+    for (const resolve of this.#settling.splice(0)) resolve();
   }
 }

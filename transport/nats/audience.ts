@@ -38,7 +38,6 @@ interface Listener {
 export class Audience {
   /** The domain's other nodes. */
   members: readonly string[] = [];
-  readonly #actions: AudienceActions;
   readonly #listeners = new Map<string, Listener>();
   /** The clogged nodes, each with its ticks so far, and whether this node has seen it itself. */
   readonly #clogged = new Map<string, { ticks: number; readonly isSeen: boolean }>();
@@ -46,9 +45,7 @@ export class Audience {
   #bytes = 0;
   #lookedAt = 0;
 
-  constructor(actions: AudienceActions) {
-    this.#actions = actions;
-  }
+  constructor(private readonly actions: AudienceActions) {}
 
   /** The nodes that each need their own copy of a multicast; undefined if one publication will do. */
   get receivers(): string[] | undefined {
@@ -63,16 +60,17 @@ export class Audience {
   /** A packet of this node came. */
   heard(id: string): void {
     const isNew = !this.#listeners.has(id);
-    if (isNew && this.#listeners.size >= knownAddressesMax) this.#forgetOldest();
+    const [oldest] = isNew && this.#listeners.size >= knownAddressesMax ? this.#listeners.keys() : [];
+    if (oldest !== undefined) this.forget(oldest);
     this.#listeners.set(id, { heardAt: this.#bytes, probe: undefined });
     this.#clogged.delete(id);
-    if (isNew) for (const clogged of this.#clogged.keys()) this.#actions.announce(clogged);
+    if (isNew) for (const clogged of this.#clogged.keys()) this.actions.announce(clogged);
   }
 
   /** Another node says that this one is clogged. That counts only for a node that this one has never heard. */
   told(id: string): void {
     if (this.#listeners.has(id) || this.#listeners.size >= knownAddressesMax) return;
-    this.#listeners.set(id, { heardAt: this.#bytes, probe: this.#actions.probe(id) });
+    this.#listeners.set(id, { heardAt: this.#bytes, probe: this.actions.probe(id) });
     this.#clogged.set(id, { ticks: 0, isSeen: false });
   }
 
@@ -106,25 +104,20 @@ export class Audience {
   /** Repeats the probes that have had no answer, and the word about clogged nodes. */
   tick(): void {
     for (const [id, listener] of this.#listeners) {
-      if (listener.probe !== undefined) listener.probe = this.#actions.probe(id);
+      if (listener.probe !== undefined) listener.probe = this.actions.probe(id);
     }
     for (const [id, clogged] of this.#clogged) {
       if (++clogged.ticks > cloggedTicksMax) this.forget(id);
       // hearsay is not repeated, or two nodes could remind each other for ever
-      else if (clogged.isSeen) this.#actions.announce(id);
+      else if (clogged.isSeen) this.actions.announce(id);
     }
   }
 
   #look(id: string, listener: Listener): void {
     const unanswered = this.#bytes - listener.heardAt;
-    if (unanswered >= probeBytes) listener.probe ??= this.#actions.probe(id);
+    if (unanswered >= probeBytes) listener.probe ??= this.actions.probe(id);
     if (unanswered < cloggedBytes || this.isClogged(id)) return;
     this.#clogged.set(id, { ticks: 0, isSeen: true });
-    this.#actions.report(id);
-  }
-
-  #forgetOldest(): void {
-    const [oldest] = this.#listeners.keys();
-    if (oldest !== undefined) this.forget(oldest);
+    this.actions.report(id);
   }
 }

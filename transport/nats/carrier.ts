@@ -1,4 +1,7 @@
-/** Carries packets between the nodes of a domain: seals, cuts and publishes them, and the reverse. Any packet may get lost. */
+/**
+ * Unreliable packets between the nodes of a domain over NATS. It encrypts, fragments and publishes them, and reverses
+ * that on arrival.
+ */
 import { datagramBacklogBytesMax } from '../../lib/limits.js';
 import { formatAddress, parseAddress, type Endpoint } from '../addresses.js';
 import type { Keyring } from '../keyring.js';
@@ -43,7 +46,6 @@ export class Carrier implements Signalling {
   readonly address = addressOf(this.id);
   /** How the domain's subjects begin. */
   readonly subject: string;
-  readonly #options: CarrierOptions;
   readonly #uplink: Uplink;
   readonly #sealed: SealedDatagrams | undefined;
   readonly #cutter = new Cutter(this.id);
@@ -54,11 +56,10 @@ export class Carrier implements Signalling {
   #events: CarrierEvents | undefined;
   #number = 0;
 
-  constructor(options: CarrierOptions) {
-    const { settings, domain, keyring } = options;
-    this.#options = options;
+  constructor(private readonly options: CarrierOptions) {
+    const { client, settings, domain, keyring, reporter } = options;
     this.subject = domainSubject(settings.subject, domain);
-    this.#uplink = new Uplink({ ...options, interest: this.#interest() });
+    this.#uplink = new Uplink(client, settings, this.#interest(), reporter);
     const send = (parts: readonly Uint8Array[], to: Endpoint | null): void =>
       this.#publish((to && idOf(formatAddress(to.host, to.port))) ?? all, parts);
     this.#sealed = keyring && new SealedDatagrams({ keyring, domain, own: parseAddress(this.address), send });
@@ -159,7 +160,7 @@ export class Carrier implements Signalling {
       announce: (id) => this.#carry(all, Buffer.concat([Uint8Array.of(PacketKind.clogged), Buffer.from(id, 'hex')])),
       report: (id) => {
         const what = `the node at ${addressOf(id)} has not answered ${cloggedBytes / 2 ** 20} MiB of messages`;
-        this.#options.reporter.report('nats-clogged', `${what}: it gets no more until it does`);
+        this.options.reporter.report('nats-clogged', `${what}: it gets no more until it does`);
       },
     };
   }
@@ -177,7 +178,7 @@ export class Carrier implements Signalling {
       this.#counts.dropped += 1;
       return;
     }
-    const bytesMax = Math.min(session.payloadBytesMax, this.#options.settings.payloadBytesMax);
+    const bytesMax = Math.min(session.payloadBytesMax, this.options.settings.payloadBytesMax);
     for (const piece of this.#cutter.cut(parts, bytesMax)) session.publish(`${this.subject}.${id}`, piece, reply);
   }
 
@@ -209,6 +210,6 @@ export class Carrier implements Signalling {
 
   #refuse(id: string, why: string): void {
     this.#counts['not authentic'] += 1;
-    this.#options.reporter.report('not-authentic', `message from ${addressOf(id)}: ${why}; dropped`);
+    this.options.reporter.report('not-authentic', `message from ${addressOf(id)}: ${why}; dropped`);
   }
 }

@@ -1,6 +1,7 @@
-/** A domain over NATS: each node connects to a server, and to nobody else. A multicast is one publication. */
+/** The NATS transport. Each node connects to a server and to nobody else. A multicast is one publication. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { streamMessageBytesMax } from '../../lib/limits.js';
+import { checkSize } from '../errors.js';
 import { createReporter } from '../reporter.js';
 import { refuseExposure } from '../sealing/exposure.js';
 import type { Transport, TransportFactory, TransportHandlers } from '../transport.js';
@@ -41,27 +42,29 @@ export function nats(options: NatsOptions): TransportFactory {
   };
 }
 
-interface Parts {
-  readonly carrier: Carrier;
-  readonly streams: NatsStreams;
-  readonly probes: Probes;
-  /** Set from the call of `close` on. */
-  closed?: Promise<void>;
-}
-
 async function open(options: CarrierOptions, handlers: TransportHandlers): Promise<Transport> {
   const carrier = new Carrier(options);
-  const parts: Parts = { carrier, streams: new NatsStreams(carrier, handlers), probes: new Probes(carrier) };
+  const streams = new NatsStreams(carrier, handlers);
+  const probes = new Probes(carrier);
+  let closed: Promise<void> | undefined;
   const close = async (): Promise<void> => {
     options.reporter.close();
-    parts.probes.close();
-    await parts.streams.close();
+    probes.close();
+    await streams.close();
     await carrier.close();
   };
-  const session = await carrier.open(receiving(parts, handlers)).catch(async (error: unknown) => {
+  const events = receiving(carrier.id, streams, probes, (bytes, from) => {
+    if (!closed) handlers.datagram(bytes, from);
+  });
+  const session = await carrier.open(events).catch(async (error: unknown) => {
     await close();
     throw error;
   });
+  const datagram = (id: string | undefined, bytes: Uint8Array): true => {
+    checkSize('datagram', bytes, datagramBytesMax);
+    if (!closed && id !== undefined) carrier.datagram(id, bytes);
+    return true;
+  };
   await session.roundTrip();
   await sleep(introductionMillis);
   const isProtected = options.keyring !== undefined;
@@ -75,53 +78,34 @@ async function open(options: CarrierOptions, handlers: TransportHandlers): Promi
     description:
       `NATS server ${session.server.address} with max_payload ${session.payloadBytesMax} B, ` +
       `${isProtected ? 'encrypted ' : ''}on ${carrier.subject}.>, as ${carrier.address}`,
-    ...sending(parts),
-    streamBacklog: (to) => parts.streams.backlog(to),
-    setNodes(addresses) {
-      parts.probes.nodes = addresses;
-      carrier.setNodes(addresses);
-    },
-    statistics: () => carrier.statistics(),
-    close: () => (parts.closed ??= close()),
-  };
-}
-
-function sending(parts: Parts): Pick<Transport, 'multicast' | 'unicast' | 'stream' | 'tether' | 'probe'> {
-  const { carrier, streams, probes } = parts;
-  const isOpen = (): boolean => parts.closed === undefined;
-  const datagram = (id: string | undefined, bytes: Uint8Array): true => {
-    checkSize('a datagram', bytes, datagramBytesMax);
-    if (isOpen() && id !== undefined) carrier.datagram(id, bytes);
-    return true;
-  };
-  return {
     multicast: (bytes) => datagram(all, bytes),
     unicast: (to, bytes) => void datagram(idOf(to), bytes),
     stream(to, bytes) {
-      checkSize('a stream message', bytes, streamMessageBytesMax);
-      if (isOpen()) streams.write(to, bytes);
+      checkSize('stream message', bytes, streamMessageBytesMax);
+      if (!closed) streams.write(to, bytes);
     },
-    tether: (to) => streams.tether(isOpen() ? to : []),
-    probe: (to, isKnown) => (isOpen() ? probes.probe(to, isKnown) : Promise.resolve('silence')),
+    tether: (to) => streams.tether(closed ? [] : to),
+    probe: (to, isKnown) => (closed ? Promise.resolve('silence') : probes.probe(to, isKnown)),
+    streamBacklog: (to) => streams.backlog(to),
+    setNodes(addresses) {
+      probes.nodes = addresses;
+      carrier.setNodes(addresses);
+    },
+    statistics: () => carrier.statistics(),
+    close: () => (closed ??= close()),
   };
 }
 
-function checkSize(what: string, { length }: Uint8Array, max: number): void {
-  if (length > max) throw new RangeError(`${what} has ${length} bytes; the limit is ${max}`);
-}
-
-function receiving(parts: Parts, handlers: TransportHandlers): CarrierEvents {
-  const { carrier, streams, probes } = parts;
+function receiving(id: string, streams: NatsStreams, probes: Probes, datagram: CarrierEvents['packet']): CarrierEvents {
   return {
     packet(bytes, from) {
       probes.heard(from);
-      if (bytes[0] === PacketKind.datagram) {
-        if (parts.closed === undefined) handlers.datagram(bytes.subarray(1), from);
-      } else if (bytes[0] === PacketKind.farewell) {
+      if (bytes[0] === PacketKind.datagram) datagram(bytes.subarray(1), from);
+      else if (bytes[0] === PacketKind.farewell) {
         probes.gone(from);
         streams.gone(from, 'closed by the peer');
       } else {
-        const signal = readSignal(bytes, carrier.id);
+        const signal = readSignal(bytes, id);
         if (signal === null) return;
         probes.take(signal, from);
         streams.take(signal, from);

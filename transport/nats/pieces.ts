@@ -1,5 +1,5 @@
 /**
- * Cuts frames into pieces that fit a server's `max_payload`, and joins them again. So a node's datagrams keep their size,
+ * Fragments frames to fit a server's `max_payload`, and reassembles them. So a node's datagrams keep their size,
  * whichever server it has at the moment.
  *
  * piece = version (1) · the sender's id (8) · number of the frame (4) · length of the frame (2) · offset (2) · bytes

@@ -21,20 +21,17 @@ interface Probe {
 export class Probes {
   /** The addresses of the domain's nodes. */
   nodes: readonly string[] = [];
-  readonly #signalling: Signalling;
   readonly #open = new Map<number, Probe>();
   readonly #known = new Map<string, 'heard' | 'gone'>();
 
-  constructor(signalling: Signalling) {
-    this.#signalling = signalling;
-  }
+  constructor(private readonly signalling: Signalling) {}
 
   /** Probes an address. Never rejects. */
   probe(to: string, isKnown = false): Promise<Found> {
     if (this.#known.get(to) === 'gone') return Promise.resolve('nobody');
     return new Promise((resolve) => {
-      const number = this.#signalling.nextNumber();
-      const asking = keepAsking(this.#signalling, to, { kind: PacketKind.probe, number, offset: 0 });
+      const number = this.signalling.nextNumber();
+      const asking = keepAsking(this.signalling, to, { kind: PacketKind.probe, number, offset: 0 });
       const patience = afterAwake(answerMillisMax, () => end('silence'));
       const end = (found: Found): void => {
         clearInterval(asking);
@@ -61,7 +58,7 @@ export class Probes {
 
   /** Takes a signal, if it is about a probe. */
   take({ kind, number }: Signal, from: string): void {
-    if (kind === PacketKind.probe) this.#signalling.send(from, { kind: PacketKind.here, number, offset: 0 });
+    if (kind === PacketKind.probe) this.signalling.send(from, { kind: PacketKind.here, number, offset: 0 });
     const probe = this.#open.get(number);
     if (kind === PacketKind.here && probe?.to === from) probe.end('somebody');
   }

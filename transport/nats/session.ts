@@ -23,7 +23,6 @@ export class Session {
   readonly server: Server;
   /** Resolves when the connection is over, with the reason if one is known. */
   readonly ended: Promise<unknown>;
-  readonly #connection: NatsConnection;
   /** The client forgets this when the connection ends. */
   #info: ServerInfo | undefined;
   #fault: Error | undefined;
@@ -32,9 +31,11 @@ export class Session {
   #confirmed = 0;
   #silentTicks = 0;
 
-  constructor(connection: NatsConnection, server: Server) {
+  constructor(
+    private readonly connection: NatsConnection,
+    server: Server,
+  ) {
     this.server = server;
-    this.#connection = connection;
     this.#info = connection.info;
     const timer = startTicks((weight) => this.#tick(weight));
     this.ended = connection.closed().then((error) => {
@@ -46,7 +47,7 @@ export class Session {
 
   /** The server's `max_payload`. */
   get payloadBytesMax(): number {
-    return (this.#connection.info ?? this.#info)?.max_payload ?? payloadBytesMin;
+    return (this.connection.info ?? this.#info)?.max_payload ?? payloadBytesMin;
   }
 
   /** Bytes that the server may not have taken yet. */
@@ -64,7 +65,7 @@ export class Session {
   /** Subscribes, and tries the permissions. If the server objects, closes the connection and rejects. */
   async begin({ subscriptions, publications }: Interest): Promise<void> {
     for (const [subject, take] of Object.entries(subscriptions)) {
-      this.#connection.subscribe(subject, {
+      this.connection.subscribe(subject, {
         callback: (error, message) => {
           this.#silentTicks = 0;
           if (error === null) take(message.data, message.subject);
@@ -83,8 +84,8 @@ export class Session {
 
   /** Publishes bytes that nobody will change. If nobody subscribes, the server may say so on the subject `reply`. */
   publish(subject: string, bytes: Uint8Array, reply = ''): void {
-    if (this.#connection.isClosed()) return;
-    this.#connection.publish(subject, bytes, { reply });
+    if (this.connection.isClosed()) return;
+    this.connection.publish(subject, bytes, { reply });
     this.#published += subject.length + bytes.length;
     if (this.#published - this.#asked >= confirmBytes) void this.#confirm();
   }
@@ -96,13 +97,13 @@ export class Session {
 
   /** Closes the connection at once. */
   close(): Promise<void> {
-    return this.#connection.close();
+    return this.connection.close();
   }
 
   async #confirm(): Promise<boolean> {
     const published = (this.#asked = this.#published);
     try {
-      await this.#connection.flush();
+      await this.connection.flush();
     } catch {
       return false;
     }
@@ -112,7 +113,7 @@ export class Session {
   }
 
   #tick(weight: number): void {
-    this.#info = this.#connection.info ?? this.#info;
+    this.#info = this.connection.info ?? this.#info;
     this.#silentTicks += weight;
     if (this.#silentTicks * tickMillis < silentMillisMax) void this.#confirm();
     else this.#fail(new Error(`silent for ${silentMillisMax / 1000} s`));
@@ -120,7 +121,7 @@ export class Session {
 
   /** Any error ends the session: a server that withdraws a permission drops the subscription for good. */
   async #watchErrors(): Promise<void> {
-    for await (const status of this.#connection.status()) if (status.type === 'error') this.#fail(status.error);
+    for await (const status of this.connection.status()) if (status.type === 'error') this.#fail(status.error);
   }
 
   #fail(error: Error): void {

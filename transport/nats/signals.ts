@@ -1,10 +1,11 @@
 /**
- * What nodes say to each other over NATS. Under a key all of it is sealed.
+ * The packets that nodes exchange over NATS. With a key all of them are encrypted.
  *
  * packet = datagram (1) · bytes | farewell (1) | clogged (1) · a node's id (8) | signal
  * signal = kind (1) · number (6) · offset (6) · the receiver's id (16) · bytes
  *
- * A signal names its receiver, so that nobody can pass it on to another node.
+ * A signal is a control message of a stream or a probe. It names its receiver, so that nobody can replay it to another
+ * node.
  */
 import { idLength } from './subjects.js';
 

@@ -21,7 +21,6 @@ export class StreamWriter {
   /** Ticks since the reader's last word, and since the last message. */
   silentTicks = 0;
   idleTicks = 0;
-  readonly #signalling: Signalling;
   readonly #opening: NodeJS.Timeout;
   readonly #chunks = new Queue<Uint8Array>();
   readonly #window = new StreamWindow();
@@ -29,10 +28,12 @@ export class StreamWriter {
   #written = 0;
   #isStopped = false;
 
-  constructor(signalling: Signalling, to: string) {
+  constructor(
+    private readonly signalling: Signalling,
+    to: string,
+  ) {
     this.to = to;
     this.number = signalling.nextNumber();
-    this.#signalling = signalling;
     this.#opening = keepAsking(signalling, to, { kind: PacketKind.open, number: this.number, offset: 0 });
   }
 
@@ -67,7 +68,7 @@ export class StreamWriter {
   /** Tells the reader how far the stream has come, so that a loss of the last bytes shows too. */
   check(): void {
     if (this.isUp)
-      this.#signalling.ask(this.to, { kind: PacketKind.bytes, number: this.number, offset: this.#window.sent });
+      this.signalling.ask(this.to, { kind: PacketKind.bytes, number: this.number, offset: this.#window.sent });
   }
 
   /** Sends nothing more. */
@@ -90,7 +91,7 @@ export class StreamWriter {
       const bytes = this.#chunks.first;
       if (bytes === undefined) return;
       this.#chunks.shift();
-      this.#signalling.send(this.to, { kind: PacketKind.bytes, number: this.number, offset: this.#window.sent, bytes });
+      this.signalling.send(this.to, { kind: PacketKind.bytes, number: this.number, offset: this.#window.sent, bytes });
       this.#window.send(bytes.length);
     }
   }

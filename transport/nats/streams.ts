@@ -37,7 +37,6 @@ interface Tether {
 
 /** The streams of one node, to and from any number of addresses. */
 export class NatsStreams {
-  readonly #signalling: Signalling;
   readonly #writers = new Map<string, StreamWriter>();
   readonly #readers = new Map<string, Reader>();
   readonly #tethers = new Map<string, Tether>();
@@ -46,9 +45,12 @@ export class NatsStreams {
   #handlers: Pick<TransportHandlers, 'stream' | 'streamDown'> | undefined;
   #drained: (() => void) | undefined;
 
-  constructor(signalling: Signalling, handlers: Pick<TransportHandlers, 'stream' | 'streamDown'>, ticks = startTicks) {
+  constructor(
+    private readonly signalling: Signalling,
+    handlers: Pick<TransportHandlers, 'stream' | 'streamDown'>,
+    ticks = startTicks,
+  ) {
     this.#timer = ticks((weight) => this.#tick(weight));
-    this.#signalling = signalling;
     this.#handlers = handlers;
   }
 
@@ -126,7 +128,7 @@ export class NatsStreams {
   }
 
   #writerTo(to: string): StreamWriter {
-    const writer = this.#writers.get(to) ?? new StreamWriter(this.#signalling, to);
+    const writer = this.#writers.get(to) ?? new StreamWriter(this.signalling, to);
     this.#writers.set(to, writer);
     return writer;
   }
@@ -149,19 +151,19 @@ export class NatsStreams {
     if (former?.number !== number) {
       this.#readers.set(from, { number, messages: new MessageReader(), offset: 0, silentTicks: 0, isTold: false });
     }
-    this.#signalling.send(from, { kind: PacketKind.taken, number, offset: 0 });
+    this.signalling.send(from, { kind: PacketKind.taken, number, offset: 0 });
   }
 
   #read({ number, offset, bytes }: Required<Signal>, from: string): void {
     const reader = this.#readers.get(from);
     if (reader?.number !== number || reader.offset !== offset) {
-      return this.#signalling.send(from, { kind: PacketKind.broken, number, offset });
+      return this.signalling.send(from, { kind: PacketKind.broken, number, offset });
     }
     reader.offset += bytes.length;
     reader.silentTicks = 0;
     reader.isTold = false;
     const fault = reader.messages.push(bytes, (message) => this.#handlers?.stream(message, from));
-    if (fault === null) this.#signalling.send(from, { kind: PacketKind.taken, number, offset: reader.offset });
+    if (fault === null) this.signalling.send(from, { kind: PacketKind.taken, number, offset: reader.offset });
     else this.gone(from, `it broke the protocol: ${fault}`);
   }
 
@@ -186,6 +188,6 @@ export class NatsStreams {
     if (writer.silentTicks > silentTicksMax) return this.#break(writer, silent);
     if (++writer.idleTicks < idleTicksMax || writer.backlog > 0 || this.#tethers.has(to)) return writer.check();
     this.#writers.delete(to);
-    this.#signalling.send(to, { kind: PacketKind.end, number, offset: 0 });
+    this.signalling.send(to, { kind: PacketKind.end, number, offset: 0 });
   }
 }

@@ -1,4 +1,4 @@
-/** The beat by which sessions and streams measure silence. */
+/** The timer by which NATS sessions and streams measure silence. */
 
 /** The time between two ticks. */
 export const tickMillis = 1000;

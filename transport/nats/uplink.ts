@@ -16,30 +16,24 @@ import { Session, type Interest } from './session.js';
 const pauseMillisMin = 20;
 const pauseMillisMax = 250;
 
-/** What an uplink needs. */
-export interface UplinkOptions {
-  readonly client: Client;
-  readonly settings: NatsSettings;
-  readonly interest: Interest;
-  readonly reporter: Reporter;
-}
-
-/** A node's way into NATS. */
+/** A node's connection to NATS, over whichever server it has at the moment. */
 export class Uplink {
   /** Undefined while the node has no server. */
   session: Session | undefined;
   /** How often the node has lost its server. */
   losses = 0;
-  readonly #options: UplinkOptions;
   readonly #closing = new AbortController();
 
-  constructor(options: UplinkOptions) {
-    this.#options = options;
-  }
+  constructor(
+    private readonly client: Client,
+    private readonly settings: NatsSettings,
+    private readonly interest: Interest,
+    private readonly reporter: Reporter,
+  ) {}
 
   /** Connects. Rejects with a {@link TransportError} if no server serves the node. Later, calls `lost` for each loss. */
   async open(lost: (why: string) => void): Promise<Session> {
-    const session = await this.#tryEach(shuffled(this.#options.settings.servers));
+    const session = await this.#tryEach(shuffled(this.settings.servers));
     if (typeof session === 'string') throw new TransportError(session);
     void this.#keep(session, lost);
     return session;
@@ -65,7 +59,7 @@ export class Uplink {
       this.session = undefined;
       if (this.#isClosed()) return;
       this.losses += 1;
-      this.#options.reporter.report('nats-lost', `${why}; this node connects again`);
+      this.reporter.report('nats-lost', `${why}; this node connects again`);
       lost(why);
       session = await this.#replace(session);
     }
@@ -74,7 +68,7 @@ export class Uplink {
 
   /** Tries all known servers until one serves the node or the uplink is closed. */
   async #replace({ server: lost, cluster }: Session): Promise<Session | undefined> {
-    const { settings, reporter } = this.#options;
+    const { settings, reporter } = this;
     const others = new Map(shuffled(settings.servers).map((server) => [server.address, server]));
     // announced addresses come last: they may belong to a network that this node cannot reach
     const announced = shuffled(cluster).filter(({ address }) => !others.has(address) && address !== lost.address);
@@ -93,7 +87,7 @@ export class Uplink {
 
   /** A session with the first server that serves the node; or a text with the fault of each. */
   async #tryEach(servers: readonly Server[]): Promise<Session | string> {
-    const { client, interest } = this.#options;
+    const { client, interest } = this;
     const faults: string[] = [];
     for (const server of servers) {
       try {
@@ -108,7 +102,7 @@ export class Uplink {
   }
 
   #blame({ address }: Server, error: unknown): string {
-    return `NATS server ${address}: ${explain(this.#options.client, error, this.#options.settings.subject)}`;
+    return `NATS server ${address}: ${explain(this.client, error, this.settings.subject)}`;
   }
 }
 

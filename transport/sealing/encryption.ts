@@ -1,10 +1,10 @@
 /**
- * Authenticated encryption: AES-256-GCM. ChaCha20-Poly1305 was measured beside it (Node.js 20.20, OpenSSL 3, a processor with AES
- * instructions, as servers have). It was as fast below 8 KB, where most of the cost is setting up a cipher, and took 28 instead of 24 microseconds
- * for 60,000 bytes.
+ * Authenticated encryption with AES-256-GCM. ChaCha20-Poly1305 was as fast below 8 KB, where setting up a cipher
+ * dominates, and took 28 instead of 24 microseconds for 60,000 bytes (Node.js 20.20, OpenSSL 3, a processor with AES
+ * instructions).
  *
- * Nonces are counters, under keys that one sender uses in one life. So no nonce is used twice, which GCM does not forgive, and the limit of 2^32
- * messages for random nonces does not apply. Whoever seals gives a key up after `sealedBlocksMax`.
+ * Nonces are counters, and each key belongs to one incarnation of one sender. So no nonce is reused, which would break
+ * GCM, and the limit of 2^32 messages for random nonces does not apply. Callers renew a key after `sealedBlocksMax`.
  */
 import { createCipheriv, createDecipheriv, type DecipherGCM } from 'node:crypto';
 

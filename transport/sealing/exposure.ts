@@ -1,6 +1,6 @@
 /**
- * Beyond this machine a transport carries nothing in the clear, unless the user has said `insecure`: anybody on the network could read it, and forge
- * it. That is decided before a socket is opened, so a node that is refused has listened nowhere and greeted nobody.
+ * Refuses to open a transport that would leave this machine unencrypted, unless the user has set `insecure`. The check
+ * comes before any socket is opened, so a refused node has neither listened nor sent anything.
  */
 import { TransportError } from '../errors.js';
 import type { Keyring } from '../keyring.js';

@@ -1,6 +1,6 @@
 /**
- * The cryptography of group keys, for the protocol in `lib/keying`. What is under a group key is AES-256-GCM under the key of its sender,
- * which follows from the group key and from the sender's public key (HMAC with SHA-256).
+ * The real cryptography behind `lib/keying`: AES-256-GCM under a key for each sender, which is derived from the group
+ * key and the sender's public key (HMAC with SHA-256).
  */
 import type { Cipher } from '../../lib/keying/cipher.js';
 import { blocksOf, decrypt, encrypt } from './encryption.js';

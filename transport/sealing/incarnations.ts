@@ -1,11 +1,10 @@
 /**
- * The incarnations under which a node seals datagrams, one after the other.
+ * The keys under which a node encrypts datagrams. Each belongs to a sender incarnation: a random id of 96 bits, from
+ * which, with the domain's key and name, the key is derived. The nonce is a counter. So no nonce is reused with a key,
+ * even across restarts.
  *
- * The key of an incarnation follows from the domain's key, the domain and 96 random bits that are drawn when the incarnation begins. The nonce
- * is a counter. So no nonce is used twice with one key, not even over restarts.
- *
- * Before a key has sealed all that it may, the node goes on as another incarnation, and so under another key. That one greets the others while
- * the former still speaks, so they have met it by then.
+ * Before a key reaches its usage limit, the node moves to a new id and key. The new id announces itself while the old
+ * one still sends, so the others have authenticated it by the time of the switch.
  */
 import { randomBytes } from 'node:crypto';
 import type { Endpoint } from '../addresses.js';
@@ -40,7 +39,6 @@ export interface IncarnationsOptions {
 
 /** The incarnations of one node. */
 export class Incarnations {
-  readonly #options: IncarnationsOptions;
   readonly #openedAt: number;
   #used: DomainKey;
   #current: Incarnation;
@@ -49,8 +47,7 @@ export class Incarnations {
   /** What it has sent may still come back. */
   #former: Incarnation | null = null;
 
-  constructor(options: IncarnationsOptions) {
-    this.#options = options;
+  constructor(private readonly options: IncarnationsOptions) {
     this.#openedAt = options.now();
     this.#used = options.keyring.used;
     this.#current = this.#begin();
@@ -78,7 +75,7 @@ export class Incarnations {
 
   /** Seals a datagram, into pieces to be sent behind one another. `as`: the incarnation that speaks, if it is the next one. */
   seal(kind: Kind, bytes: Uint8Array, as?: Incarnation): readonly Uint8Array[] {
-    const { used } = this.#options.keyring;
+    const { used } = this.options.keyring;
     if (used !== this.#used) this.#use(used);
     const blocks = blocksOf(bytes.length, authenticatedBytes);
     const isNext = as !== undefined && as === this.#next;
@@ -88,14 +85,14 @@ export class Incarnations {
     by.counter += 1;
     by.blocks += blocks;
     const header = Buffer.from(by.header);
-    complete(header, kind, bytes.length, counter, Math.floor(this.#options.now() - this.#openedAt));
+    complete(header, kind, bytes.length, counter, Math.floor(this.options.now() - this.#openedAt));
     const authenticated = header.subarray(0, authenticatedBytes);
     return [header, encrypt(by.key, counter, bytes, authenticated, header, authenticatedBytes)];
   }
 
   /** Has the next incarnation greet, or follow, before the key of this one has sealed all that it may. */
   #succeed(blocks: number): void {
-    const { keyring, greet } = this.#options;
+    const { keyring, greet } = this.options;
     if (this.#current.blocks + blocks > keyring.blocksMax) {
       this.#former = this.#current;
       this.#current = this.#next ?? this.#begin();
@@ -107,7 +104,7 @@ export class Incarnations {
   }
 
   #begin(): Incarnation {
-    const { frames, own } = this.#options;
+    const { frames, own } = this.options;
     const id = randomBytes(incarnationBytes);
     const header = frames.header(this.#used, id, own);
     return { id, key: frames.derive(this.#used, id), header, counter: 0, blocks: 0 };
@@ -115,7 +112,7 @@ export class Incarnations {
 
   /** The domain uses another key from now on. */
   #use(key: DomainKey): void {
-    const { frames, own } = this.#options;
+    const { frames, own } = this.options;
     this.#used = key;
     for (const each of [this.#current, this.#next]) {
       if (each === null) continue;

@@ -1,7 +1,8 @@
 /**
- * Two nodes agree on a secret that no third node has, even one with the domain's key: X25519 (RFC 7748). For a connection each end draws a
- * share. For group keys each node draws a pair of keys for one life, and the domain agrees on the public half when it lets the node in. A key
- * that follows from the common secret of two nodes (RFC 5869, HKDF with SHA-256) seals the group keys that one gives the other.
+ * X25519 key agreement (RFC 7748): two nodes get a secret that no third has, even with the domain's key. A connection
+ * uses an ephemeral share at each end. For group keys each incarnation has one key pair, whose public half is part of
+ * the configuration. A key derived from two nodes' secret (HKDF with SHA-256, RFC 5869) wraps the group keys that one
+ * sends to the other.
  */
 import {
   createPrivateKey,

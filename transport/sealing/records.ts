@@ -1,15 +1,16 @@
 /**
- * A stream of bytes under a key, cut into records. Each record is encrypted and authenticated under a counter that both ends keep. Bytes that
- * were changed, left out, doubled or moved, or that belong to another connection, end the connection.
+ * The record layer of an encrypted connection, as in TLS. Each record is encrypted under a nonce that both ends count.
+ * Bytes that were changed, dropped, duplicated or reordered, or that belong to another connection, end the connection.
  *
  * record = kind (1) · length of the ciphertext (3, big-endian) · tag (16) · ciphertext
  *
- * Kind 0 holds bytes of the stream. Kind 1 holds the id of another key of the ring, under which everything after it is sealed: so a domain changes its
- * key while its connections last. Kind 2 is empty; everything after it is sealed under the next key of this direction: so no key seals more than it may.
- * An end of an older version cannot read kind 2. A connection to such an end is ended before its key is worn out, and made anew.
+ * - Kind 0 holds bytes of the stream.
+ * - Kind 1 names another key of the keyring, from which all later records derive theirs. So a domain rotates its key
+ *   while its connections last.
+ * - Kind 2 is empty, and renews the key of this direction before it reaches its usage limit. An older release cannot
+ *   read it, so a connection to one is closed before the limit and made anew.
  *
- * The keys of the two directions are derived from the domain's key, from all that was said when the connection began, and from a secret that only
- * its two ends know.
+ * Each direction has its own key, derived from the domain's key, the handshake's transcript and its ephemeral secret.
  */
 import { recordBytesMax } from '../../lib/limits.js';
 import { blocksOf, decryptPieces, encrypt, tagBytes } from './encryption.js';
@@ -46,22 +47,20 @@ const wornShare = 1 / 16;
 
 /** Encrypts one direction. */
 export class RecordWriter {
-  readonly #options: RecordsOptions;
   #domainKey: DomainKey;
   #key: Buffer;
   #counter = 0;
   #renewals = 0;
   #blocks = 0;
 
-  constructor(options: RecordsOptions) {
-    this.#options = options;
+  constructor(private readonly options: RecordsOptions) {
     this.#domainKey = options.key;
     this.#key = derive(options.key, options, 0);
   }
 
   /** True if the key has sealed nearly all that it may and cannot be renewed. Then the connection must end, with everything that waits for it. */
   get isWorn(): boolean {
-    return this.#options.canRenew !== true && this.#blocks >= this.#options.keyring.blocksMax * (1 - wornShare);
+    return this.options.canRenew !== true && this.#blocks >= this.options.keyring.blocksMax * (1 - wornShare);
   }
 
   /** Encrypts bytes. Returns the pieces to write in their place. */
@@ -84,25 +83,25 @@ export class RecordWriter {
 
   /** Goes over to the domain's key if that has changed. Returns the pieces to write, none if it has not changed. */
   rekey(): Uint8Array[] {
-    const { used } = this.#options.keyring;
+    const { used } = this.options.keyring;
     const pieces: Uint8Array[] = [];
     if (used.id === this.#domainKey.id) return pieces;
     const id = Buffer.alloc(4);
     id.writeUInt32BE(used.id);
     this.#record(pieces, Kind.rekey, id);
     this.#domainKey = used;
-    this.#key = derive(used, this.#options, this.#renewals);
+    this.#key = derive(used, this.options, this.#renewals);
     return pieces;
   }
 
   #record(pieces: Uint8Array[], kind: number, bytes: Uint8Array): void {
     const blocks = blocksOf(bytes.length, headerBytes);
     // the old key still has to seal the record that renews it
-    if (this.#options.canRenew === true && this.#blocks + blocks + renewalBlocks > this.#options.keyring.blocksMax) {
+    if (this.options.canRenew === true && this.#blocks + blocks + renewalBlocks > this.options.keyring.blocksMax) {
       this.#seal(pieces, Kind.renew, nothing);
       this.#renewals += 1;
       this.#blocks = 0;
-      this.#key = derive(this.#domainKey, this.#options, this.#renewals);
+      this.#key = derive(this.#domainKey, this.options, this.#renewals);
     }
     this.#blocks += blocks;
     this.#seal(pieces, kind, bytes);
@@ -118,7 +117,6 @@ export class RecordWriter {
 
 /** Decrypts one direction. */
 export class RecordReader {
-  readonly #options: RecordsOptions;
   #domainKey: DomainKey;
   #key: Buffer;
   #counter = 0;
@@ -129,8 +127,7 @@ export class RecordReader {
   #missing = 0;
   #pieces: Uint8Array[] = [];
 
-  constructor(options: RecordsOptions) {
-    this.#options = options;
+  constructor(private readonly options: RecordsOptions) {
     this.#domainKey = options.key;
     this.#key = derive(options.key, options, 0);
   }
@@ -171,7 +168,7 @@ export class RecordReader {
 
   /** The first record of the end that connected is empty: nothing is kept for it before it has proven itself. */
   get #bytesMax(): number {
-    return this.#counter === 0 && this.#options.writer === 'connecting' ? 0 : recordBytesMax;
+    return this.#counter === 0 && this.options.writer === 'connecting' ? 0 : recordBytesMax;
   }
 
   /** All of a record has come. */
@@ -180,7 +177,7 @@ export class RecordReader {
   }
 
   #open(take: (bytes: Uint8Array) => void): string | null {
-    if (this.#options.keyring.find(this.#domainKey.id) === undefined) {
+    if (this.options.keyring.find(this.#domainKey.id) === undefined) {
       return `the other end still uses key ${this.#domainKey.name}, which was removed here`;
     }
     const opened = decryptPieces(
@@ -197,7 +194,7 @@ export class RecordReader {
     if (this.#kind === Kind.rekey) return this.#rekey(Buffer.concat(opened));
     if (this.#kind === Kind.renew) {
       this.#renewals += 1;
-      this.#key = derive(this.#domainKey, this.#options, this.#renewals);
+      this.#key = derive(this.#domainKey, this.options, this.#renewals);
       return null;
     }
     for (const bytes of opened) take(bytes);
@@ -205,10 +202,10 @@ export class RecordReader {
   }
 
   #rekey(content: Buffer): string | null {
-    const key = content.length === 4 ? this.#options.keyring.find(content.readUInt32BE(0)) : undefined;
+    const key = content.length === 4 ? this.options.keyring.find(content.readUInt32BE(0)) : undefined;
     if (key === undefined) return 'the other end uses a key that is not installed here';
     this.#domainKey = key;
-    this.#key = derive(key, this.#options, this.#renewals);
+    this.#key = derive(key, this.options, this.#renewals);
     return null;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Users' messages under group keys, on a real transport: a new key whenever a node is gone. The protocol is in `lib/keying/keying.ts`. Here
- * it gets its clock, its random bytes and its cryptography, and its packets get to the transport.
+ * Runs the group key protocol (`lib/keying/keying.ts`) between a node's core and its transport. This file gives it a
+ * clock, random bytes and real cryptography, and carries out its effects.
  */
 import { randomBytes } from 'node:crypto';
 import { assertNever } from '../../lib/assert.js';
@@ -57,22 +57,20 @@ export interface RekeyingOptions {
 
 /** The layer of one life of a node, between its core and its transport. */
 export class Rekeying {
-  readonly #options: RekeyingOptions;
   readonly #keying: Keying;
   #timer: object | undefined;
   #timerDue = Infinity;
   #isClosed = false;
 
-  constructor(options: RekeyingOptions) {
+  constructor(private readonly options: RekeyingOptions) {
     const { domain, self, keyPair, blocksMax = sealedBlocksMax } = options;
-    this.#options = options;
     const allocate = (bytes: number): Uint8Array => Buffer.allocUnsafe(bytes);
     this.#keying = createKeying({ domain, self, cipher: cipherOf(keyPair), blocksMax, allocate });
   }
 
   /** This life's pair of keys. The node tells the domain the public half. */
   get keyPair(): KeyPair {
-    return this.#options.keyPair;
+    return this.options.keyPair;
   }
 
   /** Why this node holds back what users say, in words; null if it does not. */
@@ -89,7 +87,7 @@ export class Rekeying {
   close(): void {
     this.#isClosed = true;
     end(this.#keying);
-    this.#options.clock.cancel(this.#timer);
+    this.options.clock.cancel(this.#timer);
   }
 
   /** The domain has a new state, which this life is in. The caller tells of each state before it sends anything that follows from it. */
@@ -119,7 +117,7 @@ export class Rekeying {
 
   /** Steps the protocol and does what comes of it. False if the transport still needs the memory of `given`. */
   #step(event: KeyingEvent, given?: Uint8Array): boolean {
-    step(this.#keying, event, this.#options.clock.now());
+    step(this.#keying, event, this.options.clock.now());
     let isDone = true;
     for (const effect of ready(this.#keying)) {
       const wasSent = this.#perform(effect);
@@ -130,7 +128,7 @@ export class Rekeying {
   }
 
   #perform(effect: KeyingEffect): boolean {
-    const { take, streamDown, warn, clock } = this.#options;
+    const { take, streamDown, warn, clock } = this.options;
     switch (effect.kind) {
       case 'send':
         return this.#carry(effect.bytes, effect.way);
@@ -150,7 +148,7 @@ export class Rekeying {
   }
 
   #carry(bytes: Uint8Array, way: Way): boolean {
-    const { transport } = this.#options;
+    const { transport } = this.options;
     if (way.kind === 'multicast') return transport.multicast(bytes);
     transport[way.kind](way.to, bytes);
     return true;
@@ -159,7 +157,7 @@ export class Rekeying {
   #armTimer(): void {
     const due = nextTick(this.#keying);
     if (due === this.#timerDue || this.#isClosed) return;
-    const { clock } = this.#options;
+    const { clock } = this.options;
     clock.cancel(this.#timer);
     this.#timer = undefined;
     this.#timerDue = due;

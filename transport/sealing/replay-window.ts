@@ -1,6 +1,6 @@
 /**
- * Remembers which counters of a sender have come, in a bitmap of the last 1024 below the highest, as in RFC 6479. Each counter is taken once.
- * Counters below the window are refused, since nobody remembers whether they have come.
+ * The replay window of one sender, as in RFC 6479: a bitmap of the 1024 counters below the highest. It accepts each
+ * counter once, and refuses those below the window.
  */
 import { replayWindowBits } from '../../lib/limits.js';
 

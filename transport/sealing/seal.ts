@@ -1,8 +1,8 @@
 /**
- * A seal on a datagram: its CRC-32, in four bytes behind it. UDP's own sum of 16 bits misses much of what a faulty cable,
- * switch or network card does to a packet. The core believes what it gets, so a damaged datagram must count as lost.
+ * The CRC-32 behind each unencrypted datagram. UDP's own checksum of 16 bits misses much of what a faulty cable, switch
+ * or network card does to a packet. The core trusts what it gets, so a damaged datagram must count as lost.
  *
- * A damaged datagram passes by chance once in 2^32 times. A seal keeps accidents out, not attackers, who can make one themselves.
+ * A damaged datagram passes once in 2^32 times. A checksum detects accidents, not forgery.
  */
 import { crc32 } from './crc32.js';
 

@@ -1,24 +1,23 @@
 /**
- * Datagrams under a key: encrypted, authenticated, each taken once, and only from nodes that are there now. Their format is in `frame.ts`.
+ * Encrypted datagrams with replay protection. Their format is in `frame.ts`. Three checks keep replays out:
  *
- * A frame that is authentic may still be a recorded one. Three things keep replayed frames out:
+ * - A replay window for each sender refuses duplicates.
+ * - Each frame has a timestamp of the sender's clock. A frame that is far later than the sender's others was withheld,
+ *   and is refused. A challenge then asks for the sender's clock; timely frames pass meanwhile.
+ * - An unknown or forgotten sender must first answer a *challenge*: it must echo a fresh nonce. Until then none of its
+ *   frames is delivered, and afterwards none that it sent before the answer.
  *
- * - A window for each sender refuses what has come before.
- * - Each frame says when it was sent, by the sender's clock. A frame that was under way for too long was withheld. Then the sender is asked what
- *   its clock says now, and what it sends meanwhile is taken as before.
- * - An incarnation that this node does not know, or has forgotten, is believed only once it has answered a *challenge*: it must say, in a
- *   frame of its own, a number that was drawn for it just now. Until then nothing of it is handed on; afterwards nothing that it sent before
- *   that answer.
+ * So any replayed frame is a duplicate, or older than the answer, or of a sender that does not answer.
  *
- * So whatever is replayed, to whomever and however much later, is either known, or older than the answer, or of somebody who does not answer.
+ * challenge = incarnation that is asked (12; zeros: everybody) · my nonce for it (8; zeros: no answer wanted) · its
+ * nonce for me (8; or zeros)
  *
- * challenge = incarnation that is asked (12; zeros: everybody) · my number for it (8; zeros: no answer wanted) · its number for me (8; or zeros)
+ * A challenge goes to the address in the authenticated header, wherever the frame came from. It is never larger than
+ * the frame that caused it, so it amplifies nothing.
  *
- * A challenge goes to the address in the authenticated header, wherever the frame came from, and is never larger than the frame that caused it.
- *
- * Somebody who replays frames of many dead nodes must not keep out the living. So challenges to strangers, challenges to those that had proven
- * themselves, and answers to these have budgets of their own. A stranger for whom there is no budget takes no room in the table, and one that
- * does not answer is asked less and less often.
+ * Replayed frames of many dead nodes must not starve the living. So challenges to unknown senders, challenges to known
+ * ones and answers have separate rate limits. An unknown sender beyond the limit takes no room in the table, and
+ * challenges to a silent one back off.
  */
 import { randomBytes } from 'node:crypto';
 import { challengesPerSecondMax, challengesToAllPerSecondMax } from '../../lib/limits.js';
@@ -97,7 +96,6 @@ export interface SealedDatagramsOptions {
 
 /** The datagrams of one node. */
 export class SealedDatagrams {
-  readonly #options: SealedDatagramsOptions;
   readonly #frames: Frames;
   readonly #senders: Senders;
   readonly #incarnations: Incarnations;
@@ -107,9 +105,8 @@ export class SealedDatagrams {
   readonly #budgets = { strangers: createBudget(), late: createBudget(), answers: createBudget() };
   #openedCount = 0;
 
-  constructor(options: SealedDatagramsOptions) {
+  constructor(private readonly options: SealedDatagramsOptions) {
     const { keyring, domain, own, now = () => performance.now() } = options;
-    this.#options = options;
     this.#now = now;
     this.#openedAt = now();
     this.#frames = new Frames(domain);
@@ -145,7 +142,7 @@ export class SealedDatagrams {
   /** Opens a frame that has come. */
   open(frame: Buffer): Opened {
     const keyId = this.#frames.keyIdOf(frame);
-    const domainKey = keyId === undefined ? undefined : this.#options.keyring.find(keyId);
+    const domainKey = keyId === undefined ? undefined : this.options.keyring.find(keyId);
     if (domainKey === undefined) return refusals['not authentic'];
     if (this.#incarnations.hasSent(frame)) return refusals['seen before'];
     const kind = kindOf(frame);
@@ -224,7 +221,7 @@ export class SealedDatagrams {
   }
 
   #send(challenge: Uint8Array, to: Endpoint | null, as?: Incarnation): void {
-    this.#options.send(this.#incarnations.seal(Kind.challenge, challenge, as), to);
+    this.options.send(this.#incarnations.seal(Kind.challenge, challenge, as), to);
   }
 
   #onChallenge(sender: Sender, plain: Uint8Array, counter: number, lag: number): void {

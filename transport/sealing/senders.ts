@@ -1,8 +1,10 @@
 /**
- * The incarnations of other nodes that are known, in two tables: those that have proven that they are there, and those that were asked to.
+ * The senders of encrypted datagrams that a node knows, in two bounded tables: those that have answered a challenge,
+ * and those that have not yet.
  *
- * Frames of many dead nodes can be replayed to fill a table. So a stranger never takes the room of somebody who has proven itself. In the full
- * table of strangers any of them makes room, not the oldest, so that frames replayed in a cycle are not all of strangers again.
+ * Replayed frames of many dead nodes can fill a table. So an unproven sender never evicts a proven one. Among the
+ * unproven a random one is evicted, not the oldest: otherwise frames that are replayed in a cycle would all be new
+ * again.
  */
 import { randomBytes } from 'node:crypto';
 import { provenMax, unprovenMax } from '../../lib/limits.js';
@@ -38,15 +40,13 @@ export interface Sender {
 
 /** The senders that one node knows. */
 export class Senders {
-  readonly #frames: Frames;
-  readonly #keyring: Keyring;
   readonly #proven = new Map<number, Sender>();
   readonly #unproven = new Map<number, Sender>();
 
-  constructor(frames: Frames, keyring: Keyring) {
-    this.#frames = frames;
-    this.#keyring = keyring;
-  }
+  constructor(
+    private readonly frames: Frames,
+    private readonly keyring: Keyring,
+  ) {}
 
   /** How many have proven themselves. */
   get provenCount(): number {
@@ -64,8 +64,8 @@ export class Senders {
   keyOf(sender: Sender, domainKey: DomainKey): Buffer {
     const { id } = domainKey;
     for (const each of sender.keys) if (each.id === id) return each.key;
-    const key = this.#frames.derive(domainKey, sender.incarnation);
-    sender.keys = [...sender.keys.filter((each) => this.#keyring.find(each.id) !== undefined), { id, key }];
+    const key = this.frames.derive(domainKey, sender.incarnation);
+    sender.keys = [...sender.keys.filter((each) => this.keyring.find(each.id) !== undefined), { id, key }];
     return key;
   }
 

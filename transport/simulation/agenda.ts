@@ -1,5 +1,6 @@
 /**
- * What happens next in a simulated world: a heap of things to do, ordered by time and then by insertion, so that equal times have one order.
+ * The event queue of a simulation: a binary heap, ordered by time and then by insertion, so that ties are
+ * deterministic.
  */
 
 interface Entry {

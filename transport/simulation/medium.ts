@@ -1,9 +1,9 @@
 /**
- * Carries packets between simulated processes, keeps their connections, and tells what a connection attempt finds.
+ * Delivers packets between simulated processes in virtual time, keeps their connections, and answers their probes.
  *
- * {@link Network} decides what becomes of a packet. This file carries the decision out, on an agenda under virtual time. To the medium a process is
- * what other machines see of it: an address that takes events, and may be down, paused or gone with its machine. The
- * simulator's processes are cores alone, those of the test kit are whole nodes.
+ * {@link Network} decides whether and when a packet arrives; this file schedules that. Here a process is only an
+ * address that takes events, and that may be down, paused or lost with its machine. The simulator's processes are bare
+ * cores, those of the test kit are whole nodes.
  */
 import type { Found, NodeEvent } from '../../lib/events.js';
 import { type Agenda, schedule } from './agenda.js';
@@ -16,7 +16,6 @@ import {
   isCut,
   isStreamCut,
   sendOnStream,
-  takeStalled,
 } from './network.js';
 import { type Random, between } from './random.js';
 
@@ -66,6 +65,10 @@ function after<S extends Station>(medium: Medium<S>, millis: number, run: () => 
   schedule(medium.agenda, medium.now + millis, run);
 }
 
+function processAt<S extends Station>({ processes }: Medium<S>, address: string): S | undefined {
+  return processes.find((process) => process.address === address);
+}
+
 // Datagrams -------------------------------------------------------------------------------------------------------
 
 /** Sends one datagram to every process. */
@@ -81,7 +84,7 @@ export function sendMulticast<S extends Station>(medium: Medium<S>, process: S, 
 /** Sends one datagram to an address. */
 export function sendUnicast<S extends Station>(medium: Medium<S>, process: S, to: string, bytes: Uint8Array): void {
   medium.counters.packets += 1;
-  const peer = medium.processes.find((candidate) => candidate.address === to);
+  const peer = processAt(medium, to);
   if (peer !== undefined) sendDatagram(medium, { kind: 'unicast', from: process.address, to, bytes }, peer);
   for (const listener of medium.onSend) listener(process, bytes);
 }
@@ -109,7 +112,7 @@ function queuedBytes({ inbox }: Station): number {
 
 /** Delivers a packet that a rule has held. No rule sees it again. */
 export function deliverHeld<S extends Station>(medium: Medium<S>, packet: Packet): void {
-  const peer = medium.processes.find((candidate) => candidate.address === packet.to);
+  const peer = processAt(medium, packet.to);
   if (peer === undefined) return;
   if (packet.kind !== 'stream') return arriveLater(medium, packet, peer, medium.options.delayMin);
   const { epoch } = connectionOf(medium.network, packet.from, packet.to);
@@ -136,7 +139,7 @@ function sendStreamPacket<S extends Station>(medium: Medium<S>, packet: Packet):
 function arriveOnStream<S extends Station>(medium: Medium<S>, packet: Packet, at: number, epoch: number): void {
   schedule(medium.agenda, at, () => {
     if (connectionOf(medium.network, packet.from, packet.to).epoch !== epoch) return;
-    const peer = medium.processes.find((candidate) => candidate.address === packet.to);
+    const peer = processAt(medium, packet.to);
     if (peer === undefined || peer.node === null) {
       breakStream(medium.network, packet.from, packet.to);
       notifyStreamDown(medium, packet.from, packet.to, false);
@@ -164,7 +167,8 @@ function loseTouch<S extends Station>(medium: Medium<S>, a: string, b: string, e
 
 /** Has streams go on where they stalled. Call it when cuts have ended. */
 export function resumeStreams<S extends Station>(medium: Medium<S>): void {
-  for (const packet of takeStalled(medium.network)) sendStreamPacket(medium, packet);
+  const open = [...medium.network.connections.values()].filter(({ ends }) => !isStreamCut(medium.network, ...ends));
+  for (const packet of open.flatMap(({ stalled }) => stalled.splice(0))) sendStreamPacket(medium, packet);
 }
 
 /** Breaks all streams of a process, tethers included; the other ends hear of it unless the death was silent. */
@@ -181,7 +185,7 @@ export function dropStreams<S extends Station>(medium: Medium<S>, { address, tet
 }
 
 function notifyStreamDown<S extends Station>(medium: Medium<S>, address: string, to: string, wasUp: boolean): void {
-  const process = medium.processes.find((candidate) => candidate.address === address);
+  const process = processAt(medium, address);
   if (process === undefined) return;
   const { life } = process;
   after(medium, between(medium.random, medium.options.delayMin, 2 * medium.options.delayMax), () => {
@@ -209,7 +213,7 @@ export function probe<S extends Station>(medium: Medium<S>, process: S, to: stri
       if (process.life === life) medium.post(process, { kind: 'probed', to, found });
     });
   after(medium, between(medium.random, delayMin, delayMax), () => {
-    const target = medium.processes.find((candidate) => candidate.address === to);
+    const target = processAt(medium, to);
     const isReachable =
       target !== undefined && !target.machineGone && !isStreamCut(medium.network, process.address, to);
     if (!isReachable) answer(streamPatience, 'silence');

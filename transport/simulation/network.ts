@@ -1,12 +1,11 @@
 /**
- * The simulated network: datagrams that may be lost, late, twice or out of order, and streams that are in order and
- * complete until they break.
+ * The simulated network. Datagrams may be lost, delayed, duplicated or reordered. Streams are ordered and complete
+ * until they break.
  *
- * The network itself only knows delays and cuts (who cannot reach whom). Everything else that goes wrong is a rule beside
- * it: a function from a packet to a verdict. So random noise and a scenario's "hold the install from a to b" are the
- * same thing.
+ * The network itself knows only delays and partitions. Every other fault is a rule beside it: a function from a packet
+ * to a verdict. So random noise and a scenario's "hold the install from a to b" are the same thing.
  *
- * A rule may damage a datagram. The transport's own code seals the datagram before that and opens it afterwards, so it arrives as it was or not at all.
+ * A rule may damage a datagram. It is then checked with the transport's own CRC, so it arrives intact or not at all.
  */
 import { sealBytes, sealOf, unseal } from '../sealing/seal.js';
 import { type Random, between } from './random.js';
@@ -33,12 +32,6 @@ export type Verdict =
 
 export type Rule = (packet: Packet) => Verdict | undefined;
 
-/** A message on a stream that waits for a cut to end. */
-interface Stalled {
-  readonly packet: Packet;
-  readonly epoch: number;
-}
-
 /** The stream connection between two addresses. */
 interface Connection {
   readonly ends: readonly [string, string];
@@ -46,7 +39,8 @@ interface Connection {
   epoch: number;
   /** By receiving address: when the last message arrives, so that the next one arrives after it. */
   readonly lastArrival: Map<string, number>;
-  readonly stalled: Stalled[];
+  /** The messages that wait for a partition to heal. */
+  readonly stalled: Packet[];
 }
 
 export interface Network {
@@ -114,13 +108,6 @@ export function datagramDelays(network: Network, packet: Packet): number[] {
   return delays;
 }
 
-/** What the network does with a stream message. */
-export type StreamFate =
-  | { readonly kind: 'arrives'; readonly at: number; readonly epoch: number }
-  /** The message waits for a cut to end; `first`: nothing waited before. */
-  | { readonly kind: 'stalls'; readonly epoch: number; readonly first: boolean }
-  | { readonly kind: 'held' };
-
 export function connectionOf(network: Network, a: string, b: string): Connection {
   const ends = a < b ? ([a, b] as const) : ([b, a] as const);
   const key = `${ends[0]}|${ends[1]}`;
@@ -132,6 +119,13 @@ export function connectionOf(network: Network, a: string, b: string): Connection
   return connection;
 }
 
+/** What the network does with a stream message. */
+export type StreamFate =
+  | { readonly kind: 'arrives'; readonly at: number; readonly epoch: number }
+  /** The message waits for a partition to heal; `first`: nothing waited before. */
+  | { readonly kind: 'stalls'; readonly epoch: number; readonly first: boolean }
+  | { readonly kind: 'held' };
+
 /** Takes a message for the stream between two addresses. Rules may delay or hold it. A stream itself loses nothing. */
 export function sendOnStream(network: Network, packet: Packet, now: number): StreamFate {
   const connection = connectionOf(network, packet.from, packet.to);
@@ -141,10 +135,8 @@ export function sendOnStream(network: Network, packet: Packet, now: number): Str
     if (verdict?.kind === 'hold' || verdict?.kind === 'drop') return { kind: 'held' };
     if (verdict?.kind === 'delay') delay += verdict.millis;
   }
-  if (connection.stalled.length > 0 || isStreamCut(network, packet.from, packet.to)) {
-    connection.stalled.push({ packet, epoch: connection.epoch });
-    return { kind: 'stalls', epoch: connection.epoch, first: connection.stalled.length === 1 };
-  }
+  if (connection.stalled.length > 0 || isStreamCut(network, packet.from, packet.to))
+    return { kind: 'stalls', epoch: connection.epoch, first: connection.stalled.push(packet) === 1 };
   const at = Math.max(now + delay, (connection.lastArrival.get(packet.to) ?? 0) + 0.001);
   connection.lastArrival.set(packet.to, at);
   return { kind: 'arrives', at, epoch: connection.epoch };
@@ -156,14 +148,4 @@ export function breakStream(network: Network, a: string, b: string): void {
   connection.epoch += 1;
   connection.stalled.length = 0;
   connection.lastArrival.clear();
-}
-
-/** Takes the messages whose cuts have ended, in order. The caller has to send them again. */
-export function takeStalled(network: Network): Packet[] {
-  const packets: Packet[] = [];
-  for (const connection of network.connections.values()) {
-    if (connection.stalled.length === 0 || isStreamCut(network, connection.ends[0], connection.ends[1])) continue;
-    for (const { packet } of connection.stalled.splice(0)) packets.push(packet);
-  }
-  return packets;
 }

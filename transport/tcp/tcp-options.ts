@@ -3,9 +3,11 @@ import { Resolver } from 'node:dns';
 import { isIP } from 'node:net';
 import { inspect } from 'node:util';
 import { parseHostPort } from '../addresses.js';
-import { TransportError } from '../errors.js';
+import { messageOf, TransportError } from '../errors.js';
 import { optionMillisMax, optionsFault } from '../options.js';
 import type { DnsOptions } from '../finding/dns-records.js';
+import type { FindingOptions } from '../finding/finding.js';
+import type { PlaceOptions } from '../finding/place.js';
 
 /**
  * Where to listen, and where the others are. Addresses are 'host:port', or '[host]:port' for IPv6.
@@ -61,28 +63,14 @@ const refreshMillisDefault = 5000;
 const refreshMillisMin = 100;
 
 /** Options that make sense, with their defaults. */
-export interface CheckedTcpOptions {
-  readonly listen: string;
-  readonly advertise: string | undefined;
-  readonly seeds: readonly string[];
-  readonly dns: DnsOptions | undefined;
-  readonly file: string | undefined;
-  readonly refreshMillis: number;
-}
+export type CheckedTcpOptions = PlaceOptions & Omit<FindingOptions, 'reporter' | 'found'>;
 
 /** Checks the options. Throws a {@link TransportError} that says what to give instead. */
 export function checkTcpOptions(options: TcpOptions): CheckedTcpOptions {
   const fault = optionsFault('tcp()', options, known);
   if (fault !== null) throw new TransportError(fault);
-  const {
-    listen: at = '127.0.0.1:0',
-    advertise,
-    seeds = [],
-    dns,
-    file,
-    refreshMillis = refreshMillisDefault,
-  } = options;
-  inOption('listen', () => parseHostPort(at, 0));
+  const { listen = '127.0.0.1:0', advertise, seeds = [], dns, file, refreshMillis = refreshMillisDefault } = options;
+  inOption('listen', () => parseHostPort(listen, 0));
   if (!Array.isArray(seeds))
     throw new TransportError(`tcp({ seeds }): give a list of 'host:port', not ${String(seeds)}`);
   for (const seed of seeds as readonly string[]) inOption('seeds', () => parseHostPort(seed));
@@ -94,7 +82,7 @@ export function checkTcpOptions(options: TcpOptions): CheckedTcpOptions {
         `${optionMillisMax}, an hour`,
     );
   }
-  return { listen: at, advertise, seeds, dns: checkDns(dns), file, refreshMillis };
+  return { listen, advertise, seeds, dns: checkDns(dns), file, refreshMillis };
 }
 
 function checkText(option: string, value: unknown, what: string): void {
@@ -106,12 +94,7 @@ const knownOfDns = ['name', 'port', 'servers'] as const satisfies readonly (keyo
 
 function checkDns(dns: string | DnsOptions | undefined): DnsOptions | undefined {
   if (dns === undefined) return undefined;
-  const given: DnsOptions =
-    typeof dns !== 'string'
-      ? dns
-      : dns.includes(':')
-        ? portOf(inOption('dns', () => parseHostPort(dns)))
-        : { name: dns };
+  const given = typeof dns === 'string' ? parseDns(dns) : dns;
   const fault = optionsFault('tcp({ dns })', given, knownOfDns);
   if (fault !== null) throw new TransportError(`${fault}; or give 'name:port', or 'name'`);
   if (typeof given.name !== 'string' || given.name === '' || isIP(given.name) !== 0) {
@@ -121,19 +104,18 @@ function checkDns(dns: string | DnsOptions | undefined): DnsOptions | undefined 
     throw new TransportError(`tcp({ dns: { port: ${given.port} } }): give a whole number from 1 to 65535`);
   }
   const { servers } = given;
-  if (servers !== undefined) {
-    try {
-      new Resolver().setServers(servers);
-    } catch {
-      throw new TransportError(
-        `tcp({ dns: { servers } }): give a list of numeric addresses, 'address' or 'address:port', not ${inspect(servers)}`,
-      );
-    }
+  try {
+    if (servers !== undefined) new Resolver().setServers(servers);
+  } catch {
+    const form = "a list of numeric addresses, 'address' or 'address:port'";
+    throw new TransportError(`tcp({ dns: { servers } }): give ${form}, not ${inspect(servers)}`);
   }
   return given;
 }
 
-function portOf({ host, port }: { host: string; port: number }): DnsOptions {
+function parseDns(text: string): DnsOptions {
+  if (!text.includes(':')) return { name: text };
+  const { host, port } = inOption('dns', () => parseHostPort(text));
   return { name: host, port };
 }
 
@@ -142,6 +124,6 @@ function inOption<T>(option: string, run: () => T): T {
   try {
     return run();
   } catch (error) {
-    throw new TransportError(`tcp({ ${option} }): ${error instanceof Error ? error.message : String(error)}`);
+    throw new TransportError(`tcp({ ${option} }): ${messageOf(error)}`);
   }
 }

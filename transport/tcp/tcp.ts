@@ -1,26 +1,24 @@
 /**
- * TCP alone, for networks without multicast: each node has one connection to each other node, and writes a multicast to
- * all of them. The core knows who is in the domain; seeds, DNS or a file tell where to find the first nodes.
+ * The TCP transport, for networks without multicast. Each node has one connection to each other node, and writes a
+ * multicast to all of them. The core knows who is in the domain; seeds, DNS or a file tell where to find the first
+ * nodes.
  *
- * Datagrams travel over the connections as stream messages do, but are dropped when a peer takes less than it is sent.
+ * Datagrams travel over the connections as stream messages do, but are dropped when a peer reads too slowly.
  */
-import { createServer, type Server } from 'node:net';
+import { createServer, type AddressInfo, type Server } from 'node:net';
 import { datagramBacklogBytesMax, streamMessageBytesMax } from '../../lib/limits.js';
 import { canonicalAddress, isLoopback, type Endpoint } from '../addresses.js';
 import { listen } from '../connections/door.js';
 import { codeOf, failedTo } from '../errors.js';
 import { startFinding, type Finding } from '../finding/finding.js';
 import { doubtOf, placeOf, type Place } from '../finding/place.js';
-import { Mesh } from '../mesh/mesh.js';
+import { datagramBytesMax, openMesh } from '../mesh/mesh.js';
 import { within } from '../patience.js';
 import { createReporter, type Reporter } from '../reporter.js';
 import { refuseExposure } from '../sealing/exposure.js';
 import { allowShortcut } from '../threads/shortcut.js';
 import type { Transport, TransportFactory } from '../transport.js';
 import { checkTcpOptions, type CheckedTcpOptions, type TcpOptions } from './tcp-options.js';
-
-/** As with UDP. The core packs so much together, and a peer's heartbeat may have to wait for so much. */
-const datagramBytesMax = 60_000;
 
 /** Opening waits so long for the seeds to answer, in milliseconds, so that the first hello finds the nodes that are there. */
 const openMillisMax = 1000;
@@ -43,31 +41,24 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
     const checked = checkTcpOptions(options);
     const reporter = createReporter((error) => handlers.error(error));
     const seeking = seek(checked, reporter);
-    const refuse = (listens: Endpoint, reached: string): void =>
-      refuseExposure({
-        what: `TCP mesh, listening on ${canonicalAddress(listens)}, advertised as ${reached},`,
-        isLocal: isLoopback(listens.host) && isLoopback(reached),
-        keyring,
-        insecure,
-      });
-    const { server, place, bound } = await openAt(checked, seeking, refuse).catch((error: unknown) => {
+    const refuse = (listens: Endpoint, reached: string): void => {
+      const what = `TCP mesh, listening on ${canonicalAddress(listens)}, advertised as ${reached},`;
+      refuseExposure({ what, isLocal: isLoopback(listens.host) && isLoopback(reached), keyring, insecure });
+    };
+    const stop = (): void => {
       seeking.stop();
       reporter.close();
+    };
+    const { server, place, bound } = await openAt(checked, seeking, refuse).catch((error: unknown) => {
+      stop();
       throw error;
     });
     const { advertised } = place;
     const isLocal = isLoopback(bound.host) && isLoopback(advertised.host);
     const address = canonicalAddress({ ...advertised, port: advertised.port === 0 ? bound.port : advertised.port });
     if (place.note !== '') reporter.report('advertise', place.note);
-    const mesh = new Mesh({
-      server,
-      address,
-      domain,
-      keyring,
-      handlers,
-      reporter,
-      localAddress: isLocal ? bound.host : undefined,
-    });
+    const localAddress = isLocal ? bound.host : undefined;
+    const mesh = openMesh({ server, address, domain, keyring, handlers, reporter, localAddress });
     let doubt = '';
     let isOnlySeed = false;
     seeking.follow((endpoints) => {
@@ -80,12 +71,6 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
     });
     await seeking.soon();
     await within(openMillisMax, mesh.settled(), undefined);
-
-    function checkSize(bytes: Uint8Array): void {
-      if (bytes.length > datagramBytesMax) {
-        throw new RangeError(`a datagram has ${bytes.length} bytes; the limit is ${datagramBytesMax}`);
-      }
-    }
 
     const isAlone = checked.seeds.length === 0 && checked.dns === undefined && checked.file === undefined;
     let closed: Promise<void> | undefined;
@@ -101,34 +86,15 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
       description:
         `${keyring === undefined ? '' : 'encrypted '}TCP mesh, listening on ${canonicalAddress(bound)}, advertised as ${address}, found by ${sourcesOf(checked)}, ` +
         `datagrams up to ${datagramBytesMax} B, ${datagramBacklogBytesMax} B of them and messages of ${streamMessageBytesMax} B for each peer`,
-      multicast(bytes) {
-        checkSize(bytes);
-        mesh.multicast(bytes);
-        return false;
-      },
-      unicast(to, bytes) {
-        checkSize(bytes);
-        mesh.unicast(to, bytes);
-      },
-      stream: (to, bytes) => mesh.stream(to, bytes),
-      streamBacklog: (to) => mesh.streamBacklog(to),
-      tether: (to) => mesh.tether(to),
-      probe: (to) => mesh.probe(to),
+      ...mesh.calls,
       look: () => (isAlone ? 'nobody' : mesh.look()),
-      setNodes: (addresses) => mesh.setNodes(addresses),
       get datagramsPending() {
         return mesh.datagramsPending;
       },
-      statistics: () => ({
-        datagramsDropped: mesh.datagramsDropped,
-        connectionsRefused: mesh.connectionsRefused,
-      }),
-      close: () =>
-        (closed ??= (() => {
-          seeking.stop();
-          reporter.close();
-          return mesh.close();
-        })()),
+      close() {
+        stop();
+        return (closed ??= mesh.close());
+      },
     };
   });
 }
@@ -166,19 +132,12 @@ function seek(checked: CheckedTcpOptions, reporter: Reporter): Seeking {
   };
 }
 
-interface Opened {
-  readonly server: Server;
-  readonly place: Place;
-  /** What it listens on, with the port that it got. */
-  readonly bound: Endpoint;
-}
-
-/** Finds the node's place and listens there. Refuses if what leaves this machine would be in the clear. */
+/** Chooses the node's addresses and listens. `bound` has the port that it got. Refuses an exposed address first. */
 async function openAt(
   options: CheckedTcpOptions,
   seeking: Seeking,
   refuse: (listens: Endpoint, reached: string) => void,
-): Promise<Opened> {
+): Promise<{ server: Server; place: Place; bound: Endpoint }> {
   const place = await placeOf(options, (listens) => {
     // before the node looks for anybody
     refuse(listens, listens.host);
@@ -186,21 +145,16 @@ async function openAt(
   });
   refuse(place.listens, place.advertised.host);
   const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: 5000 });
-  return { server, place, bound: await open(server, place.listens) };
-}
-
-async function open(server: Server, { host, port, family }: Endpoint): Promise<Endpoint> {
   try {
-    await listen(server, host, port);
+    await listen(server, place.listens.host, place.listens.port);
   } catch (error) {
     const remedy =
       codeOf(error) === 'EADDRNOTAVAIL'
         ? 'choose an address of this machine, or 0.0.0.0 for all of them, and advertise the one that others reach'
         : 'choose another port, or 0 for one of the system’s choice';
-    throw failedTo(`tcp({ listen }): cannot listen on ${canonicalAddress({ host, port, family })}`, error, remedy);
+    throw failedTo(`tcp({ listen }): cannot listen on ${canonicalAddress(place.listens)}`, error, remedy);
   }
-  const bound = server.address();
-  return { host, port: bound !== null && typeof bound === 'object' ? bound.port : port, family };
+  return { server, place, bound: { ...place.listens, port: (server.address() as AddressInfo).port } };
 }
 
 function sourcesOf({ seeds, dns, file }: CheckedTcpOptions): string {

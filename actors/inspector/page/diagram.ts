@@ -46,16 +46,15 @@ export type Choose = (multicast: Multicast | null) => void;
 
 /** The diagram in the page. */
 export class DiagramView {
-  readonly #element: HTMLElement;
-  readonly #choose: Choose;
   readonly #colours = new Map<string, number>();
   #diagram: Diagram | null = null;
   #drawn: ReadonlySet<string> = new Set();
   #picture: Picture | null = null;
 
-  constructor(element: HTMLElement, choose: Choose) {
-    this.#element = element;
-    this.#choose = choose;
+  constructor(
+    private readonly element: HTMLElement,
+    private readonly choose: Choose,
+  ) {
     element.addEventListener('mousedown', (event) => this.#press(event));
     element.addEventListener('keydown', (event) => this.#key(event));
   }
@@ -63,7 +62,7 @@ export class DiagramView {
   /** Draws the diagram, and returns its layout. */
   show(picture: Picture): Diagram {
     this.#picture = picture;
-    const width = Math.max(280, this.#element.clientWidth);
+    const width = Math.max(280, this.element.clientWidth);
     const { history, found, chosen, ...shown } = picture;
     const canvas = canvasFor(width, processesIn(history, picture).map(nameOf));
     const { length, breadth } = canvas;
@@ -71,7 +70,7 @@ export class DiagramView {
     const diagram = layOut(history, { ...shown, length, breadth, room }, this.#colours, found);
     this.#diagram = diagram;
     this.#drawn = new Set(diagram.arrows.map(({ multicast }) => multicast.id));
-    this.#element.replaceChildren(paint(diagram, canvas, chosen));
+    this.element.replaceChildren(paint(diagram, canvas, chosen));
     return diagram;
   }
 
@@ -83,10 +82,10 @@ export class DiagramView {
     if (event.button !== 0) return;
     // the pressed element is replaced too, and would take the focus with it
     event.preventDefault();
-    this.#element.focus({ preventScroll: true });
+    this.element.focus({ preventScroll: true });
     const target = event.target instanceof Element ? event.target.closest<SVGElement>('[data-id]') : null;
     const id = target?.dataset['id'];
-    this.#choose(this.#diagram?.arrows.find(({ multicast }) => multicast.id === id)?.multicast ?? null);
+    this.choose(this.#diagram?.arrows.find(({ multicast }) => multicast.id === id)?.multicast ?? null);
   }
 
   #key(event: KeyboardEvent): void {
@@ -94,7 +93,7 @@ export class DiagramView {
     const next = this.#next(event.key);
     if (next === undefined) return;
     event.preventDefault();
-    this.#choose(next);
+    this.choose(next);
   }
 
   /** The multicast that a key chooses; undefined if the key has another meaning. */

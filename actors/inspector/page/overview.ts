@@ -24,15 +24,14 @@ export interface Whole {
 
 /** The strip in the page. */
 export class Overview {
-  readonly #element: HTMLElement;
-  readonly #goTo: (middle: number) => void;
   readonly #window = svg('rect', { class: 'window', y: 1, height: height - 2, rx: 4 });
   #whole: Whole | null = null;
   #width = 0;
 
-  constructor(element: HTMLElement, goTo: (middle: number) => void) {
-    this.#element = element;
-    this.#goTo = goTo;
+  constructor(
+    private readonly element: HTMLElement,
+    private readonly goTo: (middle: number) => void,
+  ) {
     element.addEventListener('pointerdown', (event) => {
       element.setPointerCapture(event.pointerId);
       this.#point(event);
@@ -46,10 +45,10 @@ export class Overview {
   /** Draws the strip and marks the part that the diagram shows. */
   show(whole: Whole): void {
     const { history, group, from, to } = whole;
-    const width = Math.max(200, this.#element.clientWidth);
+    const width = Math.max(200, this.element.clientWidth);
     if (history !== this.#whole?.history || group !== this.#whole.group || width !== this.#width) {
       const classes = { viewBox: `0 0 ${width} ${height}`, height, class: 'overview', 'aria-hidden': 'true' };
-      this.#element.replaceChildren(svg('svg', classes, ...paint(whole, width), this.#window));
+      this.element.replaceChildren(svg('svg', classes, ...paint(whole, width), this.#window));
     }
     this.#whole = whole;
     this.#width = width;
@@ -59,16 +58,16 @@ export class Overview {
     this.#window.setAttribute('x', String(Math.min(start, width - 1 - size)));
     this.#window.setAttribute('width', String(size));
     const seconds = (t: number): string => spellTime(Math.max(0, t - history.from), (to - from) / 10);
-    this.#element.setAttribute('aria-valuenow', String(Math.round(((from + to) / 2 - history.from) / 1e6)));
-    this.#element.setAttribute('aria-valuemax', String(Math.round((history.to - history.from) / 1e6)));
-    this.#element.setAttribute('aria-valuetext', `${seconds(from)} to ${seconds(Math.min(to, history.to))}`);
+    this.element.setAttribute('aria-valuenow', String(Math.round(((from + to) / 2 - history.from) / 1e6)));
+    this.element.setAttribute('aria-valuemax', String(Math.round((history.to - history.from) / 1e6)));
+    this.element.setAttribute('aria-valuetext', `${seconds(from)} to ${seconds(Math.min(to, history.to))}`);
   }
 
   #point({ clientX }: PointerEvent): void {
     if (!this.#whole) return;
-    const { left, width } = this.#element.getBoundingClientRect();
+    const { left, width } = this.element.getBoundingClientRect();
     const { from, to } = this.#whole.history;
-    this.#goTo(from + ((clientX - left) / width) * (to - from));
+    this.goTo(from + ((clientX - left) / width) * (to - from));
   }
 
   #key(event: KeyboardEvent): void {
@@ -86,7 +85,7 @@ export class Overview {
     const place = places[event.key];
     if (place === undefined) return;
     event.preventDefault();
-    this.#goTo(place);
+    this.goTo(place);
   }
 }
 

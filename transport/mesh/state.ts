@@ -1,0 +1,24 @@
+/** The state of one node's TCP mesh, which the functions of this folder share. */
+import type { Origin } from '../connections/dialling.js';
+import type { Greeter } from '../connections/greeter.js';
+import type { Reporter } from '../reporter.js';
+import type { TransportHandlers } from '../transport.js';
+import type { Peers } from './peers.js';
+import type { Targets } from './targets.js';
+
+/** One node's mesh. */
+export interface Mesh {
+  /** The address that this node advertises. */
+  readonly self: string;
+  readonly greeter: Greeter;
+  readonly origin: Origin;
+  readonly targets: Targets;
+  readonly peers: Peers;
+  readonly handlers: TransportHandlers;
+  readonly reporter: Reporter;
+  /** The random addresses of running self-checks, and whether each has arrived at this node's listener. */
+  readonly selfChecks: Map<string, boolean>;
+  /** The multicasts of this turn of the event loop. */
+  multicasts: Uint8Array[];
+  isFlushDue: boolean;
+}
