@@ -11,6 +11,13 @@ export function listsBy<T, K>(items: readonly T[], keyOf: (item: T) => K): Map<K
   return lists;
 }
 
+/** The entry of a map for a key. If there is none yet, `make` makes it. */
+export function entryOf<K, V>(map: Map<K, V>, key: K, make: () => NoInfer<V>): V {
+  let value = map.get(key);
+  if (value === undefined) map.set(key, (value = make()));
+  return value;
+}
+
 /** Up to this length, a search costs less than an index. */
 const searchedLengthMax = 16;
 

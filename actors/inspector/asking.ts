@@ -7,6 +7,7 @@
  */
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
+import { messageOf } from '../../transport/errors.js';
 import { RequestFailed } from '../operating/requests.js';
 import { InvalidOption } from '../types/errors.js';
 import type { PageRequest } from './data-format.js';
@@ -55,7 +56,7 @@ export async function replyTo(request: IncomingMessage, { token, tokenAdvice, an
   } catch (error) {
     // no status from 500 on, since proxies replace the words of those
     const status = error instanceof RequestFailed && error.code === 'refused' ? 403 : 422;
-    return { status, text: error instanceof Error ? error.message : String(error) };
+    return { status, text: messageOf(error) };
   }
 }
 

@@ -1,10 +1,11 @@
 /**
- * What this process hears about the groups of a domain, from packets alone: how much of each stream every member has
- * received, how many multicasts are sent, and what happens to the sampled ones.
+ * The inspector's packet tap. From multicast packets alone it works out how much of each sender's stream every member
+ * has received, how many multicasts are sent, and what happens to the sampled ones.
  *
- * It starts in the middle of a stream and misses lost packets, as any listener does. So its matrix is a lower bound.
+ * It starts in the middle of a stream and misses lost packets. So its stability matrix is a lower bound.
  */
 import type { GroupId, NodeId, Rank, Seqno, ViewId } from '../../lib/ids.js';
+import { setRecent } from '../../lib/lists.js';
 import { eachMulticast, overhear, type Overheard, type OverheardRecords } from '../../lib/looking/overhear.js';
 import type { DomainState, GroupState } from '../../lib/membership/state.js';
 import type { Seen } from './format.js';
@@ -69,7 +70,15 @@ export interface Ear {
   stabilities: number[];
 }
 
-/** An ear that has heard nothing yet. */
+/** The arrival of one packet. `now` is in milliseconds; `t` is the same moment on the clock of the records. */
+interface Tapped {
+  readonly ear: Ear;
+  readonly now: number;
+  readonly t: number;
+  readonly tell: (record: Seen) => void;
+}
+
+/** A tap that has seen nothing yet. */
 export function createEar(self: NodeId, sampling: Sampling): Ear {
   return {
     self,
@@ -118,8 +127,8 @@ function createView(group: GroupState): HeardView {
   };
 }
 
-/** Takes in a packet. `now` is in milliseconds; `t` is the same moment on the clock of the records. */
-export function hear(ear: Ear, packet: Uint8Array, now: number, t: number, tell: (record: Seen) => void): void {
+/** Takes in a packet: see {@link Tapped}. */
+export function hear(ear: Ear, packet: Uint8Array, now: number, t: number, tell: Tapped['tell']): void {
   ear.packets += 1;
   const sizeOf = (id: GroupId, view: ViewId): number | undefined => {
     const group = ear.groups.get(id);
@@ -130,47 +139,32 @@ export function hear(ear: Ear, packet: Uint8Array, now: number, t: number, tell:
     // frames of the previous view still arrive for a moment; ignore them
     if (group?.view.id !== heard.view) return;
     const source = ear.sources.get(heard.source);
-    if (source === undefined) return;
-    hearSection(ear, group, source, heard, now, t, tell);
+    if (source !== undefined) hearSection({ ear, now, t, tell }, group, source, heard);
   });
 }
 
-function hearSection(
-  ear: Ear,
-  group: HeardGroup,
-  source: NodeId,
-  { records, received, isFloor, paused }: Overheard,
-  now: number,
-  t: number,
-  tell: (record: Seen) => void,
-): void {
+function hearSection(tapped: Tapped, group: HeardGroup, source: NodeId, heard: Overheard): void {
+  const { records, received, isFloor, paused } = heard;
   const { view } = group;
   const observer = view.members.indexOf(source);
   if (observer < 0) return;
   view.paused[observer] = paused ? 1 : 0;
   if (records !== null && records.rank < view.members.length) {
-    hearRecords(ear, group, records, now, t, tell);
-    if (records.rank === observer) note(ear, group, observer, records.rank, records.first + records.count - 1, t, tell);
+    hearRecords(tapped, group, records);
+    if (records.rank === observer) note(tapped, group, observer, records.rank, records.first + records.count - 1);
   }
   for (const each of isFloor && view.received.length > 0 ? view.members.keys() : [observer]) {
-    for (const { rank, count } of received)
-      if (rank < view.members.length) note(ear, group, each, rank, count, t, tell);
+    for (const { rank, count } of received) if (rank < view.members.length) note(tapped, group, each, rank, count);
   }
-  settle(ear, now, t, tell);
+  settle(tapped);
 }
 
 /**
  * Counts the records that are new. Repeated records were counted before; records behind a gap are counted when they
  * arrive.
  */
-function hearRecords(
-  ear: Ear,
-  group: HeardGroup,
-  records: OverheardRecords,
-  now: number,
-  t: number,
-  tell: (record: Seen) => void,
-): void {
+function hearRecords(tapped: Tapped, group: HeardGroup, records: OverheardRecords): void {
+  const { ear, now, t, tell } = tapped;
   const { view } = group;
   const { rank, first, count } = records;
   const heard = view.heard[rank] as number;
@@ -191,12 +185,17 @@ function hearRecords(
     tell({ t, p: sender, e: 'send', g: group.name, id, o: order, u: uniform, v: String(view.id), h: '' });
     const has = new Uint8Array(view.members.length);
     has[rank] = 1;
-    put(ear.followed, key, { id, group: group.name, view: view.id, sender: rank, seqno, at: now, has }, followedMax);
-    put(ear.sentAt, key, now, sentAtMax);
+    setRecent(
+      ear.followed,
+      key,
+      { id, group: group.name, view: view.id, sender: rank, seqno, at: now, has },
+      followedMax,
+    );
+    setRecent(ear.sentAt, key, now, sentAtMax);
   });
   const own = view.members.indexOf(ear.self);
   // this node itself has all records that came without a gap
-  if (own >= 0 && first <= heard + 1) note(ear, group, own, rank, last, t, tell);
+  if (own >= 0 && first <= heard + 1) note(tapped, group, own, rank, last);
 }
 
 /**
@@ -216,26 +215,8 @@ export function multicastKey(group: string, id: string): string {
   return `${group}\n${id}`;
 }
 
-/** Adds an entry. Drops the oldest if there are more than `max`. */
-function put<Value>(map: Map<string, Value>, key: string, value: Value, max: number): void {
-  map.set(key, value);
-  if (map.size <= max) return;
-  for (const oldest of map.keys()) {
-    map.delete(oldest);
-    return;
-  }
-}
-
 /** Notes that `observer` has received the stream of `sender` up to `seqno`. */
-function note(
-  ear: Ear,
-  group: HeardGroup,
-  observer: Rank,
-  sender: Rank,
-  seqno: Seqno,
-  t: number,
-  tell: (record: Seen) => void,
-): void {
+function note({ ear, t, tell }: Tapped, group: HeardGroup, observer: Rank, sender: Rank, seqno: Seqno): void {
   const { view } = group;
   const at = observer * view.members.length + sender;
   if (view.received.length === 0 || seqno <= (view.received[at] as number)) return;
@@ -249,7 +230,7 @@ function note(
 }
 
 /** Reports the multicasts that all members have, and stops following them. */
-function settle(ear: Ear, now: number, t: number, tell: (record: Seen) => void): void {
+function settle({ ear, now, t, tell }: Tapped): void {
   for (const [key, { id, group, has, at }] of ear.followed) {
     if (has.includes(0)) continue;
     ear.followed.delete(key);

@@ -25,14 +25,12 @@ const compiled = fileURLToPath(new URL('../..', import.meta.url));
 /** Files that are not compiled lie beside the sources. */
 const sources = path.join(compiled, '..', 'actors', 'inspector', 'page');
 
-const cache = new Map<string, ServedFile | null>();
+const cache = new Map<string, ServedFile>();
 
 /** The file at a path of the server, or null if there is none. */
 export function pageFile(address: string): ServedFile | null {
-  let file = cache.get(address);
-  if (file !== undefined) return file;
   const where = whereIs(address);
-  file = where === null ? null : read(where);
+  const file = cache.get(address) ?? (where === null ? null : read(where));
   // cache only files that exist: requests for others could fill the memory
   if (file !== null) cache.set(address, file);
   return file;

@@ -4,6 +4,7 @@
  */
 import type { Plugin } from 'nact';
 import { inspect } from 'node:util';
+import { messageOf } from '../../transport/errors.js';
 import { optionsFault } from '../../transport/options.js';
 import { InvalidOption } from '../types/errors.js';
 import { hosts } from '../host/registry.js';
@@ -93,23 +94,19 @@ export function inspector(options: InspectorOptions = {}): Inspector {
     show(vantageOf(host));
     url.then(
       (address) => host.log.info(`the inspector is at ${address}`),
-      (error: unknown) => host.log.error(error instanceof Error ? error.message : String(error)),
+      (error: unknown) => host.log.error(messageOf(error)),
     );
   };
   return Object.assign(plugin, { url, privateUrl, close });
 }
 
 /** A running inspector. */
-export interface OpenInspector {
-  /** See {@link Inspector}. */
-  readonly url: Promise<string>;
-  readonly privateUrl: Promise<string>;
+export interface OpenInspector extends Pick<Inspector, 'url' | 'privateUrl' | 'close'> {
   /**
    * Adds a place to observe from. Throws {@link InvalidOption} if another inspector observes there or if this one is
    * closed.
    */
   readonly show: (from: Vantage) => void;
-  readonly close: () => void;
 }
 
 /** What the page tells its user to do. That depends on how the inspector was started. */

@@ -1,13 +1,10 @@
-/** Runs an onlooker on a transport: sends its questions when they are due, and gives it what arrives. */
+/**
+ * Runs an observer (`lib/looking/onlooker.ts`) on a real transport: sends its polls when they are due, and feeds it the
+ * packets that arrive.
+ */
 import { shownKeptFor } from '../../lib/limits.js';
-import {
-  type Onlooker,
-  addressesOf,
-  ask,
-  createOnlooker,
-  errandTo,
-  overhearPacket,
-} from '../../lib/looking/onlooker.js';
+import { addressesOf, ask, createOnlooker, errandTo, overhearPacket } from '../../lib/looking/onlooker.js';
+import type { Onlooker } from '../../lib/looking/onlooker.js';
 import { hearsNode } from '../../lib/looking/operator.js';
 import { versions } from '../../lib/membership/protocol.js';
 import type { DomainState } from '../../lib/membership/state.js';
@@ -123,13 +120,10 @@ function knowledgeOf(onlooker: Onlooker, clock: Line['clock']): Omit<Line, 'send
     whyUnknown() {
       if (onlooker.refusal !== null)
         return new RequestFailed('refused', `the nodes' authorize refuses this command: ${onlooker.refusal}`);
-      const [code, why] = hearsNode(onlooker)
-        ? ([
-            'outdated',
-            'its nodes wait to form it, or run an older version of nact-groups, which ignores this request',
-          ] as const)
-        : (['silent', 'does one run, with the same transport and key?'] as const);
-      return new RequestFailed(code, `no node of domain '${domain}' answers: ${why}`);
+      const silence = `no node of domain '${domain}' answers`;
+      const older = 'its nodes wait to form it, or run an older version of nact-groups, which ignores this request';
+      if (hearsNode(onlooker)) return new RequestFailed('outdated', `${silence}: ${older}`);
+      return new RequestFailed('silent', `${silence}: does one run, with the same transport and key?`);
     },
     distance({ incarnation }) {
       const node = onlooker.nodes.get(incarnation);

@@ -1,17 +1,19 @@
 /** The activity of a domain: rates and latencies since the last call. */
-import type { Ear } from './ear.js';
 import type { Percentiles, Rates } from './format.js';
-import type { Observer } from './observer.js';
+import { noCounts, type Observer } from './observer.js';
 
 /** The activity since the last call; null at the first call. */
 export function ratesOf(observer: Observer, now: number): Rates | null {
-  const { ear, from, last } = observer;
+  const { ear, from, last, counts } = observer;
   if (!ear) return null;
   const multicasts = new Map([...ear.groups.values()].map((group) => [group.name, group.multicasts]));
   let bytes = 0;
   for (const group of ear.groups.values()) bytes += group.bytes;
   observer.last = { at: now, multicasts, bytes };
-  const counted = takeCounts(observer, ear);
+  const { packets } = ear;
+  const stabilities = ear.stabilities.splice(0);
+  observer.counts = noCounts();
+  ear.packets = 0;
   if (last === null || now <= last.at) return null;
   const seconds = (now - last.at) / 1000;
   const byGroup: Record<string, number> = {};
@@ -26,26 +28,14 @@ export function ratesOf(observer: Observer, now: number): Rates | null {
     multicasts: sum,
     bytes: Math.max(0, bytes - last.bytes) / seconds,
     byGroup,
-    deliveries: counted.deliveries / seconds,
-    packets: counted.packets / seconds,
-    views: counted.views,
-    delivery: percentiles(counted.latencies),
-    stability: percentiles(counted.stabilities),
+    deliveries: counts.deliveries / seconds,
+    packets: packets / seconds,
+    views: counts.views,
+    delivery: percentiles(counts.latencies),
+    stability: percentiles(stabilities),
     unstableBytes: from.unstableBytes,
     lag: from.lag,
   };
-}
-
-/** Returns the counts since the last call, and resets them. */
-function takeCounts(observer: Observer, ear: Ear) {
-  const { deliveries, viewCount: views, latencies } = observer;
-  const { packets, stabilities } = ear;
-  observer.deliveries = 0;
-  observer.viewCount = 0;
-  observer.latencies = [];
-  ear.packets = 0;
-  ear.stabilities = [];
-  return { deliveries, views, latencies, packets, stabilities };
 }
 
 function percentiles(values: readonly number[]): Percentiles | null {

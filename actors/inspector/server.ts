@@ -11,8 +11,10 @@
  * another origin read the answer, and only pages of this server can open a WebSocket. Scripts and styles come from this
  * server alone, and none are inline.
  */
+import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
 import { isIP, type AddressInfo, type Socket } from 'node:net';
+import { messageOf } from '../../transport/errors.js';
 import { InvalidOption } from '../types/errors.js';
 import { type Data, replyTo } from './asking.js';
 import { pageFile } from './files.js';
@@ -43,6 +45,13 @@ const securityHeaders: Readonly<Record<string, string>> = {
   'cache-control': 'no-store',
 };
 
+/** What all requests to one server share. */
+interface Site {
+  readonly options: ServerOptions;
+  readonly shown: Shown;
+  readonly streams: Streams;
+}
+
 /** A running server. */
 export interface Listening {
   readonly url: string;
@@ -54,21 +63,21 @@ export interface Listening {
  * Starts the server. Rejects with {@link InvalidOption} if it cannot listen there. The server does not keep the process
  * alive.
  */
-export function listenAt(options: ServerOptions, shown: Shown): Promise<Listening> {
+export async function listenAt(options: ServerOptions, shown: Shown): Promise<Listening> {
   const { port, host } = options;
-  const streams: Streams = new Set();
+  const site: Site = { options, shown, streams: new Set() };
   const server = createServer((request, response) => {
     try {
-      answer(options, shown, streams, request, response);
+      answer(site, request, response);
     } catch (error) {
-      response.writeHead(500).end(`${error instanceof Error ? error.message : String(error)}\n`);
+      response.writeHead(500).end(`${messageOf(error)}\n`);
     }
   });
   server.on('upgrade', (request, socket: Socket) => {
     // the server no longer handles errors of this socket, and an unhandled one would end the process
     socket.on('error', () => socket.destroy());
     try {
-      upgrade(options, shown, streams, request, socket);
+      upgrade(site, request, socket);
     } catch {
       socket.destroy();
     }
@@ -76,23 +85,17 @@ export function listenAt(options: ServerOptions, shown: Shown): Promise<Listenin
   server.maxConnections = 4 * viewersMax;
   server.requestTimeout = requestMillisMax;
   server.on('connection', (socket) => socket.unref());
-  return new Promise((resolve, reject) => {
-    server.once('error', (error: NodeJS.ErrnoException) => {
-      const advice = error.code === 'EADDRINUSE' ? ': another program uses this port; port 0 takes a free one' : '';
-      reject(new InvalidOption(`the inspector cannot listen on ${host}, port ${port} (${error.message})${advice}`));
-    });
-    server.listen(port, host, () => {
-      server.unref();
-      resolve({
-        url: urlOf(server, host),
-        close: () => {
-          for (const stream of streams) stream.destroy();
-          server.close();
-          server.closeAllConnections();
-        },
-      });
-    });
+  await once(server.listen(port, host), 'listening').catch((error: NodeJS.ErrnoException) => {
+    const advice = error.code === 'EADDRINUSE' ? ': another program uses this port; port 0 takes a free one' : '';
+    throw new InvalidOption(`the inspector cannot listen on ${host}, port ${port} (${error.message})${advice}`);
   });
+  // a failure to accept one connection must not end the process
+  server.unref().on('error', () => undefined);
+  const close = (): void => {
+    for (const stream of site.streams) stream.destroy();
+    server.close().closeAllConnections();
+  };
+  return { url: urlOf(server, host), close };
 }
 
 function urlOf(server: Server, host: string): string {
@@ -102,20 +105,12 @@ function urlOf(server: Server, host: string): string {
   return `http://${shown}:${port}/`;
 }
 
-function answer(
-  options: ServerOptions,
-  shown: Shown,
-  streams: Streams,
-  request: IncomingMessage,
-  response: ServerResponse,
-): void {
+function answer(site: Site, request: IncomingMessage, response: ServerResponse): void {
+  const { options, shown } = site;
   for (const [name, value] of Object.entries(securityHeaders)) response.setHeader(name, value);
   if (!isOwnName(options, request.headers.host)) {
-    return refuse(
-      response,
-      421,
-      'The inspector does not know this host name. Open it by its address, or add the name to its option `names`.',
-    );
+    const remedy = 'Open it by its address, or add the name to its option `names`.';
+    return refuse(response, 421, `The inspector does not know this host name. ${remedy}`);
   }
   const url = new URL(request.url ?? '/', 'http://inspector');
   if (url.pathname === '/ask' && shown.data) return answerAsking(shown.data, request, response);
@@ -123,19 +118,16 @@ function answer(
     response.setHeader('allow', 'GET, HEAD');
     return refuse(response, 405, 'This address answers only GET and HEAD.');
   }
-  if (url.pathname === '/events') return sendEvents(shown, streams, url, request, response);
-  if (url.pathname === '/files') return json(response, [...shown.files.keys()]);
+  if (url.pathname === '/events') return sendEvents(site, url, request, response);
+  if (url.pathname === '/files') return send(response, 'application/json', JSON.stringify([...shown.files.keys()]));
   if (url.pathname === '/file') {
     const file = shown.files.get(url.searchParams.get('name') ?? '');
     if (!file) return refuse(response, 404, 'There is no trace of this name.');
-    response.setHeader('content-type', 'text/plain; charset=utf-8');
-    response.end(file());
-    return;
+    return send(response, 'text/plain; charset=utf-8', file());
   }
   const file = pageFile(url.pathname);
   if (file === null) return refuse(response, 404, 'This page does not exist.');
-  response.setHeader('content-type', file.type);
-  response.end(file.body);
+  send(response, file.type, file.body);
 }
 
 /** A page of another site is refused even if it has the token. */
@@ -165,19 +157,12 @@ function refuse(response: ServerResponse, status: number, why: string): void {
   response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(`${why}\n`);
 }
 
-function json(response: ServerResponse, value: unknown): void {
-  response.setHeader('content-type', 'application/json');
-  response.end(JSON.stringify(value));
+function send(response: ServerResponse, type: string, body: string | Buffer): void {
+  response.setHeader('content-type', type).end(body);
 }
 
 /** Sends the events as server-sent events. */
-function sendEvents(
-  shown: Shown,
-  streams: Streams,
-  url: URL,
-  request: IncomingMessage,
-  response: ServerResponse,
-): void {
+function sendEvents({ shown, streams }: Site, url: URL, request: IncomingMessage, response: ServerResponse): void {
   if (streams.size >= viewersMax) return refuse(response, 503, tooMany);
   if (request.method === 'HEAD') return refuse(response, 405, 'A stream of events answers only GET.');
   response.writeHead(200, { 'content-type': 'text/event-stream' });
@@ -188,13 +173,8 @@ function sendEvents(
 const tooMany = `${viewersMax} pages are open already; close one first.`;
 
 /** Answers a request to change the protocol. Anything but a WebSocket for events is answered like a normal request. */
-function upgrade(
-  options: ServerOptions,
-  shown: Shown,
-  streams: Streams,
-  request: IncomingMessage,
-  socket: Socket,
-): void {
+function upgrade(site: Site, request: IncomingMessage, socket: Socket): void {
+  const { options, shown, streams } = site;
   const url = new URL(request.url ?? '/', 'http://inspector');
   const response = (): ServerResponse => {
     const made = new ServerResponse(request);
@@ -203,7 +183,7 @@ function upgrade(
     return made.on('finish', () => socket.end());
   };
   if (!isForSocket(request) || url.pathname !== '/events' || !isOwnName(options, request.headers.host)) {
-    return answer(options, shown, streams, request, response());
+    return answer(site, request, response());
   }
   if (!isOwnPage(request)) return refuse(response(), 403, 'Only pages of this inspector can open its stream.');
   if (streams.size >= viewersMax) return refuse(response(), 503, tooMany);

@@ -2,7 +2,7 @@
  * A place from which a domain can be observed: a node of this process, or a point outside the domain (`outside.ts`).
  */
 import { explain } from '../../lib/looking/explain.js';
-import type { GroupItem, GroupStatus, ViewInfo } from '../../lib/events.js';
+import type { ViewInfo } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { type Hearing, type Matrix, departures, gauge, hearing, lack, matrixOf } from '../../lib/looking/inspect.js';
 import type { DomainState, LeaveCause } from '../../lib/membership/state.js';
@@ -16,14 +16,8 @@ import type { ShownTable } from '../types/summary.js';
 import type { MemberWaits, OwnMember, Snapshot } from './format.js';
 
 /** Callbacks for events at that place. */
-export interface Told {
+export interface Told extends Watcher {
   readonly state: (state: DomainState) => void;
-  /** A packet arrived, or was sent to all nodes. */
-  readonly packet: (bytes: Uint8Array) => void;
-  /** The actor of a local member is about to receive these items. */
-  readonly items: (group: string, items: readonly GroupItem[]) => void;
-  /** A local member takes the state of its side away, merges one, or gives one up. */
-  readonly merging: Watcher['merging'];
   /** Nothing more can be seen from this place. */
   readonly ended: () => void;
 }
@@ -67,8 +61,6 @@ export interface Vantage {
   look(told: Told): () => void;
 }
 
-const nobodyWaits: readonly MemberWaits[] = [];
-
 /** The place of a node of this process. */
 export function vantageOf(host: Host): Vantage {
   const inCore = <T>(see: (core: NonNullable<Host['life']['core']>) => T, otherwise: T): T =>
@@ -109,7 +101,7 @@ export function vantageOf(host: Host): Vantage {
       return inCore(departures, new Map());
     },
     get waits() {
-      return inCore((core) => [...host.members.keys()].map((group) => waitsOf(host, core, group)), nobodyWaits);
+      return inCore((core) => [...host.members.keys()].map((group) => waitsOf(host, core, group)), []);
     },
     own: (group) => ownMember(host, group),
     summaries: (groups) => groups.map((group) => host.members.get(group)).map((own) => (own ? summaryOf(own) : [])),
@@ -129,7 +121,7 @@ function ownMember({ members }: Host, group: string): OwnMember | null {
   if (!member) return null;
   const { stream, outbox, mailbox } = member;
   return {
-    status: stream.status satisfies GroupStatus,
+    status: stream.status,
     why: stream.why,
     since: stream.since,
     queued: outbox.last - outbox.accepted,
@@ -142,14 +134,10 @@ function lookFrom(host: Host, told: Told): () => void {
   if (host.watcher !== undefined) {
     throw new InvalidOption(`system '${host.system.name}' has an inspector already: give it one, not two`);
   }
-  const watcher: Watcher = { packet: told.packet, items: told.items, merging: told.merging };
-  host.watcher = watcher;
-  const subscription = host.domain.subscribe({
-    next: (state) => state && told.state(state),
-    complete: told.ended,
-  });
+  host.watcher = told;
+  const subscription = host.domain.subscribe({ next: (state) => state && told.state(state), complete: told.ended });
   return () => {
     subscription.unsubscribe();
-    if (host.watcher === watcher) host.watcher = undefined;
+    if (host.watcher === told) host.watcher = undefined;
   };
 }

@@ -1,81 +1,66 @@
-/** Views for pages and terminals: as records of events, and with their causes in words. */
+/** Views for pages and terminals: as trace records, and with their causes in words. */
 import type { ViewInfo } from '../../lib/events.js';
 import { type NodeId, nameOf } from '../../lib/ids.js';
 import { spellCause } from '../../lib/looking/causes.js';
-import type { DomainState, GroupState, LeaveCause } from '../../lib/membership/state.js';
+import type { DomainState, GroupState } from '../../lib/membership/state.js';
 import { causeOf } from '../member/views.js';
 import { clock } from './clock.js';
 import type { Seen, ViewSeen } from './format.js';
 import type { Vantage } from './vantage.js';
 
-/** A view of a group that has no member in this process. Only what the domain has agreed on is known. */
-export interface Agreed {
-  readonly group: GroupState;
+type ViewRecord = Extract<Seen, { e: 'view' }>;
+
+/** A view as the configuration has it. */
+interface Agreed {
+  readonly number: number;
   readonly members: readonly NodeId[];
-  /** The view before it; null if this is the first that was seen. */
-  readonly previous: number | null;
-  readonly joined: readonly NodeId[];
-  readonly left: readonly (readonly [NodeId, LeaveCause])[];
 }
 
-export function changeOf({ departures }: Vantage, group: GroupState, earlier: GroupState | undefined): Agreed {
-  const members = group.members.map(({ node }) => node);
+function recordOf(from: Vantage, dom: string, g: string, view: Agreed, earlier: Agreed | undefined): ViewRecord {
+  const { number: k, members: m } = view;
   // members of the first view that is seen may have joined long ago
-  const before = earlier?.members.map(({ node }) => node) ?? members;
-  const gone = before.filter((id) => !members.includes(id));
+  const before = earlier?.members ?? m;
+  const joined = m.filter((id) => !before.includes(id));
+  const left = before.filter((id) => !m.includes(id)).map((id) => [id, from.departures.get(id) ?? 'left'] as const);
+  const prev = earlier ? String(earlier.number) : null;
+  return { t: clock(), p: from.node, e: 'view', g, v: String(k), k, m, primary: true, prev, joined, left, dom };
+}
+
+/** The view of a group that has no member in this process. `earlier` is the group as it was seen last. */
+export function agreedRecord(from: Vantage, dom: string, group: GroupState, earlier?: GroupState): ViewRecord {
+  const viewOf = ({ view, members }: GroupState): Agreed => ({
+    number: view,
+    members: members.map(({ node }) => node),
+  });
+  return recordOf(from, dom, group.name, viewOf(group), earlier && viewOf(earlier));
+}
+
+/** A configuration, as a view of the group `$domain`. */
+export function domainRecord(from: Vantage, state: DomainState, before: DomainState | undefined): ViewRecord {
+  const viewOf = ({ number, nodes }: DomainState): Agreed => ({ number, members: nodes.map(({ id }) => id) });
   return {
-    group,
-    members,
-    previous: earlier?.view ?? null,
-    joined: members.filter((id) => !before.includes(id)),
-    left: gone.map((id) => [id, departures.get(id) ?? 'left'] as const),
+    ...recordOf(from, state.id, '$domain', viewOf(state), before?.id === state.id ? viewOf(before) : undefined),
+    prev: before ? String(before.number) : null,
+    joined: state.nodes.filter(({ joined }) => joined === state.number).map(({ id }) => id),
   };
 }
 
-export function agreedView({ group, members, previous, joined, left }: Agreed): ViewSeen {
-  const change = {
-    size: members.length,
-    isFirst: false,
-    joined: joined.map(nameOf),
-    left: left.map(([id, how]) => [nameOf(id), how] as const),
-  };
-  const cause = previous === null ? 'seen for the first time' : spellCause(change);
-  return { id: String(group.view), members, cause, at: Date.now() };
+/** The entry in the list of views for a result of {@link agreedRecord}. */
+export function agreedView({ v, m, prev, joined, left }: ViewRecord): ViewSeen {
+  const gone = left.map(([id, how]) => [nameOf(id), how] as const);
+  const change = { size: m.length, isFirst: false, joined: joined.map(nameOf), left: gone };
+  return { id: v, members: m, cause: prev === null ? 'seen for the first time' : spellCause(change), at: Date.now() };
 }
 
-export function agreedRecord(
-  { node }: Vantage,
-  state: DomainState,
-  { group, members, previous, joined, left }: Agreed,
-): Seen {
-  return {
-    t: clock(),
-    p: node,
-    e: 'view',
-    g: group.name,
-    v: String(group.view),
-    k: group.view,
-    m: members,
-    primary: true,
-    prev: previous === null ? null : String(previous),
-    joined,
-    left,
-    dom: state.id,
-  };
-}
-
+/** The entry in the list of views for a view that a local member has installed. */
 export function installedView(view: ViewInfo): ViewSeen {
   const members = view.members.map(({ id }) => id);
-  return {
-    id: String(view.id),
-    members,
-    cause: causeOf(view),
-    at: Date.now(),
-    ...(!view.primary && { primary: false }),
-  };
+  const seen = { id: String(view.id), members, cause: causeOf(view), at: Date.now() };
+  return view.primary ? seen : { ...seen, primary: false };
 }
 
-export function viewRecord({ node }: Vantage, view: ViewInfo, t: number): Seen {
+/** A view that a local member has installed. */
+export function viewRecord({ node }: Vantage, view: ViewInfo, t: number): ViewRecord {
   return {
     t,
     p: node,

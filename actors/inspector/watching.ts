@@ -1,6 +1,6 @@
 /**
- * Gathers what the nodes of this process show, and passes it to all spectators: snapshots, rates and records of events.
- * Without a spectator it costs nothing: it reads no packet, makes no record and runs no timer.
+ * Publishes what the monitored nodes show to all open pages and terminals: snapshots, rates and records. Without a
+ * spectator it costs nothing: it reads no packet, makes no record and runs no timer.
  */
 import type { Rates, Records, Seen, Snapshot } from './format.js';
 import { clock } from './clock.js';
@@ -31,11 +31,6 @@ export interface Spectator {
   records(records: Records): boolean;
 }
 
-interface Watched {
-  readonly observer: Observer;
-  readonly stop: () => void;
-}
-
 interface Seat {
   readonly spectator: Spectator;
   /** The last snapshot it received, so that it does not get the same one twice. */
@@ -45,7 +40,7 @@ interface Seat {
 
 /** The observed nodes of this process, and their spectators. */
 export class Watching {
-  readonly #watched = new Map<Vantage, Watched>();
+  readonly #watched = new Map<Vantage, Observer>();
   readonly #seats = new Set<Seat>();
   #records: Seen[] = [];
   #lost = 0;
@@ -58,13 +53,9 @@ export class Watching {
 
   /** Adds a place to observe from. Throws {@link InvalidOption} if another observer is active there. */
   add(from: Vantage): void {
-    const observing = observe(
-      from,
-      (record) => this.#take(record),
-      () => this.#remove(from),
-    );
-    this.#watched.set(from, observing);
-    if (this.#sampling) listen(observing.observer, this.#sampling);
+    const observer = observe(from, this.#take.bind(this), () => this.#remove(from));
+    this.#watched.set(from, observer);
+    if (this.#sampling) listen(observer, this.#sampling);
   }
 
   /** Adds a spectator; the result removes it. */
@@ -101,14 +92,13 @@ export class Watching {
   }
 
   #observers(): Observer[] {
-    return Array.from(this.#watched.values(), ({ observer }) => observer);
+    return [...this.#watched.values()];
   }
 
   #begin(): void {
     this.#sampling = createSampling(performance.now());
     for (const observer of this.#observers()) listen(observer, this.#sampling);
-    this.#timer = setInterval(() => this.#tick(), tickMillis);
-    this.#timer.unref();
+    this.#timer = setInterval(() => this.#tick(), tickMillis).unref();
   }
 
   #end(): void {
@@ -127,7 +117,7 @@ export class Watching {
   #tick(): void {
     this.#ticks += 1;
     const now = performance.now();
-    for (const observer of this.#observers()) seeSuspects(observer, (record) => this.#take(record));
+    for (const observer of this.#observers()) seeSuspects(observer);
     if (this.#sampling) reviewSampling(this.#sampling, now);
     this.#tellRecords();
     if (this.#ticks % ticksPerSnapshot === 0) for (const seat of this.#seats) this.#show(seat);

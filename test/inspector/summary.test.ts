@@ -117,7 +117,7 @@ test('the terminal shows the tables, without control characters', async (t) => {
   const { vantage, sees } = onlooker(t, hub);
   await sees('stock');
   const nothing = (): void => undefined;
-  const snapshot = snapshotOf(observe(vantage, nothing, nothing).observer, [], null);
+  const snapshot = snapshotOf(observe(vantage, nothing, nothing), [], null);
   const picture = { snapshot, rates: null, sending: new Map(), said: [] };
   const screen = watchScreen(picture, { columns: 80, rows: 40, paint: plain, scrolled: 0 }).lines.join('\n');
   t.regex(screen, /In stock · stock\nARTICLE +LEFT\n<b>tea<\/b>.* 0\n2 more/);

@@ -18,6 +18,14 @@ export function round(value: number): number {
   return Math.round(value * 10) / 10;
 }
 
+/** The path along the lane at `v`, between two places on the axis of time. */
+export function along(canvas: Canvas, v: number, { from, to }: { from: number; to: number }): string {
+  return line(canvas, [
+    { u: from, v },
+    { u: to, v },
+  ]);
+}
+
 /** The path through these points. */
 export function line({ place }: Canvas, points: readonly Point[]): string {
   return points

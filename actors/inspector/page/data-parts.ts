@@ -1,7 +1,7 @@
 /** What the views of maps, queues and locks are made of. */
 import type { ShownValue } from '../data-format.js';
 import type { Ask } from './asking.js';
-import { type Attributes, byId, el, fill } from './dom.js';
+import { type Attributes, button, byId, el, fill } from './dom.js';
 import { counted, cutTo, indented } from './spelling.js';
 
 /** Rows in one page of a list. */
@@ -34,13 +34,6 @@ export function latestOnly(): <T>(read: Promise<T>, show: (answer: T) => void) =
     const answer = await read;
     if (latest === read) show(answer);
   };
-}
-
-/** A button. */
-export function button(text: string, click: () => void, attributes: Attributes = {}): HTMLButtonElement {
-  const made = el('button', { type: 'button', ...attributes }, text);
-  made.addEventListener('click', click);
-  return made;
 }
 
 /** A form that sends nothing by itself. */

@@ -3,7 +3,7 @@
  * right, or down on a narrow screen, as in older drawings.
  */
 import { shortened } from '../../../lib/ids.js';
-import { type Canvas, line, round } from './canvas.js';
+import { along, type Canvas, line, round } from './canvas.js';
 import { type Attributes, svg } from './dom.js';
 import { beganAt, type History, type Multicast, nameOf } from './history.js';
 import { type Arrows, type Diagram, type Found, layOut, type Lane, type Point, processesIn } from './layout.js';
@@ -209,33 +209,15 @@ function paintNames({ lanes }: Diagram, { isDown, isSlanted, breadth, place }: C
 }
 
 function paintLane(lane: Lane, canvas: Canvas): SVGElement[] {
-  const { place } = canvas;
-  const { v, name, index, from, to, member, end } = lane;
+  const { v, name, index, member, end } = lane;
   const drawn: SVGElement[] = [
-    svg('path', {
-      class: 'life',
-      d: line(canvas, [
-        { u: from, v },
-        { u: to, v },
-      ]),
-    }),
-    ...member.map((span) =>
-      svg('path', {
-        class: `member ${colour(index)}`,
-        d: line(canvas, [
-          { u: span.from, v },
-          { u: span.to, v },
-        ]),
-      }),
-    ),
+    svg('path', { class: 'life', d: along(canvas, v, lane) }),
+    ...member.map((span) => svg('path', { class: `member ${colour(index)}`, d: along(canvas, v, span) })),
   ];
-  if (end !== null) drawn.push(paintEnd(place({ u: end.u, v }), `${name} ${end.how}`));
-  return drawn;
-}
-
-function paintEnd({ x, y }: { x: number; y: number }, title: string): SVGElement {
+  if (end === null) return drawn;
+  const { x, y } = canvas.place({ u: end.u, v });
   const d = `M${round(x - 5)} ${round(y - 5)}l10 10m0 -10l-10 10`;
-  return svg('path', { class: 'end', d }, svg('title', {}, title));
+  return [...drawn, svg('path', { class: 'end', d }, svg('title', {}, `${name} ${end.how}`))];
 }
 
 function shorten(text: string, most: number): string {

@@ -11,9 +11,7 @@ export function el<Tag extends keyof HTMLElementTagNameMap>(
   attributes: Attributes = {},
   ...children: readonly Child[]
 ): HTMLElementTagNameMap[Tag] {
-  const element = document.createElement(tag);
-  dress(element, attributes, children);
-  return element;
+  return dress(document.createElement(tag), attributes, children);
 }
 
 /** Creates an SVG element. */
@@ -22,17 +20,23 @@ export function svg<Tag extends keyof SVGElementTagNameMap>(
   attributes: Attributes = {},
   ...children: readonly Child[]
 ): SVGElementTagNameMap[Tag] {
-  const element = document.createElementNS('http://www.w3.org/2000/svg', tag);
-  dress(element, attributes, children);
-  return element;
+  return dress(document.createElementNS('http://www.w3.org/2000/svg', tag), attributes, children);
 }
 
-function dress(element: Element, attributes: Attributes, children: readonly Child[]): void {
+function dress<Type extends Element>(element: Type, attributes: Attributes, children: readonly Child[]): Type {
   for (const [name, value] of Object.entries(attributes)) {
     if (value === false || value === null || value === undefined) continue;
     element.setAttribute(name, value === true ? '' : String(value));
   }
   element.append(...children);
+  return element;
+}
+
+/** A button. */
+export function button(text: string, click: () => void, attributes: Attributes = {}): HTMLButtonElement {
+  const made = el('button', { type: 'button', ...attributes }, text);
+  made.addEventListener('click', click);
+  return made;
 }
 
 /** The page's element with this id. */

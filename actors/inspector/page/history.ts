@@ -4,12 +4,13 @@
  *
  * Times are in nanoseconds of the machine's monotonic clock, as in the records.
  */
+import { entryOf } from '../../../lib/lists.js';
 import { spellCause } from '../../../lib/looking/causes.js';
+import { domainGroup, nodeName as nameOf } from '../../../lib/trace/history.js';
 import type { Seen } from '../format.js';
 import { endOf, type View } from './views.js';
 
-/** The name under which the domain itself appears as a group. */
-export const domainGroup = '$domain';
+export { domainGroup, nameOf };
 
 /** A process: one life of a node. */
 export interface Process {
@@ -98,12 +99,6 @@ export function createHistory(): History {
   };
 }
 
-/** The name within the id of a process. */
-export function nameOf(id: string): string {
-  const at = id.lastIndexOf('#');
-  return at < 0 ? id : id.slice(0, at);
-}
-
 /**
  * Takes in a record. The records of one process must come in their order; those of different processes may come in any.
  * `every`: one of so many multicasts is reported.
@@ -129,20 +124,13 @@ export function take(history: History, record: Seen, every = 1): void {
     case 'suspect':
       return mark(history, record, 'suspect', `suspects ${nameOf(record.who)}`, record.who);
     case 'blocked':
-      return mark(history, record, 'blocked', 'sends nothing new while the view changes', null, record.g);
+      return mark(history, record, 'blocked', 'sends nothing new while the view changes');
     case 'state-out':
-      return mark(history, record, 'state-out', `sends the state to ${nameOf(record.for)}`, record.for, record.g);
+      return mark(history, record, 'state-out', `sends the state to ${nameOf(record.for)}`, record.for);
     case 'state-in':
-      return mark(
-        history,
-        record,
-        'state-in',
-        `has received the state from ${nameOf(record.from)}`,
-        record.from,
-        record.g,
-      );
+      return mark(history, record, 'state-in', `has received the state from ${nameOf(record.from)}`, record.from);
     case 'diverged':
-      return mark(history, record, 'diverged', `has a different state at position ${record.pos}`, null, record.g);
+      return mark(history, record, 'diverged', `has a different state at position ${record.pos}`);
     case 'carry':
       return takeCarry(history, record);
     case 'contained':
@@ -152,20 +140,12 @@ export function take(history: History, record: Seen, every = 1): void {
     case 'merge':
       return takeMerge(history, record);
     case 'unmerged':
-      return mark(history, record, 'diverged', `gives up the state of a side: ${record.why}`, null, record.g);
+      return mark(history, record, 'diverged', `gives up the state of a side: ${record.why}`);
     case 'left':
     case 'excluded':
-      if (record.g === undefined || record.g === domainGroup) finish(history, record.p, record.t, record.e);
-      else
-        mark(
-          history,
-          record,
-          'leave',
-          record.e === 'left' ? 'has left the group' : `is out of the view: ${record.why}`,
-          null,
-          record.g,
-        );
-      return;
+      if (record.g === undefined || record.g === domainGroup) return finish(history, record.p, record.t, record.e);
+      if (record.e === 'left') return mark(history, record, 'leave', 'has left the group');
+      return mark(history, record, 'leave', `is out of the view: ${record.why}`);
     // these records are not shown
     case 'answered':
     case 'ask':
@@ -187,11 +167,7 @@ export function take(history: History, record: Seen, every = 1): void {
 }
 
 function touch(history: History, id: string, t: number): Process {
-  let process = history.processes.get(id);
-  if (!process) {
-    process = { id, first: t, last: t, end: null };
-    history.processes.set(id, process);
-  }
+  const process = meet(history, id, t);
   process.first = Math.min(process.first, t);
   process.last = Math.max(process.last, t);
   // another trace may have reported its end already
@@ -200,8 +176,8 @@ function touch(history: History, id: string, t: number): Process {
 }
 
 /** Notes a process that others name, even if none of its own records were seen. */
-function meet(history: History, id: string, t: number): void {
-  if (!history.processes.has(id)) history.processes.set(id, { id, first: t, last: t, end: null });
+function meet({ processes }: History, id: string, t: number): Process {
+  return entryOf(processes, id, () => ({ id, first: t, last: t, end: null }));
 }
 
 function finish(history: History, id: string, t: number, how: 'left' | 'excluded' | 'failed'): void {
@@ -209,21 +185,13 @@ function finish(history: History, id: string, t: number, how: 'left' | 'excluded
   process.end ??= { t, how };
 }
 
-function mark(
-  history: History,
-  { t, p }: Seen,
-  kind: Mark['kind'],
-  text: string,
-  other: string | null,
-  group: string | null = null,
-): void {
-  history.marks.push({ t, process: p, group, kind, text, other });
+function mark({ marks }: History, record: Seen, kind: Mark['kind'], text: string, other: string | null = null): void {
+  marks.push({ t: record.t, process: record.p, group: 'g' in record ? (record.g ?? null) : null, kind, text, other });
 }
 
 function takeView(history: History, record: Extract<Seen, { e: 'view' }>): void {
   const { t, p, g, v, k, m, joined, left, dom, primary } = record;
-  let views = history.views.get(g);
-  if (!views) history.views.set(g, (views = new Map<string, View>()));
+  const views = entryOf(history.views, g, () => new Map<string, View>());
   let view = findView(history, record);
   if (!view) {
     const cause = causeOf(record);
@@ -263,8 +231,7 @@ function takeCarry(history: History, record: Extract<Seen, { e: 'carry' }>): voi
 
 function takeMerge({ merges }: History, { t, p, g, c, m, dom, pos }: Extract<Seen, { e: 'merge' }>): void {
   const key = [g, c, dom, pos].join('\n');
-  if (!merges.has(key)) merges.set(key, { group: g, names: m, at: new Map() });
-  merges.get(key)?.at.set(p, t);
+  entryOf(merges, key, () => ({ group: g, names: m, at: new Map() })).at.set(p, t);
 }
 
 /** The cause in words. Empty for a first view that was seen from outside, as its cause is unknown. */
@@ -289,23 +256,10 @@ function takeMulticast(history: History, record: OfMulticast, standsFor: number)
   // the record may come from an observer instead of the sender
   const order = record.e === 'send' || record.e === 'deliver' ? record.o : '';
   const uniform = record.e === 'send' || record.e === 'deliver' ? record.u : false;
-  const key = `${g}\n${id}`;
-  let multicast = history.multicasts.get(key);
-  if (!multicast) {
+  const multicast = entryOf(history.multicasts, `${g}\n${id}`, (): Multicast => {
     const unknown = { view: null, sent: Infinity, stable: null, failed: null };
-    multicast = {
-      id,
-      group: g,
-      sender,
-      order,
-      uniform,
-      standsFor,
-      ...unknown,
-      received: new Map(),
-      delivered: new Map(),
-    };
-    history.multicasts.set(key, multicast);
-  }
+    return { id, group: g, sender, order, uniform, standsFor, ...unknown, received: new Map(), delivered: new Map() };
+  });
   switch (record.e) {
     case 'send':
       multicast.view ??= record.v;
@@ -322,9 +276,7 @@ function takeMulticast(history: History, record: OfMulticast, standsFor: number)
     case 'deliver':
     case 'transitional':
       multicast.view ??= record.v;
-      if (!multicast.delivered.has(p)) {
-        multicast.delivered.set(p, { t, view: record.v, position: record.pos ?? null });
-      }
+      entryOf(multicast.delivered, p, () => ({ t, view: record.v, position: record.pos ?? null }));
       return;
     case 'received':
       if (!multicast.received.has(p)) multicast.received.set(p, t);

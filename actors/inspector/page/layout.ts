@@ -4,7 +4,7 @@
  * Synchrony Replication Model". Time runs along one axis and the processes along the other; the painter decides which
  * axis is horizontal.
  */
-import { beganAt, type History, type Multicast, nameOf, type Process, viewsOf } from './history.js';
+import { beganAt, type History, type Mark, type Multicast, nameOf, type Process, viewsOf } from './history.js';
 import { type Meeting, sidesOf, type Stay } from './sides.js';
 import { type Candidate, type Room, thinOut } from './thinning.js';
 import { endFor, endOf, installedAt, type View } from './views.js';
@@ -70,7 +70,7 @@ export interface Arrows {
 /** An event at one process. */
 export interface Spot {
   readonly at: Point;
-  readonly kind: 'suspect' | 'blocked' | 'state-out' | 'state-in' | 'diverged' | 'leave' | 'violation';
+  readonly kind: Mark['kind'] | 'violation';
   readonly text: string;
   /** The number of the violation, if it is one. */
   readonly number: number | null;
@@ -127,6 +127,18 @@ const ticksMax = 50;
 /** Ticks this many steps from the origin count as far away. */
 const farSteps = 10_000;
 
+/** What all parts of one layout share. */
+interface Scene {
+  readonly history: History;
+  readonly frame: Frame;
+  readonly views: readonly View[];
+  /** Turns a time into pixels. */
+  readonly scale: (t: number) => number;
+}
+
+/** The lanes by process, in their order. */
+type Lanes = ReadonlyMap<string, Lane>;
+
 /** Computes the layout. `colours` holds the colour index of each process, and grows with new ones. */
 export function layOut(
   history: History,
@@ -137,17 +149,18 @@ export function layOut(
   const scale = (t: number): number => ((t - frame.from) / (frame.to - frame.from)) * frame.length;
   const views = viewsOf(history, frame.group);
   const { stays, meetings } = sidesOf(history, frame.group, views);
-  const lanes = layLanes(history, frame, views, stays, scale, colours);
+  const scene = { history, frame, views, scale };
+  const lanes = layLanes(scene, stays, colours);
   const places = new Map(lanes.map((lane) => [lane.process, lane]));
-  const { arrows, sent } = layArrows(history, frame, scale, places);
+  const { arrows, sent } = layArrows(scene, places);
   return {
     lanes,
-    bars: layBars(frame, views, scale, lanes),
+    bars: layBars(scene, lanes),
     arrows,
-    spots: laySpots(history, frame, scale, places, found),
-    transfers: layTransfers(history, frame, scale, places),
-    junctions: meetings.flatMap((meeting) => layJunction(meeting, frame, scale, lanes)),
-    ticks: ticksOf(frame, scale),
+    spots: laySpots(scene, places, found),
+    transfers: layTransfers(scene, places),
+    junctions: meetings.flatMap((meeting) => layJunction(scene, meeting, lanes)),
+    ticks: ticksOf(scene),
     sent,
   };
 }
@@ -180,14 +193,8 @@ function endOfProcess(history: History, id: string, stays: readonly Stay[], isLi
   return end && { ...end, t: Math.max(end.t, ...own.map(({ to }) => to)) };
 }
 
-function layLanes(
-  history: History,
-  frame: Frame,
-  views: readonly View[],
-  stays: readonly Stay[],
-  scale: (t: number) => number,
-  colours: Map<string, number>,
-): Lane[] {
+function layLanes(scene: Scene, stays: readonly Stay[], colours: Map<string, number>): Lane[] {
+  const { history, frame, scale } = scene;
   const shown = processesIn(history, frame);
   const gap = frame.breadth / Math.max(1, shown.length);
   return shown.map((id, i) => {
@@ -203,7 +210,7 @@ function layLanes(
       index: colours.get(id) ?? 0,
       from: scale(Math.max(frame.from, first)),
       to: scale(to),
-      member: memberships(views, id, frame, to, scale),
+      member: memberships(scene, id, to),
       apart: stays
         .filter((stay) => stay.process === id && stay.from < to && stay.to > frame.from)
         .map((stay) => ({ ...stay, from: scale(Math.max(frame.from, stay.from)), to: scale(Math.min(to, stay.to)) })),
@@ -217,30 +224,22 @@ function reaches(views: readonly View[], view: View, frame: Pick<Frame, 'from' |
   return view.known <= frame.to && endOf(views, view) >= frame.from;
 }
 
-function memberships(
-  views: readonly View[],
-  id: string,
-  frame: Frame,
-  to: number,
-  scale: (t: number) => number,
-): { from: number; to: number }[] {
+function memberships({ views, frame, scale }: Scene, id: string, to: number): Lane['member'] {
   const spans: { from: number; to: number }[] = [];
   const own = views.filter(({ members }) => members.includes(id));
-  own
-    .sort((a, b) => installedAt(a, id) - installedAt(b, id))
-    .forEach((view) => {
-      const from = Math.max(frame.from, installedAt(view, id));
-      const until = Math.min(to, endFor(views, view, id));
-      if (until <= from) return;
-      const span = { from: scale(from), to: scale(until) };
-      const last = spans.at(-1);
-      if (last !== undefined && span.from - last.to < 0.5) last.to = span.to;
-      else spans.push(span);
-    });
+  for (const view of own.sort((a, b) => installedAt(a, id) - installedAt(b, id))) {
+    const from = Math.max(frame.from, installedAt(view, id));
+    const until = Math.min(to, endFor(views, view, id));
+    if (until <= from) continue;
+    const span = { from: scale(from), to: scale(until) };
+    const last = spans.at(-1);
+    if (last !== undefined && span.from - last.to < 0.5) last.to = span.to;
+    else spans.push(span);
+  }
   return spans;
 }
 
-function layBars(frame: Frame, views: readonly View[], scale: (t: number) => number, lanes: readonly Lane[]): Bar[] {
+function layBars({ frame, views, scale }: Scene, lanes: readonly Lane[]): Bar[] {
   return views.flatMap((view) => {
     const points = lanes.flatMap(({ process, v }) => {
       const t = installedAt(view, process);
@@ -251,12 +250,7 @@ function layBars(frame: Frame, views: readonly View[], scale: (t: number) => num
   });
 }
 
-function layArrows(
-  history: History,
-  frame: Frame,
-  scale: (t: number) => number,
-  places: ReadonlyMap<string, Lane>,
-): { arrows: Arrows[]; sent: number } {
+function layArrows({ history, frame, scale }: Scene, places: Lanes): { arrows: Arrows[]; sent: number } {
   const within: (Candidate & { readonly multicast: Multicast })[] = [];
   let sent = 0;
   for (const multicast of history.multicasts.values()) {
@@ -288,13 +282,7 @@ function lastOf({ delivered, received }: Multicast): number {
   return last;
 }
 
-function laySpots(
-  history: History,
-  frame: Frame,
-  scale: (t: number) => number,
-  places: ReadonlyMap<string, Lane>,
-  found: readonly Found[],
-): Spot[] {
+function laySpots({ history, frame, scale }: Scene, places: Lanes, found: readonly Found[]): Spot[] {
   const spots: Spot[] = [];
   const add = (t: number, process: string, spot: Omit<Spot, 'at'>): void => {
     const lane = places.get(process);
@@ -309,12 +297,7 @@ function laySpots(
 }
 
 /** A transfer begins when the donor last sent its state to this joiner, and ends when the joiner has it. */
-function layTransfers(
-  history: History,
-  frame: Frame,
-  scale: (t: number) => number,
-  places: ReadonlyMap<string, Lane>,
-): Transfer[] {
+function layTransfers({ history, frame, scale }: Scene, places: Lanes): Transfer[] {
   return history.marks.flatMap(({ kind, t, process, group, other }) => {
     if (kind !== 'state-in' || group !== frame.group) return [];
     const out = history.marks.findLast(
@@ -326,12 +309,7 @@ function layTransfers(
   });
 }
 
-function layJunction(
-  { merge, stays }: Meeting,
-  frame: Frame,
-  scale: (t: number) => number,
-  lanes: readonly Lane[],
-): Junction[] {
+function layJunction({ frame, scale }: Scene, { merge, stays }: Meeting, lanes: readonly Lane[]): Junction[] {
   const points = (times: ReadonlyMap<string, number>): Point[] =>
     lanes
       .filter(({ process }) => times.has(process))
@@ -342,7 +320,7 @@ function layJunction(
 }
 
 /** Round steps of 1, 2 or 5 times a power of ten, with a label about every 90 pixels. */
-function ticksOf(frame: Frame, scale: (t: number) => number): { u: number; label: string }[] {
+function ticksOf({ frame, scale }: Scene): { u: number; label: string }[] {
   const wanted = Math.max(2, frame.length / 90);
   const rough = (frame.to - frame.from) / wanted;
   const power = 10 ** Math.floor(Math.log10(rough));

@@ -2,7 +2,6 @@
 import type { LockRow } from '../../operating/requests.js';
 import {
   Browser,
-  button,
   confirmed,
   type DataView,
   facts,
@@ -12,7 +11,7 @@ import {
   type Panel,
   staleness,
 } from './data-parts.js';
-import { el } from './dom.js';
+import { button, el } from './dom.js';
 import { counted, cutTo, labelOf, timeOf } from './spelling.js';
 
 /** Characters of a list of nodes. */

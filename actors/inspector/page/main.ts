@@ -9,7 +9,7 @@ import { formatTextFault, readUserText } from '../../../lib/user-text.js';
 import { DataPanel } from './data-panel.js';
 import { detailOf } from './detail.js';
 import { DiagramView } from './diagram.js';
-import { byId, el, fill, setText } from './dom.js';
+import { button, byId, el, fill, setText } from './dom.js';
 import {
   beganAt,
   createHistory,
@@ -135,18 +135,10 @@ function takeSnapshot(snapshot: Snapshot): void {
   unshown = null;
   page.snapshot = snapshot;
   const groups = snapshot.groups.map(({ name }) => name);
-  if (!groups.includes(page.group) && page.opened === null) page.group = snapshot.matrix?.group ?? groups[0] ?? '';
   if (page.opened !== null) return;
-  options(
-    byId('group'),
-    groups.map((name) => [name, name]),
-    page.group,
-  );
-  options(
-    byId('looker'),
-    snapshot.lookers.map((id) => [id, nameOf(id)]),
-    snapshot.self,
-  );
+  if (!groups.includes(page.group)) page.group = snapshot.matrix?.group ?? groups[0] ?? '';
+  options('group', groups, page.group);
+  options('looker', snapshot.lookers, snapshot.self, nameOf);
   byId('looker-field').hidden = snapshot.lookers.length < 2;
   document.body.classList.toggle('outside', snapshot.isOutside);
   plots.lookFrom(snapshot.isOutside);
@@ -169,12 +161,11 @@ function takeRecords({ records, every, lost, clock }: Records): void {
 }
 
 /** Fills a select with choices, if they changed. */
-function options(select: HTMLElement, choices: readonly (readonly [string, string])[], chosen: string): void {
-  fill(
-    select,
-    choices.map(([value, text]) => el('option', { value }, text)),
-  );
-  if (select instanceof HTMLSelectElement && select.value !== chosen) select.value = chosen;
+function options(id: string, values: readonly string[], chosen: string, textOf = (value: string) => value): void {
+  const select = byId<HTMLSelectElement>(id);
+  const choices = values.map((value) => el('option', { value }, textOf(value)));
+  fill(select, choices);
+  if (select.value !== chosen) select.value = chosen;
 }
 
 function choose(multicast: Multicast | null): void {
@@ -189,9 +180,8 @@ function pause(isPaused: boolean): void {
   if (isPaused) page.spanAfter = page.span;
   else if (page.to !== null) page.span = page.spanAfter;
   page.to = isPaused ? now() : null;
-  const button = byId('pause');
-  button.setAttribute('aria-pressed', String(isPaused));
-  setText(button, isPaused ? 'Resume' : 'Pause');
+  byId('pause').setAttribute('aria-pressed', String(isPaused));
+  setText(byId('pause'), isPaused ? 'Resume' : 'Pause');
 }
 
 /** The time span that the diagram shows. */
@@ -257,16 +247,11 @@ function zoom(factor: number): void {
 }
 
 async function openFiles(files: Iterable<File>): Promise<void> {
-  const read = await Promise.all(
-    Array.from(files, async (file) => ({
-      file: file.name,
-      text: readUserText(new Uint8Array(await file.arrayBuffer()), TextDecoder),
-    })),
-  );
   const traces: TraceText[] = [];
-  for (const { file, text } of read) {
-    if (!text.ok) return refuseTraces(formatTextFault(file, text.fault));
-    traces.push({ file, text: text.text });
+  for (const file of [...files]) {
+    const read = readUserText(new Uint8Array(await file.arrayBuffer()), TextDecoder);
+    if (!read.ok) return refuseTraces(formatTextFault(file.name, read.fault));
+    traces.push({ file: file.name, text: read.text });
   }
   if (traces.length > 0) showTraces(traces);
 }
@@ -291,11 +276,7 @@ function showTraces(traces: readonly TraceText[]): void {
   page.chosen = null;
   const groups = groupsIn(opened.history);
   page.group = opened.found[0]?.group ?? groups[0] ?? '';
-  options(
-    byId('group'),
-    groups.map((name) => [name, name]),
-    page.group,
-  );
+  options('group', groups, page.group);
   byId('looker-field').hidden = true;
   setText(byId('domain'), opened.files.join(', '));
   const summary = byId('summary');
@@ -368,12 +349,10 @@ function showFindings({ report, found }: Opened): void {
     const [group] = events.flatMap((event) => groupOf(event) ?? []);
     const text = `${property}: ${sentence}`;
     if (!where) return el('li', {}, text);
-    const button = el('button', { type: 'button', 'data-key': number }, text);
-    button.addEventListener('click', () => {
-      const [id] = events.flatMap((event) => ('id' in event && event.id !== null ? [event.id] : []));
-      show(where.t, group ?? page.group, page.history.multicasts.get(`${group ?? ''}\n${id ?? ''}`) ?? null);
-    });
-    return el('li', {}, button);
+    const [id] = events.flatMap((event) => ('id' in event && event.id !== null ? [event.id] : []));
+    const multicast = page.history.multicasts.get(`${group ?? ''}\n${id ?? ''}`) ?? null;
+    const link = button(text, () => show(where.t, group ?? page.group, multicast), { 'data-key': number });
+    return el('li', {}, link);
   });
   byId('violations').replaceChildren(...rows);
 }
@@ -423,9 +402,7 @@ function listen(): void {
     if (key === '+' || key === '=') zoom(0.5);
     if (key === '-') zoom(2);
   });
-  byId<HTMLSelectElement>('group').addEventListener('change', (event) => {
-    setGroup((event.target as HTMLSelectElement).value);
-  });
+  byId('group').addEventListener('change', ({ target }) => setGroup((target as HTMLSelectElement).value));
   byId<HTMLSelectElement>('looker').addEventListener('change', (event) => {
     page.node = (event.target as HTMLSelectElement).value;
     plots.clear();
@@ -443,9 +420,7 @@ function listen(): void {
     event.preventDefault();
     search();
   });
-  byId<HTMLInputElement>('message').addEventListener('input', ({ target }) => {
-    (target as HTMLInputElement).setCustomValidity('');
-  });
+  byId('message').addEventListener('input', ({ target }) => (target as HTMLInputElement).setCustomValidity(''));
   const files = byId<HTMLInputElement>('files');
   files.addEventListener('change', () => {
     if (files.files) void openFiles(files.files).then(() => (files.value = ''));
@@ -475,15 +450,12 @@ async function begin(): Promise<void> {
   if (names.length === 0) {
     connect();
     const isCalm = matchMedia('(prefers-reduced-motion: reduce)').matches;
-    setInterval(
-      () => {
-        if (document.hidden) return;
-        if (unshown) takeSnapshot(unshown);
-        if (page.to === null && page.opened === null) draw();
-      },
-      isCalm ? 1000 : 100,
-    );
-    return;
+    const redraw = (): void => {
+      if (document.hidden) return;
+      if (unshown) takeSnapshot(unshown);
+      if (page.to === null && page.opened === null) draw();
+    };
+    return void setInterval(redraw, isCalm ? 1000 : 100);
   }
   const texts = names.map(async (file) => {
     const response = await fetch(`/file?name=${encodeURIComponent(file)}`);

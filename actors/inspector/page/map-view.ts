@@ -2,7 +2,6 @@
 import type { ShownEntry } from '../data-format.js';
 import {
   Browser,
-  button,
   confirmed,
   type DataView,
   facts,
@@ -13,7 +12,7 @@ import {
   staleness,
   valueBlock,
 } from './data-parts.js';
-import { el } from './dom.js';
+import { button, el } from './dom.js';
 import { counted, indented, labelOf, timeOf } from './spelling.js';
 
 /** Characters of a key above its value. */

@@ -1,10 +1,11 @@
 /** Tables and lists with the present state of a domain. */
 import { shortened } from '../../../lib/ids.js';
 import type { GroupSeen, MatrixSeen, NodeSeen, OwnMember, Rates, Snapshot } from '../format.js';
-import { byId, el, fill, setText } from './dom.js';
+import { button, byId, el, fill, setText } from './dom.js';
 import { heat, type Cell } from './heat.js';
 import { type History, nameOf } from './history.js';
 import { spellTime } from './layout.js';
+import { counted } from './spelling.js';
 import { showSummaries } from './summaries.js';
 import type { View } from './views.js';
 
@@ -20,11 +21,10 @@ const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 export function showSnapshot(snapshot: Snapshot, group: string, rates: Rates | null): void {
   const { nodes, groups, matrix } = snapshot;
   setText(byId('domain'), snapshot.domain);
-  showSummary(snapshot);
-  fill(
-    byId('nodes'),
-    nodes.map((node) => nodeRow(node, snapshot.self)),
-  );
+  byId('summary').classList.toggle('bad', snapshot.lack !== null || snapshot.phase === 'refused');
+  setText(byId('summary'), summaryOf(snapshot));
+  const rows = nodes.map((node) => nodeRow(node, snapshot.self));
+  fill(byId('nodes'), rows);
   showGroups(snapshot, group, rates);
   const chosen = groups.find(({ name }) => name === group);
   for (const each of document.querySelectorAll('.group-name')) setText(each, group);
@@ -34,12 +34,6 @@ export function showSnapshot(snapshot: Snapshot, group: string, rates: Rates | n
   showMatrix(matrix);
 }
 
-function showSummary(snapshot: Snapshot): void {
-  const summary = byId('summary');
-  summary.classList.toggle('bad', snapshot.lack !== null || snapshot.phase === 'refused');
-  setText(summary, summaryOf(snapshot));
-}
-
 function summaryOf({ domain, isOutside, phase, lack, number, self, nodes, side }: Snapshot): string {
   // from outside there is no joining, only waiting for an answer
   if (isOutside && number === 0) {
@@ -47,8 +41,7 @@ function summaryOf({ domain, isOutside, phase, lack, number, self, nodes, side }
   }
   const state = lack === null ? '' : ` · wedged: ${lack}`;
   const apart = side ? ` · at the side of ${side.map(nameOf).join(', ')}` : '';
-  const where =
-    number === 0 ? 'joining the domain' : `view ${number}, ${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`;
+  const where = number === 0 ? 'joining the domain' : `view ${number}, ${counted(nodes.length, 'node')}`;
   return `${where} · seen from ${self}${isOutside ? '' : ` (${phase})`}${apart}${state}`;
 }
 
@@ -147,25 +140,17 @@ function standing({ why, queued, unstable, mailbox }: OwnMember): string {
 
 function viewRows(group: GroupSeen | undefined): HTMLElement[] {
   if (!group || group.views.length === 0) return [el('li', { class: 'soft' }, 'No view was seen yet.')];
-  return group.views.map(({ id, members, cause, at, primary = true }) =>
-    el(
-      'li',
-      {},
-      el('span', { class: 'when' }, clockTime(at)),
-      el(
-        'span',
-        {},
-        el('span', { class: 'name' }, id),
-        ` ${members.map(nameOf).join(' ')} `,
-        el('span', { class: 'soft' }, cause),
-        ...sideNote(primary),
-      ),
-    ),
-  );
+  return group.views.map(({ id, members, cause, at, primary = true }) => {
+    const when = new Date(at).toLocaleTimeString('en-GB');
+    return viewRow(when, el('span', { class: 'name' }, id), { members, cause, isPrimary: primary });
+  });
 }
 
-function sideNote(isPrimary: boolean): HTMLElement[] {
-  return isPrimary ? [] : [el('span', { class: 'warn' }, ' (side without a quorum)')];
+function viewRow(when: string, name: HTMLElement, view: Pick<View, 'members' | 'cause' | 'isPrimary'>): HTMLElement {
+  const members = ` ${view.members.map(nameOf).join(' ')} `;
+  const text = el('span', {}, name, members, el('span', { class: 'soft' }, view.cause));
+  if (!view.isPrimary) text.append(el('span', { class: 'warn' }, ' (side without a quorum)'));
+  return el('li', {}, el('span', { class: 'when' }, when), text);
 }
 
 /** Lists the views of a group in traces. A click leads to the view. */
@@ -173,31 +158,13 @@ export function showViewsOf(history: History, group: string, go: (view: View) =>
   for (const each of document.querySelectorAll('.group-name')) setText(each, group);
   const views = [...(history.views.get(group)?.values() ?? [])].sort((a, b) => a.known - b.known);
   const rows = views.slice(0, viewsMax).map((view) => {
-    const button = el('button', { type: 'button' }, `view ${view.id}`);
-    button.addEventListener('click', () => go(view));
-    return el(
-      'li',
-      {},
-      el('span', { class: 'when' }, spellTime(view.known - history.from, 1e6)),
-      el(
-        'span',
-        {},
-        button,
-        ` ${view.members.map(nameOf).join(' ')} `,
-        el('span', { class: 'soft' }, view.cause),
-        ...sideNote(view.isPrimary),
-      ),
-    );
+    const link = button(`view ${view.id}`, () => go(view));
+    return viewRow(spellTime(view.known - history.from, 1e6), link, view);
   });
   const more = views.length - rows.length;
   if (more > 0) rows.push(el('li', { class: 'soft' }, `and ${whole.format(more)} more`));
   if (rows.length === 0) rows.push(el('li', { class: 'soft' }, 'These traces have no views.'));
   byId('views').replaceChildren(...rows);
-}
-
-/** The time of day with seconds. */
-export function clockTime(at: number): string {
-  return new Date(at).toLocaleTimeString('en-GB');
 }
 
 function waitRows({ waits, lack, side }: Snapshot): HTMLElement[] {

@@ -3,7 +3,6 @@ import type { JobState } from '../../operating/requests.js';
 import type { JobValue, ShownJob } from '../data-format.js';
 import {
   Browser,
-  button,
   confirmed,
   type DataView,
   facts,
@@ -15,7 +14,7 @@ import {
   textBlock,
   valueBlock,
 } from './data-parts.js';
-import { el } from './dom.js';
+import { button, el } from './dom.js';
 import { counted, labelOf, timeOf } from './spelling.js';
 
 const states: readonly JobState[] = ['failed', 'running', 'waiting', 'delayed', 'done'];

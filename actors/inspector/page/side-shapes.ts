@@ -1,6 +1,9 @@
-/** Paints a cut: a band under each process at a side without a quorum, and lines from each side to its merge. */
+/**
+ * Paints a partition: a band under each process in a component without a quorum, and lines from each component to its
+ * merge.
+ */
 import { shortened } from '../../../lib/ids.js';
-import { type Canvas, line, round } from './canvas.js';
+import { along, type Canvas, line, round } from './canvas.js';
 import { svg } from './dom.js';
 import type { Junction, Lane, Point } from './layout.js';
 
@@ -10,10 +13,7 @@ const lettersMax = 20;
 /** The bands of one process. */
 export function paintApart({ apart, v }: Lane, canvas: Canvas): SVGElement[] {
   return apart.map(({ from, to, names, isSeen }) => {
-    const d = line(
-      canvas,
-      [from, to].map((u) => ({ u, v })),
-    );
+    const d = along(canvas, v, { from, to });
     const title = svg('title', {}, `side of ${names.join(', ')}${isSeen ? '' : ', known only from the merge'}`);
     return svg('path', { class: isSeen ? 'apart' : 'apart guessed', d }, title);
   });

@@ -1,4 +1,7 @@
-/** The course of a cut: which processes went on at a side without a quorum, and which merge took in their state. */
+/**
+ * The course of a partition: which processes went on in a component without a quorum, and which merge took in their
+ * state.
+ */
 import { type History, type Merge, nameOf } from './history.js';
 import { endFor, installedAt, type View } from './views.js';
 
