@@ -1,4 +1,7 @@
-/** Deletes a group: what the node does that an operator has asked, and what all nodes do. See `tombstones.ts` in `lib`. */
+/**
+ * Deletes a group. The node that an operator has asked joins a pseudo-group, the deletion marker. Every node that sees
+ * the marker ends its members of the group and removes their logs. See `lib/membership/restart/tombstones.ts`.
+ */
 import { nameOf } from '../../lib/ids.js';
 import { groupNameBytesMax } from '../../lib/limits.js';
 import { traitsOf } from '../../lib/membership/restart/marks.js';

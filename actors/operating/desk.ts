@@ -1,10 +1,11 @@
 /**
- * A node's end of the sessions with operators: see `lib/looking/errands.ts`.
+ * The server end of the admin RPC (`lib/looking/errands.ts`): a node's sessions with operators.
  *
- * Invariant: a request is served only when it has the next number of its session, and opens with the session's key.
+ * Invariant: a request is executed only if it has the next number of its session, and decrypts under the session's key.
  */
 import { type Incarnation, nodeId } from '../../lib/ids.js';
 import { onlookersMax } from '../../lib/limits.js';
+import { setRecent } from '../../lib/lists.js';
 import type { Said } from '../../lib/looking/errands.js';
 import { reasonOf } from '../../lib/membership/authorizing.js';
 import type { Looker } from '../../lib/state/options.js';
@@ -58,7 +59,9 @@ export class Desk {
     this.#sessions.delete(id);
     if (session === undefined) return said.kind === 'call' ? sender.send({ kind: 'gone' }) : undefined;
     if (said.kind === 'bye') return;
-    this.#keep(id, session);
+    session.isIdle = false;
+    setRecent(this.#sessions, id, session, onlookersMax);
+    this.#sweepLater();
     if (said.kind === 'hello') sender.send({ kind: 'welcome', share: session.share });
     else if (!this.#call(session, sender, said)) {
       this.#sessions.delete(id);
@@ -101,13 +104,6 @@ export class Desk {
       reply(0);
     });
     return true;
-  }
-
-  #keep(id: string, session: Session): void {
-    session.isIdle = false;
-    this.#sessions.set(id, session);
-    for (const oldest of this.#sessions.keys()) if (this.#sessions.size > onlookersMax) this.#sessions.delete(oldest);
-    this.#sweepLater();
   }
 
   #sweepLater(): void {

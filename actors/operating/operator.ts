@@ -1,8 +1,8 @@
 /**
- * An operator: it chooses a node for each request, and gets the answer. It works alike outside a domain and within a
- * node, since it knows of the domain only through a {@link Line}.
+ * The client of the admin RPC: it picks a node for each request, and fails over to the next. It works alike outside a
+ * domain and within a node, since it knows the domain only through a {@link Line}.
  *
- * It never gives a change to a second node if the first may have got it.
+ * It never sends a change to a second node if the first may have received it.
  */
 import type { Incarnation } from '../../lib/ids.js';
 import type { Errand } from '../../lib/looking/errands.js';

@@ -1,6 +1,7 @@
 /**
- * Seals the requests and answers of one session. The domain's key would not do: a node that was removed from a domain
- * with `rekey` still has it, and a request must be worthless in any other session.
+ * Encrypts the requests and answers of one admin session under a key of its own, and splits them into parts. The
+ * domain's key would not do: a node that was removed from a domain with `rekey` still has it, and a request must be
+ * worthless in any other session.
  */
 import { hkdfSync } from 'node:crypto';
 import { partBytesMax, type Said } from '../../lib/looking/errands.js';

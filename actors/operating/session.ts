@@ -1,4 +1,4 @@
-/** An operator's end of a session with one node: see `lib/looking/errands.ts`. */
+/** The client end of the admin RPC (`lib/looking/errands.ts`): an operator's session with one node. */
 import type { Said } from '../../lib/looking/errands.js';
 import { drawShare } from '../../transport/sealing/key-agreement.js';
 import type { Runtime } from '../host/runtime.js';

@@ -1,4 +1,6 @@
-/** Connects a node to operators: its desk for those who ask it, and an operator of its own that asks other nodes. */
+/**
+ * Attaches the admin RPC to a node: its server for operators, and a client with which its inspector asks other nodes.
+ */
 import type { Effect } from '../../lib/events.js';
 import type { Incarnation } from '../../lib/ids.js';
 import { type Errand, errandPacket, isOfOperator } from '../../lib/looking/errands.js';

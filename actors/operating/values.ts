@@ -1,4 +1,4 @@
-/** Users' values at an operator, who has no actors to which a ref could lead. */
+/** Encodes and decodes users' values at an operator. It has no actors, so a ref stays in its packed form. */
 import { decodeValue, encodeValue } from '../codec/values.js';
 import type { RefCodec } from '../codec/wire-format.js';
 

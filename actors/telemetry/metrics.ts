@@ -46,6 +46,9 @@ function of(
 }
 
 const byGroup = { by: 'nact_groups.group' } as const;
+const byReason = { by: 'nact_groups.reason' } as const;
+const timed = { ...byGroup, bounds: durations };
+const sized = { ...byGroup, bounds: sizes };
 
 /** All metrics. */
 export const metrics = {
@@ -54,24 +57,21 @@ export const metrics = {
   behind: of('gauge', 'members.behind', '{member}', 'Members so far behind that the senders wait for them', byGroup),
   multicasts: of('counter', 'multicasts', '{multicast}', 'Multicasts sent by the member here', byGroup),
   deliveries: of('counter', 'deliveries', '{multicast}', 'Multicasts delivered to the member here', byGroup),
-  delivery: of('histogram', 'delivery.duration', 's', 'From the call that sends a multicast to its delivery here', {
-    ...byGroup,
-    bounds: durations,
-  }),
+  delivery: of(
+    'histogram',
+    'delivery.duration',
+    's',
+    'From the call that sends a multicast to its delivery here',
+    timed,
+  ),
   stability: of(
     'histogram',
     'stability.duration',
     's',
     'From the call that sends a multicast until all members have it',
-    {
-      ...byGroup,
-      bounds: durations,
-    },
+    timed,
   ),
-  batch: of('histogram', 'delivery.batch.size', '{multicast}', 'Multicasts of one sender delivered at once', {
-    ...byGroup,
-    bounds: sizes,
-  }),
+  batch: of('histogram', 'delivery.batch.size', '{multicast}', 'Multicasts of one sender delivered at once', sized),
   queueLength: of('gauge', 'queue.length', '{multicast}', 'Own multicasts that flow control holds back', byGroup),
   queueSize: of('gauge', 'queue.size', 'By', 'Bytes of own multicasts that flow control holds back', byGroup),
   mailbox: of('gauge', 'mailbox.length', '{item}', "Items that wait for the member's function", byGroup),
@@ -85,9 +85,7 @@ export const metrics = {
   retransmissions: of('counter', 'retransmissions', '{frame}', 'Frames that this node sent again'),
   packets: of('counter', 'network.packets', '{packet}', 'Packets sent and received', { by: 'network.io.direction' }),
   io: of('counter', 'network.io', 'By', 'Bytes of packets sent', { by: 'network.io.direction' }),
-  droppedPackets: of('counter', 'packets.dropped', '{packet}', 'Packets received and ignored', {
-    by: 'nact_groups.reason',
-  }),
+  droppedPackets: of('counter', 'packets.dropped', '{packet}', 'Packets received and ignored', byReason),
   refusedConnections: of(
     'counter',
     'connections.refused',

@@ -2,8 +2,7 @@
  * The metrics of a node as instruments of OpenTelemetry. Counters and gauges are observable: a collector reads them,
  * and they cost nothing in between. Histograms get one value for each batch of deliveries.
  */
-import type { Histogram, Meter, MeterProvider, Observable } from '@opentelemetry/api';
-import { metrics as api } from '@opentelemetry/api';
+import { metrics as api, type Histogram, type Meter, type MeterProvider, type Observable } from '@opentelemetry/api';
 import type { Host } from '../host/host.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
 import { Readings } from './readings.js';

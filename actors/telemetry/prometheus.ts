@@ -6,11 +6,12 @@
  */
 import type { Ref } from 'nact';
 import { Counter, Gauge, Histogram, register, type Registry } from 'prom-client';
+import { listsBy } from '../../lib/lists.js';
 import { InvalidOption } from '../types/errors.js';
 import { hostOf } from '../host/registry.js';
 import type { Host } from '../host/host.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
-import { Readings, type Reading } from './readings.js';
+import { Readings } from './readings.js';
 
 /**
  * Registers a node's metrics, those of docs/metrics.md, under their Prometheus names (such as
@@ -41,7 +42,7 @@ export function registerMetrics(
       `all nodes in a registry need labels with the same names: the first has ${spelled(board.labelNames)}, this one ${spelled(names)}`,
     );
   }
-  const end = board.add(new Source(host, labels, board));
+  const end = board.add(host, labels);
   host.left.promise.then(end, end);
   return end;
 }
@@ -49,28 +50,11 @@ export function registerMetrics(
 /** The metrics that were added to each registry. */
 const boards = new WeakMap<Registry, Board>();
 
-/** One node. */
-class Source {
-  readonly readings: Readings;
-
-  constructor(
-    host: Host,
-    readonly labels: Readonly<Record<string, string>>,
-    board: Board,
-  ) {
-    const observe = (metric: Metric, value: number, attributes: Attributes) =>
-      board.histograms.get(metric)?.observe(this.labelled(attributes), value);
-    const forget = (attributes: Attributes) => {
-      for (const histogram of board.histograms.values()) histogram.remove(this.labelled(attributes));
-    };
-    this.readings = new Readings(host, Object.assign(observe, { forget }));
-  }
-
-  labelled(attributes: Attributes): Record<string, string> {
-    const labels: Record<string, string> = { ...this.labels };
-    for (const [name, value] of Object.entries(attributes)) if (value !== undefined) labels[plain(name)] = value;
-    return labels;
-  }
+/** A value with its Prometheus labels. */
+interface Labelled {
+  readonly metric: Metric;
+  readonly labels: Record<string, string>;
+  readonly value: number;
 }
 
 /**
@@ -78,8 +62,9 @@ class Source {
  * only once for all of them.
  */
 class Board {
-  readonly histograms = new Map<Metric, Histogram>();
-  readonly #sources = new Set<Source>();
+  readonly #histograms = new Map<Metric, Histogram>();
+  /** For each node, the function that reads it. */
+  readonly #sources = new Set<() => Labelled[]>();
   #read: ReadonlyMap<Metric, readonly Labelled[]> | undefined;
 
   constructor(
@@ -90,10 +75,20 @@ class Board {
   }
 
   /** Adds a node; the result removes it. */
-  add(source: Source): () => void {
+  add(host: Host, own: Readonly<Record<string, string>>): () => void {
+    const labelsOf = (attributes: Attributes): Record<string, string> => {
+      const labels = { ...own };
+      for (const [name, value] of Object.entries(attributes)) if (value !== undefined) labels[plain(name)] = value;
+      return labels;
+    };
+    const observe = (metric: Metric, value: number, attributes: Attributes) =>
+      this.#histograms.get(metric)?.observe(labelsOf(attributes), value);
+    const forget = (attributes: Attributes) => this.#histograms.forEach((each) => each.remove(labelsOf(attributes)));
+    const readings = new Readings(host, Object.assign(observe, { forget }));
+    const source = () => readings.now().map((reading) => ({ ...reading, labels: labelsOf(reading.attributes) }));
     this.#sources.add(source);
     return () => {
-      source.readings.stop();
+      readings.stop();
       if (!this.#sources.delete(source) || this.#sources.size > 0) return;
       for (const metric of Object.values<Metric>(metrics)) this.registry.removeSingleMetric(prometheusName(metric));
       boards.delete(this.registry);
@@ -107,53 +102,29 @@ class Board {
       labelNames: [...extra, 'nact_groups_domain', ...(metric.by === undefined ? [] : [plain(metric.by)])],
       registers: [this.registry],
     };
-    const read = () => this.#of(metric);
-    if (metric.kind === 'histogram')
-      this.histograms.set(metric, new Histogram({ ...config, buckets: [...(metric.bounds ?? [])] }));
-    else if (metric.kind === 'counter') {
-      new Counter({
-        ...config,
-        collect() {
-          this.reset();
-          for (const { labels, value } of read()) this.inc(labels, value);
-        },
-      });
-    } else {
-      new Gauge({
-        ...config,
-        collect() {
-          this.reset();
-          for (const { labels, value } of read()) this.set(labels, value);
-        },
-      });
+    if (metric.kind === 'histogram') {
+      this.#histograms.set(metric, new Histogram({ ...config, buckets: [...(metric.bounds ?? [])] }));
+      return;
     }
+    const collect = (): void => {
+      made.reset();
+      for (const { labels, value } of this.#of(metric)) {
+        if (made instanceof Gauge) made.set(labels, value);
+        else made.inc(labels, value);
+      }
+    };
+    const made = metric.kind === 'counter' ? new Counter({ ...config, collect }) : new Gauge({ ...config, collect });
   }
 
   #of(metric: Metric): readonly Labelled[] {
     if (!this.#read) {
-      this.#read = this.#readAll();
+      const all = [...this.#sources].flatMap((read) => read());
+      this.#read = listsBy(all, (each) => each.metric);
       // a scrape asks for all metrics within one turn
       queueMicrotask(() => (this.#read = undefined));
     }
     return this.#read.get(metric) ?? [];
   }
-
-  #readAll(): ReadonlyMap<Metric, readonly Labelled[]> {
-    const all = new Map<Metric, Labelled[]>();
-    for (const source of this.#sources) {
-      for (const { metric, value, attributes } of source.readings.now()) {
-        const of = all.get(metric) ?? [];
-        of.push({ labels: source.labelled(attributes), value });
-        all.set(metric, of);
-      }
-    }
-    return all;
-  }
-}
-
-/** A value with its Prometheus labels. */
-interface Labelled extends Pick<Reading, 'value'> {
-  readonly labels: Record<string, string>;
 }
 
 /** A name with the characters that Prometheus allows. */

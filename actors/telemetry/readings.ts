@@ -1,15 +1,14 @@
 /**
- * The present values of a node's counters and gauges.
- *
- * After an exclusion a node starts a new life with new counters. Here they continue from the old values, so that they
- * never fall.
+ * Reads a node's counters and gauges. After an exclusion a node restarts as a new incarnation with new counters. Here
+ * they continue from the old values, so that they stay monotonic.
  */
+import { entryOf } from '../../lib/lists.js';
 import { holding, lack } from '../../lib/looking/inspect.js';
 import { statisticsOf } from '../domain.js';
 import type { Host, Member } from '../host/host.js';
 import { queuedBytes } from '../queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
-import { observe, type Counted, type Observe, type Tally } from './tally.js';
+import { attributesOf, observe, type Counted, type Observe, type Tally } from './tally.js';
 import { coreOf } from '../../lib/state/node.js';
 
 /** One value of one series. */
@@ -54,11 +53,9 @@ export class Readings {
     const groups = [...this.#tally.groups].flatMap(([group, counted]) => this.#ofGroup(group, counted));
     const members = [...this.host.members.values()].flatMap((member) => this.#ofMember(member));
     // report 0 for members that have stopped: no alert notices a series that ends
-    const stopped = [...this.host.faults.keys()].map((group): Reading => ({
-      metric: metrics.members,
-      value: 0,
-      attributes: attributesOf(this.host, group),
-    }));
+    const stopped = [...this.host.faults.keys()].map((group): Reading => {
+      return { metric: metrics.members, value: 0, attributes: attributesOf(this.host, group) };
+    });
     return [...this.#ofNode(), ...groups, ...members, ...stopped];
   }
 
@@ -119,12 +116,6 @@ export class Readings {
   }
 
   #risen(key: string, value: number | undefined): number {
-    let rising = this.#rising.get(key);
-    if (!rising) this.#rising.set(key, (rising = new Rising()));
-    return rising.at(value);
+    return entryOf(this.#rising, key, () => new Rising()).at(value);
   }
-}
-
-function attributesOf({ options }: Host, group: string): Attributes {
-  return { 'nact_groups.domain': options.domain, 'nact_groups.group': group };
 }

@@ -85,7 +85,7 @@ export class Tally implements Meter {
     let counted = this.groups.get(group);
     if (!counted) {
       if (this.groups.size >= this.host.members.size + groupsLeftMax) this.#forgetLeft();
-      const attributes = { 'nact_groups.domain': this.host.options.domain, 'nact_groups.group': group };
+      const attributes = attributesOf(this.host, group);
       counted = { attributes, viewChanges: 0, multicasts: 0, deliveries: 0, sample: undefined };
       this.groups.set(group, counted);
     }
@@ -115,6 +115,11 @@ export class Tally implements Meter {
       }
     }
   }
+}
+
+/** The attributes of a group's series. */
+export function attributesOf({ options }: Host, group: string): Attributes {
+  return { 'nact_groups.domain': options.domain, 'nact_groups.group': group };
 }
 
 /** Starts to count at a node. Call `stop` to end it. */

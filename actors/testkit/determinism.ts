@@ -90,7 +90,6 @@ const otherPlace = { TZ: 'Asia/Kathmandu', LANG: 'az_AZ', LC_ALL: 'az_AZ' };
  * await expectDeterministic({ module: new URL('./stock.js', import.meta.url), name: 'stock', messages: changes });
  */
 export async function expectDeterministic<Msg>(check: DeterminismCheck<Msg>): Promise<void> {
-  const script = new URL('./replay-process.js', import.meta.url);
   if (!(check.module instanceof URL)) {
     throw new Misused(
       `module must be a URL, such as new URL('./stock.js', import.meta.url), not ${show(check.module)}`,
@@ -99,20 +98,12 @@ export async function expectDeterministic<Msg>(check: DeterminismCheck<Msg>): Pr
   if (check.module.protocol === 'file:' && !existsSync(check.module)) {
     throw new Misused(`module: there is no file ${fileURLToPath(check.module)}`);
   }
-  const at = (now: number, where = place, directory: string | null = null): Replica =>
-    new Replica(script, check, now, where, directory);
+  const at = (now: number, where = place, directory: string | null = null) => replicaOf(check, now, where, directory);
   const [one, two] = [at(clock), at(clock, otherMachine, tmpdir())];
   const [late, joiner, abroad] = [at(otherClock), at(clock), at(clock, otherPlace)];
   try {
     const steps = stepsOf(check);
-    const whole: Replay = {
-      steps,
-      members,
-      rank: 0,
-      lag: 0,
-      state: encode(check.initialState, noRefs),
-      clock,
-    };
+    const whole: Replay = { steps, members, rank: 0, lag: 0, state: encode(check.initialState, noRefs), clock };
     const first = await one.replay(whole);
     refuseCalls(check, first);
     refuseStateless(first);
@@ -290,36 +281,20 @@ function reordered(
 }
 
 /** A process with the function. It starts when it is first needed. */
-class Replica {
-  #running: { readonly child: ChildProcess; readonly ended: Promise<never> } | undefined;
+interface Replica {
+  replay(what: Replay): Promise<Replayed>;
+  end(): void;
+}
 
-  constructor(
-    private readonly script: URL,
-    private readonly check: Pick<DeterminismCheck, 'module' | 'name' | 'execArgv'>,
-    /** `Date.now()` while the module loads. */
-    private readonly clock: number,
-    /** Its time zone and locale, and possibly the names of machine and user, as environment variables. */
-    private readonly place: Readonly<Record<string, string>>,
-    private readonly directory: string | null,
-  ) {}
-
-  async replay(what: Replay): Promise<Replayed> {
-    this.#running ??= this.#start();
-    const { child, ended } = this.#running;
-    const answer = once(child, 'message') as Promise<[Replayed | { readonly error: string }]>;
-    child.send(what);
-    const [replayed] = await Promise.race([answer, ended]);
-    if ('error' in replayed) throw new Misused(replayed.error);
-    return replayed;
-  }
-
-  #start(): { readonly child: ChildProcess; readonly ended: Promise<never> } {
-    const { module, name = 'default', execArgv = process.execArgv } = this.check;
-    const env = { ...process.env, ...this.place };
-    const child = fork(this.script, [], {
+/** `clock` is `Date.now()` while the module loads. `place` has variables of the environment, such as the time zone. */
+function replicaOf<Msg>(check: DeterminismCheck<Msg>, clock: number, place: object, directory: string | null): Replica {
+  const { module, name = 'default', execArgv = process.execArgv } = check;
+  let running: { readonly child: ChildProcess; readonly ended: Promise<never> } | undefined;
+  const start = () => {
+    const child = fork(new URL('./replay-process.js', import.meta.url), [], {
       serialization: 'advanced',
       execArgv: [...execArgv],
-      env,
+      env: { ...process.env, ...place },
       // parent-watch.ts uses the last one
       stdio: ['inherit', 'inherit', 'inherit', 'ipc', 'pipe'],
     });
@@ -327,12 +302,18 @@ class Replica {
       throw new Misused(`the process with the function has ended (${String(code)}): its output says why`);
     });
     ended.catch(() => undefined);
-    const load: Load = { module: module.href, name, clock: this.clock, directory: this.directory };
-    child.send(load);
+    child.send({ module: module.href, name, clock, directory } satisfies Load);
     return { child, ended };
-  }
-
-  end(): void {
-    this.#running?.child.kill();
-  }
+  };
+  return {
+    async replay(what) {
+      const { child, ended } = (running ??= start());
+      const answer = once(child, 'message') as Promise<[Replayed | { readonly error: string }]>;
+      child.send(what);
+      const [replayed] = await Promise.race([answer, ended]);
+      if ('error' in replayed) throw new Misused(replayed.error);
+      return replayed;
+    },
+    end: () => running?.child.kill(),
+  };
 }

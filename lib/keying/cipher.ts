@@ -1,6 +1,6 @@
 /**
- * The cryptography that one life of a node does for its group keys. The runner hands it in: the transports bring real cryptography, the
- * simulator a toy whose keys can be told apart. Every function gives the same result for the same arguments.
+ * The cryptography that group rekeying needs, as an interface. The transports supply real ciphers, the simulator a toy
+ * whose keys it can tell apart. Every function is deterministic.
  */
 
 /** Bytes of a group key. */

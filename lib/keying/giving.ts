@@ -1,9 +1,8 @@
 /**
- * How each node comes to the group key. The oldest node draws the key and gives it to each other node, sealed for that node alone. A node
- * that lacks the key asks the oldest for it, again and again.
+ * Distributes the group key. The oldest node draws it and sends it to each other node, encrypted for that node alone. A
+ * node that lacks the key asks the oldest for it, with exponential back-off.
  */
-import type { Millis } from '../ids.js';
-import { incarnationOf } from '../ids.js';
+import { incarnationOf, type Millis } from '../ids.js';
 import { groupKeyAskDelay, groupKeyAskDelayMax, groupKeyAsksByUnicast, groupKeyAsksToWarn } from '../limits.js';
 import type { DomainState, NodeInfo } from '../membership/state.js';
 import { Writer } from '../wire/bytes.js';

@@ -1,14 +1,14 @@
 /**
- * The keys under which users' messages travel, one for each *epoch*. The latest key seals. The node accepts former keys for a while, because
+ * The group keys of one node, one for each *epoch*. The latest encrypts. Former ones still decrypt for a while, because
  * some senders learn of a new epoch later than others.
  *
- * sealed = epoch · counter (6, big-endian) · tag (16) · ciphertext
+ * section = epoch · counter (6, big-endian) · tag (16) · ciphertext
  *
- * The header of the packet is authenticated as well. Each sender has a key of its own, which follows from the group key and from the
- * public key that the sender drew for one life. The nonce is a counter over that life, so no nonce is used twice.
+ * The packet's header is authenticated as well. Each sender has its own key, derived from the group key and the public
+ * key of the sender's incarnation. The nonce is a counter over that incarnation, so it is never reused.
  *
- * A sender derives its next key before the present one has sealed all that it may. The number of these renewals stands above the number of
- * the epoch. Nodes of the first release do not understand it: while one is in the domain, no sender renews its key.
+ * A sender renews its key before the usage limit. The number of renewals travels in the high bits of the epoch. Nodes
+ * of the first release do not understand them: while one is in the domain, no sender renews its key.
  */
 import type { DecreeNumber, Millis } from '../ids.js';
 import { assert } from '../assert.js';

@@ -1,24 +1,26 @@
 /**
- * A new group key whenever a node is gone. A node that was excluded, or has left, cannot read on: neither with the domain's keys nor with all
- * group keys that it ever had, whatever it records. (JGroups calls this `change_key_on_leave`. In the literature on secure group
- * communication it is centralized key distribution, here by the oldest node.)
+ * Group rekeying: a new group key whenever a node leaves the configuration. An excluded or departed node cannot decrypt
+ * later traffic, even with the domain's keys and all its old group keys. (JGroups calls this `change_key_on_leave`. In
+ * the literature on secure group communication it is centralized key distribution, here by the oldest node.)
  *
- * The domain's key admits nodes, and everything goes on travelling under it. Below that, this layer encrypts what users say (multicasts,
- * letters, states) under the group key. It leaves alone what keeps the membership going, so the membership never waits for a key.
+ * The domain's key admits nodes, and still encrypts every packet. Inside that, this layer encrypts users' payloads
+ * (multicasts, point-to-point messages, states) under the group key. It leaves the membership protocol's messages
+ * alone, so membership never waits for a key.
  *
  * docs/protocol.md states the rules, K1 to K9:
  *
- *   - An *epoch* begins with each state of the domain in which a node is missing (K1). The number of the state is the number of the epoch, so
- *     all nodes of a state mean the same epoch.
- *   - The oldest node of the state draws the key and gives it to each other node (K2, K3), in `giving.ts`. A node that lacks it asks (K5).
- *   - Until the key is there, a node holds back what users say, and keeps what it cannot open yet (K4), in `sending.ts` and `receiving.ts`. No
- *     user's message travels in the clear (K9).
- *   - What a key may seal, and for how long it opens (K6 to K8), is in `group-keys.ts`.
+ * - An *epoch* begins with each configuration that drops a node (K1), and has that configuration's number. So all nodes
+ *   agree on it.
+ * - The oldest node draws the key and sends it to each other node (K2, K3), in `giving.ts`. A node that lacks it asks
+ *   (K5).
+ * - Until it has the key, a node queues outgoing payloads and those that it cannot decrypt yet (K4), in `sending.ts`
+ *   and `receiving.ts`. No payload travels outside the group key (K9).
+ * - The usage limit and the lifetime of a key (K6 to K8) are in `group-keys.ts`.
  *
- * No node waits for ever. Questions and keys go the ways that heartbeats go. So if no answer comes, one of the two nodes does not hear the
- * other. The domain then excludes one of them, and that begins the next epoch.
+ * No node waits for ever. Requests and keys take the paths of heartbeats. So if no answer comes, one of the two nodes
+ * does not hear the other. The domain then excludes one of them, and that begins the next epoch.
  *
- * A value that is stepped, like the core: {@link step} takes in what happened, {@link ready} gives what is to be done.
+ * It is a stepped state machine like the core: {@link step} takes an event, and {@link ready} returns the effects.
  */
 import { assertNever } from '../assert.js';
 import type { Millis } from '../ids.js';

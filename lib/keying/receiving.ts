@@ -1,9 +1,8 @@
 /**
- * Packets on their way in. The core gets them in the clear. A section that was sealed under a key which this node does not have yet waits for
- * that key.
+ * Decrypts incoming packets for the core. A section under a key that this node does not have yet waits for that key, in
+ * a bounded queue.
  */
-import type { Millis } from '../ids.js';
-import { incarnationOf } from '../ids.js';
+import { incarnationOf, type Millis } from '../ids.js';
 import { frameOverheadBytes, waitingForKeyBytesMax } from '../limits.js';
 import { concat, Malformed, owned, Reader } from '../wire/bytes.js';
 import { sectionHeaderBytes } from '../wire/packet.js';

@@ -1,6 +1,6 @@
 /**
- * Packets on their way out. What users say leaves under the latest group key. While this node has to wait for a key, it holds that back and
- * sends the rest: it is heard, acknowledges, votes and flushes.
+ * Encrypts the payloads of outgoing packets under the latest group key. While this node waits for a key, it queues the
+ * payloads and sends the rest: heartbeats, acknowledgements, votes and flush messages.
  */
 import { datagramBacklogBytesMax, streamBacklogBytesMax } from '../limits.js';
 import { concat } from '../wire/bytes.js';

@@ -1,4 +1,4 @@
-/** What one life of a node knows about its group keys, what happens to it, and what it has its runner do. */
+/** The state, events and effects of group rekeying at one incarnation of a node. */
 import type { DecreeNumber, Incarnation, Millis, NodeId } from '../ids.js';
 import { domainTag } from '../membership/membership.js';
 import type { DomainState, NodeInfo } from '../membership/state.js';

@@ -1,12 +1,14 @@
 /**
- * Errands: an operator asks one node to do something, and gets the answer. The operator need not be in the domain.
+ * The messages of the admin RPC, by which an operator asks one node to read or change data. The operator need not be in
+ * the domain.
  *
- * The two first open a *session*, for which each draws a share of a secret. Requests and answers are numbered, and
- * sealed with that secret. A node carries out each number once, and a session that it has forgotten is gone for good.
- * So a request that is repeated or replayed takes effect once.
+ * The two first open a *session* with a key agreement. Requests and answers are numbered, and encrypted under the
+ * session's key. A node executes each number once, and never revives a session that it has forgotten. So a repeated or
+ * replayed request takes effect at most once.
  *
- * Both travel over streams, a part at a time. The operator repeats its last message until the node replies, and the node
- * only ever replies. So a node keeps no timer for an operator who has vanished. See `actors/operating/` for both ends.
+ * Both travel over streams, in parts. The operator retransmits its last message until the node replies, and the node
+ * only ever replies. So a node keeps no retransmission timer for an operator who has vanished. See `actors/operating/`
+ * for both ends.
  */
 import { metadataBytesMax, nameBytesMax, reasonBytesMax } from '../limits.js';
 import { Writer } from '../wire/bytes.js';

@@ -1,6 +1,7 @@
 /**
- * Explains why nothing moves: for which nodes a decree, a flush, a credit, an order, stability or a state waits, and
- * for how long, as this node sees it. The only thing that this changes is the node's memory of how long.
+ * Explains why a group makes no progress: for which nodes a configuration change, a flush, flow control, ordering,
+ * stability or a state transfer waits, and for how long. It changes nothing but the node's notes of when each wait
+ * began.
  */
 import { holderWait } from '../group/copies.js';
 import { isLacking } from '../group/gathering.js';
@@ -8,6 +9,7 @@ import { incarnationOf, type Millis, type NodeId, type Rank } from '../ids.js';
 import { behindSince, noteBacklog } from '../multicasts/backlog.js';
 import type { Group, ViewState } from '../state/group.js';
 import { nakTriesOverDatagrams, waitsNotedEvery, waitsNotedMax } from '../limits.js';
+import { listsBy } from '../lists.js';
 import { missedBy } from '../membership/membership.js';
 import { weightOf } from '../membership/quorum.js';
 import type { DomainState } from '../membership/state.js';
@@ -55,13 +57,12 @@ type Add = (what: string, who: readonly NodeId[], mark?: string | ((who: NodeId)
 export function explain(node: Node, name: string): readonly Waiting[] {
   const { now } = node;
   return waitsOf(node, name).flatMap(({ what, who, keys, since: known }) => {
-    const bySince = new Map<Millis, NodeId[]>();
-    for (const [i, id] of who.entries()) {
-      const since = known ?? node.waits.noted.get(name)?.get(keys[i] as string) ?? now;
-      bySince.set(since, [...(bySince.get(since) ?? []), id]);
-    }
-    const longestFirst = [...bySince].sort(([one], [other]) => one - other);
-    return longestFirst.map(([since, ids]) => ({ what, who: ids, millis: now - since }));
+    const noted = who.map((id, i) => ({
+      id,
+      since: known ?? node.waits.noted.get(name)?.get(keys[i] as string) ?? now,
+    }));
+    const longestFirst = [...listsBy(noted, ({ since }) => since)].sort(([one], [other]) => one - other);
+    return longestFirst.map(([since, same]) => ({ what, who: same.map(({ id }) => id), millis: now - since }));
   });
 }
 
@@ -135,12 +136,10 @@ function waitsOf(node: Node, name: string): readonly Wait[] {
   explainFlush(group, add);
   explainView(group, add);
   explainPaths(node, group, add);
-  if (group.current?.barrier === 'asked' && !group.flush)
-    add(
-      'the decree that ends the view for a barrier of this member',
-      (node.domain?.nodes ?? []).slice(0, 1).map(({ id }) => id),
-      `barrier ${group.current.view.id}`,
-    );
+  if (group.current?.barrier === 'asked' && !group.flush) {
+    const oldest = (node.domain?.nodes ?? []).slice(0, 1).map(({ id }) => id);
+    add('the decree that ends the view for a barrier of this member', oldest, `barrier ${group.current.view.id}`);
+  }
   explainAsks(node, name, add);
   const unread = [...node.links.values()].filter(({ unacknowledged }) => unacknowledged.length > 0);
   add(
@@ -158,6 +157,10 @@ function waitsOf(node: Node, name: string): readonly Wait[] {
   return waits;
 }
 
+function nodesOf(members: readonly { readonly node: NodeId }[]): NodeId[] {
+  return members.map(({ node }) => node);
+}
+
 /** The folders that a restart waits for, and the disks that a durable group waits for. */
 function explainDisks(node: Node, group: Group, add: Add): void {
   const { keeping, current, position } = group;
@@ -166,11 +169,7 @@ function explainDisks(node: Node, group: Group, add: Add): void {
   if (!keeping) return;
   if (keeping.logs === null && node.domain) add('its own logs to be read', [node.self]);
   const behind = current?.view.members.filter((_, rank) => (keeping.synced[rank] as number) <= position) ?? [];
-  add(
-    'the disks of these members',
-    behind.map((member) => member.node),
-    `disk ${keeping.durable}`,
-  );
+  add('the disks of these members', nodesOf(behind), `disk ${keeping.durable}`);
 }
 
 /** What the control plane waits for: a domain, a quorum, votes, enough nodes. */
@@ -228,33 +227,19 @@ function explainFlush(group: Group, add: Add): void {
   const { flush } = group;
   if (!flush) return;
   const { coordination, target } = flush;
-  if (!coordination) {
-    add(
-      `the install of view ${target.id}`,
-      target.members.slice(0, 1).map(({ node }) => node),
-    );
-    return;
-  }
-  const others = target.members.filter(({ joined }) => joined < target.id).map(({ node }) => node);
-  add(
-    `reports for view ${target.id}`,
-    others.filter((node) => !coordination.reports.has(node)),
-  );
-  if (coordination.cut)
-    add(
-      `the cut of view ${target.id}`,
-      others.filter((node) => !coordination.haveAll.has(node)),
-    );
+  if (!coordination) return add(`the install of view ${target.id}`, nodesOf(target.members.slice(0, 1)));
+  const others = nodesOf(target.members.filter(({ joined }) => joined < target.id));
+  const notIn = (done: { has(node: NodeId): boolean }) => others.filter((node) => !done.has(node));
+  add(`reports for view ${target.id}`, notIn(coordination.reports));
+  if (coordination.cut) add(`the cut of view ${target.id}`, notIn(coordination.haveAll));
 }
 
 function explainView(group: Group, add: Add): void {
   const { current } = group;
   if (!current) return;
-  const nodes = current.view.members.map(({ node }) => node);
-  add(
-    creditWait,
-    nodes.filter((_, rank) => current.paused[rank] === 1),
-  );
+  const nodes = nodesOf(current.view.members);
+  const paused = nodes.filter((_, rank) => current.paused[rank] === 1);
+  add(creditWait, paused);
   const { stability } = current;
   /** The members that have not acknowledged everything, each with the first record that it has not acknowledged. */
   const behind = new Map<NodeId, string>();
@@ -282,26 +267,17 @@ function explainOrder(current: ViewState, nodes: readonly NodeId[], add: Add): v
   }
   const place = `order ${run.by} ${run.count}`;
   const head = streams[run.rank]?.pending.first;
-  if (head?.order !== 'total') {
-    add('multicasts that are ordered and did not arrive', only(run.rank), place);
-    return;
-  }
+  if (head?.order !== 'total') return add('multicasts that are ordered and did not arrive', only(run.rank), place);
   const past = (head.dependencies ?? []).filter(({ rank, count }) => (current.delivered[rank] as number) < count);
-  add(
-    'multicasts that the next one follows',
-    past.flatMap(({ rank }) => only(rank)),
-    place,
-  );
+  const senders = past.flatMap(({ rank }) => only(rank));
+  add('multicasts that the next one follows', senders, place);
   if (!head.uniform || past.length > 0) return;
-  add(
-    'a uniform multicast and its place in the order to be with all members',
-    nodes.filter((_, observer) => {
-      if (isLacking(current, observer, run.rank, head.seqno) || isLacking(current, observer, sequencer, run.by))
-        return true;
-      return nodes.some((__, sender) => isLacking(current, observer, sender, current.delivered[sender] as number));
-    }),
-    place,
-  );
+  const lacking = nodes.filter((_, observer) => {
+    if (isLacking(current, observer, run.rank, head.seqno) || isLacking(current, observer, sequencer, run.by))
+      return true;
+    return nodes.some((__, sender) => isLacking(current, observer, sender, current.delivered[sender] as number));
+  });
+  add('a uniform multicast and its place in the order to be with all members', lacking, place);
 }
 
 /** What this node has asked for or sent so often that some path seems to eat it: gaps in streams, and messages on links. */

@@ -1,18 +1,15 @@
-/** Looks at a node from outside: its counters, and what a packet holds. Changes nothing. */
+/** Read-only queries of a node's core: its buffers, counters, failure detector and stability matrices. */
 import type { Millis, NodeId, Seqno, ViewId } from '../ids.js';
-import { flushFormOf } from '../wire/flush-messages.js';
 import { isPaused } from '../group/rows.js';
 import { ownWindow } from '../group/window.js';
 import { departuresIn } from '../membership/decree.js';
 import { lagOf } from '../membership/detector.js';
-import { controlMessage } from '../membership/messages.js';
 import { lackOf } from '../membership/judging.js';
 import type { LeaveCause } from '../membership/state.js';
 import { queueLengthOf } from '../state/group.js';
 import type { Node } from '../state/node.js';
 import { Malformed, Reader } from '../wire/bytes.js';
-import { Section, readHeader, readSection } from '../wire/packet.js';
-import { sideMessage } from '../wire/side-messages.js';
+import { readHeader } from '../wire/packet.js';
 import { isDivisible } from '../membership/side-marks.js';
 
 /** What a node buffers. All numbers are zero when nothing is under way. */
@@ -207,76 +204,5 @@ export function isLater({ out }: Node, bytes: Uint8Array): boolean {
   } catch (error) {
     if (!(error instanceof Malformed)) throw error;
     return false;
-  }
-}
-
-/** Names what a packet holds, section by section: `data`, `row`, `nak`, `link`, `link-ack`, `piece`, `sealed`, `group-key`, or a message's kind. */
-export function describePacket(bytes: Uint8Array): readonly string[] {
-  const names: string[] = [];
-  try {
-    const r = new Reader(bytes);
-    readHeader(r);
-    while (r.left > 0) {
-      const { kind, end } = readSection(r);
-      names.push(describeSection(kind, new Reader(bytes, r.at, end)));
-      r.at = end;
-    }
-  } catch (error) {
-    if (!(error instanceof Malformed)) throw error;
-    names.push('malformed');
-  }
-  return names;
-}
-
-/** A packet does not say whether its group is durable. */
-function describeFlush(r: Reader): string {
-  const { at } = r;
-  try {
-    return flushFormOf(false).read(r).kind;
-  } catch {
-    r.at = at;
-    return flushFormOf(true).read(r).kind;
-  }
-}
-
-function describeSection(kind: number, r: Reader): string {
-  switch (kind) {
-    case Section.control:
-      return controlMessage.read(r).kind;
-    case Section.flush:
-      r.varint();
-      return describeFlush(r);
-    case Section.data:
-      r.varint();
-      r.varint();
-      return r.varint() === 0 ? 'data' : 'fetched';
-    case Section.row:
-      return 'row';
-    case Section.nak:
-      r.varint();
-      r.varint();
-      return r.varint() === 0 ? 'nak' : 'fetch';
-    case Section.link:
-      return 'link';
-    case Section.linkAck:
-      return 'link-ack';
-    case Section.echo:
-      return 'echo';
-    case Section.piece:
-      return 'piece';
-    case Section.sealed:
-      return 'sealed';
-    case Section.groupKey:
-      return 'group-key';
-    case Section.question:
-      return 'question';
-    case Section.instruction:
-      return 'instruction';
-    case Section.shown:
-      return 'shown';
-    case Section.side:
-      return sideMessage.read(r).kind;
-    default:
-      return 'malformed';
   }
 }

@@ -1,13 +1,12 @@
 /**
- * An onlooker looks at a domain without being in it. It hears what is said to all, and asks the nodes what else they
- * see.
+ * An observer watches a domain without being in it. It reads the multicast packets, and polls the nodes for the rest.
  *
- * It has no vote, no members and no state to lose, so it is no node. It puts together what it knows from the answers:
- * the latest state of the domain that any node has shown, what each node waits for, and when each was last heard. See
- * `showing.ts` for the other side.
+ * It has no vote, no members and no state to lose. From the answers it keeps the latest configuration that any node has
+ * reported, what each node waits for, and when each was last heard. See `showing.ts` for the nodes' end.
  */
 import { type Incarnation, type Millis, type NodeId, incarnationOf } from '../ids.js';
 import { lookEvery, nodesMax, shownKeptFor } from '../limits.js';
+import { entryOf, setRecent } from '../lists.js';
 import { applyDecree, departuresIn } from '../membership/decree.js';
 import { controlMessage, domainTag } from '../membership/membership.js';
 import type { ControlMessage } from '../membership/messages.js';
@@ -170,31 +169,17 @@ export function overhearPacket(onlooker: Onlooker, bytes: Uint8Array, from: stri
 }
 
 function heard({ nodes }: Onlooker, source: Incarnation, address: string, now: Millis): HeardNode {
-  let node = nodes.get(source);
-  if (node === undefined) {
-    node = { address, heardAt: now, lag: 0, proof: 0, shown: null, shownAt: now };
-    nodes.set(source, node);
-    if (nodes.size > nodesMax) forgetOldest(nodes);
-  }
+  const node = entryOf(nodes, source, () => ({ address, heardAt: now, lag: 0, proof: 0, shown: null, shownAt: now }));
   node.heardAt = now;
   node.address = address;
+  if (nodes.size > nodesMax) {
+    const [quietest] = [...nodes].reduce((one, other) => (other[1].heardAt < one[1].heardAt ? other : one));
+    nodes.delete(quietest);
+  }
   return node;
 }
 
-function forgetOldest(nodes: Map<Incarnation, HeardNode>): void {
-  let oldest: [Incarnation, HeardNode] | undefined;
-  for (const entry of nodes) if (oldest === undefined || entry[1].heardAt < oldest[1].heardAt) oldest = entry;
-  if (oldest) nodes.delete(oldest[0]);
-}
-
-function hearSection(
-  onlooker: Onlooker,
-  source: Incarnation,
-  node: HeardNode,
-  kind: number,
-  r: Reader,
-  now: Millis,
-): void {
+function hearSection(onlooker: Onlooker, source: Incarnation, node: HeardNode, kind: number, r: Reader, now: Millis) {
   if (kind === Section.control) hearControl(onlooker, node, controlMessage.read(r));
   else if (kind === Section.shown) take(onlooker, node, answer.read(r), now);
   else if (kind === Section.errand) onlooker.errands.push({ source, errand: errand.read(r) });
@@ -215,15 +200,7 @@ function hearControl(onlooker: Onlooker, node: HeardNode, message: ControlMessag
   // a decree that leaves nobody makes no state
   if (decree.number !== state.number + 1 || state.nodes.every(({ id }) => gone.has(id))) return;
   onlooker.state = applyDecree(state, decree);
-  noteDepartures(onlooker, gone);
-}
-
-function noteDepartures({ departed }: Onlooker, gone: Iterable<readonly [NodeId, LeaveCause]>): void {
-  for (const [id, cause] of gone) departed.set(id, cause);
-  for (const oldest of departed.keys()) {
-    if (departed.size <= nodesMax) return;
-    departed.delete(oldest);
-  }
+  for (const [id, cause] of gone) setRecent(onlooker.departed, id, cause, nodesMax);
 }
 
 function take(onlooker: Onlooker, node: HeardNode, said: ReturnType<typeof answer.read>, now: Millis): void {
@@ -250,10 +227,7 @@ function take(onlooker: Onlooker, node: HeardNode, said: ReturnType<typeof answe
   node.shown = said;
   node.shownAt = now;
   node.lag = said.lag;
-  noteDepartures(
-    onlooker,
-    said.departed.map(({ node: id, cause }) => [id, cause] as const),
-  );
+  for (const { node: id, cause } of said.departed) setRecent(onlooker.departed, id, cause, nodesMax);
   if (said.state !== null && isBetter(onlooker, said.state, said.lack === '', now)) onlooker.state = said.state;
 }
 

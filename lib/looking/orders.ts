@@ -1,9 +1,11 @@
 /**
- * What an operator and a node say to each other. An operator is an onlooker who may force the domain on.
+ * The messages of `nact-groups force`, between an operator and a node. An operator is an observer who may force the
+ * domain on without a quorum.
  *
- * The operator asks all nodes for their *situation*: whether they wait, and what a `force` would give up. An *order* goes
- * to one life of one node, and quotes a situation of that node. So it holds only for what the operator has seen, only
- * for a short time, and only once. See `node/obeying.ts` for the node's side, and `operator.ts` for the operator's.
+ * The operator polls all nodes for their *situation*: whether they wait, and what a `force` would give up. An *order*
+ * goes to one incarnation of one node, and quotes the time and digest of a situation, like a compare-and-swap. So it
+ * holds only for what the operator has seen, only for a short time, and only once. See `node/obeying.ts` for the node's
+ * end, and `operator.ts` for the operator's.
  */
 import {
   groupNameBytesMax,

@@ -1,8 +1,8 @@
 /**
- * What the packets of a domain say of its groups, for whoever looks on: which multicasts are sent, and how much of each
- * stream every member has received. Every node hears the packets that are meant for all, member or not.
+ * Decodes data frames and acknowledgements for the inspector: which multicasts are sent, and how much of each stream
+ * every member has received. Every node gets the multicast packets of all groups, member or not.
  *
- * This code trusts nothing and keeps nothing. If bytes make no sense, it reads no further in their packet.
+ * It keeps no state, and stops at the first malformed byte of a packet.
  */
 import type { GroupId, Incarnation, MessageNumber, Rank, Seqno, ViewId } from '../ids.js';
 import { speaks, versions } from '../membership/protocol.js';

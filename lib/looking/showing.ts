@@ -1,15 +1,13 @@
 /**
- * What a node shows to an onlooker, that is, to somebody who looks at the domain without being in it. An onlooker asks
- * all nodes, and each answers by itself. No decree lets the onlooker in, and it counts for nothing. So one can also
- * look at a domain that cannot decide anything any more, and no domain decides otherwise because somebody looks. See
- * `onlooker.ts` for the other side.
+ * The reports that a node gives to an observer: a process that watches the domain without being in it (`onlooker.ts`).
+ * The observer polls all nodes, and each answers by itself. No configuration change admits it. So it can watch a domain
+ * that has lost its quorum, and watching changes no decision.
  *
- * Whoever may not join may not look. Where addresses can be forged, an onlooker first has to show that it is at its
- * own.
+ * `authorize` judges an observer as it judges a joiner. Where addresses can be forged, the observer first has to echo a
+ * nonce, so that reports cannot be reflected at a victim.
  */
 import { busyGroups, explain } from './explain.js';
-import type { Incarnation } from '../ids.js';
-import { nodeId } from '../ids.js';
+import { type Incarnation, nodeId } from '../ids.js';
 import {
   departuresShownMax,
   groupNameBytesMax,
@@ -24,6 +22,7 @@ import {
   summariesBytesMax,
   waitsShownMax,
 } from '../limits.js';
+import { setRecent } from '../lists.js';
 import { reasonOf } from '../membership/authorizing.js';
 import { lagOf } from '../membership/detector.js';
 import { domainTag, lackOf } from '../membership/membership.js';
@@ -35,8 +34,7 @@ import type { Node, Onlooker } from '../state/node.js';
 import { addSection, toNode } from '../links/outbox.js';
 import { type Reader, Writer } from '../wire/bytes.js';
 import { type PacketHeader, Section } from '../wire/packet.js';
-import { list, nullable, oneOf, struct, text, uint, union } from '../wire/schema.js';
-import type { Of } from '../wire/schema.js';
+import { list, nullable, oneOf, struct, text, uint, union, type Of } from '../wire/schema.js';
 
 /**
  * An onlooker's question to all nodes: what do you see? `founding` and `number` name the latest state that the onlooker
@@ -110,20 +108,10 @@ export function provenOnlooker(node: Node, source: Incarnation, from: string, pr
   let onlooker = node.onlookers.get(source);
   if (onlooker?.address !== from)
     onlooker = { address: from, number: node.options.challenge?.() ?? 0, answerFrom: node.now };
-  note(node.onlookers, source, onlooker);
+  setRecent(node.onlookers, source, onlooker, onlookersMax);
   if (proof === onlooker.number) return onlooker;
   reply(node, source, from, { kind: 'prove', number: onlooker.number });
   return null;
-}
-
-function note(onlookers: Map<Incarnation, Onlooker>, source: Incarnation, onlooker: Onlooker): void {
-  onlookers.delete(source);
-  onlookers.set(source, onlooker);
-  if (onlookers.size <= onlookersMax) return;
-  for (const oldest of onlookers.keys()) {
-    onlookers.delete(oldest);
-    return;
-  }
 }
 
 /** Sends an answer to an onlooker. */

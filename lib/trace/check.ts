@@ -3,13 +3,11 @@
  * included. Where Chockler, Keidar, Vitenberg, "Group communication specifications: a comprehensive study", ACM CSUR
  * 33(4), 2001, has a name for a property, the checker uses it.
  */
-import type { Finding, Property, Violation } from './finding.js';
-import { properties, violate } from './finding.js';
+import { properties, violate, type Finding, type Property, type Violation } from './finding.js';
 import type { Traced } from './format.js';
 import { gather } from './gather.js';
-import type { History } from './history.js';
-import type { GaugeLimits } from './properties/bounds.js';
-import { bound, drain } from './properties/bounds.js';
+import { type History, viewsIn } from './history.js';
+import { bound, drain, type GaugeLimits } from './properties/bounds.js';
 import { causal } from './properties/causality.js';
 import { noCreation, noDuplication, selfDelivery, sendingView, virtualSynchrony } from './properties/delivery.js';
 import { durable, oneHistory } from './properties/durable.js';
@@ -20,8 +18,7 @@ import { barrier, fifo } from './properties/order.js';
 import { once } from './properties/once.js';
 import { rpc } from './properties/rpc.js';
 import { state } from './properties/state.js';
-import type { Contamination, Positions } from './properties/total.js';
-import { total, totalPositions } from './properties/total.js';
+import { total, totalPositions, type Contamination, type Positions } from './properties/total.js';
 import { uniform } from './properties/uniform.js';
 import * as views from './properties/views.js';
 import { followPasts } from './past.js';
@@ -180,11 +177,6 @@ function byProperty(findings: readonly Finding[], value: (found: Finding) => num
 }
 
 function untracedIn(history: History): string[] {
-  const untraced = new Set<string>();
-  for (const lineage of history.lineages) {
-    for (const view of lineage.views.values()) {
-      for (const member of view.members) if (!history.processes.has(member)) untraced.add(member);
-    }
-  }
-  return [...untraced];
+  const members = new Set(viewsIn(history).flatMap((view) => view.members));
+  return [...members].filter((member) => !history.processes.has(member));
 }

@@ -2,6 +2,7 @@
  * Reads the records, once and in order, into a {@link History}. The records of one process must stand in the order in
  * which it wrote them. It does not matter how the records of different processes are interleaved.
  */
+import { entryOf } from '../lists.js';
 import type { Traced } from './format.js';
 import type { Group, History, Life, Multicast, Of, Process, Serving, StateIn, Stay, Track, View } from './history.js';
 import { domainGroup, isTotal } from './history.js';
@@ -94,12 +95,10 @@ function take(history: History, process: Process, record: Traced, at: number): v
       const isDelivered = process.tracks.get(record.g)?.requests.has(record.r) ?? false;
       return void history.answers.push({ record, isDelivered });
     }
-    case 'asked':
-      return void history.asked.push({
-        record,
-        view: viewNow(process, record.g),
-        domain: viewNow(process, domainGroup),
-      });
+    case 'asked': {
+      const [view, domain] = [viewNow(process, record.g), viewNow(process, domainGroup)];
+      return void history.asked.push({ record, view, domain });
+    }
     case 'tell':
     case 'told':
       return takeLetter(process, record);
@@ -159,7 +158,7 @@ function takeView(history: History, track: Track, record: Of<'view'>, at: number
   }
   const continues = track.life !== null && previous?.view.lineage === view.lineage;
   const life = continues && track.life !== null ? track.life : newLife(track);
-  const stay = newStay(history, life, view, record, at, continues ? previous : null);
+  const stay = newStay(history, life, view, record, at);
   if (stay.previous !== null) stay.previous.next = stay;
   life.stays.push(stay);
   life.byView.set(record.v, stay);
@@ -237,10 +236,7 @@ function takeDeliver(history: History, track: Track, record: Of<'deliver'>, at: 
 }
 
 function takeServing(track: Track, request: string, serving: Serving): void {
-  const { requests } = track.group;
-  const others = requests.get(request);
-  if (others === undefined) requests.set(request, [serving]);
-  else others.push(serving);
+  entryOf(track.group.requests, request, () => []).push(serving);
   track.requests.add(request);
 }
 
@@ -330,53 +326,39 @@ function stayIn(life: Life | null, view: string): Stay | null {
   return current?.view.id === view ? current : (life?.byView.get(view) ?? null);
 }
 
-function processIn(history: History, id: string): Process {
-  let process = history.processes.get(id);
-  if (process === undefined) {
-    process = { id, tracks: new Map(), gauges: [], last: null, letters: [], touched: [], ended: null, correct: false };
-    history.processes.set(id, process);
-  }
-  return process;
+function processIn({ processes }: History, id: string): Process {
+  return entryOf(processes, id, () => {
+    return { id, tracks: new Map(), gauges: [], last: null, letters: [], touched: [], ended: null, correct: false };
+  });
 }
 
-function groupOf(history: History, name: string): Group {
-  let group = history.groups.get(name);
-  if (group === undefined) {
-    group = {
-      name,
-      lineages: new Map(),
-      multicasts: new Map(),
-      requests: new Map(),
-      replicated: false,
-      transfers: false,
-      mixed: false,
-    };
-    history.groups.set(name, group);
-  }
-  return group;
+function groupOf({ groups }: History, name: string): Group {
+  return entryOf(groups, name, () => ({
+    name,
+    lineages: new Map(),
+    multicasts: new Map(),
+    requests: new Map(),
+    replicated: false,
+    transfers: false,
+    mixed: false,
+  }));
 }
 
 function trackOf(history: History, process: Process, name: string): Track {
-  let track = process.tracks.get(name);
-  if (track === undefined) {
-    const group = groupOf(history, name);
-    track = {
-      process,
-      group,
-      lives: [],
-      life: null,
-      sends: [],
-      transmitted: [],
-      blocked: null,
-      sendsOfOldLives: 0,
-      statesAhead: [],
-      ahead: [],
-      requests: new Set(),
-      isTouched: false,
-    };
-    process.tracks.set(name, track);
-  }
-  return track;
+  return entryOf(process.tracks, name, () => ({
+    process,
+    group: groupOf(history, name),
+    lives: [],
+    life: null,
+    sends: [],
+    transmitted: [],
+    blocked: null,
+    sendsOfOldLives: 0,
+    statesAhead: [],
+    ahead: [],
+    requests: new Set(),
+    isTouched: false,
+  }));
 }
 
 function newLife(track: Track): Life {
@@ -396,16 +378,10 @@ function newLife(track: Track): Life {
   return life;
 }
 
-function newStay(
-  history: History,
-  life: Life,
-  view: View,
-  record: Of<'view'>,
-  at: number,
-  previous: Stay | null,
-): Stay {
+function newStay({ stays }: History, life: Life, view: View, record: Of<'view'>, at: number): Stay {
+  const previous = life.stays.at(-1) ?? null;
   const stay: Stay = {
-    index: history.stays.length,
+    index: stays.length,
     life,
     view,
     rank: view.ranks.get(record.p) ?? 0,
@@ -424,7 +400,7 @@ function newStay(
     patched: false,
     until: null,
   };
-  history.stays.push(stay);
+  stays.push(stay);
   return stay;
 }
 
@@ -437,13 +413,10 @@ function viewOf(history: History, group: Group, record: Of<'view'>): View {
     group.lineages.set(dom, lineage);
     history.lineages.push(lineage);
   }
-  let view = lineage.views.get(record.v);
-  if (view === undefined) {
+  return entryOf(lineage.views, record.v, () => {
     const ranks = new Map(record.m.map((member, rank) => [member, rank]));
-    view = { lineage, id: record.v, k: record.k, members: record.m, ranks, stays: [], together: [], resumed: null };
-    lineage.views.set(record.v, view);
-  }
-  return view;
+    return { lineage, id: record.v, k: record.k, members: record.m, ranks, stays: [], together: [], resumed: null };
+  });
 }
 
 function multicastOf(history: History, group: Group, id: string, delivery?: Of<'deliver'>): Multicast {

@@ -1,13 +1,13 @@
 /**
- * What the traces of a run say, arranged by process, group and view. So a property can look up D(p, v), what p
- * delivered in v, without searching. A history has facts only; the properties judge them.
+ * The traces of a run, indexed by process, group and view. So a property can look up D(p, v), what process p delivered
+ * in view v, without searching. A history holds only facts; the properties judge them.
  *
  * One group name may stand for several things that must not be mixed:
  *
- * - Each founding of the domain has its own numbers: a `Lineage`.
- * - A process that leaves a group and comes back is a new member: each time is a `Life`.
+ * - Each bootstrap of the domain numbers its views anew: a `Lineage`.
+ * - A process that leaves a group and comes back is a new member: each membership is a `Life`.
  *
- * A `Stay` is the time that one member spends in one view. D(p, v) hangs there.
+ * A `Stay` is the time that one member spends in one view. It holds D(p, v).
  */
 import type { Traced } from './format.js';
 
@@ -322,6 +322,16 @@ export const classesMax = 8;
 export function classOf(multicast: Multicast): number {
   const order = multicast.order === 'fifo' ? 0 : multicast.order === 'causal' ? 1 : multicast.order === 'total' ? 2 : 3;
   return order * 2 + (multicast.uniform ? 1 : 0);
+}
+
+/** All views, lineage after lineage. */
+export function viewsIn({ lineages }: History): View[] {
+  return lineages.flatMap(({ views }) => [...views.values()]);
+}
+
+/** All tracks, process after process. */
+export function tracksIn({ processes }: History): Track[] {
+  return [...processes.values()].flatMap(({ tracks }) => [...tracks.values()]);
 }
 
 /** The process of a stay. */

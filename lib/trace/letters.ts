@@ -1,7 +1,7 @@
 /**
- * Pairs the two ends of each letter: the n-th letter that one process is told by another is the n-th that the other
- * told it.
+ * Pairs the two ends of each point-to-point message: the n-th that q receives from p is the n-th that p has sent to q.
  */
+import { entryOf } from '../lists.js';
 import type { History, Letter } from './history.js';
 
 /** All letters from one process to another, in the orders of their two traces. */
@@ -25,12 +25,7 @@ export function pairLetters(history: History): Letters {
   for (const process of history.processes.values()) {
     for (const letter of process.letters) {
       const { from, to } = peersOf(letter);
-      const key = `${from}\n${to}`;
-      let between = byPeers.get(key);
-      if (between === undefined) {
-        between = { from, to, tells: [], tolds: [] };
-        byPeers.set(key, between);
-      }
+      const between = entryOf(byPeers, `${from}\n${to}`, () => ({ from, to, tells: [], tolds: [] }));
       (letter.record.e === 'tell' ? between.tells : between.tolds).push(letter);
     }
   }

@@ -73,19 +73,22 @@ function parseJson(row: string): unknown {
   }
 }
 
+const isString = (value: unknown): boolean => typeof value === 'string';
+const isPair = (value: unknown): boolean => Array.isArray(value) && value.length === 2 && value.every(isString);
+
+/** The types of fields: what an error calls each, and its test. */
+const types = {
+  string: ['a string', isString],
+  number: ['a number', (value) => typeof value === 'number'],
+  boolean: ['true or false', (value) => typeof value === 'boolean'],
+  'string|null': ['a string or null', (value) => value === null || isString(value)],
+  strings: ['a list of strings', (value) => Array.isArray(value) && value.every(isString)],
+  left: ['a list of pairs of a member and a cause', (value) => Array.isArray(value) && value.every(isPair)],
+  want: ['a string or a number', (value) => isString(value) || typeof value === 'number'],
+} satisfies Record<string, [string, (value: unknown) => boolean]>;
+
 /** The type that a field must have. With a question mark, the field may be missing. */
-type Shape =
-  | 'string'
-  | 'string?'
-  | 'string|null'
-  | 'number'
-  | 'number?'
-  | 'boolean'
-  | 'boolean?'
-  | 'strings'
-  | 'strings?'
-  | 'left'
-  | 'want';
+type Shape = keyof typeof types | `${keyof typeof types}?`;
 
 /** The fields of each record that the checker reads. A record may have others too. */
 const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, Shape>> } = {
@@ -170,8 +173,13 @@ const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, Shape>> } =
   },
 };
 
+function fieldOf([name, shape]: [string, Shape]) {
+  const [description, fits] = types[shape.replace('?', '') as keyof typeof types];
+  return { name, description, fits, isOptional: shape.endsWith('?') };
+}
+
 /** The same as lists, since the parser goes through them for every record. */
-const fields = new Map(Object.entries(shapes).map(([e, shape]) => [e, Object.entries(shape)]));
+const fields = new Map(Object.entries(shapes).map(([e, shape]) => [e, Object.entries(shape).map(fieldOf)]));
 
 function whatIsWrong(value: unknown): string | null {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return 'not an object';
@@ -182,60 +190,9 @@ function whatIsWrong(value: unknown): string | null {
   if (typeof record['e'] !== 'string') return '"e" is not a string';
   const expected = fields.get(record['e']);
   if (expected === undefined) return `"e" is ${JSON.stringify(record['e'])}, which is no event of a trace`;
-  for (const [field, shape] of expected) {
-    if (!fits(record[field], shape)) return `"${field}" of ${record['e']} is not ${described(shape)}`;
+  for (const { name, description, fits, isOptional } of expected) {
+    if (isOptional && record[name] === undefined) continue;
+    if (!fits(record[name])) return `"${name}" of ${record['e']} is not ${description}`;
   }
   return null;
-}
-
-function fits(value: unknown, shape: Shape): boolean {
-  switch (shape) {
-    case 'string':
-    case 'number':
-    case 'boolean':
-      return typeof value === shape;
-    case 'string?':
-      return value === undefined || typeof value === 'string';
-    case 'boolean?':
-      return value === undefined || typeof value === 'boolean';
-    case 'number?':
-      return value === undefined || typeof value === 'number';
-    case 'string|null':
-      return value === null || typeof value === 'string';
-    case 'strings?':
-      return value === undefined || fits(value, 'strings');
-    case 'strings':
-      return Array.isArray(value) && value.every((item) => typeof item === 'string');
-    case 'left':
-      return Array.isArray(value) && value.every(isLeft);
-    case 'want':
-      return typeof value === 'string' || typeof value === 'number';
-  }
-}
-
-function isLeft(item: unknown): boolean {
-  return Array.isArray(item) && item.length === 2 && typeof item[0] === 'string' && typeof item[1] === 'string';
-}
-
-function described(shape: Shape): string {
-  switch (shape) {
-    case 'string':
-    case 'string?':
-      return 'a string';
-    case 'number':
-    case 'number?':
-      return 'a number';
-    case 'boolean':
-    case 'boolean?':
-      return 'true or false';
-    case 'string|null':
-      return 'a string or null';
-    case 'strings':
-    case 'strings?':
-      return 'a list of strings';
-    case 'left':
-      return 'a list of pairs of a member and a cause';
-    case 'want':
-      return 'a string or a number';
-  }
 }

@@ -1,15 +1,17 @@
 /**
- * What multicasts and letters follow, computed from the traces and not taken from the protocol.
+ * Computes the causal past of each multicast and point-to-point message from the traces alone, without trusting the
+ * protocol's own vector clocks.
  *
- * The past of a multicast is a view and a number for each member of the view: how many of that member's causal and
- * total multicasts the sender had sent or delivered. A letter has such a past in each group. Earlier views need no
- * numbers: a process that installs a view has delivered everything that it had to deliver before. So the cost is the
- * deliveries and, for each letter, the members of the groups in which something happened since the previous letter.
+ * A past is a view with a vector clock: for each member, how many of its causal and total multicasts the sender had
+ * sent or delivered. A point-to-point message has such a past in each group. Earlier views need no clocks: a process
+ * that installs a view has delivered all that it had to before. So the cost is the deliveries and, for each
+ * point-to-point message, the members of the groups in which something happened since the previous one.
  *
- * The code follows each process one letter at a time, as long as the letters that the process was handed have been
- * written. So a past passes from one process to the next as it did in the run, also through processes that are in none
- * of the groups.
+ * The code walks each process's trace from one point-to-point message to the next, and waits at a receipt until it has
+ * walked the send. So a past travels between processes as it did in the run, also through processes that are in none of
+ * the groups.
  */
+import { entryOf } from '../lists.js';
 import type { History, Letter, Lineage, Mark, Multicast, Process, Stay, Track, View } from './history.js';
 import { domainGroup, isCausal } from './history.js';
 import { pairLetters } from './letters.js';
@@ -179,13 +181,10 @@ function follow(walk: Walk, walker: Walker, mark: Mark): void {
 }
 
 function placeIn(walker: Walker, track: Track): Place {
-  let place = walker.places.get(track);
-  if (place === undefined) {
+  return entryOf(walker.places, track, () => {
     const nothing = new Int32Array(0);
-    place = { track, stay: null, delivered: 0, sent: 0, got: nothing, clock: nothing, copy: null, own: null };
-    walker.places.set(track, place);
-  }
-  return place;
+    return { track, stay: null, delivered: 0, sent: 0, got: nothing, clock: nothing, copy: null, own: null };
+  });
 }
 
 /** The past of a multicast that the process transmits in this stay. */

@@ -6,6 +6,7 @@
  * - where positions start anew
  * - the places of multicasts in their senders' streams
  */
+import { listsBy } from '../lists.js';
 import type { Comeback, History, Life, Lineage, Stay, View } from './history.js';
 import { classesMax, classOf, domainGroup, isCausal } from './history.js';
 
@@ -128,14 +129,8 @@ function numberTransmitted(stay: Stay): void {
 
 function togetherIn(view: View): Stay[][] {
   if (view.lineage.group.name === domainGroup) return [];
-  const byNext = new Map<View | 'end', Stay[]>();
-  for (const stay of view.stays) {
-    if (stay.until === null || stay.covered || stay.patched) continue;
-    const others = byNext.get(stay.until);
-    if (others === undefined) byNext.set(stay.until, [stay]);
-    else others.push(stay);
-  }
-  return [...byNext.values()].filter((stays) => stays.length > 1);
+  const complete = view.stays.filter(({ until, covered, patched }) => until !== null && !covered && !patched);
+  return [...listsBy(complete, ({ until }) => until).values()].filter((stays) => stays.length > 1);
 }
 
 /**

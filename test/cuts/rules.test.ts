@@ -3,7 +3,7 @@ import test from 'ava';
 import { dispatch } from 'nact';
 import { hostOf } from '../../actors/host/registry.js';
 import { groupRef, leave, multicast, spawnReplicated } from '../../actors/index.js';
-import { describePacket } from '../../lib/looking/inspect.js';
+import { describePacket } from '../harness/packets.js';
 import { nextTick } from '../../lib/sides/node.js';
 import type { Packet } from '../../transport/simulation/network.js';
 import { boardAt, cut, formed, healed, office, pin, viewAt } from './board.js';

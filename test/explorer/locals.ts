@@ -9,7 +9,8 @@
  */
 import { createHash } from 'node:crypto';
 import { type FlushMessage, flushMessage } from '../../lib/wire/flush-messages.js';
-import { describePacket, gauge } from '../../lib/looking/inspect.js';
+import { gauge } from '../../lib/looking/inspect.js';
+import { describePacket } from '../harness/packets.js';
 import type { NodeId } from '../../lib/ids.js';
 import type { Order } from '../../lib/membership/state.js';
 import { type ControlMessage, controlMessage } from '../../lib/membership/messages.js';

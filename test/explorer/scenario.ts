@@ -1,7 +1,7 @@
 /**
  * A way through the explored world as a scenario: what led to its first state, and then step by step, by hand.
  */
-import { describePacket } from '../../lib/looking/inspect.js';
+import { describePacket } from '../harness/packets.js';
 import type { Core } from '../simulation/core.js';
 import type { Checker } from '../simulation/run.js';
 import { play } from '../scenarios/player.js';

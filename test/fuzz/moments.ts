@@ -3,7 +3,8 @@
  * meant. The node is copied for each input, as the explorer does it.
  */
 import { ProtocolBug } from '../../lib/assert.js';
-import { describePacket, gauge } from '../../lib/looking/inspect.js';
+import { gauge } from '../../lib/looking/inspect.js';
+import { describePacket } from '../harness/packets.js';
 import {
   aheadBytesMax,
   earlyBytesMax,

@@ -14,7 +14,8 @@ import type {
   Wanted,
 } from '../../lib/events.js';
 import { nameOf } from '../../lib/ids.js';
-import { describePacket, gauge } from '../../lib/looking/inspect.js';
+import { gauge } from '../../lib/looking/inspect.js';
+import { describePacket } from '../harness/packets.js';
 import type { GroupSettings, Order } from '../../lib/membership/state.js';
 import { type Node, createNode, defaults } from '../../lib/node/node.js';
 import { nextTick, ready, step } from '../../lib/sides/node.js';

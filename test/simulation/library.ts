@@ -1,5 +1,6 @@
 /** The core and the checker of this library, as the simulator takes them. */
-import { describePacket, gauge } from '../../lib/looking/inspect.js';
+import { gauge } from '../../lib/looking/inspect.js';
+import { describePacket } from '../harness/packets.js';
 import { type Node, createNode, nextTick, ready, step } from '../../lib/node/node.js';
 import { check } from '../../lib/trace/check.js';
 import type { DomainRecord } from './chains.js';

@@ -1,13 +1,12 @@
 /**
- * Makes ordinary runs of a run with sides, so that every property judges each side as it judges a domain.
+ * Splits a run with partitions into ordinary runs, so that every property judges each component as it judges a domain.
  *
- * The sides form a tree (X1). The run of a side has the records along the path that leads to it. A member that goes
- * another way ends there, as if it had crashed.
+ * The components form a tree (X1). The run of a component has the records along the path that leads to it. A member
+ * that takes another branch ends there, as if it had crashed.
  */
 import { isSide } from '../../membership/side-marks.js';
 import type { Traced } from '../format.js';
-import type { Of } from '../history.js';
-import { domainGroup } from '../history.js';
+import { domainGroup, type Of } from '../history.js';
 
 /** The way to a side. */
 interface Path {

@@ -1,6 +1,6 @@
 /**
- * Follows the replicas of divisible groups through all sides. What a state contains is worked out from deliveries,
- * transfers and calls of `merge`. The members' own bookkeeping (X7) plays no part.
+ * Follows the replicas of groups with `whenCut: 'both'` through all components of a partition. It works out what a
+ * state contains from deliveries, transfers and calls of `merge`, without trusting the members' own bookkeeping (X7).
  */
 import type { Traced } from '../format.js';
 import type { Of } from '../history.js';

@@ -1,6 +1,5 @@
 /** Buffers are never above their limits, and are empty when all is quiet. */
-import type { Finding } from '../finding.js';
-import { finding, violate } from '../finding.js';
+import { finding, violate, type Finding } from '../finding.js';
 import type { History, Of, Process } from '../history.js';
 
 /** What a `gauge` record measures. */

@@ -1,10 +1,7 @@
 /** Causal and Reliable Causal of Chockler, Keidar, Vitenberg, ACM CSUR 33(4), 2001, through multicasts and letters. */
-import type { Finding } from '../finding.js';
-import { finding, omits, violate } from '../finding.js';
-import type { History, Multicast, Stay } from '../history.js';
-import { processOf } from '../history.js';
-import type { Early, Pasts } from '../past.js';
-import { causeIn } from '../past.js';
+import { finding, omits, violate, type Finding } from '../finding.js';
+import { processOf, viewsIn, type History, type Multicast, type Stay } from '../history.js';
+import { causeIn, type Early, type Pasts } from '../past.js';
 
 /**
  * CAUSAL: before a process delivers a multicast m, it delivers the causal and total multicasts that m follows. These
@@ -16,12 +13,8 @@ import { causeIn } from '../past.js';
  */
 export function causal(history: History, pasts: Pasts): Finding {
   const found = finding('CAUSAL');
-  for (const lineage of history.lineages) {
-    for (const view of lineage.views.values()) {
-      for (const stay of view.stays) {
-        if (!stay.covered && !stay.patched) checkPasts(found, stay, pasts.multicasts);
-      }
-    }
+  for (const { stays } of viewsIn(history)) {
+    for (const stay of stays) if (!stay.covered && !stay.patched) checkPasts(found, stay, pasts.multicasts);
   }
   found.held += pasts.met;
   for (const early of pasts.early) tellEarly(found, early);

@@ -2,22 +2,16 @@
  * Checks which multicasts are delivered, and in which view: No Duplication, Delivery Integrity (NO-CREATE), Sending
  * View Delivery, Virtual Synchrony and Self Delivery of Chockler, Keidar, Vitenberg, ACM CSUR 33(4), 2001.
  */
-import type { Finding } from '../finding.js';
-import { finding, omits, violate } from '../finding.js';
-import type { History, Multicast, Of, Stay } from '../history.js';
-import { processOf } from '../history.js';
+import { finding, omits, violate, type Finding } from '../finding.js';
+import { processOf, tracksIn, viewsIn, type History, type Multicast, type Of, type Stay } from '../history.js';
 
 /** NO-DUP: an id is delivered at most once per incarnation, sent once and transmitted once. */
 export function noDuplication(history: History): Finding {
   const found = finding('NO-DUP');
   for (const { record, other } of history.repeatedSends) violate(found, 'a multicast is sent twice', other, record);
   const seen = new Int32Array(history.multicasts.length);
-  let turn = 0;
-  for (const process of history.processes.values()) {
-    for (const track of process.tracks.values()) {
-      turn += 1;
-      for (const life of track.lives) for (const stay of life.stays) markDelivered(found, stay, seen, turn);
-    }
+  for (const [i, { lives }] of tracksIn(history).entries()) {
+    for (const life of lives) for (const stay of life.stays) markDelivered(found, stay, seen, i + 1);
   }
   return found;
 }
@@ -132,16 +126,12 @@ export function virtualSynchrony(history: History): Finding {
   const inFirst = new Int32Array(history.multicasts.length);
   const inOther = new Int32Array(history.multicasts.length);
   let turn = 0;
-  for (const lineage of history.lineages) {
-    for (const view of lineage.views.values()) {
-      for (const [first, ...others] of view.together) {
-        const base = ++turn;
-        const size = mark(first!, inFirst, base);
-        for (const other of others) {
-          found.held += 1;
-          compareSets(found, first!, other, { inFirst, base, inOther, turn: ++turn, size });
-        }
-      }
+  for (const [first, ...others] of viewsIn(history).flatMap(({ together }) => together)) {
+    const base = ++turn;
+    const size = mark(first!, inFirst, base);
+    for (const other of others) {
+      found.held += 1;
+      compareSets(found, first!, other, { inFirst, base, inOther, turn: ++turn, size });
     }
   }
   return found;

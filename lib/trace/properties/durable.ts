@@ -2,8 +2,7 @@
  * Checks durable groups: what was confirmed is never lost, and a group has one history. Neither holds across a
  * resumption that an operator has forced.
  */
-import type { Finding } from '../finding.js';
-import { finding, violate } from '../finding.js';
+import { finding, violate, type Finding } from '../finding.js';
 import { anchorOf, generationsOf, lastViewInLog, writerOf, type Generation } from '../generations.js';
 import type { Group, History, Of, Stay, View } from '../history.js';
 

@@ -1,6 +1,5 @@
 /** Checks that a member takes no part in a group after it has left or was excluded. */
-import type { Finding } from '../finding.js';
-import { finding, violate } from '../finding.js';
+import { finding, violate, type Finding } from '../finding.js';
 import type { History } from '../history.js';
 
 /**

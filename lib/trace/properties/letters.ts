@@ -1,9 +1,7 @@
-/** Checks that letters, which one node sends to another alone, are reliable and first in, first out. */
-import type { Finding } from '../finding.js';
-import { finding, violate } from '../finding.js';
+/** Checks that point-to-point messages between two nodes are reliable and first in, first out. */
+import { finding, violate, type Finding } from '../finding.js';
 import type { History, Letter } from '../history.js';
-import type { Correspondence } from '../letters.js';
-import { pairLetters } from '../letters.js';
+import { pairLetters, type Correspondence } from '../letters.js';
 import type { Pasts } from '../past.js';
 
 /**

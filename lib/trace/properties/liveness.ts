@@ -2,10 +2,8 @@
  * What must have happened when a run has ended healed and idle: Membership Accuracy and Termination of Delivery of
  * Chockler, Keidar, Vitenberg, ACM CSUR 33(4), 2001, as predicates over a finished run.
  */
-import type { Finding } from '../finding.js';
-import { finding, violate } from '../finding.js';
-import type { Group, History, Process, Stay } from '../history.js';
-import { domainGroup } from '../history.js';
+import { finding, violate, type Finding } from '../finding.js';
+import { domainGroup, tracksIn, type Group, type History, type Process, type Stay } from '../history.js';
 
 /**
  * LIVE-VIEW: all correct processes are in one view of the domain, which has no other members, and in one view of each
@@ -63,19 +61,14 @@ function checkGroup(found: Finding, group: Group, living: readonly Process[], li
 /** LIVE-DEL: a correct member delivers each of its own accepted multicasts. */
 export function liveDelivery(history: History): Finding {
   const found = finding('LIVE-DEL');
-  for (const process of history.processes.values()) {
-    if (!process.correct) continue;
-    for (const track of process.tracks.values()) {
-      if (track.life === null) continue;
-      for (const multicast of track.sends.slice(track.sendsOfOldLives)) {
-        // the multicasts of a joiner that waits for its state may be a part of that state
-        const { stay, ahead } = multicast;
-        const inState = stay === null ? ahead && track.group.replicated : stay.covered || stay.patched;
-        if (multicast.failed || inState) continue;
-        found.held += 1;
-        if (multicast.own !== null) continue;
-        violate(found, `${process.id} never delivers its own ${multicast.id}`, multicast.send, multicast.transmission);
-      }
+  for (const { process, group, life, sends, sendsOfOldLives } of tracksIn(history)) {
+    if (!process.correct || life === null) continue;
+    for (const { id, stay, ahead, failed, own, send, transmission } of sends.slice(sendsOfOldLives)) {
+      // the multicasts of a joiner that waits for its state may be a part of that state
+      const inState = stay === null ? ahead && group.replicated : stay.covered || stay.patched;
+      if (failed || inState) continue;
+      found.held += 1;
+      if (own === null) violate(found, `${process.id} never delivers its own ${id}`, send, transmission);
     }
   }
   return found;

@@ -1,8 +1,7 @@
-/** Checks that the members of a divisible group merge alike, that they merge no state twice, and that they lose none. */
+/** Checks merges after a partition: the members of a group merge the same states, none twice, and lose none. */
 import { type Content, type Divisible, type Point, type Replica, ordersOf } from '../cuts/replicas.js';
 import { contentOf, nameOf, pointOf } from '../cuts/replicas.js';
-import type { Finding } from '../finding.js';
-import { finding, violate } from '../finding.js';
+import { finding, violate, type Finding } from '../finding.js';
 import type { Traced } from '../format.js';
 import type { History, Of } from '../history.js';
 
@@ -129,11 +128,6 @@ function checkContains(found: Finding, owed: Content, own: Content, record: Trac
 /** A member has told its user the results of its own multicasts, and these depend on their order (X10). */
 function checkOrders(found: Finding, group: Divisible, { replica, step }: Point, own: Content, record: Traced): void {
   const lost = ordersOf(group, replica).find((one) => one.isOwn && one.step <= step && !own.orders.has(one.name));
-  if (lost && own.isKnown)
-    violate(
-      found,
-      `${record.p} drops a state with its own multicast in an order that the group lacks`,
-      replica.steps[lost.step],
-      record,
-    );
+  const sentence = `${record.p} drops a state with its own multicast in an order that the group lacks`;
+  if (lost && own.isKnown) violate(found, sentence, replica.steps[lost.step], record);
 }

@@ -6,12 +6,9 @@
  * applied before counts as applied by the joiner. If all members that had a state are gone, the group is founded anew,
  * and a new line begins, unless it resumes from a log.
  */
-import type { Finding } from '../finding.js';
-import { finding, violate } from '../finding.js';
-import type { Group, History, Life, Of, Serving } from '../history.js';
-import { domainGroup } from '../history.js';
-import type { Origins } from '../origins.js';
-import { createOrigins, holds, isInState, originsOf } from '../origins.js';
+import { finding, violate, type Finding } from '../finding.js';
+import { domainGroup, type Group, type History, type Life, type Of, type Serving } from '../history.js';
+import { createOrigins, holds, isInState, originsOf, type Origins } from '../origins.js';
 
 /**
  * ONCE: a member applies a request at most once, counting the members from which it has its state. All members agree

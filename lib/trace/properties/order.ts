@@ -2,17 +2,14 @@
  * FIFO and Reliable FIFO (no gap) of Chockler, Keidar, Vitenberg, ACM CSUR 33(4), 2001, and Isis' GBCAST. Causality has a
  * file of its own.
  */
-import type { Finding } from '../finding.js';
-import { finding, omits, violate } from '../finding.js';
+import { finding, omits, violate, type Finding } from '../finding.js';
 import type { History, Multicast, Of, Stay } from '../history.js';
-import { classesMax, classOf, processOf } from '../history.js';
+import { classesMax, classOf, processOf, tracksIn, viewsIn } from '../history.js';
 
 /** FIFO: a process delivers a sender's multicasts of one class in one view in the order of sending, without a gap. */
 export function fifo(history: History): Finding {
   const found = finding('FIFO');
-  for (const process of history.processes.values()) {
-    for (const track of process.tracks.values()) checkOrderOfTransmission(found, track.transmitted);
-  }
+  for (const { transmitted } of tracksIn(history)) checkOrderOfTransmission(found, transmitted);
   const next = new Int32Array(history.stays.length * classesMax);
   const owner = new Int32Array(history.stays.length * classesMax).fill(-1);
   for (const stay of history.stays) {
@@ -68,25 +65,19 @@ export function barrier(history: History): Finding {
   const segments = new Int32Array(history.multicasts.length);
   const marks = new Int32Array(history.multicasts.length);
   let turn = 0;
-  for (const lineage of history.lineages) {
-    for (const view of lineage.views.values()) {
-      for (const stay of view.stays) checkEnd(found, stay);
-      for (const [first, ...others] of view.together) {
-        turn += 1;
-        const barriers = markSegments(first!, segments, marks, turn);
-        for (const other of others) {
-          found.held += barriers;
-          const i = wrongSegment(other, segments, marks, turn);
-          if (i < 0) continue;
-          const here = other.deliveries[i]!;
-          const there = first!.deliveries[first!.delivered.indexOf(other.delivered[i]!)];
-          violate(
-            found,
-            `${here.p} and ${processOf(first!).id} deliver ${here.id} on two sides of a barrier`,
-            here,
-            there,
-          );
-        }
+  for (const view of viewsIn(history)) {
+    for (const stay of view.stays) checkEnd(found, stay);
+    for (const [first, ...others] of view.together) {
+      turn += 1;
+      const barriers = markSegments(first!, segments, marks, turn);
+      for (const other of others) {
+        found.held += barriers;
+        const i = wrongSegment(other, segments, marks, turn);
+        if (i < 0) continue;
+        const here = other.deliveries[i]!;
+        const there = first!.deliveries[first!.delivered.indexOf(other.delivered[i]!)];
+        const sentence = `${here.p} and ${processOf(first!).id} deliver ${here.id} on two sides of a barrier`;
+        violate(found, sentence, here, there);
       }
     }
   }
@@ -101,12 +92,8 @@ function checkEnd(found: Finding, stay: Stay): void {
   const late = stay.delivered.findIndex(({ order }, i) => i > first && order !== 'barrier');
   if (late < 0) return;
   const [one, other] = [stay.deliveries[first]!, stay.deliveries[late]!];
-  violate(
-    found,
-    `${other.p} delivers ${other.id} after the barrier ${one.id} that ends view ${stay.view.id}`,
-    one,
-    other,
-  );
+  const sentence = `${other.p} delivers ${other.id} after the barrier ${one.id} that ends view ${stay.view.id}`;
+  violate(found, sentence, one, other);
 }
 
 /** Numbers the stretches between barriers, and returns the number of barriers. */

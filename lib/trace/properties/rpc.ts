@@ -9,12 +9,10 @@
  * A member's question is one multicast. A node that asks through a member may send its question again if that member
  * goes, so the group may deliver the question more than once. The checker finds such a question by its name.
  */
-import type { Finding } from '../finding.js';
-import { finding, violate } from '../finding.js';
+import { finding, violate, type Finding } from '../finding.js';
 import type { Answer, Asked, History, Life, Of, Serving, View } from '../history.js';
 import { processOf } from '../history.js';
-import type { Origins } from '../origins.js';
-import { createOrigins, originsOf } from '../origins.js';
+import { createOrigins, originsOf, type Origins } from '../origins.js';
 
 interface Asks {
   readonly history: History;

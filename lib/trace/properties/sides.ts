@@ -1,11 +1,10 @@
 /**
- * Checks how sides begin, and how memberships of divisible groups end. The second is Self-Delivery of Moser, Amir,
- * Melliar-Smith, Agarwal, "Extended virtual synchrony", ICDCS 1994.
+ * Checks how the components of a partition begin, and how memberships of partitionable groups end. The second is
+ * Self-Delivery of Moser, Amir, Melliar-Smith, Agarwal, "Extended virtual synchrony", ICDCS 1994.
  */
 import { isSide } from '../../membership/side-marks.js';
 import type { Divisible, Replica } from '../cuts/replicas.js';
-import type { Finding } from '../finding.js';
-import { finding, violate } from '../finding.js';
+import { finding, violate, type Finding } from '../finding.js';
 import type { Traced } from '../format.js';
 import type { Of } from '../history.js';
 

@@ -2,10 +2,10 @@
  * Checks that a replicated state is the same at all members wherever the traces can be compared, and that a joiner gets
  * exactly the group's state at its first view.
  */
-import type { Finding } from '../finding.js';
-import { finding, violate } from '../finding.js';
+import { listsBy } from '../../lists.js';
+import { finding, violate, type Finding } from '../finding.js';
 import type { History, Life, Of, Stay, View } from '../history.js';
-import { domainGroup, processOf } from '../history.js';
+import { domainGroup, processOf, tracksIn, viewsIn } from '../history.js';
 
 /**
  * STATE: when members install a view, their digests are equal. A joiner's `state-in` equals the donor's `state-out`. In
@@ -14,18 +14,13 @@ import { domainGroup, processOf } from '../history.js';
  */
 export function state(history: History): Finding {
   const found = finding('STATE');
-  for (const lineage of history.lineages) {
-    for (const view of lineage.views.values()) {
-      checkInstall(found, view);
-      if (!lineage.group.mixed) checkPositions(found, view);
-    }
+  for (const view of viewsIn(history)) {
+    checkInstall(found, view);
+    if (!view.lineage.group.mixed) checkPositions(found, view);
   }
   checkTransfers(found, history);
-  for (const process of history.processes.values()) {
-    for (const track of process.tracks.values()) {
-      if (!track.group.replicated || track.group.name === domainGroup) continue;
-      for (const life of track.lives) checkLife(found, life);
-    }
+  for (const { group, lives } of tracksIn(history)) {
+    if (group.replicated && group.name !== domainGroup) for (const life of lives) checkLife(found, life);
   }
   return found;
 }
@@ -64,23 +59,14 @@ function transferOf(record: Of<'state-in'> | Of<'state-out'>): string {
 }
 
 function checkTransfers(found: Finding, history: History): void {
-  const given = new Map<string, Of<'state-out'>[]>();
-  for (const record of history.statesOut) {
-    const others = given.get(transferOf(record));
-    if (others === undefined) given.set(transferOf(record), [record]);
-    else others.push(record);
-  }
-  for (const process of history.processes.values()) {
-    for (const track of process.tracks.values()) {
-      const states = [...track.lives.flatMap((life) => life.statesIn), ...track.statesAhead];
-      for (const { record } of states) {
-        if (!history.processes.has(record.from)) continue;
-        found.held += 1;
-        const candidates = given.get(transferOf(record)) ?? [];
-        if (candidates.some((out) => out.h === record.h)) continue;
-        const sentence = `${record.p} gets a state from ${record.from} that it has not given`;
-        violate(found, sentence, ...candidates, record);
-      }
+  const given = listsBy(history.statesOut, transferOf);
+  for (const { lives, statesAhead } of tracksIn(history)) {
+    for (const { record } of [...lives.flatMap((life) => life.statesIn), ...statesAhead]) {
+      if (!history.processes.has(record.from)) continue;
+      found.held += 1;
+      const candidates = given.get(transferOf(record)) ?? [];
+      if (candidates.some((out) => out.h === record.h)) continue;
+      violate(found, `${record.p} gets a state from ${record.from} that it has not given`, ...candidates, record);
     }
   }
 }

@@ -6,8 +6,7 @@
  * position, or not at all: virtual synchrony allows it. The checker reports this as a contamination, not as a
  * violation.
  */
-import type { Finding } from '../finding.js';
-import { finding, violate } from '../finding.js';
+import { finding, violate, type Finding } from '../finding.js';
 import type { History, Lineage, Multicast, Of, Stay, View } from '../history.js';
 import { isTotal, processOf } from '../history.js';
 
@@ -159,6 +158,9 @@ interface Table {
   readonly byMulticast: Map<Multicast, Of<'deliver'>>;
 }
 
+/** The tables of the members that went on, and of the others. */
+type Tables = Readonly<Record<'agreed' | 'others', Table>>;
+
 /**
  * TOTAL-POS: among members that go on, each position has one multicast, and each multicast has one position. For
  * uniform multicasts that holds among all members, the dead included. Among members that go on, each position also has
@@ -168,13 +170,14 @@ export function totalPositions(history: History): Positions {
   const positions: Positions = { found: finding('TOTAL-POS'), contaminated: [] };
   for (const lineage of history.lineages) {
     for (const epoch of lineage.epochs) {
-      const agreed = emptyTable();
-      const others = emptyTable();
+      const tables = { agreed: emptyTable(), others: emptyTable() };
       const stays = epoch.flatMap((view) => view.stays.filter((stay) => !stay.covered && stay.deliveries.length > 0));
-      for (const stay of stays) if (stay.until !== null) eachTotal(stay, (m, d) => agree(positions, agreed, m, d));
+      for (const stay of stays)
+        if (stay.until !== null) eachTotal(stay, (m, d) => agree(positions, tables.agreed, m, d));
       const rest = stays.filter((stay) => stay.until === null);
-      for (const stay of rest) eachTotal(stay, (m, d) => compareUniform(positions, agreed, others, m, d));
-      for (const stay of rest) eachTotal(stay, (m, d) => comparePlain(positions, agreed, others, m, d));
+      // the uniform deliveries come first: a plain one must not take their places in the table
+      for (const stay of rest) eachTotal(stay, (m, d) => m.uniform && compare(positions, tables, m, d));
+      for (const stay of rest) eachTotal(stay, (m, d) => !m.uniform && compare(positions, tables, m, d));
     }
   }
   return positions;
@@ -230,37 +233,19 @@ function tellTimes(found: Finding, delivery: Of<'deliver'>, other: Of<'deliver'>
 }
 
 /**
- * Compares a uniform delivery by a member that did not go on. It binds the members that did, and all other uniform
- * deliveries.
+ * Compares a delivery by a member that did not go on. A uniform one binds the members that did, and all other uniform
+ * deliveries. A plain one may differ from the others; then it is reported as a contamination.
  */
-function compareUniform(
-  { found }: Positions,
-  agreed: Table,
-  others: Table,
-  multicast: Multicast,
-  delivery: Of<'deliver'>,
-): void {
-  if (!multicast.uniform) return;
-  found.held += 1;
-  const other = clash(agreed, multicast, delivery) ?? clash(others, multicast, delivery);
-  if (other === null) enter(others, multicast, delivery);
-  else violate(found, tell(delivery, other), other, delivery);
-}
-
-/**
- * Compares a delivery that is not uniform, by a member that did not go on. It may differ from the others; then it is
- * reported as a contamination.
- */
-function comparePlain(
+function compare(
   positions: Positions,
-  agreed: Table,
-  others: Table,
+  { agreed, others }: Tables,
   multicast: Multicast,
   delivery: Of<'deliver'>,
 ): void {
-  if (multicast.uniform) return;
+  if (multicast.uniform) positions.found.held += 1;
   const other = clash(agreed, multicast, delivery) ?? clash(others, multicast, delivery);
   if (other === null) enter(others, multicast, delivery);
+  else if (multicast.uniform) violate(positions.found, tell(delivery, other), other, delivery);
   else contaminate(positions, delivery, other);
 }
 

@@ -3,10 +3,8 @@
  * multicast as uniform in v, even if it then died, so has every member of v that goes on to a primary view or is
  * correct.
  */
-import type { Finding } from '../finding.js';
-import { finding, violate } from '../finding.js';
-import type { History, Multicast, Of, Stay, View } from '../history.js';
-import { processOf } from '../history.js';
+import { finding, violate, type Finding } from '../finding.js';
+import { processOf, viewsIn, type History, type Multicast, type Of, type Stay, type View } from '../history.js';
 
 /** Marks on all multicasts of a history. A higher turn clears them. */
 interface Marks {
@@ -20,9 +18,7 @@ export function uniform(history: History): Finding {
   const found = finding('UNIFORM');
   const size = history.multicasts.length;
   const marks: Marks = { wanted: new Int32Array(size), seen: new Int32Array(size), turn: 0 };
-  for (const lineage of history.lineages) {
-    for (const view of lineage.views.values()) checkView(found, history, view, marks);
-  }
+  for (const view of viewsIn(history)) checkView(found, history, view, marks);
   return found;
 }
 

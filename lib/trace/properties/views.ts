@@ -5,10 +5,9 @@
  * Keidar, Vitenberg, ACM CSUR 33(4), 2001. The primary ones are their Primary Component Membership, for the states of
  * the domain.
  */
-import type { Finding } from '../finding.js';
-import { finding, violate } from '../finding.js';
+import { finding, violate, type Finding } from '../finding.js';
 import type { History, Lineage, View } from '../history.js';
-import { domainGroup, nodeName, processOf } from '../history.js';
+import { domainGroup, nodeName, processOf, tracksIn, viewsIn } from '../history.js';
 
 /**
  * SELF-INCL: a view names the process that installs it. It names no member twice, and never two incarnations of one
@@ -35,19 +34,15 @@ export function viewMonotonicity(history: History): Finding {
   for (const { record, other } of history.repeatedViews) {
     violate(found, `${record.p} installs a view that it has`, other, record);
   }
-  for (const process of history.processes.values()) {
-    for (const track of process.tracks.values()) {
-      let before = null;
-      for (const stay of track.lives.flatMap((life) => life.stays)) {
-        if (before !== null && before.view.lineage === stay.view.lineage) {
-          found.held += 1;
-          if (!rises(before.record, stay.record)) {
-            const step = `from view ${before.record.v} to ${stay.record.v} of ${stay.record.g}`;
-            violate(found, `${process.id} goes ${step}, and ids do not rise`, before.record, stay.record);
-          }
-        }
-        before = stay;
-      }
+  for (const { process, lives } of tracksIn(history)) {
+    const stays = lives.flatMap((life) => life.stays);
+    for (const [i, { view, record }] of stays.entries()) {
+      const before = stays[i - 1];
+      if (before?.view.lineage !== view.lineage) continue;
+      found.held += 1;
+      if (rises(before.record, record)) continue;
+      const step = `from view ${before.record.v} to ${record.v} of ${record.g}`;
+      violate(found, `${process.id} goes ${step}, and ids do not rise`, before.record, record);
     }
   }
   return found;
@@ -64,15 +59,13 @@ function rises(before: { k: number; v: string }, after: { k: number; v: string }
  */
 export function viewAgreement(history: History): Finding {
   const found = finding('VIEW-AGREE');
-  for (const lineage of history.lineages) {
-    for (const view of lineage.views.values()) {
-      const first = view.stays[0]?.record;
-      if (first === undefined) continue;
-      for (const { record } of view.stays.slice(1)) {
-        found.held += 1;
-        const agreed = record.k === first.k && record.primary === first.primary && sameMembers(record.m, first.m);
-        if (!agreed) violate(found, `view ${view.id} of ${lineage.group.name} is two different views`, first, record);
-      }
+  for (const { id, lineage, stays } of viewsIn(history)) {
+    const first = stays[0]?.record;
+    if (first === undefined) continue;
+    for (const { record } of stays.slice(1)) {
+      found.held += 1;
+      const agreed = record.k === first.k && record.primary === first.primary && sameMembers(record.m, first.m);
+      if (!agreed) violate(found, `view ${id} of ${lineage.group.name} is two different views`, first, record);
     }
   }
   return found;
