@@ -1,6 +1,6 @@
 /**
- * Calls on files that others have open. On Windows such a call may fail although nothing is wrong: a virus scanner, an
- * indexer or another node looks at the file for a moment.
+ * Retries file operations that hit a sharing violation. On Windows they fail while a virus scanner, an indexer or
+ * another node has the file open for a moment.
  */
 import { codeOf } from './failures.js';
 

@@ -1,9 +1,10 @@
 /**
- * Mutual exclusion by Unix sockets, on Linux. A claim is a socket beside the lock's file, on which its process listens.
- * The kernel takes connections while that process is stopped, also from other containers, and refuses them once it has died.
+ * Mutual exclusion by Unix sockets, for Linux without the program `flock`. A claim is a listening socket beside the
+ * lock file. The kernel accepts connections to it while its process is stopped, also from other containers, and refuses
+ * them once the process has died.
  *
- * A process first makes its claim, and then looks at all others. Of two that do so, at least one sees the other, and
- * withdraws. No name is used twice, so removing a dead claim never hits a living one.
+ * A process first creates its claim, and then probes all others. Of two that race, at least one sees the other and
+ * backs off. No name is reused, so removing a stale claim never hits a live one.
  */
 import { randomBytes, randomInt } from 'node:crypto';
 import fs from 'node:fs';
@@ -21,11 +22,11 @@ const addressBytesMax = 107;
 const backOffMillisMax = 20;
 const listenTriesMax = 3;
 
-/** The directory of a lock, and the beginning of its claims' names. */
+/** The directory of a lock, and the prefix of its claims' names. */
 interface Site {
   readonly path: string;
   readonly prefix: string;
-  /** Tells this run of this kernel from others. */
+  /** The kernel's boot id. */
   readonly boot: string;
   /** The address of the socket with this name. */
   addressOf(name: string): string;
@@ -48,13 +49,11 @@ export function claim(lockPath: string): (() => void) | undefined {
   } finally {
     if (!withdraw) fs.closeSync(fd);
   }
-  return (
-    withdraw &&
-    (() => {
-      withdraw();
-      fs.closeSync(fd);
-    })
-  );
+  if (!withdraw) return undefined;
+  return () => {
+    withdraw();
+    fs.closeSync(fd);
+  };
 }
 
 function contend(site: Site): (() => void) | undefined {
@@ -84,7 +83,7 @@ function claimsAt({ path, prefix }: Site): string[] {
 function isAlive(site: Site, name: string): boolean {
   const path = join(site.path, name);
   const answer = knock(site.addressOf(name));
-  // EAGAIN: a stopped process has too many connections waiting. ECONNRESET: it was closing its socket just then.
+  // EAGAIN: the backlog of a stopped process is full. ECONNRESET: it was closing its socket just then.
   if (['', 'EAGAIN', 'ECONNRESET'].includes(answer)) return true;
   if (!fs.existsSync(path)) return false;
   if (answer !== 'ECONNREFUSED') throw unknownHolder(path, `its socket cannot be asked (${answer})`);

@@ -1,4 +1,4 @@
-/** Looks at the folders of a directory, without a lock and without changing anything. */
+/** Lists and validates the nodes' folders in a data directory. It takes no lock and changes nothing. */
 import { dirname, join } from 'node:path';
 import { DiskFailed } from '../types/disk-failed.js';
 import { codeOf, failure, guarded, ifPossible } from './failures.js';
@@ -12,15 +12,8 @@ export interface Listing {
   readonly names: readonly string[];
 }
 
-/**
- * The folders of nodes in the directory, or only those that matter. Throws if a folder that could be one cannot be read: it
- * may hold the state.
- */
-export function nodeFolders(
-  files: FileSystem,
-  directory: string,
-  matters: (path: string) => boolean = () => true,
-): Listing[] {
+/** The nodes' folders that pass `matters`. Throws if a possible one cannot be read: it may hold the state. */
+export function nodeFolders(files: FileSystem, directory: string, matters = (_path: string) => true): Listing[] {
   return guarded(directory, () => files.list(directory))
     .filter(isEscaped)
     .map((name) => join(directory, name))
@@ -56,7 +49,7 @@ function startOf(files: FileSystem, path: string): Buffer {
   return withFile(files, path, 'read', (file) => bytesAt(file, 0, headBytesMax));
 }
 
-/** The head of a file; undefined if it is damaged or the file has gone. Throws if it has a newer format. */
+/** The header of a file; undefined if it is damaged or the file has gone. Throws if it has a newer format. */
 export function headOf(files: FileSystem, path: string): Head | undefined {
   return unlessGone(path, () => decodeHead(path, startOf(files, path)));
 }

@@ -1,4 +1,6 @@
-/** Removes the logs of deleted groups from a node's folder, and from the folders of dead nodes. It moves no other log. */
+/**
+ * Removes the logs of deleted groups from this node's folder and from the folders of dead nodes. It moves no other log.
+ */
 import { basename, dirname, join } from 'node:path';
 import { nodeFolders } from './directory.js';
 import { guarded, ifPossible } from './failures.js';
@@ -31,7 +33,7 @@ export async function discardLogs(home: Home, heir: Heir, domain: string, discar
   return setAside;
 }
 
-/** Moves a log into the node's folder, under the lock of its own. Undefined if another node has it by now. */
+/** Moves a log here, under the lock of the folder that has it. Undefined if another node has taken it meanwhile. */
 function bringHome(home: Home, heir: Heir, folder: string, name: string): string | undefined {
   let path = folder === home.path ? join(folder, name) : undefined;
   if (path !== undefined) return path;

@@ -33,7 +33,7 @@ export function failure(path: string, error: unknown): DiskFailed {
   return failed;
 }
 
-/** Runs calls on this path, and throws only `DiskFailed`. */
+/** Runs calls on this path, and wraps their errors in `DiskFailed`. */
 export function guarded<T>(path: string, run: () => T): T {
   try {
     return run();
@@ -42,7 +42,7 @@ export function guarded<T>(path: string, run: () => T): T {
   }
 }
 
-/** Runs calls on whose success nothing depends. Returns undefined if they fail. */
+/** Runs best-effort calls. Returns undefined if they throw. */
 export function ifPossible<T>(run: () => T): T | undefined {
   try {
     return run();

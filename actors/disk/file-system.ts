@@ -1,6 +1,6 @@
 /**
- * The calls that the store makes to the operating system. The test kit simulates them, so the same store runs on disks
- * that fail. A call that fails throws an error with a `code`, as those of `node:fs` do.
+ * The system calls of the store, as an interface. The test kit simulates them, so the same store runs on disks that
+ * fail. A failed call throws an error with a `code`, as those of `node:fs` do.
  */
 
 /** The files of a machine, as one process sees them. */
@@ -15,20 +15,20 @@ export interface FileSystem {
   makeDirectory(path: string): void;
   /** Removes an empty directory. */
   removeDirectory(path: string): void;
-  /** Puts the directory's names on disk, and blocks meanwhile. */
+  /** fsync of a directory, blocking. */
   syncDirectoryNow(path: string): void;
   syncDirectory(path: string): Promise<void>;
   /** Opens a file. `write` allows reading too, and `create` fails if the file exists. */
   open(path: string, mode: 'read' | 'write' | 'create'): OpenFile;
   /**
-   * Moves a file in one step, and replaces the file at `to`. Windows replaces no file that is open: that one first moves
+   * Renames a file atomically, and replaces the file at `to`. Windows replaces no file that is open: that one first moves
    * to the path that `spare` gives, where a crash may leave it.
    */
   rename(from: string, to: string, spare?: () => string): void;
   remove(path: string): void;
-  /** Locks a file, which it creates if need be. Blocks at most `patience` milliseconds; undefined if another holds it. */
+  /** Takes an advisory lock, and creates its file. Blocks at most `patience` milliseconds; undefined if it stays held. */
   lock(path: string, patience?: number): Lock | undefined;
-  /** A cheap look at a lock: true if somebody holds it, false if only `lock` can tell. */
+  /** A cheap test of a lock: true if somebody holds it, false if only `lock` can tell. */
   seemsLocked(path: string): boolean;
   sleep(millis: number): Promise<void>;
   /** The monotonic clock, in milliseconds. */
@@ -40,7 +40,7 @@ export interface FileSystem {
 /** An open file. The calls that end in `Now` block. */
 export interface OpenFile {
   size(): number;
-  /** Cuts the file, or extends it with zeros that take no space. */
+  /** ftruncate: shortens the file, or extends it sparsely. */
   resize(size: number): void;
   /** Fills `into` and returns the number of bytes, which is smaller only at the end of the file. */
   readNow(into: Uint8Array, offset: number): number;
@@ -48,14 +48,14 @@ export interface OpenFile {
   /** Writes all of the bytes, or throws. */
   writeNow(bytes: Uint8Array, offset: number): void;
   write(bytes: Uint8Array, offset: number): Promise<void>;
-  /** Puts the file's bytes and size on disk. */
+  /** fdatasync. */
   syncNow(): void;
   sync(): Promise<void>;
   /** Never throws. */
   close(): void;
 }
 
-/** A lock that ends with its process at the latest. */
+/** An advisory lock, which the kernel releases when its process dies. */
 export interface Lock {
   /** False if somebody has removed or replaced the lock's file. */
   isInPlace(): boolean;

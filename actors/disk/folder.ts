@@ -1,4 +1,4 @@
-/** Opens the folder of a node, and keeps its votes and logs there. */
+/** A node's folder in the data directory: its lock, its Paxos votes, and one write-ahead log for each durable group. */
 import { dirname, join } from 'node:path';
 import { DiskFailed } from '../types/disk-failed.js';
 import { checkDirectory, nodeFolders, votesIn } from './directory.js';
@@ -16,7 +16,7 @@ import { createVotes, readVotes, replaceVotes, secureVotes, type FoundVotes, typ
 /** How long a node waits for its folder: for a killed process to end, and for another node to finish taking over. */
 const patienceMillis = { ending: 1000, takingOver: 5000 };
 const pollMillis = 50;
-/** How often a node reads the votes of others again because they changed meanwhile. */
+/** How often a node retries reading the votes of others. */
 const looksMax = 8;
 
 /** Whose folder to open. */
@@ -55,7 +55,7 @@ function makeDirectories(files: FileSystem, path: string): void {
   }
 }
 
-/** Puts the folder and the way to it on disk. The process that made them may have died before it did so. */
+/** fsyncs the folder and all its ancestors. The process that created them may have died before it did so. */
 function syncPath(files: FileSystem, folder: string): void {
   files.syncDirectoryNow(folder);
   files.syncDirectoryNow(dirname(folder));
@@ -105,7 +105,7 @@ class OpenFolder implements Folder, Home {
     this.#heir = new Heir(files, path);
   }
 
-  /** Clears up after the last process, and reserves room for votes. */
+  /** Removes the last process's temporary files, and preallocates the file of votes. */
   prepare(): void {
     removeDrafts(this.files, this.path);
     syncPath(this.files, this.path);
@@ -161,7 +161,7 @@ class OpenFolder implements Folder, Home {
     });
   }
 
-  /** Reads the votes in this folder that the node does not know yet, and makes sure that they are on disk. */
+  /** Reads the votes in this folder that the node does not know yet, and rewrites them durably. */
   #learnVotes(): (FoundVotes | DiskFailed)[] {
     const paths = this.#votesHere().filter((path) => !this.#known.has(path) && path !== this.#own?.path);
     const found = paths.map((path) => this.#read(path));
@@ -177,7 +177,7 @@ class OpenFolder implements Folder, Home {
     return found;
   }
 
-  /** Living nodes move and write their votes meanwhile. So a look counts only if the files are the same after it. */
+  /** Running nodes move and rewrite their votes meanwhile. So this retries if the listing changed during the read. */
   #votesOfOthers(): (FoundVotes | DiskFailed)[] {
     const list = (): string[] =>
       votesIn(nodeFolders(this.files, dirname(this.path)).filter(({ path }) => path !== this.path));

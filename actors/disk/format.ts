@@ -1,4 +1,7 @@
-/** The bytes of heads, records and marks. docs/disk-format.md describes them. */
+/**
+ * The on-disk encoding of file headers, checksummed records and a log's synced offset. docs/disk-format.md describes
+ * it.
+ */
 import { crc32 } from '../../transport/sealing/crc32.js';
 import { DiskFailed } from '../types/disk-failed.js';
 
@@ -11,7 +14,7 @@ const kinds = { votes: 1, log: 2 };
 
 /** No head is longer. */
 export const headBytesMax = 3072;
-/** The offsets of a log's two marks, each in a sector of its own. */
+/** Where a log keeps the two copies of its synced offset, each in a sector of its own. */
 export const markOffsets = [3072, 3584] as const;
 /** The offset of a log's first record. */
 export const recordsOffset = 4096;
@@ -19,7 +22,7 @@ export const recordsOffset = 4096;
 export const frameBytes = 8;
 const markBytes = frameBytes + 24;
 
-/** What a file says about itself. */
+/** A file's header. */
 export interface Head {
   /** The oldest format that can say what the file holds. So an earlier release opens all files that it understands. */
   readonly format: number;
@@ -80,7 +83,7 @@ export function checkDomain(path: string, head: Head, domain: string): void {
   throw new DiskFailed(path, `${why}; give each domain a directory of its own`);
 }
 
-/** The first value of a record's checksum. It binds the record to its file and its place. */
+/** The seed of a record's CRC. It binds the record to its file and its offset. */
 export function seedOf(salt: number, offset: number): number {
   return (salt + offset) >>> 0;
 }
@@ -89,7 +92,7 @@ function checksumOf(bytes: Buffer, at: number, length: number, seed: number): nu
   return crc32(new Uint8Array(bytes.buffer, bytes.byteOffset + at + 4, length - 4), seed);
 }
 
-/** Fills in the frame of the record at `at`. `length` includes the frame, so zeros are never a record. */
+/** Writes the length and CRC of the record at `at`. `length` includes the frame, so zeros are never a record. */
 export function seal(bytes: Buffer, at: number, length: number, seed: number): void {
   bytes.writeUInt32LE(length, at + 4);
   bytes.writeUInt32LE(checksumOf(bytes, at, length, seed), at);
@@ -107,7 +110,7 @@ export function isSealed(bytes: Buffer, at: number, seed: number): boolean {
   return checksumOf(bytes, at, length, seed) === bytes.readUInt32LE(at);
 }
 
-/** How far a log is on disk, and whose it is. */
+/** The offset up to which a log was fsynced, and the incarnations that own it. */
 export interface Mark {
   readonly synced: number;
   /** The life in the file's name, and the life that writes. They differ while a log passes to a new life. */

@@ -1,4 +1,4 @@
-/** Connects to a Unix socket, and blocks until the result is known. Node.js has no such call, so a thread helps. */
+/** A blocking connect to a Unix socket. Node.js has no such call, so a worker thread connects while this one waits. */
 import { Worker } from 'node:worker_threads';
 
 /** The kernel answers at once. This is for the start of the thread on a busy machine. */

@@ -1,4 +1,4 @@
-/** A log that a node has found in its folder. */
+/** An existing log in a node's folder: it can be read, continued, removed or set aside. */
 import { basename } from 'node:path';
 import { failure, ifPossible } from './failures.js';
 import { readLog, type LogExtent, type LogIdentity } from './log-reader.js';
@@ -33,7 +33,7 @@ export function logFile(home: Home, path: string, identity: LogIdentity): LogFil
       return new Writer(home, { ...identity, life }, { ...extent, path, life: identity.life });
     },
     remove() {
-      // while the file is open, removing it does not wait until its blocks are free
+      // while the file is open, unlink returns without freeing its blocks, which is slow
       const file = ifPossible(() => files.open(path, 'read'));
       return changeFolder(() => (files.exists(path) ? files.remove(path) : undefined)).finally(() => file?.close());
     },

@@ -1,4 +1,7 @@
-/** Reads a log. Below its mark every record must be whole; beyond it, the first record that is not ends the log. */
+/**
+ * Reads a write-ahead log. Below the synced offset a bad checksum is corruption, and throws. Beyond it, the first bad
+ * record is a torn tail, and ends the log.
+ */
 import { damage, failure, guarded } from './failures.js';
 import { bytesAt, type FileSystem, type OpenFile } from './file-system.js';
 import {
@@ -16,7 +19,7 @@ import {
 } from './format.js';
 
 const batchBytes = 1024 * 1024;
-/** Behind its mark a log has few records, and much empty room. So reads there begin with this length, and double. */
+/** Beyond the synced offset a log is mostly preallocated zeros. So reads there begin with this length, and double. */
 const tailBytes = 8 * 1024;
 
 /** Whose log a file is. */
@@ -28,9 +31,9 @@ export interface LogIdentity {
 
 /** What the bytes before a log's records say. */
 export interface LogStart extends Head {
-  /** The file was on disk up to this offset. */
+  /** The file was fsynced up to this offset. */
   readonly synced: number;
-  /** The mark to write next: the older one. */
+  /** The copy of the synced offset to overwrite next: the older one. */
   readonly slot: 0 | 1;
 }
 
@@ -87,11 +90,8 @@ export async function* readBatches(
     if (needed < frameBytes) break;
   }
   if (offset >= synced) return;
-  throw damage(
-    path,
-    offset,
-    to < synced ? `it has ${to} bytes, and had ${synced} on disk` : 'a record fails its checksum',
-  );
+  const what = to < synced ? `it has ${to} bytes, and had ${synced} on disk` : 'a record fails its checksum';
+  throw damage(path, offset, what);
 }
 
 async function readAt(file: OpenFile, path: string, offset: number, length: number): Promise<Buffer> {

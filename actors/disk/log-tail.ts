@@ -1,12 +1,14 @@
-/** The end of a log: the records that wait in memory, and the room in the file that they go to. */
+/**
+ * The write buffer of a log: it frames and checksums records, writes them out, and preallocates the file ahead of them.
+ */
 import { ifPossible } from './failures.js';
 import type { OpenFile } from './file-system.js';
 import { frameBytes, seal, seedOf } from './format.js';
 
 const chunkBytes = 256 * 1024;
-/** Up to this size, a copy into the system's cache costs less than a trip to the thread pool. */
+/** Up to this size, a blocking write into the page cache costs less than a trip to the thread pool. */
 const blockingBytesMax = 2 * chunkBytes;
-/** Zeros are written ahead of writes up to this size. For larger ones they cost more than they save. */
+/** Writes up to this size get preallocation. For larger ones it costs more than it saves. */
 const smallBytes = 32 * 1024;
 const pageBytes = 4096;
 const zeros = new Uint8Array(smallBytes);
@@ -79,11 +81,11 @@ export class LogTail {
     this.#keepHeadroom(file, bytes);
   }
 
-  /** A sync is faster if the file has its blocks already. A disk that has no room for them gets them back. */
+  /** Preallocates by writing zeros: fsync is faster if it need not allocate blocks. If preallocation fails, truncates. */
   #writeZeros(file: OpenFile, step: number): void {
     this.#zeroed = this.written + Math.min(zerosBytesMax, 4 * this.written);
     try {
-      // a large step gets large pages in the cache, which slow down the sync of a few bytes
+      // a large write gets large folios in the page cache, which slow down the fsync of a few bytes
       for (let at = this.written; at < this.#zeroed; at += step - (at % step))
         file.writeNow(zeros.subarray(at % step, step), at);
     } catch {
@@ -92,7 +94,10 @@ export class LogTail {
     }
   }
 
-  /** Programs like tar ask for a file's size before they read its mark. So the size stays well ahead of the mark. */
+  /**
+   * Keeps the file's size well beyond the synced offset. A backup by tar takes the size first and reads the offset later,
+   * and a copy that ends before its synced offset counts as corrupt.
+   */
   #keepHeadroom(file: OpenFile, bytes: number): void {
     const headroom = Math.min(headroomBytes.max, Math.max(headroomBytes.min, 32 * bytes));
     if (this.#size >= this.written + headroom) return;

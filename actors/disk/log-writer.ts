@@ -1,6 +1,7 @@
 /**
- * Writes a log. All work on the file runs in one queue, and the first failure ends it: after a failed sync the system
- * may have dropped the bytes, and a second sync would report success without them.
+ * Appends to a write-ahead log, with group commit. All operations on the file run in one queue, and the first failure
+ * is final: after a failed fsync the kernel may have dropped the dirty pages, and a second fsync would report success
+ * without them.
  */
 import { join } from 'node:path';
 import { DiskFailed } from '../types/disk-failed.js';
@@ -12,7 +13,7 @@ import { LogTail } from './log-tail.js';
 import { draftOf, freePath, logName } from './names.js';
 import type { LogWriter } from './store.js';
 
-/** So many bytes go to the file without waiting for a sync. */
+/** The buffer is written out at this size, even if nobody asks for a sync. */
 const waitingBytesMax = 1024 * 1024;
 /** No other process can lock a folder, inherit its votes and continue its log in less time than this. */
 const takeoverMillis = 2;
@@ -93,8 +94,8 @@ export class Writer implements LogWriter {
   }
 
   /**
-   * The records beyond the mark may be only in the cache, so they are written again. The torn tail must be gone from
-   * the disk before anything is appended: a whole record in it could otherwise follow a new one.
+   * Records beyond the synced offset may be only in the page cache, so they are written again. The torn tail is
+   * truncated and fsynced before anything is appended: a valid record in it could otherwise follow a new one.
    */
   #reopen(former: Former): void {
     this.#file = this.home.files.open(this.path, 'write');
@@ -102,14 +103,8 @@ export class Writer implements LogWriter {
     const { end } = former;
     if (salt !== former.salt || synced > end) throw vanished(this.path);
     void this.#enqueue(async (file) => {
-      for await (const { bytes, offset } of readBatches(file, this.path, {
-        salt,
-        from: synced,
-        synced: end,
-        to: end,
-      })) {
-        await file.write(bytes, offset);
-      }
+      const range = { salt, from: synced, synced: end, to: end };
+      for await (const { bytes, offset } of readBatches(file, this.path, range)) await file.write(bytes, offset);
       file.resize(end);
       await file.sync();
       this.#mark(file);
@@ -187,7 +182,7 @@ export class Writer implements LogWriter {
     const syncing = file.sync();
     const mark = this.#nextMark(this.#tail.written);
     try {
-      // the records are in the file, so this need not wait for the disk
+      // the records are written, so this check can overlap the fsync
       this.#checkInPlace();
     } finally {
       await syncing;
@@ -200,7 +195,7 @@ export class Writer implements LogWriter {
     this.#mark(file, mark);
   }
 
-  /** The system syncs a removed file without complaint. */
+  /** fsync succeeds on a deleted file, so check the path. */
   #checkInPlace(): void {
     this.home.checkHeld();
     if (!this.home.files.exists(this.path)) throw vanished(this.path);
@@ -209,7 +204,7 @@ export class Writer implements LogWriter {
   publish(): Promise<void> {
     return this.#enqueue(async (file) => {
       await this.#flush(file);
-      // both marks are on disk before the name is, so that damage to a snapshot never passes for a torn tail
+      // fsync both copies of the synced offset before the rename, so that a corrupt snapshot never passes for a torn tail
       if (this.#isDraft) this.#mark(file);
       await this.#flush(file);
       const path = this.#publicPath();

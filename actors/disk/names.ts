@@ -57,7 +57,7 @@ export function isData(name: string): boolean {
   return isVotes(name) || parseLogName(name) !== undefined;
 }
 
-/** The name or path of a file while it is being written and does not count. */
+/** The temporary name or path of a file, until a rename publishes it. */
 export function draftOf(name: string): string {
   return `${name}.draft`;
 }

@@ -1,9 +1,9 @@
 /**
- * A lock on Linux without the program `flock`. It has to keep out two kinds of processes.
+ * An advisory lock on Linux without the program `flock`. It has to exclude two kinds of processes.
  *
- * Those without the program respect a claim: see claims.ts. Those with it open the lock's file, and never follow a
- * symbolic link. So the holder puts a link in the place of that file, which leads to a stand-in. It then makes sure that
- * nobody still has the former file open.
+ * Those without the program respect a socket claim: see claims.ts. Those with it open the lock file with O_NOFOLLOW. So
+ * the holder replaces that file by a symbolic link to a stand-in, and then makes sure that nobody still has the former
+ * file open.
  */
 import fs from 'node:fs';
 import { basename } from 'node:path';

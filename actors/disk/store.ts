@@ -1,6 +1,6 @@
 /**
- * What a node needs of a disk: one folder with its votes, and with a log file for each durable group. The store knows
- * files, locks and checksums. It does not know what the records mean: see lib/durable/records.ts.
+ * The interface of a node's storage: one folder with its Paxos votes, and a write-ahead log for each durable group. The
+ * store knows files, locks and checksums. For what the records mean see lib/durable/records.ts.
  *
  * Every failure is a `DiskFailed` that names the file and the remedy.
  */
@@ -8,15 +8,15 @@
 /** The folder of one node in the directory of its domain. The node holds the folder's lock until `close`. */
 export interface Folder {
   readonly path: string;
-  /** Moves the votes of all dead nodes of the directory into this folder, on disk, and then returns them (rule P6). */
+  /** Moves the votes of all dead nodes of the directory into this folder, fsyncs, and returns them (rule P6). */
   inheritVotes(): InheritedVotes;
   /**
-   * Replaces this node's votes and removes the inherited ones, which the new bytes include. Both are on disk when the
+   * Replaces this node's votes and removes the inherited ones, which the new bytes include. Both are durable when the
    * call returns. A crash leaves the old votes or the new ones. `format` is the oldest that has these bytes; default 1.
    */
   keepVotes(bytes: Uint8Array, format?: number): void;
   /**
-   * Moves the groups' logs of all dead nodes into this folder, on disk. Returns for each group all its logs that are here.
+   * Moves the groups' logs of all dead nodes into this folder, durably. Returns for each group all its logs that are here.
    * `along` names other groups that are about to ask. Their logs move too, since each visit to a folder takes long.
    */
   inheritLogs(groups: readonly string[], along?: () => readonly string[]): (readonly LogFile[])[];
@@ -76,10 +76,10 @@ export interface LogWriter {
   readonly syncMillis: number;
   /** Appends one record that consists of both parts. Copies the bytes, and never throws. */
   append(head: Uint8Array, body?: Uint8Array): void;
-  /** Resolves when all records so far are on disk. One sync serves all calls that came while the last one ran. */
+  /** Resolves when all records so far are durable. Group commit: one fsync serves all calls made during the last. */
   sync(): Promise<void>;
   /**
-   * Syncs, and then puts this log in the place of its life's log, on disk. A crash leaves the old log or this one, and on
+   * Syncs, and then atomically renames this log over its incarnation's log. A crash leaves the old log or this one, and on
    * Windows perhaps both. Appending may go on.
    */
   publish(): Promise<void>;

@@ -1,9 +1,10 @@
 /**
- * Locks of the kernel, without a native addon. They end with the process, last while it is stopped, hold between
- * containers, and are no part of a copy of the file.
+ * Advisory file locks of the kernel, without a native addon. They end with the process, last while it is stopped, hold
+ * between containers, and are not copied with the file.
  *
- * macOS, the BSDs and Windows lock a file as they open it. On Linux the program `flock` locks a descriptor that it
- * inherits, and the lock stays with this process when that program has ended. For Linux without it see socket-lock.ts.
+ * macOS, the BSDs and Windows take the lock by a flag of `open`. On Linux the program `flock` locks a descriptor that
+ * it inherits, and the lock stays with this process when that program has exited. For Linux without it see
+ * socket-lock.ts.
  */
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
@@ -37,7 +38,7 @@ export function lock(path: string, patience = 0): Lock | undefined {
   }
 }
 
-/** True if the process that the file names has this very file open. That saves running `flock`. */
+/** True if the pid and descriptor in the lock file lead to this very inode in /proc. That saves running `flock`. */
 export function seemsLocked(path: string): boolean {
   // these have no /proc, and on Windows a reader would keep others from locking the file
   if (isWindows || isBsd) return false;

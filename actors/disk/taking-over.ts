@@ -1,6 +1,7 @@
 /**
- * Moves files out of the folders of dead nodes. The lock of each folder makes that safe. The lock of the directory only
- * keeps nodes that start together from getting a part each, so a node goes on without it if its holder stands still.
+ * Takes over the files of dead nodes, by moving them into this node's folder. Each folder's lock makes that safe. The
+ * directory's lock only keeps nodes that start together from getting a part each, so a node goes on without it if its
+ * holder is stalled.
  */
 import { dirname, join } from 'node:path';
 import { nodeFolders, unlessGone } from './directory.js';
@@ -26,14 +27,13 @@ export class Heir {
     private readonly home: string,
   ) {}
 
-  /** Moves the wanted files of all dead nodes here, on disk, and removes the folders that hold nothing more. */
+  /** Moves the wanted files of all dead nodes here, durably, and removes the folders that are then empty. */
   take(wish: Wish): void {
     const { files, home } = this;
-    const candidates = nodeFolders(
-      files,
-      dirname(home),
-      (path) => path !== home && !files.seemsLocked(join(path, folderLock)),
-    ).filter(({ path, names }) => !names.some(isData) || names.some((name) => wish.wants(path, name)));
+    const isFree = (path: string): boolean => path !== home && !files.seemsLocked(join(path, folderLock));
+    const candidates = nodeFolders(files, dirname(home), isFree).filter(
+      ({ path, names }) => !names.some(isData) || names.some((name) => wish.wants(path, name)),
+    );
     if (candidates.length === 0) return;
     const turn = ifPossible(() => files.lock(join(dirname(home), directoryLock), this.#patience));
     this.#patience = turn ? patienceMillis : 0;

@@ -1,6 +1,7 @@
 /**
- * A file of votes. Each of its halves holds the same votes, and a half is on disk before the other is touched. So a
- * crash leaves one half whole, and one damaged half loses nothing. Writing in place needs no room on the disk.
+ * The file with a node's Paxos acceptor state, its votes. Each half holds a copy, and one is fsynced before the other
+ * is written. So a crash tears at most one, and one corrupt half loses nothing. The file is preallocated and
+ * overwritten in place, so a full disk does not stop a vote.
  */
 import { dirname } from 'node:path';
 import { damage, guarded, ifPossible } from './failures.js';
@@ -92,8 +93,8 @@ function writeHalves(files: FileSystem, votes: Votes, first: number): Votes {
 }
 
 /**
- * Puts votes that a dead process wrote on disk twice: it may have left them in one half, or only in the cache. Their own
- * half comes first, because a crash cannot tear bytes that do not change.
+ * Rewrites both halves with the votes of a dead process: it may have left them in one half, or only in the page cache.
+ * Their own half comes first, because a crash cannot tear bytes that do not change.
  */
 export function secureVotes(files: FileSystem, votes: FoundVotes): Votes {
   return writeHalves(files, votes, votes.offset);
@@ -105,7 +106,7 @@ export function replaceVotes(files: FileSystem, old: Votes, bytes: Uint8Array, f
   return roomFor(bytes) <= old.halfBytes ? writeHalves(files, votes, 0) : writeFile(files, votes);
 }
 
-/** Makes a file that has room for votes, and none yet. */
+/** Preallocates a file that holds no votes yet. */
 export function createVotes(files: FileSystem, path: string, domain: string): Votes {
   const head: Head = { format: 1, kind: 'votes', salt: files.salt(), domain, group: '' };
   return writeFile(files, { path, head, serial: 0, bytes: new Uint8Array() });

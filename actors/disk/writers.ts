@@ -1,8 +1,8 @@
 /**
- * Finds out without the program `flock` whether a process that uses it still holds a lock's file, in whichever container.
+ * Tells, without the program `flock`, whether a process in any container still holds a lock file by `flock`.
  *
- * A holder has the file open for writing, and Linux refuses to execute such a file: see ETXTBSY in execve(2). Nothing else
- * that Node.js can call tells of open files in other containers. The file is no program, so the attempt always fails.
+ * A holder has the file open for writing, and Linux refuses to execute such a file: see ETXTBSY in execve(2). Nothing
+ * else that Node.js can call sees open files in other containers. The file is no program, so the attempt always fails.
  */
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';

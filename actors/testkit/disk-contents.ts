@@ -1,4 +1,7 @@
-/** What a simulated disk holds: files and their names, each as the cache has them and as a power loss would leave them. */
+/**
+ * The contents of a simulated disk. Files and directory entries each have two versions: that of the page cache, and the
+ * durable one that a power loss would leave.
+ */
 import { dirname } from 'node:path';
 import { chance, integer, type Random } from '../../transport/simulation/random.js';
 

@@ -1,4 +1,4 @@
-/** A simulated disk as one process sees it. */
+/** The file system calls of one simulated process, on its machine's simulated disk. */
 import { basename, dirname, join } from 'node:path';
 import { chance, integer, type Random } from '../../transport/simulation/random.js';
 import type { FileSystem, Lock, OpenFile } from '../disk/file-system.js';

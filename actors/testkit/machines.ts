@@ -1,4 +1,4 @@
-/** Which node of a test has which disk. */
+/** Maps the nodes of a test to simulated machines, each with one disk. */
 import { schedule } from '../../transport/simulation/agenda.js';
 import type { Medium } from '../../transport/simulation/medium.js';
 import { createRandom, fork, type Random } from '../../transport/simulation/random.js';
