@@ -35,6 +35,7 @@ export interface HeardView {
 interface HeardGroup {
   readonly name: string;
   view: HeardView;
+  /** Since the last rates. */
   multicasts: number;
   bytes: number;
 }
@@ -64,6 +65,8 @@ export interface Ear {
   readonly followed: Map<string, Followed>;
   /** When each sampled multicast was first heard, in milliseconds. Keys are those of {@link multicastKey}. */
   readonly sentAt: Map<string, number>;
+  /** Multicasts by sender, over all groups, since the last rates. */
+  readonly bySender: Map<NodeId, number>;
   /** Packets heard and sent. */
   packets: number;
   /** For each sampled multicast: the time until all members were known to have it, in milliseconds. */
@@ -88,6 +91,7 @@ export function createEar(self: NodeId, sampling: Sampling): Ear {
     sources: new Map(),
     followed: new Map(),
     sentAt: new Map(),
+    bySender: new Map(),
     packets: 0,
     stabilities: [],
   };
@@ -171,6 +175,7 @@ function hearRecords(tapped: Tapped, group: HeardGroup, records: OverheardRecord
   const last = first + count - 1;
   if (last <= heard) return;
   view.heard[rank] = last;
+  const before = group.multicasts;
   countMissed(group, records, first - heard - 1);
   const sender = view.members[rank] as NodeId;
   eachMulticast(records, ({ message, seqno, order, uniform, bytes }) => {
@@ -193,6 +198,7 @@ function hearRecords(tapped: Tapped, group: HeardGroup, records: OverheardRecord
     );
     setRecent(ear.sentAt, key, now, sentAtMax);
   });
+  ear.bySender.set(sender, (ear.bySender.get(sender) ?? 0) + group.multicasts - before);
   const own = view.members.indexOf(ear.self);
   // this node itself has all records that came without a gap
   if (own >= 0 && first <= heard + 1) note(tapped, group, own, rank, last);

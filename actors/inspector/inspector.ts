@@ -135,7 +135,7 @@ export function openInspector(options: InspectorOptions, advice = inProgram): Op
     watching.open({
       ...{ node, group },
       snapshot: (snapshot) => send('snapshot', snapshot),
-      rates: (rates) => send('rates', rates),
+      rates: ({ rates }) => send('rates', rates),
       records: (records) => send('records', records),
     });
   const data = dataOf(watching, options, advice);

@@ -47,8 +47,8 @@ export interface Observer {
   readonly tell: Tell;
   /** Ends the observation. */
   readonly stop: () => void;
-  /** The counts from which the last rates were computed. */
-  last: { readonly at: number; readonly multicasts: ReadonlyMap<string, number>; readonly bytes: number } | null;
+  /** When the last rates were computed, in milliseconds; null before the first. */
+  ratesAt: number | null;
 }
 
 /** Starts to observe. */
@@ -60,7 +60,7 @@ export function observe(from: Vantage, tell: Tell, ended: () => void): Observer 
     domain: undefined,
     suspected: new Set(),
     counts: noCounts(),
-    last: null,
+    ratesAt: null,
     tell,
     stop: () => stop(),
   };
@@ -81,7 +81,7 @@ export function observe(from: Vantage, tell: Tell, ended: () => void): Observer 
 /** Starts to listen to packets if a page is open (`sampling` is given), otherwise stops. */
 export function listen(observer: Observer, sampling: Sampling | null): void {
   observer.ear = sampling === null ? null : createEar(observer.from.node, sampling);
-  observer.last = null;
+  observer.ratesAt = null;
   observer.counts = noCounts();
   tune(observer);
 }

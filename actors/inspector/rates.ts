@@ -2,40 +2,38 @@
 import type { Percentiles, Rates } from './format.js';
 import { noCounts, type Observer } from './observer.js';
 
-/** The activity since the last call; null at the first call. */
-export function ratesOf(observer: Observer, now: number): Rates | null {
-  const { ear, from, last, counts } = observer;
+/** The rates, and the multicasts a second by node id. */
+export interface Activity {
+  readonly rates: Rates;
+  readonly bySender: ReadonlyMap<string, number>;
+}
+
+/** The activity since the last call; null at the first call. Resets the counts. */
+export function activityOf(observer: Observer, now: number): Activity | null {
+  const { ear, from, ratesAt, counts } = observer;
   if (!ear) return null;
-  const multicasts = new Map([...ear.groups.values()].map((group) => [group.name, group.multicasts]));
-  let bytes = 0;
-  for (const group of ear.groups.values()) bytes += group.bytes;
-  observer.last = { at: now, multicasts, bytes };
-  const { packets } = ear;
-  const stabilities = ear.stabilities.splice(0);
-  observer.counts = noCounts();
-  ear.packets = 0;
-  if (last === null || now <= last.at) return null;
-  const seconds = (now - last.at) / 1000;
-  const byGroup: Record<string, number> = {};
-  let sum = 0;
-  for (const [name, count] of multicasts) {
-    const rate = Math.max(0, count - (last.multicasts.get(name) ?? 0)) / seconds;
-    sum += rate;
-    if (rate > 0) byGroup[name] = rate;
-  }
-  return {
+  const seconds = (now - (ratesAt ?? now)) / 1000;
+  const busy = [...ear.groups.values()].filter(({ multicasts, bytes }) => multicasts + bytes > 0);
+  const rates: Rates = {
     at: Date.now(),
-    multicasts: sum,
-    bytes: Math.max(0, bytes - last.bytes) / seconds,
-    byGroup,
+    multicasts: busy.reduce((sum, { multicasts }) => sum + multicasts / seconds, 0),
+    bytes: busy.reduce((sum, { bytes }) => sum + bytes, 0) / seconds,
+    byGroup: Object.fromEntries(busy.flatMap(({ name, multicasts: n }) => (n > 0 ? [[name, n / seconds]] : []))),
     deliveries: counts.deliveries / seconds,
-    packets: packets / seconds,
+    packets: ear.packets / seconds,
     views: counts.views,
     delivery: percentiles(counts.latencies),
-    stability: percentiles(stabilities),
+    stability: percentiles(ear.stabilities.splice(0)),
     unstableBytes: from.unstableBytes,
     lag: from.lag,
   };
+  const bySender = new Map([...ear.bySender].map(([id, count]) => [id, count / seconds]));
+  for (const group of busy) group.multicasts = group.bytes = 0;
+  ear.bySender.clear();
+  ear.packets = 0;
+  observer.counts = noCounts();
+  observer.ratesAt = now;
+  return seconds > 0 ? { rates, bySender } : null;
 }
 
 function percentiles(values: readonly number[]): Percentiles | null {

@@ -2,10 +2,10 @@
  * Publishes what the monitored nodes show to all open pages and terminals: snapshots, rates and records. Without a
  * spectator it costs nothing: it reads no packet, makes no record and runs no timer.
  */
-import type { Rates, Records, Seen, Snapshot } from './format.js';
+import type { Records, Seen, Snapshot } from './format.js';
 import { clock } from './clock.js';
 import { currentViews, listen, observe, seeSuspects, type Observer } from './observer.js';
-import { ratesOf } from './rates.js';
+import { type Activity, activityOf } from './rates.js';
 import { snapshotOf } from './snapshot.js';
 import type { Vantage } from './vantage.js';
 import { createSampling, reviewSampling, type Sampling } from './sampling.js';
@@ -27,7 +27,7 @@ export interface Spectator {
   readonly group: string | null;
   /** The functions return false if the spectator cannot take more at the moment. */
   snapshot(snapshot: Snapshot): boolean;
-  rates(rates: Rates): boolean;
+  rates(activity: Activity): boolean;
   records(records: Records): boolean;
 }
 
@@ -137,9 +137,9 @@ export class Watching {
 
   #tellRates(now: number): void {
     for (const observer of this.#observers()) {
-      const rates = ratesOf(observer, now);
-      if (rates === null) continue;
-      for (const { spectator } of this.#seats) if (this.#observerOf(spectator) === observer) spectator.rates(rates);
+      const activity = activityOf(observer, now);
+      if (activity === null) continue;
+      for (const { spectator } of this.#seats) if (this.#observerOf(spectator) === observer) spectator.rates(activity);
     }
   }
 

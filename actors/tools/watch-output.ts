@@ -1,15 +1,13 @@
 /** The output of `nact-groups watch` in a terminal: one line for each change, or tables that fill the screen. */
 import type { Snapshot } from '../inspector/format.js';
-import { clock } from '../inspector/clock.js';
 import type { Spectator } from '../inspector/watching.js';
 import { printEvent } from './output.js';
-import { createSending, sendingRates, noteSends } from './sending-rates.js';
 import { paintFor } from './terminal.js';
 import { type Change, changesBetween, summaryChanges } from './watch-changes.js';
 import { changeLine, ratesLine, watchScreen, helpLine, scrollOf, type Picture } from './watch-screen.js';
 
 /** Shows a domain. */
-export interface Output extends Pick<Spectator, 'snapshot' | 'rates' | 'records'> {
+export interface Output extends Pick<Spectator, 'snapshot' | 'rates'> {
   /** Shows a message that is in no snapshot. */
   readonly say: (text: string) => void;
   close(): void;
@@ -42,14 +40,13 @@ export function lineOutput(isJson: boolean): Output {
       last = snapshot;
       return true;
     },
-    rates(rates) {
+    rates({ rates }) {
       // print an idle domain's rates only once
       const isIdle = rates.multicasts === 0;
       if (!isIdle || !wasIdle) printEvent(isJson, `${timeOfDay()} ${ratesLine(rates)}`, { event: 'rates', ...rates });
       wasIdle = isIdle;
       return true;
     },
-    records: () => true,
     say: (text) => void process.stderr.write(`${text}\n`),
     close: () => undefined,
   };
@@ -66,7 +63,6 @@ const saidMax = 3;
 export function screenOutput(end: () => void): Output {
   const { stdout, stdin } = process;
   const paint = paintFor(stdout);
-  const sending = createSending();
   let picture: Picture | null = null;
   let scrolled = 0;
   const draw = (): boolean => {
@@ -95,13 +91,9 @@ export function screenOutput(end: () => void): Output {
       picture = { rates: null, sending: new Map(), said: [], ...picture, snapshot };
       return draw();
     },
-    rates: (rates) => {
-      if (picture) picture = { ...picture, rates, sending: sendingRates(sending, clock(), rates.byGroup) };
+    rates: ({ rates, bySender }) => {
+      if (picture) picture = { ...picture, rates, sending: bySender };
       return draw();
-    },
-    records: (records) => {
-      noteSends(sending, records);
-      return true;
     },
     say: (text) => {
       if (!picture) return;

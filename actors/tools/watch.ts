@@ -144,6 +144,6 @@ async function showPage(from: Vantage, { port, host, allowChanges, json }: Watch
 function showTerminal(from: Vantage, show: Output): () => void {
   const watching = new Watching();
   watching.add(from);
-  watching.open({ node: null, group: null, ...show });
+  watching.open({ node: null, group: null, ...show, records: () => true });
   return () => watching.close();
 }

@@ -2,6 +2,9 @@
 import test from 'ava';
 import { createEar, followDomain, hear, heardView } from '../../actors/inspector/ear.js';
 import type { Seen } from '../../actors/inspector/format.js';
+import { observe } from '../../actors/inspector/observer.js';
+import { activityOf } from '../../actors/inspector/rates.js';
+import type { Vantage } from '../../actors/inspector/vantage.js';
 import { createSampling, isSampled, maybeShow, reviewSampling } from '../../actors/inspector/sampling.js';
 import { matrixOf } from '../../lib/looking/inspect.js';
 import { laterMark } from '../../lib/membership/restart/marks.js';
@@ -67,6 +70,32 @@ test('a node that hears only some frames counts the multicasts between them', (t
     runUntil(net, () => actorOf(at(net, 'a')).deliveries.length > i, 'a has delivered');
   }
   t.like([...ear.groups.values()], [{ multicasts: 11 }]);
+});
+
+test("a node's rate counts all its groups, also between samples, and ends when the node stops sending", (t) => {
+  const names = ['a', 'b', 'c'];
+  const net = grouped(names);
+  for (const name of names) join(net, name, 'h');
+  run(net, 1000);
+  const nothing = (): void => undefined;
+  const observer = observe({ look: () => nothing } as unknown as Vantage, nothing, nothing);
+  const ear = (observer.ear = createEar(at(net, 'c').node.self, { ...createSampling(0), every: 1024 }));
+  followDomain(ear, at(net, 'c').node.domain as DomainState);
+  net.rule = ({ bytes }) => {
+    hear(ear, bytes, net.now, net.now * 1e6, nothing);
+    return 'pass';
+  };
+  t.is(activityOf(observer, 0), null);
+
+  for (let i = 0; i < 6; i++) multicast(net, 'a', 'x');
+  for (let i = 0; i < 4; i++) multicast(net, 'a', 'x', { group: 'h' });
+  multicast(net, 'b', 'x');
+  runUntil(net, () => isQuiet(net), 'all is quiet');
+  const busy = activityOf(observer, 2000);
+  t.like(busy?.rates, { multicasts: 5.5, byGroup: { g: 3.5, h: 2 } });
+  t.deepEqual(Object.fromEntries(busy?.bySender ?? []), { [at(net, 'a').node.self]: 5, [at(net, 'b').node.self]: 0.5 });
+  const idle = activityOf(observer, 3000);
+  t.deepEqual([idle?.rates.multicasts, idle?.bySender.size], [0, 0]);
 });
 
 test('multicasts with the same number in different groups are told apart', (t) => {
