@@ -1,12 +1,12 @@
 /** How a node leaves its domain, and how it ends. */
-import { beginLeave, finish, leaveWithNode } from '../member/leave.js';
+import { beginLeave, finish } from '../member/lifecycle.js';
 import { endRemote } from '../messages/remote.js';
 import { failRest } from '../queues/receipts.js';
 import { endRequests } from '../queues/requests.js';
 import { CannotForce, NotAMember } from '../types/errors.js';
 import { hosts } from '../host/registry.js';
 import { announceStop } from '../host/stop-listeners.js';
-import { wake, type Host } from '../host/host.js';
+import { type Host, tell } from '../host/host.js';
 import { endForcing } from './forcing.js';
 import { closeDisk } from './folder.js';
 
@@ -41,13 +41,12 @@ export function beginLeaveDomain(host: Host, used = 0): void {
   for (const member of [...host.successors.values()]) beginLeave(member);
   for (const member of [...host.members.values()]) {
     if (opening) finish(member, new NotAMember(member.group, 'the system left before it was in its domain'));
-    else leaveWithNode(member);
+    else beginLeave(member, undefined, true);
   }
   if (opening) endHost(host, undefined);
   else {
     host.leaveBy = host.runtime.now() + leaveMillisMax - used;
-    host.inbox.push({ kind: 'leave-domain' });
-    wake(host);
+    tell(host, { kind: 'leave-domain' });
   }
 }
 
