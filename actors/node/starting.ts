@@ -10,7 +10,6 @@ import { KeyPair } from '../../transport/sealing/key-agreement.js';
 import { Rekeying, rekeyingBytes } from '../../transport/sealing/rekeying.js';
 import type { Transport } from '../../transport/transport.js';
 import { allocate } from '../codec/frames.js';
-import { noteAllocated } from '../codec/scavenging.js';
 import { authorizeFor } from '../host/authorizing.js';
 import { writeSummaries } from '../host/summaries.js';
 import type { Host } from '../host/host.js';
@@ -18,7 +17,7 @@ import type { Life } from '../host/life.js';
 import { noticesStalls } from '../host/options.js';
 import { openTrace } from '../host/trace-writer.js';
 import { createRequests } from '../queues/requests.js';
-import { openShortcut, streamDown, take } from './input.js';
+import { streamDown, take } from './input.js';
 
 /** The share of a socket's receive buffer that multicasts may fill. The rest is for other packets. */
 const windowShare = 0.8;
@@ -46,7 +45,6 @@ export function newLife(
     trace: openTrace(options, id, runtime, former === undefined),
     core: undefined,
     rekeying: undefined,
-    shortcut: undefined,
     domain: undefined,
     departed: new Set(),
     strangers: new Map(),
@@ -101,8 +99,6 @@ export function startCore(host: Host, former?: FormerNode): void {
     },
     runtime.now(),
   );
-  life.shortcut = openShortcut(host, life.core);
-  host.timerDue = Infinity;
 }
 
 /**
@@ -135,10 +131,7 @@ function rekeyOver(host: Host, transport: Transport): Rekeying {
     keyPair: new KeyPair(),
     transport,
     clock: host.runtime,
-    take(kind, bytes, from) {
-      noteAllocated(2 * bytes.length);
-      take(host, kind, bytes, from);
-    },
+    take: (kind, bytes, from) => take(host, kind, bytes, from),
     streamDown: (to, why) => {
       if (host.life === life) streamDown(host, to, why, false);
     },

@@ -16,7 +16,6 @@ import { datagramBytesMax, openMesh } from '../mesh/mesh.js';
 import { within } from '../patience.js';
 import { createReporter, type Reporter } from '../reporter.js';
 import { refuseExposure } from '../sealing/exposure.js';
-import { allowShortcut } from '../threads/shortcut.js';
 import type { Transport, TransportFactory } from '../transport.js';
 import { checkTcpOptions, type CheckedTcpOptions, type TcpOptions } from './tcp-options.js';
 
@@ -37,7 +36,7 @@ const openMillisMax = 1000;
  * ```
  */
 export function tcp(options: TcpOptions = {}): TransportFactory {
-  return allowShortcut(async (domain, handlers, keyring, insecure = false): Promise<Transport> => {
+  return async (domain, handlers, keyring, insecure = false): Promise<Transport> => {
     const checked = checkTcpOptions(options);
     const reporter = createReporter((error) => handlers.error(error));
     const seeking = seek(checked, reporter);
@@ -96,7 +95,7 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
         return (closed ??= mesh.close());
       },
     };
-  });
+  };
 }
 
 /** Looks for other nodes. */
