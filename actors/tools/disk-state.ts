@@ -49,6 +49,7 @@ function memberWithoutNode({ group, cursor }: WholeLog, { restore, codec }: Func
   const nobody = new Nobody();
   return {
     group,
+    phase: { kind: 'transferring', replica: 'awaited', behind: 0 } satisfies Member['phase'],
     settings: { kind: 'replicated' },
     behavior: { restore },
     codec: codec ?? { decode: (bytes: Uint8Array) => bytes },
