@@ -1,11 +1,11 @@
 /**
- * Gathers what the nodes of this process show, and passes it to all spectators: snapshots, rates and records of events.
- * Without a spectator it costs nothing: it reads no packet, makes no record and runs no timer.
+ * Publishes what the monitored nodes show to all open pages and terminals: snapshots, rates and records. Without a
+ * spectator it costs nothing: it reads no packet, makes no record and runs no timer.
  */
-import type { Rates, Records, Seen, Snapshot } from './format.js';
+import type { Records, Seen, Snapshot } from './format.js';
 import { clock } from './clock.js';
 import { currentViews, listen, observe, seeSuspects, type Observer } from './observer.js';
-import { ratesOf } from './rates.js';
+import { type Activity, activityOf } from './rates.js';
 import { snapshotOf } from './snapshot.js';
 import type { Vantage } from './vantage.js';
 import { createSampling, reviewSampling, type Sampling } from './sampling.js';
@@ -27,13 +27,8 @@ export interface Spectator {
   readonly group: string | null;
   /** The functions return false if the spectator cannot take more at the moment. */
   snapshot(snapshot: Snapshot): boolean;
-  rates(rates: Rates): boolean;
+  rates(activity: Activity): boolean;
   records(records: Records): boolean;
-}
-
-interface Watched {
-  readonly observer: Observer;
-  readonly stop: () => void;
 }
 
 interface Seat {
@@ -45,7 +40,7 @@ interface Seat {
 
 /** The observed nodes of this process, and their spectators. */
 export class Watching {
-  readonly #watched = new Map<Vantage, Watched>();
+  readonly #watched = new Map<Vantage, Observer>();
   readonly #seats = new Set<Seat>();
   #records: Seen[] = [];
   #lost = 0;
@@ -58,13 +53,9 @@ export class Watching {
 
   /** Adds a place to observe from. Throws {@link InvalidOption} if another observer is active there. */
   add(from: Vantage): void {
-    const observing = observe(
-      from,
-      (record) => this.#take(record),
-      () => this.#remove(from),
-    );
-    this.#watched.set(from, observing);
-    if (this.#sampling) listen(observing.observer, this.#sampling);
+    const observer = observe(from, this.#take.bind(this), () => this.#remove(from));
+    this.#watched.set(from, observer);
+    if (this.#sampling) listen(observer, this.#sampling);
   }
 
   /** Adds a spectator; the result removes it. */
@@ -101,14 +92,13 @@ export class Watching {
   }
 
   #observers(): Observer[] {
-    return Array.from(this.#watched.values(), ({ observer }) => observer);
+    return [...this.#watched.values()];
   }
 
   #begin(): void {
     this.#sampling = createSampling(performance.now());
     for (const observer of this.#observers()) listen(observer, this.#sampling);
-    this.#timer = setInterval(() => this.#tick(), tickMillis);
-    this.#timer.unref();
+    this.#timer = setInterval(() => this.#tick(), tickMillis).unref();
   }
 
   #end(): void {
@@ -127,7 +117,7 @@ export class Watching {
   #tick(): void {
     this.#ticks += 1;
     const now = performance.now();
-    for (const observer of this.#observers()) seeSuspects(observer, (record) => this.#take(record));
+    for (const observer of this.#observers()) seeSuspects(observer);
     if (this.#sampling) reviewSampling(this.#sampling, now);
     this.#tellRecords();
     if (this.#ticks % ticksPerSnapshot === 0) for (const seat of this.#seats) this.#show(seat);
@@ -147,9 +137,9 @@ export class Watching {
 
   #tellRates(now: number): void {
     for (const observer of this.#observers()) {
-      const rates = ratesOf(observer, now);
-      if (rates === null) continue;
-      for (const { spectator } of this.#seats) if (this.#observerOf(spectator) === observer) spectator.rates(rates);
+      const activity = activityOf(observer, now);
+      if (activity === null) continue;
+      for (const { spectator } of this.#seats) if (this.#observerOf(spectator) === observer) spectator.rates(activity);
     }
   }
 
