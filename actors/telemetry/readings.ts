@@ -1,15 +1,14 @@
 /**
- * The present values of a node's counters and gauges.
- *
- * After an exclusion a node starts a new life with new counters. Here they continue from the old values, so that they
- * never fall.
+ * Reads a node's counters and gauges. After an exclusion a node restarts as a new incarnation with new counters. Here
+ * they continue from the old values, so that they stay monotonic.
  */
+import { entryOf } from '../../lib/lists.js';
 import { holding, lack } from '../../lib/looking/inspect.js';
 import { statisticsOf } from '../domain.js';
 import type { Host, Member } from '../host/host.js';
 import { queuedBytes } from '../queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
-import { observe, type Counted, type Observe, type Tally } from './tally.js';
+import { attributesOf, observe, type Counted, type Observe, type Tally } from './tally.js';
 import { coreOf } from '../../lib/state/node.js';
 
 /** One value of one series. */
@@ -34,16 +33,17 @@ class Rising {
 
 /** Reads one node's metrics. */
 export class Readings {
-  readonly #host: Host;
   readonly #tally: Tally;
   readonly #rising = new Map<string, Rising>();
   /** Ends the counting for this reader. */
   readonly stop: () => void;
 
   /** `take` receives the values for histograms as they occur. */
-  constructor(host: Host, take: Observe) {
+  constructor(
+    private readonly host: Host,
+    take: Observe,
+  ) {
     const { tally, stop } = observe(host, take);
-    this.#host = host;
     this.#tally = tally;
     this.stop = stop;
   }
@@ -51,18 +51,16 @@ export class Readings {
   /** The present values of all counters and gauges. */
   now(): Reading[] {
     const groups = [...this.#tally.groups].flatMap(([group, counted]) => this.#ofGroup(group, counted));
-    const members = [...this.#host.members.values()].flatMap((member) => this.#ofMember(member));
+    const members = [...this.host.members.values()].flatMap((member) => this.#ofMember(member));
     // report 0 for members that have stopped: no alert notices a series that ends
-    const stopped = [...this.#host.faults.keys()].map((group): Reading => ({
-      metric: metrics.members,
-      value: 0,
-      attributes: attributesOf(this.#host, group),
-    }));
+    const stopped = [...this.host.faults.keys()].map((group): Reading => {
+      return { metric: metrics.members, value: 0, attributes: attributesOf(this.host, group) };
+    });
     return [...this.#ofNode(), ...groups, ...members, ...stopped];
   }
 
   #ofNode(): Reading[] {
-    const host = this.#host;
+    const host = this.host;
     const domain: Attributes = { 'nact_groups.domain': host.options.domain };
     const all = statisticsOf(host);
     const gauge = (metric: Metric, value: number): Reading => ({ metric, value, attributes: domain });
@@ -94,7 +92,7 @@ export class Readings {
   }
 
   #ofGroup(group: string, { attributes, viewChanges, multicasts, deliveries }: Counted): Reading[] {
-    const dropped = this.#host.members.get(group)?.dropped;
+    const dropped = this.host.members.get(group)?.dropped;
     return [
       { metric: metrics.viewChanges, value: viewChanges, attributes },
       { metric: metrics.multicasts, value: multicasts, attributes },
@@ -118,12 +116,6 @@ export class Readings {
   }
 
   #risen(key: string, value: number | undefined): number {
-    let rising = this.#rising.get(key);
-    if (!rising) this.#rising.set(key, (rising = new Rising()));
-    return rising.at(value);
+    return entryOf(this.#rising, key, () => new Rising()).at(value);
   }
-}
-
-function attributesOf({ options }: Host, group: string): Attributes {
-  return { 'nact_groups.domain': options.domain, 'nact_groups.group': group };
 }
