@@ -5,13 +5,13 @@
  * their imports lead to half of the library. So this follows names, not files. A module keeps its name, with dots for
  * slashes: `actors/host/options.d.ts` becomes `actors.host.options.d.ts`.
  */
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 
-// `import` would first scan its 9 MB for the names of its exports
-const ts = createRequire(import.meta.url)('typescript');
 const folder = 'dist/types';
+/** The compiler's API. It takes long to load, so a build that has changed no declaration does without it. */
+let ts;
 
 /** The file in dist/types for a compiled module, without `.d.ts`. */
 const flatName = (file) => path.posix.relative('dist', file).replace(/\.js$/, '').replaceAll('/', '.');
@@ -92,11 +92,26 @@ function textOf({ source, kept }, statement) {
   return `${before}{ ${names.join(', ')} }${source.text.slice(list.end, statement.end)}`;
 }
 
+/** True if the folder is newer than all that it is made from. */
+function isUpToDate() {
+  const written = statSync(folder, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  return ['lib', 'transport', 'actors']
+    .flatMap((top) => readdirSync(`dist/${top}`, { recursive: true }).map((file) => `dist/${top}/${file}`))
+    .filter((file) => file.endsWith('.d.ts'))
+    .concat('package.json', '.ci/declarations.mjs')
+    .every((file) => statSync(file).mtimeMs < written);
+}
+
 /** Writes the declarations that these compiled modules export, and all that those refer to. */
 export function writeDeclarations(files) {
+  if (isUpToDate()) return;
+  // `import` would first scan its 9 MB for the names of its exports
+  ts = createRequire(import.meta.url)('typescript');
   for (const file of files) reach(open(path.posix.normalize(file)));
-  rmSync(folder, { recursive: true, force: true });
-  mkdirSync(folder);
+  // an interrupted build must not leave a folder that seems up to date
+  const draft = `${folder}-draft`;
+  for (const each of [folder, draft]) rmSync(each, { recursive: true, force: true });
+  mkdirSync(draft);
   for (const module of modules.values()) {
     const statements = module.source.statements.filter((each) => module.kept.has(each));
     const text = statements
@@ -107,6 +122,7 @@ export function writeDeclarations(files) {
         found.startsWith('/*') ? found : `./${flatName(fileOf(module, { text: found }))}.js`,
       );
     // without an `export {}`, a declaration file exports all its declarations
-    writeFileSync(typesOf(module.file), `${text}\nexport {};\n`);
+    writeFileSync(`${draft}/${flatName(module.file)}.d.ts`, `${text}\nexport {};\n`);
   }
+  renameSync(draft, folder);
 }
