@@ -194,9 +194,10 @@ async function find(mutant: Mutant, folders: Folders, seeds: number): Promise<Ou
 function remember({ name }: Mutant, outcome: Outcome): void {
   if (outcome.kind === 'not found') return;
   remembered.set(name, outcome.kind === 'found' ? String(outcome.seed) : (outcome.title ?? ''));
-  const lines = mutants.flatMap((each) =>
-    remembered.get(each.name) ? `${each.name}\t${remembered.get(each.name)}\n` : [],
-  );
+  const lines = mutants.flatMap((each) => {
+    const hint = remembered.get(each.name);
+    return hint ? `${each.name}\t${hint}\n` : [];
+  });
   writeFileSync(foundFile, lines.join(''));
 }
 

@@ -100,7 +100,8 @@ function addressOf(code: Code, module: Module, first: number, last = first): str
  * renaming changes one. So the best witness of `m.state` is another `m.state`, and among those the nearest.
  */
 function candidatesFor(code: Code, place: Place, mutated: Module, name: Token): { module: Module; index: number }[] {
-  const leadOf = ({ tokens }: Module, index: number): string => `${tokens[index - 2]?.text} ${tokens[index - 1]?.text}`;
+  const leadOf = ({ tokens }: Module, index: number): string =>
+    [tokens[index - 2]?.text, tokens[index - 1]?.text].join(' ');
   const lead = leadOf(mutated, mutated.tokens.indexOf(name));
   const [far, unlike] = [1e7, 1e8];
   const candidatesIn = (module: Module) =>
@@ -152,8 +153,9 @@ export function translate(code: Code, { place, replace, names }: Splice, pin: re
   // from the end, so that the ranges of the others hold
   return names.reduceRight((text, { start, end, isImplied }, at) => {
     if (isImplied) return text;
-    const key = names[at - 1]?.isImplied ? today[at - 1] : today[at];
-    const name = key === today[at] ? key : `${key}: ${today[at]}`;
+    const value = today[at] as string;
+    const key = names[at - 1]?.isImplied ? (today[at - 1] as string) : value;
+    const name = key === value ? key : `${key}: ${value}`;
     return `${text.slice(0, start - place.start)}${name}${text.slice(end - place.start)}`;
   }, replace);
 }
