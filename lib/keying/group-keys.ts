@@ -13,7 +13,7 @@
 import type { DecreeNumber, Millis } from '../ids.js';
 import { assert } from '../assert.js';
 import { formerKeyMillis, formerKeysMax } from '../limits.js';
-import { type Allocate, Reader, Writer } from '../wire/bytes.js';
+import { Reader, Writer } from '../wire/bytes.js';
 import { beginSection, endSection, Section, sectionHeaderBytes } from '../wire/packet.js';
 import { sealTagBytes, type Cipher } from './cipher.js';
 
@@ -50,7 +50,6 @@ export interface GroupKeys {
   readonly cipher: Cipher;
   /** What one key may seal, in blocks. */
   readonly blocksMax: number;
-  readonly allocate: Allocate;
   /** The latest first. */
   held: readonly HeldKey[];
   /** Packets that this life has sealed. */
@@ -63,8 +62,8 @@ export interface GroupKeys {
 }
 
 /** No keys yet. */
-export function createGroupKeys(cipher: Cipher, blocksMax: number, allocate: Allocate): GroupKeys {
-  return { cipher, blocksMax, allocate, held: [], counter: 0, renewals: 0, blocks: 0, canRenew: false };
+export function createGroupKeys(cipher: Cipher, blocksMax: number): GroupKeys {
+  return { cipher, blocksMax, held: [], counter: 0, renewals: 0, blocks: 0, canRenew: false };
 }
 
 /** The latest epoch of which the node has the key; 0 if it has none. */
@@ -100,7 +99,7 @@ export function seal(keys: GroupKeys, head: Uint8Array, plain: Uint8Array, paylo
   const { cipher } = keys;
   const latest = keys.held[0];
   assert(latest !== undefined, 'a node seals nothing before it has a key');
-  const w = new Writer(head.length + plain.length + sealedSectionBytes + payload.length, keys.allocate);
+  const w = new Writer(head.length + plain.length + sealedSectionBytes + payload.length);
   w.raw(head);
   w.raw(plain);
   const section = beginSection(w, Section.sealed);

@@ -43,7 +43,7 @@ export type { Keying, KeyingEffect, KeyingEvent, KeyingOptions, Way } from './st
 
 /** The group keys of a node at the start of one life. */
 export function createKeying(options: KeyingOptions): Keying {
-  return createState(options, createGroupKeys(options.cipher, options.blocksMax, options.allocate));
+  return createState(options, createGroupKeys(options.cipher, options.blocksMax));
 }
 
 /** Takes in one event. */

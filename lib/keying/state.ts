@@ -2,7 +2,6 @@
 import type { DecreeNumber, Incarnation, Millis, NodeId } from '../ids.js';
 import { domainTag } from '../membership/membership.js';
 import type { DomainState, NodeInfo } from '../membership/state.js';
-import type { Allocate } from '../wire/bytes.js';
 import { type PacketHeader, tagOf } from '../wire/packet.js';
 import type { Cipher } from './cipher.js';
 import { type Epoch, type GroupKeys, latestEpoch } from './group-keys.js';
@@ -50,8 +49,6 @@ export interface KeyingOptions {
   readonly cipher: Cipher;
   /** What one key may seal, in blocks of 16 bytes. */
   readonly blocksMax: number;
-  /** Gives memory for packets. It need not be cleared. */
-  readonly allocate: Allocate;
 }
 
 /** A key that this node was given, until it can judge it. */

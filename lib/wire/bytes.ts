@@ -16,12 +16,6 @@ export function countMalformed(dropped: { malformed: number }, error: unknown): 
   dropped.malformed++;
 }
 
-/** Gives memory for so many bytes. The memory need not be cleared where every byte is written before it is read. */
-export type Allocate = (bytes: number) => Uint8Array;
-
-/** Gives memory as the language does, filled with zeros. */
-export const cleared: Allocate = (bytes) => new Uint8Array(bytes);
-
 /** The bytes that {@link Writer.varint} takes for a number. */
 export function varintBytes(value: number): number {
   let bytes = 1;
@@ -34,8 +28,8 @@ export class Writer {
   bytes: Uint8Array;
   length = 0;
 
-  constructor(capacity = 256, allocate = cleared) {
-    this.bytes = allocate(capacity);
+  constructor(capacity = 256) {
+    this.bytes = new Uint8Array(capacity);
   }
 
   /** Makes room for `count` more bytes. */

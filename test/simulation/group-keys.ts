@@ -21,7 +21,6 @@ import {
 } from '../../lib/keying/keying.js';
 import { formerKeyMillis } from '../../lib/limits.js';
 import type { DomainState } from '../../lib/membership/state.js';
-import { cleared } from '../../lib/wire/bytes.js';
 import { takeApart } from '../../lib/wire/parts.js';
 import { crc32 } from '../../transport/sealing/crc32.js';
 import { drawKey, judgeHolders, publicKeyOf, toyCipher, type Ledger } from './toy-cipher.js';
@@ -62,7 +61,7 @@ export function createKeyedLife(
   const publicKey = publicKeyOf(id, plan.released.includes(name));
   const { blocksMax } = plan;
   const cipher = toyCipher(ledger, { publicKey, blocksMax, state: () => keying.state });
-  const keying: Keying = createKeying({ domain, self: id, cipher, blocksMax, allocate: cleared });
+  const keying: Keying = createKeying({ domain, self: id, cipher, blocksMax });
   return { keying, ledger, publicKey, epochs: new Map(), tickAt: Infinity };
 }
 

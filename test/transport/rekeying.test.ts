@@ -9,7 +9,7 @@ import { incarnationOf, nodeId } from '../../lib/ids.js';
 import { beginEpoch, createGroupKeys, open as openSealed, seal, type GroupKeys } from '../../lib/keying/group-keys.js';
 import { formerKeyMillis, sealedBlocksMax, streamBacklogBytesMax } from '../../lib/limits.js';
 import type { DomainState, NodeInfo } from '../../lib/membership/state.js';
-import { cleared, Reader } from '../../lib/wire/bytes.js';
+import { Reader } from '../../lib/wire/bytes.js';
 import { Section, sectionHeaderBytes, tagOf } from '../../lib/wire/packet.js';
 import { takeApart } from '../../lib/wire/parts.js';
 import { blocksOf } from '../../transport/sealing/encryption.js';
@@ -505,10 +505,7 @@ test('a sender without a key limits what it holds back: it drops datagrams and r
 
 test('a node accepts a former key only for a while, and uses no nonce twice', (t) => {
   const [a, b] = [new KeyPair(), new KeyPair()];
-  const [ofA, ofB] = [a, b].map((pair) => createGroupKeys(cipherOf(pair), sealedBlocksMax, cleared)) as [
-    GroupKeys,
-    GroupKeys,
-  ];
+  const [ofA, ofB] = [a, b].map((pair) => createGroupKeys(cipherOf(pair), sealedBlocksMax)) as [GroupKeys, GroupKeys];
   const head = Buffer.from('head');
   const nothing = new Uint8Array(0);
   const keys = [1, 2].map((epoch) => new Uint8Array(32).fill(epoch)) as [Uint8Array, Uint8Array];

@@ -64,8 +64,7 @@ export class Rekeying {
 
   constructor(private readonly options: RekeyingOptions) {
     const { domain, self, keyPair, blocksMax = sealedBlocksMax } = options;
-    const allocate = (bytes: number): Uint8Array => Buffer.allocUnsafe(bytes);
-    this.#keying = createKeying({ domain, self, cipher: cipherOf(keyPair), blocksMax, allocate });
+    this.#keying = createKeying({ domain, self, cipher: cipherOf(keyPair), blocksMax });
   }
 
   /** This life's pair of keys. The node tells the domain the public half. */
