@@ -10,7 +10,7 @@ import type { NodeId } from '../../lib/ids.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import { metadataBytesMax } from '../../lib/limits.js';
 import { InvalidOption } from '../types/errors.js';
-import { folderMark, laterMark, traitsMark, traitsOf } from '../../lib/membership/restart/marks.js';
+import { folderMark, laterMark, traitsMark } from '../../lib/wire/capabilities.js';
 
 /** The claims of a node. */
 export interface Claims {
@@ -48,7 +48,7 @@ function isGroups(value: unknown): value is readonly string[] {
 
 /**
  * Ends claims with the marks that tell this node's release, its number of voters and whether it has a directory. They
- * are white space, which JSON allows and earlier releases ignore: see lib/membership/restart/marks.ts.
+ * are white space, which JSON allows and earlier releases ignore: see lib/wire/capabilities.ts.
  *
  * The marks matter where nodes have to behave alike and an earlier release behaves differently. The new behaviour then
  * waits until all nodes concerned run a later release. A node whose claims leave no room for a mark counts as one of an
@@ -81,11 +81,11 @@ export class LaterNodes {
   /** Takes on a new state of the domain. */
   follow(state: DomainState | undefined): void {
     const nodes = state?.nodes ?? [];
-    for (const { id, metadata } of nodes) {
+    for (const { id, capabilities } of nodes) {
       // moves present nodes to the end, so that the departed ones are forgotten first
-      const isUpToDate = this.#ids.get(id) ?? traitsOf({ metadata }) !== null;
+      const isUpToDate = this.#ids.get(id) ?? capabilities.keepsRoster;
       this.#ids.delete(id);
-      if (metadata.endsWith(laterMark)) this.#ids.set(id, isUpToDate);
+      if (capabilities.keepsLedger) this.#ids.set(id, isUpToDate);
     }
     for (const oldest of this.#ids.keys()) {
       if (this.#ids.size <= laterNodesMax + nodes.length) break;

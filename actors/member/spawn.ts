@@ -26,9 +26,8 @@ import { patchActor, takeToken } from './nact-actor.js';
 import { watchPace } from './pace.js';
 import { beginsUndefined } from './returned.js';
 import { keepState } from './supervision.js';
-import { durableMark } from '../../lib/membership/restart/marks.js';
+import { durableMark, divisibleMark } from '../../lib/wire/capabilities.js';
 import { mergingFor } from './merging/settings.js';
-import { divisibleMark } from '../../lib/membership/side-marks.js';
 import { noEntries } from '../../lib/lazy-map.js';
 import { none } from '../../lib/lists.js';
 

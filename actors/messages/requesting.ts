@@ -28,7 +28,7 @@ import { contextIfFits } from '../codec/trace-context.js';
 import type { Codec } from '../types/props.js';
 import type { MulticastOptions, Receipt } from '../types/multicasts.js';
 import { codecName } from '../codec/values.js';
-import { codecOf } from '../../lib/membership/restart/marks.js';
+import { codecOf } from '../../lib/wire/capabilities.js';
 
 /** The greatest number of groups that an error message names. */
 const namedMax = 10;

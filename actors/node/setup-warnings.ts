@@ -1,6 +1,6 @@
 /** Warnings about set-ups that work, and that may lose writes one day. */
 import { dirname, join } from 'node:path';
-import { hasFolder } from '../../lib/membership/restart/marks.js';
+import { hasFolder } from '../../lib/membership/state.js';
 import { votingIn } from '../../lib/membership/quorum.js';
 import { votersOf } from '../../lib/membership/roster.js';
 import type { DomainState } from '../../lib/membership/state.js';

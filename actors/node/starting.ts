@@ -2,8 +2,7 @@
 import { nodeId } from '../../lib/ids.js';
 import type { Forced } from '../../lib/membership/control.js';
 import { bareIdMark } from '../../lib/membership/deaths.js';
-import { withTimes } from '../../lib/membership/timing.js';
-import { asReturning } from '../../lib/membership/restart/marks.js';
+import { withTimes, asReturning } from '../../lib/wire/capabilities.js';
 import { createNode, defaults } from '../../lib/node/node.js';
 import type { FormerNode } from '../../lib/state/options.js';
 import { KeyPair } from '../../transport/sealing/key-agreement.js';

@@ -1,10 +1,9 @@
 /** Deletes a group: what the node does that an operator has asked, and what all nodes do. See `tombstones.ts` in `lib`. */
 import { nameOf } from '../../lib/ids.js';
 import { groupNameBytesMax } from '../../lib/limits.js';
-import { traitsOf } from '../../lib/membership/restart/marks.js';
 import { buriedBy, deathMarkOf, isBefore, markedBy, momentOf } from '../../lib/membership/restart/tombstones.js';
 import { holdersOf } from '../../lib/membership/roster.js';
-import { isDivisible } from '../../lib/membership/side-marks.js';
+import { isDivisible } from '../../lib/wire/capabilities.js';
 import { type DomainState, type GroupSettings, membershipIn } from '../../lib/membership/state.js';
 import { type Host, tell } from '../host/host.js';
 import { deletionOf, sweepLogs } from '../member/durable/dead-logs.js';
@@ -63,7 +62,7 @@ function checkedState(host: Host, group: string, isUnderWay: boolean): DomainSta
   if (!state || !core?.quorate)
     throw refusal('the domain has no quorum; bring its nodes back, or run nact-groups force');
   const settings = state.groups.get(group)?.settings;
-  const older = state.nodes.filter((node) => traitsOf(node) === null);
+  const older = state.nodes.filter((node) => !node.capabilities.keepsRoster);
   if (older.length > 0) throw outdated(older);
   const why = whyHeld(state, group);
   if (why !== undefined) throw refusal(why);

@@ -6,7 +6,6 @@
  */
 import type { Incarnation } from '../../lib/ids.js';
 import type { Errand } from '../../lib/looking/errands.js';
-import { traitsOf } from '../../lib/membership/restart/marks.js';
 import { type DomainState, type NodeInfo, nodeOf } from '../../lib/membership/state.js';
 import { type Action, type Answer, failures, reads, type Request, RequestFailed, type Requests } from './requests.js';
 import { type Clock, type Identity, Session } from './session.js';
@@ -124,7 +123,7 @@ export class Operator {
     const members = (state.groups.get(group ?? '')?.members ?? []).flatMap(({ node }) => nodeOf(state, node) ?? []);
     const able = group === null || (action === 'group.delete' && members.length === 0) ? state.nodes : members;
     if (able.length === 0) throw new RequestFailed('missing', `no node has a member of '${String(group)}'`);
-    const later = able.filter((node) => traitsOf(node) !== null);
+    const later = able.filter((node) => node.capabilities.keepsRoster);
     if (later.length === 0) throw outdated(able);
     const rank = (node: NodeInfo): number => this.line.distance(node) - (node.incarnation === this.#last ? 0.5 : 0);
     return later.sort((one, other) => rank(one) - rank(other));

@@ -5,7 +5,7 @@ import { loadFunctions } from './disk-functions.js';
 import { printState } from './disk-state.js';
 import { lastVotes, newestLog, setAsideIn, survey, type Survey, type WholeLog } from './disk-survey.js';
 import { columns, paintFor, printable } from './terminal.js';
-import { hasFolder } from '../../lib/membership/restart/marks.js';
+import { hasFolder } from '../../lib/membership/state.js';
 
 /** The command's options. */
 export interface DiskOptions {

@@ -1,6 +1,7 @@
 /** `nact-groups tools` and `nact-groups group`: what a domain has, and what an operator can do to a whole group. */
 import { nameOf } from '../../lib/ids.js';
-import { hasFolder, isDurable } from '../../lib/membership/restart/marks.js';
+import { hasFolder } from '../../lib/membership/state.js';
+import { isDurable } from '../../lib/wire/capabilities.js';
 import type { GroupState } from '../../lib/membership/state.js';
 import { valueIn } from '../operating/json-reading.js';
 import { jsonOf } from '../operating/json.js';

@@ -10,7 +10,7 @@
  */
 import { incarnationOf, type DomainId, type NodeId } from '../ids.js';
 import { logsShownMax } from '../limits.js';
-import { founderOf } from '../membership/control.js';
+import { founderOf } from '../membership/domain-ids.js';
 import type { FormerMember, Roll } from '../membership/restart/ledger.js';
 import type { Copy, History, Holdings, Obstacle } from '../wire/durable-messages.js';
 

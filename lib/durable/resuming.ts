@@ -9,7 +9,7 @@ import { incarnationOf, type DomainId, type NodeId } from '../ids.js';
 import { inheritEvery, logsShownMax, restartToldEvery, resumeToldAfter } from '../limits.js';
 import { lastResort } from '../membership/control.js';
 import { emptyRoll, type Roll } from '../membership/restart/ledger.js';
-import { hasFolder, keepsLedger } from '../membership/restart/marks.js';
+import { hasFolder, keepsLedger } from '../membership/state.js';
 import { restartWait, startThem } from '../membership/restart/presence.js';
 import type { Group } from '../state/group.js';
 import type { Keeping } from '../state/keeping.js';

@@ -25,7 +25,7 @@ import { ReceivedMulticasts } from '../multicasts/pending.js';
 import type { Group, ViewState } from '../state/group.js';
 import type { QueuedMulticast } from '../multicasts/queued.js';
 import type { Stream } from '../multicasts/stream.js';
-import { isDivisible } from '../membership/side-marks.js';
+import { isDivisible } from '../wire/capabilities.js';
 import { carriedBytesMax } from '../limits.js';
 
 const place = { start: 0, end: 0 };

@@ -10,9 +10,8 @@
  */
 import { nameOf, type NodeId } from '../ids.js';
 import { flushRepeatMax, restartToldEvery } from '../limits.js';
-import { founderOf } from '../membership/control.js';
+import { founderOf } from '../membership/domain-ids.js';
 import type { Wait } from '../membership/restart/presence.js';
-import { traitsOf } from '../membership/restart/marks.js';
 import { holdersOf, isVolatile, succeeds } from '../membership/roster.js';
 import { nodeOf, type DomainState, type Holder } from '../membership/state.js';
 import type { Group } from '../state/group.js';
@@ -24,7 +23,7 @@ import type { InstallRecord, MemoryCopy, Report } from '../wire/flush-messages.j
 export function copyToReport(node: Node, group: Group, target: View): Pick<Report, 'copy'> {
   const copy = node.copies.size > 0 ? node.copies.get(group.name) : undefined;
   const coordinator = copy && node.domain && target.members[0] && nodeOf(node.domain, target.members[0].node);
-  return copy && coordinator && traitsOf(coordinator) ? { copy } : {};
+  return copy && coordinator?.capabilities.keepsRoster ? { copy } : {};
 }
 
 /** The holders that may have a state for which the group waits. */
@@ -46,7 +45,7 @@ export function installFromCopies(
   const { domain } = node;
   if (record.founder === null || domain === null || !isVolatile(group.settings)) return record;
   const holders = holdersIn(domain, group);
-  const isReturning = domain.nodes.some((one) => target.ranks.has(one.id) && traitsOf(one)?.isReturning);
+  const isReturning = domain.nodes.some((one) => target.ranks.has(one.id) && one.capabilities.isReturning);
   if (holders.length === 0 && !isReturning) return record;
   if (reports.size < target.members.length) return null;
   const copies = target.members.map((member) => reports.get(member.node)?.copy);

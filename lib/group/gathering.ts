@@ -26,7 +26,7 @@ import {
 import { addSection } from '../links/outbox.js';
 import { zeros } from '../lists.js';
 import { isRelaying } from '../membership/excuses.js';
-import { keepsLedger } from '../membership/restart/marks.js';
+import { keepsLedger } from '../membership/state.js';
 import type { Gathering, Group, ViewState } from '../state/group.js';
 import type { Node } from '../state/node.js';
 import { Malformed, type Reader, Writer } from '../wire/bytes.js';

@@ -23,7 +23,7 @@ import { type View, rankIn } from '../state/view.js';
 import { openKeeping } from '../durable/confirming.js';
 import { infoOf } from '../durable/records.js';
 import type { Stream } from '../multicasts/stream.js';
-import { isSide } from '../membership/side-marks.js';
+import { isSide } from '../membership/domain-ids.js';
 import { continueTime, resumeTime } from './clock.js';
 import { none, sharingLists, trimmed } from '../lists.js';
 

@@ -14,7 +14,7 @@ import { serve } from '../requests/serving.js';
 import type { Group } from '../state/group.js';
 import { noteUnsynced } from '../durable/confirming.js';
 import { diskWait, spellWait } from '../durable/resuming.js';
-import { isDivisible } from '../membership/side-marks.js';
+import { isDivisible } from '../wire/capabilities.js';
 import { holderWait } from './copies.js';
 import { grown } from '../lists.js';
 

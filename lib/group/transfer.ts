@@ -25,7 +25,7 @@ import { forgetGone, forgetServed, servedMessages, servedNow, takeServed, served
 import type { Giving, Group, Held } from '../state/group.js';
 import type { View } from '../state/view.js';
 import { founding } from '../durable/founding.js';
-import { isDivisible } from '../membership/side-marks.js';
+import { isDivisible } from '../wire/capabilities.js';
 import { grown, none } from '../lists.js';
 import { withEntry } from '../lazy-map.js';
 

@@ -13,7 +13,7 @@ import type { Node } from '../state/node.js';
 import { Malformed, Reader } from '../wire/bytes.js';
 import { Section, readHeader, readSection } from '../wire/packet.js';
 import { sideMessage } from '../wire/side-messages.js';
-import { isDivisible } from '../membership/side-marks.js';
+import { isDivisible } from '../wire/capabilities.js';
 
 /** What a node buffers. All numbers are zero when nothing is under way. */
 export interface Gauge {

@@ -14,7 +14,7 @@ import {
   reasonBytesMax,
   waitsShownMax,
 } from '../limits.js';
-import { idForm } from '../membership/messages.js';
+import { forms } from '../membership/forms.js';
 import { type Of, list, nullable, oneOf, struct, text, uint } from '../wire/schema.js';
 
 /** An order holds for this long after the situation that it quotes, in milliseconds: several rounds of questions. */
@@ -37,7 +37,7 @@ const groupNames = list(text(groupNameBytesMax), membersShownMax);
 
 /** A node's answer to an operator. */
 export const situation = struct({
-  id: idForm,
+  id: forms.id,
   /**
    * - `going`: in a domain that has a quorum.
    * - `incomplete`: the same, but the domain waits for more nodes before groups may form.
@@ -50,12 +50,12 @@ export const situation = struct({
   /** The names of the nodes that would go on. */
   nodes: list(text(nameBytesMax), nodesMax),
   /** The nodes, folders or logs that would be given up. */
-  missing: list(idForm, nodesMax),
+  missing: list(forms.id, nodesMax),
   /** The groups whose state only the missing nodes have. */
   lost: groupNames,
   /** What `explain` says. `groups`: those that wait so; none if the node itself does. */
   waits: list(
-    struct({ what: text(reasonBytesMax), who: list(idForm, nodesMax), millis: uint(), groups: groupNames }),
+    struct({ what: text(reasonBytesMax), who: list(forms.id, nodesMax), millis: uint(), groups: groupNames }),
     waitsShownMax,
   ),
   /** The addresses of the domain's nodes, so that the operator reaches those too that its seeds do not name. */

@@ -27,7 +27,7 @@ import {
 import { reasonOf } from '../membership/authorizing.js';
 import { lagOf } from '../membership/detector.js';
 import { domainTag, lackOf } from '../membership/membership.js';
-import { idForm, stateForm } from '../membership/messages.js';
+import { forms } from '../membership/forms.js';
 import type { DomainState } from '../membership/state.js';
 import { situation } from './orders.js';
 import { departures } from './inspect.js';
@@ -50,11 +50,11 @@ export const question = struct({
   proof: uint(),
 });
 
-const departure = struct({ node: idForm, cause: oneOf('left', 'failed', 'excluded') });
+const departure = struct({ node: forms.id, cause: oneOf('left', 'failed', 'excluded') });
 const member = struct({
   group: text(groupNameBytesMax),
   status: oneOf('joining', 'transferring', 'active', 'changing', 'wedged', 'excluded', 'left', 'disconnected'),
-  waiting: list(struct({ what: text(reasonBytesMax), who: list(idForm, nodesMax), millis: uint() }), waitsShownMax),
+  waiting: list(struct({ what: text(reasonBytesMax), who: list(forms.id, nodesMax), millis: uint() }), waitsShownMax),
 });
 
 /** The answer of one node. */
@@ -68,10 +68,10 @@ export const answer = union({
    * lately, and why.
    */
   shown: struct({
-    id: idForm,
-    state: nullable(stateForm),
+    id: forms.id,
+    state: nullable(forms.state),
     lack: text(reasonBytesMax),
-    suspected: list(idForm, nodesMax),
+    suspected: list(forms.id, nodesMax),
     lag: uint(lagMax),
     departed: list(departure, departuresShownMax),
     members: list(member, membersShownMax),

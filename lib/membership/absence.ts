@@ -3,7 +3,8 @@
  * answers that nobody listens at its address, or if another process speaks from there.
  */
 import { incarnationOf, type Millis } from '../ids.js';
-import { domainTag, type Membership, type Outputs } from './control.js';
+import type { Membership, Outputs } from './control.js';
+import { domainTag } from './domain-ids.js';
 import type { Found } from './found.js';
 import type { DomainState, Seat } from './state.js';
 

@@ -2,20 +2,17 @@
  * Admitting: what a domain does with nodes that offer themselves. A member that gets an offer passes it on to the
  * proposer. The proposer lets the node in by a decree (`batch.ts`) or says why not.
  */
-import { nodeId } from '../ids.js';
-import type { Incarnation, Millis } from '../ids.js';
+import { nodeId, type Incarnation, type Millis } from '../ids.js';
+import { challengesMax, nodesMax, stateBytesMax } from '../limits.js';
 import { reasonOf } from './authorizing.js';
 import { isNew } from './batch.js';
-import { log, unicast, type Sender } from './control.js';
-import type { Membership, Outputs } from './control.js';
+import { log, unicast, type Membership, type Outputs, type Sender } from './control.js';
 import { noteClaim } from './discovery.js';
 import { isWithdrawal } from './joining.js';
 import { believedProposer } from './judging.js';
-import { challengesMax, nodesMax, stateBytesMax } from '../limits.js';
-import { type ControlMessageOf, messageBytes } from './messages.js';
+import { messageBytes, type ControlMessageOf } from './messages.js';
 import { versionFault } from './protocol.js';
-import { hasPublicKeys, nodeByIncarnation } from './state.js';
-import type { DomainState } from './state.js';
+import { hasPublicKeys, nodeByIncarnation, profileOf, type DomainState } from './state.js';
 import { timesFault } from './timing.js';
 
 /** A node outside the domain wants to join. */
@@ -60,9 +57,7 @@ export function onOffer(m: Membership, message: ControlMessageOf<'offer'>, now: 
     known.lastAt = now;
     known.hears = hears;
   } else if (m.offers.size < nodesMax) {
-    const { incarnation, name, address, weight, process, metadata, publicKey, version, seen } = message;
-    const who = { incarnation, name, address, weight, process, metadata, publicKey, version };
-    m.offers.set(incarnation, { ...who, seen, hears, firstAt: now, lastAt: now });
+    m.offers.set(message.incarnation, { ...profileOf(message), seen: message.seen, hears, firstAt: now, lastAt: now });
     if (!m.quorate) log(out, 'warn', 'a node waits to be let in, which takes a quorum', { from: joiner.id });
   }
   if (proposer.id !== m.id) {
@@ -124,7 +119,7 @@ export function numberFor({ challenges }: Membership, draw: () => number, { inca
 function whyNot(
   m: Membership,
   state: DomainState,
-  { name, address, rules, least, version, publicKey, metadata }: ControlMessageOf<'offer'>,
+  { name, address, rules, least, version, publicKey, capabilities }: ControlMessageOf<'offer'>,
   firstAt: Millis,
 ): string | null {
   const fault = versionFault(state, { least, most: version });
@@ -134,7 +129,7 @@ function whyNot(
   if (rules.quorum !== quorum || rules.minimumWeight !== minimumWeight) {
     return `the domain's quorum is '${quorum}', its minimum weight ${minimumWeight}: all nodes have to say the same`;
   }
-  const mismatch = timesFault(state, { metadata }, rules);
+  const mismatch = timesFault(state, { capabilities }, rules);
   if (mismatch !== null) return mismatch;
   if (hasPublicKeys(state) !== (publicKey !== '')) {
     return hasPublicKeys(state)

@@ -1,10 +1,10 @@
 /** Alarms (E13): where nodes relay, one that needs the heartbeats of all asks for them. See `excuses.ts`. */
 import type { Millis } from '../ids.js';
-import { type Membership, type Outputs, type Sender, multicast, wake } from './control.js';
+import { multicast, wake, type Membership, type Outputs, type Sender } from './control.js';
 import { missesOldest, noteWanted } from './excuses.js';
 import { isNeeded } from './holders.js';
 import type { ControlMessageOf } from './messages.js';
-import { type DomainState, nodeByIncarnation } from './state.js';
+import { nodeByIncarnation, type DomainState } from './state.js';
 
 /** Sends an alarm each heartbeat while there is a reason. The first one waits: after a crash, a decree mostly comes sooner. */
 export function alarm(m: Membership, now: Millis, out: Outputs): void {

@@ -8,8 +8,8 @@
  * What a node says of itself, its name included, is only a claim: a node that has the domain's key may claim anything.
  */
 import type { NodeId } from '../ids.js';
-import { encodeUtf8 } from '../wire/utf8.js';
 import { reasonBytesMax } from '../limits.js';
+import { encodeUtf8 } from '../wire/utf8.js';
 
 /** What a node wants, and what it claims to be. `force`: it is an operator, who wants to force the domain on. */
 export type Claim = {

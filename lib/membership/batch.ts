@@ -2,14 +2,6 @@
  * What the proposer proposes when it is free to choose: every change that is waiting, in one decree.
  */
 import type { Millis, NodeId } from '../ids.js';
-import { domainTag, wake } from './control.js';
-import type { Membership } from './control.js';
-import type { Offer } from './others.js';
-import { changedSince, covers } from './decree-log.js';
-import { applyChange, draftOf } from './decree.js';
-import { sparingHeirs } from './heirs.js';
-import { sparingHolders } from './holders.js';
-import { exclusions, isSilentForGood, isSurelyGone } from './judging.js';
 import {
   changesPerDecreeMax,
   decreeBytesMax,
@@ -17,15 +9,22 @@ import {
   joinsCountedFor,
   joinsPerSecondMax,
 } from '../limits.js';
-import { changeBytes } from './messages.js';
+import { listsBy } from '../lists.js';
+import { wake, type Membership } from './control.js';
+import { changedSince, covers } from './decree-log.js';
+import { applyChange, draftOf } from './decree.js';
+import { domainTag } from './domain-ids.js';
+import { changeBytes } from './forms.js';
+import { sparingHeirs } from './heirs.js';
+import { sparingHolders } from './holders.js';
+import { exclusions, isSilentForGood, isSurelyGone } from './judging.js';
+import type { Offer } from './others.js';
 import { isHeardByAll } from './probation.js';
 import { electorateOf, isQuorum, keepsQuorum, keepsWeight, votingIn } from './quorum.js';
-import { releaseOf } from './roster.js';
-import { hasPublicKeys } from './state.js';
-import type { Change, Decree, DomainState, NodeInfo } from './state.js';
 import { inTurns, requestedChanges } from './requested.js';
+import { releaseOf } from './roster.js';
+import { hasPublicKeys, profileOf, type Change, type Decree, type DomainState, type NodeInfo } from './state.js';
 import { mayMix } from './timing.js';
-import { listsBy } from '../lists.js';
 
 /** The proposer waits for the requests of so many newcomers. */
 const manyNewcomers = 4;
@@ -233,9 +232,7 @@ function joins(m: Membership, state: DomainState, now: Millis): readonly Change[
     .filter((offer) => mayJoin(m, state, offer, now))
     .slice(0, room)
     .filter((_, i, all) => mayMix(state, all.slice(0, i + 1)))
-    .map(({ name, incarnation, address, weight, process, metadata, publicKey, version }) => {
-      return { kind: 'join', name, incarnation, address, weight, process, metadata, publicKey, version };
-    });
+    .map((offer) => ({ kind: 'join', ...profileOf(offer) }));
 }
 
 /** How many nodes may join now. If none may, this node looks again when some may. */

@@ -8,20 +8,30 @@
  * exclusion.
  */
 import type { DecreeNumber, Millis } from '../ids.js';
-import { end, jittered, lastResort, log, peerOf, replyTo, unicast, wake, domainTag } from './control.js';
-import type { Membership, Outputs, Sender } from './control.js';
-import type { Peer } from './others.js';
+import { answersPerHeartbeat, datagramsInVain } from '../limits.js';
+import {
+  end,
+  jittered,
+  lastResort,
+  log,
+  peerOf,
+  replyTo,
+  unicast,
+  wake,
+  type Membership,
+  type Outputs,
+  type Sender,
+} from './control.js';
 import { decreesAfter, tail } from './decree-log.js';
+import { domainTag } from './domain-ids.js';
 import { believedProposer } from './judging.js';
 import { learn } from './learning.js';
-import { answersPerHeartbeat, datagramsInVain } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
+import type { Peer } from './others.js';
 import { isOldExclusion } from './outliving.js';
-import { nodeByIncarnation, isLarge } from './state.js';
-import type { Decree, DomainState } from './state.js';
-import { isBlank } from './restart/ledger.js';
-import { laterMark } from './restart/marks.js';
 import { draw } from './random.js';
+import { isBlank } from './restart/ledger.js';
+import { isLarge, nodeByIncarnation, type Decree, type DomainState } from './state.js';
 
 const pushersInLargeDomain = 3;
 
@@ -171,7 +181,7 @@ function answer(
 /** The state for a node that was just let in, with the decrees that led to it, and the ledger if the node can read it. */
 export function welcomeOf(m: Membership, state: DomainState, to: Sender): ControlMessageOf<'welcome' | 'legacy'> {
   const { ledger } = m;
-  const isLater = nodeByIncarnation(state, to.incarnation)?.metadata.endsWith(laterMark);
+  const isLater = nodeByIncarnation(state, to.incarnation)?.capabilities.keepsLedger;
   if (isLater && !isBlank(ledger)) return { kind: 'legacy', state, decrees: tail(m.log), ledger };
   return { kind: 'welcome', state, decrees: tail(m.log) };
 }

@@ -12,24 +12,38 @@
  * - `judging` decides which nodes to suspect and which to exclude.
  * - `departing` ends a node's membership.
  */
-import { incarnationOf, nodeId } from '../ids.js';
-import type { Found } from './found.js';
-import type { DecreeNumber, DomainId, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
-import { createInstance } from './consensus.js';
-import type { Instance } from './consensus.js';
-import type { DecreeLog } from './decree-log.js';
-import { createDetector, never } from './detector.js';
-import type { Detector } from './detector.js';
+import {
+  nodeId,
+  type DecreeNumber,
+  type DomainId,
+  type Incarnation,
+  type Millis,
+  type NodeId,
+  type ViewId,
+} from '../ids.js';
 import { peersMax } from '../limits.js';
+import { capabilitiesOf } from '../wire/capabilities.js';
+import { createInstance, type Instance } from './consensus.js';
+import type { DecreeLog } from './decree-log.js';
+import { createDetector, never, type Detector } from './detector.js';
+import type { Found } from './found.js';
 import type { ControlMessage } from './messages.js';
-import { createRandom, draw } from './random.js';
-import type { Random } from './random.js';
-import { nodeByIncarnation, isLarge } from './state.js';
-import type { Decree, DomainState, GroupSettings, Holder, NodeInfo } from './state.js';
-import { createLedger, type Ledger } from './restart/ledger.js';
-import type { Estate } from './restart/estate.js';
 import type { MembershipOptions } from './options.js';
-import { type DecreeRequest, type Offer, type Peer, type Relay, type Standing, createRelay } from './others.js';
+import { createRelay, type DecreeRequest, type Offer, type Peer, type Relay, type Standing } from './others.js';
+import { createRandom, draw, type Random } from './random.js';
+import type { Estate } from './restart/estate.js';
+import { createLedger, type Ledger } from './restart/ledger.js';
+import {
+  isLarge,
+  nodeByIncarnation,
+  profileOf,
+  type Decree,
+  type DomainState,
+  type GroupSettings,
+  type Holder,
+  type NodeInfo,
+  type Profile,
+} from './state.js';
 
 /**
  * What the next life of a node does after an operator has ended this one: `found` founds the domain anew, `join` joins
@@ -200,6 +214,7 @@ export interface Membership {
   /** `heartbeat` is the shortest of the state's nodes: see `timing.ts`. */
   options: MembershipOptions;
   readonly id: NodeId;
+  readonly profile: Profile;
   phase: Phase;
   /** The domain as this node knows it. For a departing node, the first state without it. */
   state: DomainState | null;
@@ -258,8 +273,6 @@ export interface Membership {
   joins: { readonly since: Millis; readonly count: number };
   /** The addresses of excluded nodes. The set forgets the oldest first. */
   readonly excludedFrom: Set<string>;
-  /** The nodes outside the domain that each node of the domain hears. */
-  readonly strangers: Map<NodeId, readonly Incarnation[]>;
   readonly requests: Map<NodeId, DecreeRequest>;
   readonly wanted: Map<string, Want>;
   /**
@@ -321,6 +334,7 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
   return {
     options,
     id: nodeId(options.name, options.incarnation),
+    profile: profileOf({ ...options, capabilities: capabilitiesOf(options.metadata), version: options.versions.most }),
     phase: {
       kind: 'seeking',
       since: now,
@@ -359,7 +373,6 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
     challenges: new Map(),
     joins: { since: now, count: 0 },
     excludedFrom: new Set(),
-    strangers: new Map(),
     requests: new Map(),
     wanted: new Map(),
     lacking: new Set(),
@@ -385,13 +398,6 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
     wakeAt: now,
     lastPruned: now,
   };
-}
-
-/** A 32-bit tag of a domain for packet headers (FNV-1a); never 0, which stands for none. */
-export function domainTag(id: DomainId): number {
-  let hash = 0x811c9dc5;
-  for (let i = 0; i < id.length; i++) hash = Math.imul(hash ^ id.charCodeAt(i), 0x01000193);
-  return hash >>> 0 || 1;
 }
 
 /** Makes the next `tick` due at the given time at the latest. */
@@ -458,6 +464,7 @@ export function peerOf(m: Membership, from: Sender, now: Millis): Peer {
       pushes: 0,
       brokeAt: null,
       reportedAt: -Infinity,
+      strangers: [],
       probes: 0,
       probeAt: Infinity,
       reached: false,
@@ -497,11 +504,6 @@ export function end(
  */
 export function lastResort({ options }: Membership): Millis {
   return 10 * options.timeout;
-}
-
-/** The incarnation of a domain's founder. The smaller it is, the older is the domain. */
-export function founderOf(domain: DomainId): Incarnation {
-  return incarnationOf(domain as string as NodeId);
 }
 
 /** Adds to the log. */

@@ -37,14 +37,13 @@
  * of events. `outliving.ts` says what becomes of a node at which deaths do not count.
  */
 import type { Millis, NodeId } from '../ids.js';
-import { domainTag, log, wake } from './control.js';
-import type { Membership, Outputs } from './control.js';
+import { log, wake, type Membership, type Outputs } from './control.js';
 import { hasStalled } from './detector.js';
+import { domainTag } from './domain-ids.js';
 import type { Peer } from './others.js';
 import { isQuorum } from './quorum.js';
 import { isExplained, lookSoon } from './standstill.js';
-import { nodeOf } from './state.js';
-import type { DomainState, NodeInfo } from './state.js';
+import { nodeOf, type DomainState, type NodeInfo } from './state.js';
 
 /** Begins the identity of a process that has only its id to go by. In another container that id means another process. */
 export const bareIdMark = 'pid only ';

@@ -2,10 +2,10 @@
  * The recent decrees, without a gap, the latest last. They serve nodes that are behind. They also show whether a decree
  * has overtaken an offer or a request.
  */
-import type { DecreeNumber } from '../ids.js';
 import { assert } from '../assert.js';
-import { messageBytesMax, decreesPerMessageMax, logLengthMax } from '../limits.js';
-import { decreeBytes } from './messages.js';
+import type { DecreeNumber } from '../ids.js';
+import { decreesPerMessageMax, logLengthMax, messageBytesMax } from '../limits.js';
+import { decreeBytes } from './forms.js';
 import type { Change, Decree } from './state.js';
 
 /** Decrees without a gap. */

@@ -5,25 +5,25 @@
  * A change that is impossible has no effect, such as the join of a node that is in, or the leave of a node that is out.
  * The proposer may have heard of such a change twice.
  */
-import { incarnationOf, nodeId } from '../ids.js';
-import type { DecreeNumber, NodeId, ViewId } from '../ids.js';
 import { assert, assertNever } from '../assert.js';
+import { incarnationOf, nodeId, type DecreeNumber, type NodeId, type ViewId } from '../ids.js';
 import { creationsPerDecreeMax, groupIdsPerDecree, groupsMax, joinsPerDecreeMax, nodesMax } from '../limits.js';
+import { sharingLists } from '../lists.js';
 import { versionAfter } from './protocol.js';
 import { asHolder, holdersOf, keepsRoster, rosterAfter } from './roster.js';
-import { sameSettings } from './state.js';
-import type {
-  Change,
-  Decree,
-  DomainState,
-  GroupMember,
-  GroupSettings,
-  GroupState,
-  Holder,
-  LeaveCause,
-  NodeInfo,
+import {
+  profileOf,
+  sameSettings,
+  type Change,
+  type Decree,
+  type DomainState,
+  type GroupMember,
+  type GroupSettings,
+  type GroupState,
+  type Holder,
+  type LeaveCause,
+  type NodeInfo,
 } from './state.js';
-import { sharingLists } from '../lists.js';
 
 const shared = sharingLists<GroupMember>((a, b) => a.node === b.node && a.joined === b.joined);
 
@@ -97,22 +97,11 @@ export function applyChange(draft: Draft, change: Change): boolean {
  * the offer.
  */
 function admit(draft: Draft, change: Change & { kind: 'join' }): boolean {
-  const { name, incarnation, address, weight, process, metadata, publicKey, version } = change;
+  const { name, incarnation, address, version } = change;
   if (draft.nodes.length >= nodesMax || draft.joins >= joinsPerDecreeMax || version < draft.version) return false;
   const taken = (node: NodeInfo) => node.name === name || node.address === address || node.incarnation === incarnation;
   if (draft.nodes.some(taken)) return false;
-  draft.nodes.push({
-    id: nodeId(name, incarnation),
-    name,
-    incarnation,
-    address,
-    weight,
-    process,
-    metadata,
-    publicKey,
-    version,
-    joined: draft.number,
-  });
+  draft.nodes.push({ id: nodeId(name, incarnation), ...profileOf(change), joined: draft.number });
   draft.joins += 1;
   return true;
 }

@@ -7,12 +7,11 @@
  * state before is not enough.
  */
 import type { Millis, NodeId } from '../ids.js';
-import { domainTag, end, lastResort, wake } from './control.js';
-import type { Membership, Outputs } from './control.js';
+import { end, lastResort, wake, type Membership, type Outputs } from './control.js';
+import { domainTag } from './domain-ids.js';
 import { isQuorum } from './quorum.js';
 import { votersOf } from './roster.js';
-import { nodeOf } from './state.js';
-import type { DomainState, NodeInfo } from './state.js';
+import { nodeOf, type DomainState, type NodeInfo } from './state.js';
 
 /**
  * Ends this incarnation once enough nodes know of its departure, or once it has waited for as long as a node waits for

@@ -22,8 +22,8 @@
  * before it goes on itself (see `judging.ts`).
  */
 import type { Millis } from '../ids.js';
-import type { Found } from './found.js';
 import { linkRoundTrips, queueRoundTrips, stallRoundTrips } from '../limits.js';
+import type { Found } from './found.js';
 
 /** How patient a detector is. */
 export interface Patience {

@@ -5,20 +5,15 @@
  * A node that hears of no domain for a while founds one (`founding.ts`). If it hears a seeker with a smaller
  * incarnation, it leaves the founding to that one. So nodes that are started together found one domain.
  */
-import { nodeId } from '../ids.js';
-import type { DomainId, Incarnation, Millis } from '../ids.js';
-import { multicast, unicast, wake } from './control.js';
-import type { Membership, Outputs, Sender, Sighting } from './control.js';
-import { believedProposer } from './judging.js';
+import { nodeId, type DomainId, type Incarnation, type Millis } from '../ids.js';
 import { helloPaddingBytes, nodesMax, smallDomainMax } from '../limits.js';
-import { messageBytes } from './messages.js';
-import type { ControlMessageOf } from './messages.js';
+import { multicast, unicast, wake, type Membership, type Outputs, type Sender, type Sighting } from './control.js';
+import { believedProposer } from './judging.js';
 import { sight } from './meeting.js';
-import { traitsOf } from './restart/marks.js';
-import { outranks } from './standing.js';
-import { isStronger, strengthOf } from './strength.js';
-import type { DomainState, NodeInfo } from './state.js';
+import { messageBytes, type ControlMessageOf } from './messages.js';
 import { draw } from './random.js';
+import { isStronger, outranks, strengthOf } from './standing.js';
+import type { DomainState, NodeInfo } from './state.js';
 
 const nothing = new Uint8Array(0);
 const padding = new Uint8Array(helloPaddingBytes);
@@ -50,8 +45,8 @@ export function bestSighting(m: Membership): { id: DomainId; sighting: Sighting 
  * True if this node is a voter, and all domains that it hears have never had their majority. Such a domain may be a single
  * node that hears nobody. It has nothing to lose, so it must not keep a majority from founding (Q6).
  */
-export function hearsOnlyForming({ options, sightings }: Membership): boolean {
-  if (!traitsOf(options)?.voters || sightings.size === 0) return false;
+export function hearsOnlyForming({ profile, sightings }: Membership): boolean {
+  if (!profile.capabilities.voters || sightings.size === 0) return false;
   return [...sightings.values()].every(
     ({ standing }) => standing !== null && !standing.isMajority && !standing.isComplete && !standing.isWritten,
   );

@@ -16,9 +16,8 @@
  */
 import type { Millis, NodeId } from '../ids.js';
 import { pollsUnnamedMax } from '../limits.js';
-import { type Membership, wake } from './control.js';
-import { keepsLedger } from './restart/marks.js';
-import { type DomainState, nodeOf } from './state.js';
+import { wake, type Membership } from './control.js';
+import { keepsLedger, nodeOf, type DomainState } from './state.js';
 
 /** Follows a new state. It is *relayed* if it has many nodes, all of one machine, and none of release 0.1.0. */
 export function followInExcuses({ id, options, relay }: Membership, state: DomainState): void {

@@ -12,18 +12,16 @@
  * The operator has to name exactly the nodes that can be heard. So no living node is left behind unnoticed, and the
  * operator counts on no node that is gone.
  */
-import type { Millis, NodeId } from '../ids.js';
-import { nameOf } from '../ids.js';
 import { must } from '../assert.js';
-import { log, unicast, wake } from './control.js';
-import type { Forced, Membership, Outputs, Sender } from './control.js';
+import { nameOf, type Millis, type NodeId } from '../ids.js';
+import { log, unicast, wake, type Forced, type Membership, type Outputs, type Sender } from './control.js';
 import { isQuorate } from './judging.js';
 import type { ControlMessageOf } from './messages.js';
-import type { DomainState, NodeInfo } from './state.js';
 import type { Estate } from './restart/estate.js';
 import { giveUp, holdersAtEnd } from './restart/giving-up.js';
 import { absentFrom, allPresent } from './restart/presence.js';
 import { isOutside } from './restart/votes.js';
+import type { DomainState, NodeInfo } from './state.js';
 
 /** An operator says that these nodes, by name, go on by themselves. */
 export function force(m: Membership, nodes: readonly string[], now: Millis, out: Outputs): void {

@@ -4,8 +4,9 @@
  */
 import type { DecreeNumber, Millis } from '../ids.js';
 import { logChangesKept } from '../limits.js';
-import { domainTag, type Membership } from './control.js';
+import type { Membership } from './control.js';
 import { tail } from './decree-log.js';
+import { domainTag } from './domain-ids.js';
 import type { DomainState } from './state.js';
 
 /** Drops the oldest decrees of a large log, as far as all nodes have them. What a joiner or the disk gets stays. */

@@ -6,7 +6,6 @@ import type { Millis } from '../ids.js';
 import type { Membership } from './control.js';
 import type { FormerLife } from './options.js';
 import { createEstate } from './restart/estate.js';
-import { traitsOf } from './restart/marks.js';
 import { inheritOwn, votesOf } from './restart/votes.js';
 
 /** What a life that has ended passes on. */
@@ -19,7 +18,7 @@ export function formerLifeOf(m: Membership): FormerLife {
 export function takeFormerLife(m: Membership, now: Millis): void {
   const { former, founding } = m.options;
   if (founding !== undefined) return;
-  if (traitsOf(m.options)?.voters) m.estate = createEstate(now);
+  if (m.profile.capabilities.voters) m.estate = createEstate(now);
   if (former === undefined) return;
   m.isWritten = former.isWritten;
   m.sequel = { holders: former.holders, founds: false };

@@ -8,20 +8,18 @@
  * the latest packets to all, the node waits for that process. Where the system cannot tell, the node waits for longer
  * than a living process is silent.
  */
-import type { Found } from './found.js';
 import type { DomainId, Millis } from '../ids.js';
-import { log, wake } from './control.js';
-import type { Membership, Outputs, Phase } from './control.js';
+import { log, wake, type Membership, type Outputs, type Phase } from './control.js';
+import type { Found } from './found.js';
 import { enter } from './learning.js';
-import { noteStandstill } from './standstill.js';
 import { keepsRoster, rosterOf, statedBy } from './roster.js';
+import { noteStandstill } from './standstill.js';
 import type { DomainState, Rules } from './state.js';
 
 /** Founds a domain of its own. */
 export function foundDomain(m: Membership, now: Millis, out: Outputs): void {
-  const { name, incarnation, address, weight, process, metadata, publicKey, versions } = m.options;
-  const version = versions.most;
-  const founder = { id: m.id, name, incarnation, address, weight, process, metadata, publicKey, version, joined: 1 };
+  const { version } = m.profile;
+  const founder = { id: m.id, ...m.profile, joined: 1 };
   const id = m.options.founding ?? (m.id as string as DomainId);
   const state: DomainState = { id, number: 1, rules: rulesOf(m), version, nodes: [founder], groups: new Map() };
   const roster = keepsRoster(state)

@@ -6,19 +6,26 @@
  * other domains of the same name. A node that has news sends a heartbeat at once. Among many nodes of one machine,
  * polls take the place of most heartbeats (`relaying.ts`).
  */
-import type { DecreeNumber, Incarnation, Millis } from '../ids.js';
 import { must } from '../assert.js';
-import { lastResort, multicast, replyTo, unicast, wake } from './control.js';
-import type { Membership, Outputs, Sender } from './control.js';
+import type { DecreeNumber, Millis } from '../ids.js';
+import { heartbeatsToConfirm, lagMax } from '../limits.js';
+import {
+  lastResort,
+  multicast,
+  replyTo,
+  unicast,
+  wake,
+  type Membership,
+  type Outputs,
+  type Sender,
+} from './control.js';
 import { lagOf } from './detector.js';
 import { isExcused } from './excuses.js';
 import { isNeeded } from './holders.js';
-import { heartbeatsToConfirm, lagMax, nodesMax } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
 import { strangersHeard } from './probation.js';
-import { firstScore, scoreOf, standingOf } from './standing.js';
+import { rankingOf, standingOf, strengthOf } from './standing.js';
 import type { DomainState } from './state.js';
-import { seasoningOf, strengthOf } from './strength.js';
 
 /** A heartbeat as of now. */
 export function heartbeatOf(m: Membership, now: Millis): ControlMessageOf<'heartbeat'> {
@@ -27,22 +34,14 @@ export function heartbeatOf(m: Membership, now: Millis): ControlMessageOf<'heart
     .filter(({ id }) => m.suspects.has(id) && !isNeeded(m, state, id))
     .map((node) => node.incarnation);
   const lag = Math.min(lagMax, lagOf(m.detector, now));
-  const strangers = [...toldStanding(m, state, now), ...seasoningOf(m, now), ...strangersHeard(m, now)].slice(
-    0,
-    nodesMax,
-  );
-  return { kind: 'heartbeat', domain: state.id, number: state.number, size: strengthOf(m), suspected, lag, strangers };
-}
-
-function toldStanding(m: Membership, state: DomainState, now: Millis): readonly Incarnation[] {
-  const standing = standingOf(m, state, now);
-  return standing === null ? [] : [firstScore + scoreOf(standing)];
+  const said = { domain: state.id, number: state.number, size: strengthOf(m), suspected, lag };
+  return { kind: 'heartbeat', ...said, strangers: strangersHeard(m, now), ...rankingOf(m, state, now) };
 }
 
 /** A node that waits to get back into its domain sends no heartbeats. But it tells another founding of its own. */
 export function answerOtherFounding(m: Membership, state: DomainState, from: Sender, now: Millis, out: Outputs): void {
-  const said = { domain: state.id, number: state.number, size: 0, suspected: [], lag: 0 };
-  unicast(replyTo(m, from), { kind: 'heartbeat', ...said, strangers: toldStanding(m, state, now) }, out);
+  const said = { domain: state.id, number: state.number, size: 0, suspected: [], lag: 0, strangers: [] };
+  unicast(replyTo(m, from), { kind: 'heartbeat', ...said, standing: standingOf(m, state, now) ?? undefined }, out);
 }
 
 /** Sends a heartbeat if one is due. */

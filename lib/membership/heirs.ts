@@ -6,11 +6,10 @@
  * once, the state would be gone with it, though nothing has failed.
  */
 import type { DecreeNumber, Millis } from '../ids.js';
-import type { Membership } from './control.js';
 import { heartbeatsToAsk } from '../limits.js';
-import { membershipIn } from './state.js';
-import type { Change, DomainState, GroupState } from './state.js';
 import { listsBy } from '../lists.js';
+import type { Membership } from './control.js';
+import { membershipIn, type Change, type DomainState, type GroupState } from './state.js';
 
 /** True if a group in which this node is the last member may soon have another one. */
 export function mayHaveHeir(m: Membership, group: string, now: Millis): boolean {

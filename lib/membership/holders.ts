@@ -11,12 +11,11 @@
  */
 import type { Millis, NodeId } from '../ids.js';
 import type { Membership } from './control.js';
-import type { DecreeRequest } from './others.js';
 import { changedSince } from './decree-log.js';
 import { isSilentForGood, isSurelyGone } from './judging.js';
+import type { DecreeRequest } from './others.js';
 import { votersOf } from './roster.js';
-import { membershipIn } from './state.js';
-import type { Change, DomainState, GroupState } from './state.js';
+import { membershipIn, type Change, type DomainState, type GroupState } from './state.js';
 
 /**
  * True if this node would rather wait for a suspect, since it may need the suspect's state. Among stated voters it never

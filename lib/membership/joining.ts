@@ -4,19 +4,29 @@
  * A node offers an incarnation to one domain only, and founds no domain with it afterwards. The domain may have let the
  * incarnation in before the node knows. Then the incarnation would be in two domains at once.
  */
-import type { Found } from './found.js';
 import type { Millis } from '../ids.js';
-import { end, jittered, log, unicast, wake, domainTag } from './control.js';
-import type { Membership, Outputs, Phase, Sighting } from './control.js';
-import { hearsOnlyForming, sayHello, isThronged } from './discovery.js';
-import { rulesOf } from './founding.js';
-import { createLedger } from './restart/ledger.js';
 import { datagramsInVain, heartbeatsHeardFor, joiningToldAfter } from '../limits.js';
+import {
+  end,
+  jittered,
+  log,
+  unicast,
+  wake,
+  type Membership,
+  type Outputs,
+  type Phase,
+  type Sighting,
+} from './control.js';
+import { hearsOnlyForming, isThronged, sayHello } from './discovery.js';
+import { domainTag } from './domain-ids.js';
+import type { Found } from './found.js';
+import { rulesOf } from './founding.js';
 import type { ControlMessageOf } from './messages.js';
 import { membersHeard } from './probation.js';
 import { versionMax } from './protocol.js';
-import { nodeOf, isInGroup, type DomainState } from './state.js';
+import { createLedger } from './restart/ledger.js';
 import { takeLegacy } from './restart/legacy.js';
+import { isInGroup, nodeOf, type DomainState } from './state.js';
 
 /** In a throng, only one in so many offers goes by every way and comes with a hello. */
 const crowdedOffers = 16;
@@ -76,9 +86,7 @@ function whyNotIn({ estate }: Membership, { domain, seen }: Joining): string {
 }
 
 function offerOf(m: Membership, { domain, seen, proof }: Joining, now: Millis): ControlMessageOf<'offer'> {
-  const { name, incarnation, address, weight, process, metadata, publicKey, versions } = m.options;
-  const { least, most: version } = versions;
-  const who = { incarnation, name, address, weight, process, metadata, publicKey, version, least };
+  const who = { ...m.profile, least: m.options.versions.least };
   return { kind: 'offer', domain, ...who, rules: rulesOf(m), seen, hears: membersHeard(m, domain, now), proof };
 }
 

@@ -11,20 +11,17 @@
  *
  * A proposer that seems to have stopped hearing the others excludes only nodes that have surely crashed.
  */
-import { incarnationOf } from '../ids.js';
-import type { Incarnation, Millis, NodeId } from '../ids.js';
 import { must } from '../assert.js';
-import { lastResort, log, wake } from './control.js';
-import type { Membership, Outputs } from './control.js';
-import type { Peer } from './others.js';
-import { connectedBy, muteFrom, silentSince, suspectAt, unheardSince } from './detector.js';
-import { areDead, mournedFrom, noteDoubt } from './deaths.js';
-import { noteWanted, reviewExcuses } from './excuses.js';
+import { incarnationOf, type Incarnation, type Millis, type NodeId } from '../ids.js';
 import { heartbeatsToComeRound } from '../limits.js';
+import { lastResort, log, wake, type Membership, type Outputs } from './control.js';
+import { areDead, mournedFrom, noteDoubt } from './deaths.js';
+import { connectedBy, muteFrom, silentSince, suspectAt, unheardSince } from './detector.js';
+import { noteWanted, reviewExcuses } from './excuses.js';
+import type { Peer } from './others.js';
 import { isHeavy, isQuorum, weightOf } from './quorum.js';
 import { votersOf } from './roster.js';
-import { ageRank, nodeByIncarnation, nodeOf } from './state.js';
-import type { Change, DomainState, NodeInfo } from './state.js';
+import { ageRank, nodeByIncarnation, nodeOf, type Change, type DomainState, type NodeInfo } from './state.js';
 import { lookAt } from './tether.js';
 
 /** True if this node suspects the given one. */

@@ -2,35 +2,31 @@
  * Learning: a node moves from state to state by decrees, in order and without a gap. It learns only its first state
  * whole.
  */
-import { forgetDecrees } from './forgetting.js';
-import type { Millis } from '../ids.js';
 import { assert } from '../assert.js';
+import type { Millis } from '../ids.js';
+import { joinsCountedFor } from '../limits.js';
 import { createInstance } from './consensus.js';
-import { log, peerOf, unicast, wake } from './control.js';
-import type { Membership, Outputs } from './control.js';
+import { lastResort, log, peerOf, unicast, wake, type Membership, type Outputs } from './control.js';
 import { append, tail } from './decree-log.js';
 import { applyDecree, groupsTouchedBy } from './decree.js';
-import { joinsCountedFor } from '../limits.js';
+import { followInExcuses } from './excuses.js';
+import { forgetDecrees } from './forgetting.js';
 import { heartbeatOf } from './heartbeat.js';
 import { noteExclusions } from './probation.js';
-import { followInExcuses } from './excuses.js';
 import { reconsider } from './requesting.js';
-import { holdersOf } from './roster.js';
-import { seasonedFrom } from './strength.js';
-import { nodeOf, isLarge } from './state.js';
-import type { Decree, DomainState, NodeInfo } from './state.js';
-import { keepsLedger } from './restart/marks.js';
-import { mayHaveUntoldWrites } from './standing.js';
-import { followTimes } from './timing.js';
-import { tether } from './tether.js';
 import { followInLedger } from './restart/ledger.js';
+import { holdersOf } from './roster.js';
+import { mayHaveUntoldWrites } from './standing.js';
+import { isLarge, keepsLedger, nodeOf, type Decree, type DomainState, type NodeInfo } from './state.js';
+import { tether } from './tether.js';
+import { followTimes } from './timing.js';
 
 /** Takes up a first state: that of a domain that this node has just founded, or of one that has let it in. */
 export function enter(m: Membership, state: DomainState, decrees: readonly Decree[], now: Millis, out: Outputs): void {
   assert(nodeOf(state, m.id) !== undefined, 'a first state contains its holder');
   m.phase = { kind: 'member' };
   m.log.push(...decrees);
-  m.seasonedFrom = seasonedFrom(m, m.sightings.get(state.id), now);
+  m.seasonedFrom = m.sightings.get(state.id)?.isSeasoned ? -Infinity : now + lastResort(m);
   m.isWritten ||= m.sightings.get(state.id)?.standing?.isWritten === true || mayHaveUntoldWrites(m, state);
   m.sequel = { holders: [], founds: false };
   m.sightings.delete(state.id);
@@ -132,7 +128,6 @@ function forgetTheGone(m: Membership, before: DomainState, state: DomainState): 
     m.suspects.delete(id);
     m.confirmed.delete(id);
     m.reports.delete(id);
-    m.strangers.delete(id);
     m.requests.delete(id);
     m.leavers.delete(id);
     for (const report of m.reports.values()) report.delete(id);

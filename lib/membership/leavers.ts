@@ -7,9 +7,9 @@
  */
 import type { Millis, NodeId } from '../ids.js';
 import { heartbeatsHeardFor } from '../limits.js';
+import { isDurable } from '../wire/capabilities.js';
 import type { Membership } from './control.js';
 import { canGoOn } from './quorum.js';
-import { isDurable } from './restart/marks.js';
 import { votersOf } from './roster.js';
 import type { Change, DomainState } from './state.js';
 

@@ -4,21 +4,19 @@
  * neither replaces a running history nor loses its own. Only one whose founding continues an earlier one joins, since the
  * running domain may need its logs.
  */
-import type { DomainId, Incarnation, Millis } from '../ids.js';
+import type { DomainId, Millis } from '../ids.js';
 import { heartbeatsHeardFor, sightingsMax } from '../limits.js';
-import { end, log, wake } from './control.js';
-import type { Membership, Outputs, Sighting } from './control.js';
+import { isDivisible } from '../wire/capabilities.js';
+import { end, log, wake, type Membership, type Outputs, type Sighting } from './control.js';
 import { believedProposer, isQuorate } from './judging.js';
+import type { ControlMessageOf, Ranking } from './messages.js';
 import type { Standing } from './others.js';
 import type { Presence } from './restart/estate.js';
 import { endFounding, giveWay, holdsOut } from './restart/giving-up.js';
-import { traitsOf } from './restart/marks.js';
 import { isOutside, knownState } from './restart/votes.js';
 import { votersOf } from './roster.js';
-import { isDivisible } from './side-marks.js';
-import { outranks, readStanding, standingOf } from './standing.js';
+import { outranks, standingOf, winsOver } from './standing.js';
 import type { DomainState } from './state.js';
-import { readKeeping, readSeasoning, winsOver } from './strength.js';
 
 /** A silence between two heartbeats of a stronger domain counts as this share of a timeout at most (J11). */
 const silenceShareMax = 2 / 3;
@@ -26,10 +24,13 @@ const silenceShareMax = 2 / 3;
 /** Notes a sign of life of a domain that this node is not in. */
 export function sight(
   m: Membership,
-  { domain, number, size }: { domain: DomainId; number: number; size: number },
+  message: ControlMessageOf<'heartbeat' | 'invitation'>,
   now: Millis,
-  strangers: readonly Incarnation[] = [],
 ): Sighting | null {
+  const { domain, number, size } = message;
+  const { standing, isSeasoned, isKeeping = false }: Ranking = message.kind === 'heartbeat' ? message : {};
+  // an invitation says nothing but the size, and so may a heartbeat of an earlier release
+  const isBare = message.kind === 'invitation' || (!standing && isSeasoned === undefined && !message.strangers.length);
   m.domainHeardAt = now;
   const sighting = m.sightings.get(domain) ?? (m.sightings.size < sightingsMax ? createSighting(number, now) : null);
   if (sighting === null) return null;
@@ -38,16 +39,17 @@ export function sight(
   sighting.number = Math.max(sighting.number, number);
   // nodes that are cut off from the rest of their domain say 0, which tells nothing of the rest
   if (size > 0) Object.assign(sighting, { size, runningAt: now, runningIn: number });
-  sighting.isSeasoned = readSeasoning(strangers, sighting.isSeasoned);
-  sighting.isKeeping ||= readKeeping(strangers);
-  if (strangers.length > 0 && (size > 0 || !isRunning(m, sighting, now))) sighting.standing = readStanding(strangers);
+  // if one of its nodes says so, that counts for all
+  sighting.isSeasoned ||= isSeasoned ?? sighting.isSeasoned;
+  sighting.isKeeping ||= isKeeping;
+  if (!isBare && (size > 0 || !isRunning(m, sighting, now))) sighting.standing = standing ?? null;
   const state = knownState(m);
   if (state === null) return sighting;
   const isStronger = goesOnInstead(m, state, domain, sighting, now) && (size > 0 || sighting.standing !== null);
   if (isStronger) noteStronger(m, sighting, now);
   else if (size > 0) sighting.strongerSince = null;
   // a domain with a quorum needs no roll call, and none is held beside a history that this one may have to respect
-  const isHeld = size > 0 && (domain === state.id || isStronger || strangers.length === 0);
+  const isHeld = size > 0 && (domain === state.id || isStronger || isBare);
   if (m.state === null && (isHeld || isIntruding(m, state, domain, sighting, now))) {
     m.quietUntil = now + (domain === state.id || isStronger ? m.options.timeout : 2 * m.options.heartbeat);
     if (m.estate && domain === state.id) m.estate.isWaiting = false;
@@ -102,7 +104,7 @@ function isBesideThePoint(m: Membership, id: DomainId, own: Standing): boolean {
  * groups of another founding, or has gone further in the same founding, as a copy that has run by itself does.
  */
 function isOtherHistory(m: Membership, state: DomainState, id: DomainId, other: Sighting): boolean {
-  if (!m.estate?.isOnDisk || m.estate.lives.length === 0 || traitsOf(m.options)?.isReturning) return false;
+  if (!m.estate?.isOnDisk || m.estate.lives.length === 0 || m.profile.capabilities.isReturning) return false;
   if (id === state.id) return other.runningIn < state.number;
   return m.isWritten && (other.standing?.isWritten ?? other.isKeeping);
 }

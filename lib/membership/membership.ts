@@ -8,16 +8,15 @@
  * The caller steps the control plane: {@link receive}, {@link heard} and {@link tick} take in what happened, and add to
  * `out` what the caller has to do.
  */
-import type { Found } from './found.js';
-import { incarnationOf, type DecreeNumber, type Millis } from '../ids.js';
 import { assert, assertNever } from '../assert.js';
+import { incarnationOf, type DecreeNumber, type Millis } from '../ids.js';
+import { addressBytesMax, nameBytesMax, smallDomainMax } from '../limits.js';
 import { encodeUtf8 } from '../wire/utf8.js';
 import { forgetProbes, noteDeserted } from './absence.js';
 import { onOffer } from './admitting.js';
 import { alarm, onAlarm } from './alarms.js';
 import { catchUp, noteNumber, onAsk, onDecrees, onForgotten } from './catching-up.js';
-import { createControl, lastResort, peerOf, wake } from './control.js';
-import type { Membership, Outputs, Sender } from './control.js';
+import { createControl, lastResort, peerOf, wake, type Membership, type Outputs, type Sender } from './control.js';
 import { askForDeaths } from './deaths.js';
 import { departWhenKnown } from './departing.js';
 import { awake, hear, muteFrom, silentSince } from './detector.js';
@@ -25,29 +24,36 @@ import { onHello, onInvitation } from './discovery.js';
 import { noteWanted } from './excuses.js';
 import { keepForcing, onForce } from './forcing.js';
 import { takeFormerLife } from './former.js';
+import type { Found } from './found.js';
 import { answerOtherFounding, beat, beatAlong, beatBack } from './heartbeat.js';
-import { outlive } from './outliving.js';
 import { join, noteContact, onChallenge, onExpired, onRefusal, onWelcome } from './joining.js';
 import { doubtOneself, judge, takeReport, unsuspect } from './judging.js';
-import { addressBytesMax, nameBytesMax, smallDomainMax } from '../limits.js';
-import { refuseDirectory, forgetSightings, sight, yieldToStronger } from './meeting.js';
-import { isInward, isRelayed, isRestart } from './messages.js';
-import type { ControlMessage, ControlMessageOf, InwardMessage, OutwardMessage, RelayedMessage } from './messages.js';
+import { forgetSightings, refuseDirectory, sight, yieldToStronger } from './meeting.js';
+import {
+  isInward,
+  isRelayed,
+  isRestart,
+  type ControlMessage,
+  type ControlMessageOf,
+  type InwardMessage,
+  type OutwardMessage,
+  type RelayedMessage,
+} from './messages.js';
+import type { MembershipOptions } from './options.js';
+import { outlive } from './outliving.js';
 import { onAccept, onAccepted, onPrepare, onPromise, onRejected, propose } from './proposing.js';
 import { answer, onAnswer, onPoll, poll } from './relaying.js';
-import { request, onGroupRefusal, takeRequest } from './requesting.js';
 import { reviewHolders } from './releasing.js';
-import { holdersOf } from './roster.js';
-import { readStanding } from './standing.js';
-import { seek } from './seeking.js';
-import { nodeByIncarnation, isLarge } from './state.js';
-import { isGone, noteReach, probeDue } from './tether.js';
+import { onGroupRefusal, request, takeRequest } from './requesting.js';
 import { fetchSuccessor, receiveRestart, tellSurvivor } from './restart/answering.js';
-import { hasForked } from './restart/votes.js';
 import { callRoll } from './restart/roll-call.js';
-import type { MembershipOptions } from './options.js';
+import { hasForked } from './restart/votes.js';
+import { holdersOf } from './roster.js';
+import { seek } from './seeking.js';
+import { isLarge, nodeByIncarnation } from './state.js';
+import { isGone, noteReach, probeDue } from './tether.js';
 
-export { domainTag } from './control.js';
+export { domainTag } from './domain-ids.js';
 export type { Destination, Membership, MembershipOutput, Outputs, Sender } from './control.js';
 export type { MembershipOptions };
 export { noteDeath } from './deaths.js';
@@ -196,7 +202,7 @@ function onHeartbeat(
   out: Outputs,
 ): boolean {
   if (m.state === null || message.domain !== m.state.id) {
-    const sighting = sight(m, message, now, message.strangers);
+    const sighting = sight(m, message, now);
     const own = m.state === null ? m.estate?.state : null;
     const isOfMember = (m.peers.get(from.incarnation)?.tag ?? 0) !== 0;
     if (own && own.id !== message.domain && sighting?.standing && isOfMember)
@@ -204,12 +210,13 @@ function onHeartbeat(
     if (sighting) fetchSuccessor(m, from, message.domain, sighting, out);
     return false;
   }
-  if (!m.isWritten && readStanding(message.strangers)?.isWritten) takeWritten(m);
+  if (!m.isWritten && message.standing?.isWritten) takeWritten(m);
   const node = nodeByIncarnation(m.state, from.incarnation);
   if (node !== undefined) {
-    peerOf(m, node, now).lag = message.lag;
+    const peer = peerOf(m, node, now);
+    peer.lag = message.lag;
+    peer.strangers = message.strangers;
     if (node === m.state.nodes[0] && isLarge(m.state) && message.suspected.length === 0) beatAlong(m, now);
-    m.strangers.set(node.id, message.strangers);
   } else beatBack(m, from, message.number, now, out);
   return node !== undefined && takeReport(m, node, message.suspected, now, out);
 }

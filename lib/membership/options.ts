@@ -1,5 +1,5 @@
 /** The options of a node that the control plane reads. */
-import type { Incarnation, Millis, DomainId, DecreeNumber } from '../ids.js';
+import type { DecreeNumber, DomainId, Incarnation, Millis } from '../ids.js';
 import type { Authorize } from './authorizing.js';
 import type { Versions } from './protocol.js';
 import type { Votes } from './restart/votes-form.js';

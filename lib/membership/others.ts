@@ -1,7 +1,8 @@
 /** What the control plane of a node knows of other nodes, and of their wishes, as plain data. */
 import type { DecreeNumber, Incarnation, Millis } from '../ids.js';
+import { nodesMax } from '../limits.js';
 import type { Signals } from './detector.js';
-import type { Change, NodeInfo } from './state.js';
+import type { Change, Profile } from './state.js';
 
 /** What this node knows of another one, inside the domain or outside. */
 export interface Peer extends Signals {
@@ -29,6 +30,8 @@ export interface Peer extends Signals {
   brokeAt: Millis | null;
   /** When the node last reported its suspects. */
   reportedAt: Millis;
+  /** The nodes outside the domain that the node heard, by its last heartbeat. */
+  strangers: readonly Incarnation[];
   /** How many probes of the node's address are still to be made, since its tether broke or another node reported it. */
   probes: number;
   /** When the next of these probes is due. */
@@ -95,7 +98,7 @@ export function createRelay(now: Millis): Relay {
 }
 
 /** A node that wants to join. */
-export interface Offer extends Omit<NodeInfo, 'id' | 'joined'> {
+export interface Offer extends Profile {
   readonly seen: DecreeNumber;
   /** The nodes of the domain that the joiner hears. */
   hears: ReadonlySet<Incarnation>;
@@ -121,4 +124,19 @@ export interface Standing {
   readonly isComplete: boolean;
   /** The number of its nodes; 0 if too many of them have ended for it to go on. */
   readonly nodes: number;
+}
+
+/** A standing as a number that orders standings. */
+export function scoreOf({ isWritten, isMajority, isComplete, nodes }: Standing): number {
+  return (4 * Number(isWritten) + 2 * Number(isMajority) + Number(isComplete)) * (nodesMax + 1) + nodes;
+}
+
+/** The highest score. */
+export const scoreMax = 8 * (nodesMax + 1) - 1;
+
+/** The standing that has this score. */
+export function standingWith(score: number): Standing {
+  const flags = Math.floor(score / (nodesMax + 1));
+  const nodes = score % (nodesMax + 1);
+  return { isWritten: (flags & 4) > 0, isMajority: (flags & 2) > 0, isComplete: (flags & 1) > 0, nodes };
 }

@@ -14,14 +14,14 @@
  * So a write that the dead confirmed without this node is lost, but only with every process that held it.
  */
 import type { Millis } from '../ids.js';
-import { type Membership, type Outputs, domainTag, end, log } from './control.js';
+import { end, log, type Membership, type Outputs } from './control.js';
+import { domainTag } from './domain-ids.js';
 import { force } from './forcing.js';
 import { believedProposer } from './judging.js';
 import type { Peer } from './others.js';
 import { isHeavy, isQuorum } from './quorum.js';
-import { hasFolder } from './restart/marks.js';
 import { isExplained, lookSoon } from './standstill.js';
-import { type Decree, type DomainState, type NodeInfo, nodeByIncarnation } from './state.js';
+import { hasFolder, nodeByIncarnation, type Decree, type DomainState, type NodeInfo } from './state.js';
 
 /** Founds the domain anew if this node lacks a quorum, and nobody else can go on. */
 export function outlive(m: Membership, now: Millis, out: Outputs): void {

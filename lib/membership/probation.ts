@@ -9,13 +9,11 @@
  * outside any domain that its sender hears.
  */
 import type { DomainId, Incarnation, Millis } from '../ids.js';
-import { domainTag } from './control.js';
-import type { Membership } from './control.js';
-import type { Offer } from './others.js';
 import { nodesMax } from '../limits.js';
-import { nodeByIncarnation, nodeOf } from './state.js';
-import type { Decree, DomainState } from './state.js';
-import { onlyStrangers } from './strength.js';
+import type { Membership } from './control.js';
+import { domainTag } from './domain-ids.js';
+import type { Offer } from './others.js';
+import { nodeByIncarnation, nodeOf, type Decree, type DomainState } from './state.js';
 
 /** The nodes of a domain that this node, which is outside, hears. */
 export function membersHeard(m: Membership, domain: DomainId, now: Millis): readonly Incarnation[] {
@@ -66,7 +64,7 @@ export function isHeardByAll(m: Membership, state: DomainState, offer: Offer, no
   return state.nodes.every(({ id, incarnation }) => {
     if (m.suspects.has(id)) return true;
     if (!offer.hears.has(incarnation)) return false;
-    if (id !== m.id) return onlyStrangers(m.strangers.get(id) ?? []).includes(offer.incarnation);
+    if (id !== m.id) return m.peers.get(incarnation)?.strangers.includes(offer.incarnation);
     return now - (m.peers.get(offer.incarnation)?.heardToAllAt ?? -Infinity) <= m.options.timeout;
   });
 }

@@ -4,8 +4,9 @@
  * The oldest node proposes in round 0, which takes one round trip and one announcement. If the others suspect it, the
  * next node takes over with a higher round. No node installs a decree before a quorum has accepted it.
  */
-import type { Millis } from '../ids.js';
 import { must } from '../assert.js';
+import type { Millis } from '../ids.js';
+import { crowdGroups, crowdMillis, datagramsInVain, messageBytesMax } from '../limits.js';
 import { gather } from './batch.js';
 import { correct, onDecrees, welcomeOf } from './catching-up.js';
 import {
@@ -17,18 +18,25 @@ import {
   preempt,
   promise,
   valueToCarry,
+  type Ballot,
 } from './consensus.js';
-import type { Ballot } from './consensus.js';
-import { jittered, multicast, replyTo, unicast, wake, mayTryEveryWay } from './control.js';
-import type { Membership, Outputs, Sender } from './control.js';
+import {
+  jittered,
+  mayTryEveryWay,
+  multicast,
+  replyTo,
+  unicast,
+  wake,
+  type Membership,
+  type Outputs,
+  type Sender,
+} from './control.js';
 import { canDecide } from './deaths.js';
 import { isQuorate, mayPropose } from './judging.js';
 import { joinersOf, learn } from './learning.js';
-import { datagramsInVain, messageBytesMax, crowdGroups, crowdMillis } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
 import { isBlank } from './restart/ledger.js';
-import { ageRank, nodeByIncarnation } from './state.js';
-import type { Decree, DomainState } from './state.js';
+import { ageRank, nodeByIncarnation, type Decree, type DomainState } from './state.js';
 
 /** Proposes the waiting changes if it is this node's turn, or repeats a proposal that lacks answers. */
 export function propose(m: Membership, now: Millis, out: Outputs): void {

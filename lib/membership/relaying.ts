@@ -13,15 +13,14 @@
  */
 import type { DecreeNumber, DomainId, Incarnation, Millis } from '../ids.js';
 import { pollsKept } from '../limits.js';
-import { domainTag, multicast, peerOf, unicast, wake } from './control.js';
-import type { Membership, Outputs, Sender } from './control.js';
+import { multicast, peerOf, unicast, wake, type Membership, type Outputs, type Sender } from './control.js';
 import { hear, suspectAt } from './detector.js';
+import { domainTag } from './domain-ids.js';
 import { beat } from './heartbeat.js';
 import { unsuspect } from './judging.js';
 import type { ControlMessageOf } from './messages.js';
 import type { Peer, Poll } from './others.js';
-import { nodeByIncarnation } from './state.js';
-import type { DomainState } from './state.js';
+import { nodeByIncarnation, type DomainState } from './state.js';
 import { isGone } from './tether.js';
 
 /** Polls all nodes, if that is this node's task and is due. */

@@ -1,15 +1,15 @@
 /** At the proposer: which requested changes still count, and which go first if one decree cannot take them all. */
 import type { DecreeNumber, NodeId } from '../ids.js';
+import { listsBy } from '../lists.js';
 import type { Membership } from './control.js';
-import type { DecreeRequest } from './others.js';
 import { covers } from './decree-log.js';
 import { isOutdated } from './heirs.js';
 import { inLeavingTurn } from './leavers.js';
-import { holdersOf } from './roster.js';
+import type { DecreeRequest } from './others.js';
 import { withinRoom } from './room.js';
+import { holdersOf } from './roster.js';
 import type { Change, DomainState } from './state.js';
 import { fitting, wishesOf } from './wishes.js';
-import { listsBy } from '../lists.js';
 
 /** Requests of which nothing counts any more. The proposer need not compare them with the log again. */
 const lapsed = new WeakSet<DecreeRequest>();

@@ -7,20 +7,35 @@
  * that the node does not want is a wish to leave.
  */
 import type { DecreeNumber, Millis, NodeId, ViewId } from '../ids.js';
-import { end, lastResort, log, unicast, wake, mayTryEveryWay } from './control.js';
-import type { Membership, Outputs, Sender } from './control.js';
+import { crowdGroups, datagramsInVain, groupNameBytesMax } from '../limits.js';
+import { utf8Length } from '../wire/utf8.js';
+import { reasonOf } from './authorizing.js';
+import {
+  end,
+  lastResort,
+  log,
+  mayTryEveryWay,
+  unicast,
+  wake,
+  type Membership,
+  type Outputs,
+  type Sender,
+} from './control.js';
 import { believedProposer, isSurelyGone } from './judging.js';
 import { isIndispensable, isInMemory, stopsAfter } from './leavers.js';
-import { datagramsInVain, groupNameBytesMax, crowdGroups } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
 import { isHeavy } from './quorum.js';
-import { traitsOf } from './restart/marks.js';
-import { holdersOf, isVoter, majorityOf } from './roster.js';
-import { membershipIn, nodeByIncarnation } from './state.js';
-import type { Change, DomainState, GroupSettings, GroupState, NodeInfo } from './state.js';
-import { reasonOf } from './authorizing.js';
-import { utf8Length } from '../wire/utf8.js';
 import { whyNoRoom } from './room.js';
+import { holdersOf, isVoter, majorityOf } from './roster.js';
+import {
+  membershipIn,
+  nodeByIncarnation,
+  type Change,
+  type DomainState,
+  type GroupSettings,
+  type GroupState,
+  type NodeInfo,
+} from './state.js';
 import { fitting, hasWishes, refuseBeyondRoom, reviewGroup, wishesOf } from './wishes.js';
 
 /**
@@ -112,7 +127,7 @@ export function reconsider(m: Membership, touched: Iterable<string> | null, now:
 function hasMinimum(m: Membership, state: DomainState, now: Millis): boolean {
   const { nodes } = state;
   if (nodes.length < m.options.minimumNodes || !isHeavy(state, nodes) || votersLacking(m, nodes) > 0) return false;
-  if (nodes.filter(isVoter).length >= (traitsOf(m.options)?.voters ?? 0)) return true;
+  if (nodes.filter(isVoter).length >= m.profile.capabilities.voters) return true;
   if (!m.quorate) return false;
   const isOutranked = [...m.sightings.values()].some(({ strongerAt }) => now - strongerAt <= m.options.timeout);
   const continues = m.options.former?.founds === true && now - m.bornAt < m.options.timeout;
@@ -120,8 +135,8 @@ function hasMinimum(m: Membership, state: DomainState, now: Millis): boolean {
 }
 
 /** How many more voters the domain needs before its first group forms. */
-export function votersLacking({ options }: Membership, nodes: readonly NodeInfo[]): number {
-  const voters = traitsOf(options)?.voters ?? 0;
+export function votersLacking({ profile }: Membership, nodes: readonly NodeInfo[]): number {
+  const { voters } = profile.capabilities;
   return voters === 0 ? 0 : Math.max(0, majorityOf(voters) - nodes.filter(isVoter).length);
 }
 

@@ -8,11 +8,11 @@
 import { nameOf } from '../ids.js';
 import { groupMembersPlanned, stateBytesMax, stateSpareBytes } from '../limits.js';
 import { varintBytes } from '../wire/bytes.js';
+import { isDurable } from '../wire/capabilities.js';
 import { utf8Length } from '../wire/utf8.js';
 import type { Membership } from './control.js';
 import { messageBytes } from './messages.js';
 import { createLedger } from './restart/ledger.js';
-import { isDurable } from './restart/marks.js';
 import { holdersOf } from './roster.js';
 import type { Change, DomainState, GroupSettings } from './state.js';
 

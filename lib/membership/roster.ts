@@ -11,8 +11,8 @@
  */
 import { nameOf, type NodeId } from '../ids.js';
 import { nodesMax } from '../limits.js';
-import { isDurable, traitsOf } from './restart/marks.js';
-import { isDivisible, isSide } from './side-marks.js';
+import { isDivisible, isDurable } from '../wire/capabilities.js';
+import { isSide } from './domain-ids.js';
 import type { Change, DomainState, GroupSettings, GroupState, Holder, NodeInfo, Roster, Seat } from './state.js';
 
 /** The smallest majority of so many voters. */
@@ -40,15 +40,9 @@ export function seatsOf({ nodes, roster }: DomainState): readonly Seat[] {
   return roster === undefined ? nodes : [...nodes, ...roster.vacant];
 }
 
-/** Each heartbeat asks this of its state. */
-const keepers = new WeakMap<DomainState['nodes'], boolean>();
-
 /** True if all nodes of a domain can keep a roster. A side of a cut keeps none. */
 export function keepsRoster({ id, nodes }: Pick<DomainState, 'id' | 'nodes'>): boolean {
-  if (isSide(id)) return false;
-  const known = keepers.get(nodes) ?? nodes.every((node) => traitsOf(node) !== null);
-  keepers.set(nodes, known);
-  return known;
+  return !isSide(id) && nodes.every(({ capabilities }) => capabilities.keepsRoster);
 }
 
 /** True if a node has the name or the address of an earlier one. That one has ended, or lives on as this node. */
@@ -83,7 +77,7 @@ export function releaseOf(node: NodeId): Change & { kind: 'exclude' } {
  * are a majority of it. So a rolling restart changes it, and one node with a wrong number does not (Q3).
  */
 export function statedBy(nodes: readonly NodeInfo[], before: number): number {
-  const numbers = nodes.filter(isVoter).flatMap((node) => traitsOf(node)?.voters || []);
+  const numbers = nodes.filter(isVoter).flatMap((node) => node.capabilities.voters || []);
   const [stated = 0, other] = new Set(numbers);
   return other === undefined && numbers.length >= majorityOf(stated) ? stated : before;
 }

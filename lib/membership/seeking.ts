@@ -3,9 +3,8 @@
  * itself to that one. Or it founds a domain, once it can tell that no other process is there.
  */
 import type { Millis } from '../ids.js';
-import { jittered, wake } from './control.js';
-import type { Membership, Outputs, Phase } from './control.js';
-import { bestSighting, hearsOnlyForming, inviteThrong, sayHello, isThronged } from './discovery.js';
+import { jittered, wake, type Membership, type Outputs, type Phase } from './control.js';
+import { bestSighting, hearsOnlyForming, inviteThrong, isThronged, sayHello } from './discovery.js';
 import { discoveryOf, foundDomain, isSomebodyThere } from './founding.js';
 import { join } from './joining.js';
 

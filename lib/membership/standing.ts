@@ -1,42 +1,31 @@
 /**
- * Which of two domains goes on when they meet (rule J9). Each tells its *standing* in its heartbeats, and both compare
- * the same two standings. Confirmed writes count first, so a domain without any never replaces one that has some.
+ * Which of two domains of one name goes on when they meet (J9). Each states its *standing* in its heartbeats, and both
+ * compare the same two standings. Confirmed writes count first, so a domain without any never replaces one that has some.
+ * A domain without a quorum has a standing too, as the rest of it may run elsewhere. So has a process that waits to rejoin.
  *
- * A domain without a quorum has a standing too, as the rest of it may run elsewhere. So has a process that waits to get
- * back into its domain.
+ * Releases up to 0.2.0 state no standing, and both domains have to judge alike. So beside such a node both use its rule:
+ *
+ * 1. A domain with durable groups wins over one without, and of two with some the older wins. A node that has lost its
+ *    disk may bootstrap a domain before the others have recovered theirs.
+ * 2. An established domain, one that has lasted for a while, wins over a new one. Others may bootstrap a domain while a
+ *    process is paused on another machine. They may be more, but the paused process has the older data.
+ * 3. The larger wins, then the older. Beside a release that states nothing else, only this counts.
  */
-import type { DomainId, Incarnation, Millis } from '../ids.js';
-import { nodesMax } from '../limits.js';
+import type { DomainId, Millis } from '../ids.js';
+import { isDivisible } from '../wire/capabilities.js';
 import { isReplaced } from './absence.js';
-import { founderOf, type Membership } from './control.js';
+import type { Membership, Sighting } from './control.js';
+import { founderOf } from './domain-ids.js';
 import { isQuorate, isSurelyGone } from './judging.js';
-import type { Standing } from './others.js';
+import type { Ranking } from './messages.js';
+import { scoreOf, type Standing } from './others.js';
 import { isQuorum } from './quorum.js';
-import { traitsOf } from './restart/marks.js';
 import { keepsRoster, votersOf } from './roster.js';
-import { isDivisible } from './side-marks.js';
 import type { DomainState } from './state.js';
-
-/** A standing as a number that orders standings. */
-export function scoreOf({ isWritten, isMajority, isComplete, nodes }: Standing): number {
-  return (4 * Number(isWritten) + 2 * Number(isMajority) + Number(isComplete)) * (nodesMax + 1) + nodes;
-}
-
-/** A heartbeat has one form for ever, so the standing travels among its strangers, as a number that no node has. */
-export const firstScore = (Number.MAX_SAFE_INTEGER - 2 ** 16) as Incarnation;
-
-/** The standing among the strangers of a heartbeat; null if its domain has a node of an earlier release. */
-export function readStanding(strangers: readonly Incarnation[]): Standing | null {
-  const said = strangers.find((one) => one >= firstScore && one < firstScore + 8 * (nodesMax + 1));
-  if (said === undefined) return null;
-  const flags = Math.floor((said - firstScore) / (nodesMax + 1));
-  const nodes = (said - firstScore) % (nodesMax + 1);
-  return { isWritten: (flags & 4) > 0, isMajority: (flags & 2) > 0, isComplete: (flags & 1) > 0, nodes };
-}
 
 /** The standing of the domain that has this state, as this node sees it; null beside an earlier release. */
 export function standingOf(m: Membership, state: DomainState, now: Millis): Standing | null {
-  if (m.state === null ? traitsOf(m.options) === null : !keepsRoster(state)) return null;
+  if (m.state === null ? !m.profile.capabilities.keepsRoster : !keepsRoster(state)) return null;
   const isRunning = isQuorate(m);
   return {
     isWritten: m.isWritten,
@@ -47,20 +36,48 @@ export function standingOf(m: Membership, state: DomainState, now: Millis): Stan
   };
 }
 
+/** What this node's heartbeats say about the rank of its domain. */
+export function rankingOf(m: Membership, state: DomainState, now: Millis): Ranking {
+  const standing = standingOf(m, state, now) ?? undefined;
+  return { standing, isSeasoned: now >= m.seasonedFrom, isKeeping: m.ledger.rolls.size > 0 };
+}
+
 /** True if the nodes that may still run are a quorum. A process that knows a state only from disk cannot vouch for it. */
 function mayLive(m: Membership, state: DomainState, now: Millis): boolean {
-  if (m.state === null && !traitsOf(m.options)?.isReturning) return false;
+  if (m.state === null && !m.profile.capabilities.isReturning) return false;
   const ended = state.nodes.filter((node) => isSurelyGone(m, node.id) || isReplaced(m, state, node, now));
   return isQuorum(state, (id) => !ended.some((node) => node.id === id));
 }
 
 /** True if a state has replicated groups and a node of an earlier release, which does not say whether they have writes. */
-export function mayHaveUntoldWrites({ options }: Membership, { nodes, groups }: DomainState): boolean {
-  if (traitsOf(options) === null || nodes.every((node) => traitsOf(node) !== null)) return false;
+export function mayHaveUntoldWrites({ profile }: Membership, { nodes, groups }: DomainState): boolean {
+  if (!profile.capabilities.keepsRoster || nodes.every((node) => node.capabilities.keepsRoster)) return false;
   return [...groups.values()].some(({ settings }) => settings.kind === 'replicated' && !isDivisible(settings));
 }
 
 /** True if domain `a` goes on instead of `b`. */
 export function outranks(a: DomainId, ofA: Standing, b: DomainId, ofB: Standing): boolean {
   return (scoreOf(ofA) - scoreOf(ofB) || founderOf(b) - founderOf(a)) > 0;
+}
+
+/** The size of this node's domain while the node is in touch with a quorum, else 0. */
+export function strengthOf(m: Membership): number {
+  return m.state !== null && isQuorate(m) ? m.state.nodes.length : 0;
+}
+
+/** By the rule of release 0.2.0: true if another domain of this name goes on instead of this node's own. */
+export function winsOver(m: Membership, own: DomainId, id: DomainId, other: Sighting, now: Millis): boolean {
+  const strength = strengthOf(m);
+  // a domain without a quorum does not go on, however old it is
+  const isKnown = strength > 0 && other.isSeasoned !== null;
+  const isKeeping = m.ledger.rolls.size > 0;
+  if (isKnown && (isKeeping || other.isKeeping))
+    return other.isKeeping && (!isKeeping || founderOf(id) < founderOf(own));
+  if (isKnown && other.isSeasoned !== now >= m.seasonedFrom) return other.isSeasoned === true;
+  return isStronger(id, other.size, own, strength);
+}
+
+/** True if domain `a` is stronger than `b`: it is larger or, at the same size, was founded first. */
+export function isStronger(a: DomainId, sizeOfA: number, b: DomainId, sizeOfB: number): boolean {
+  return sizeOfA > sizeOfB || (sizeOfA === sizeOfB && founderOf(a) < founderOf(b));
 }

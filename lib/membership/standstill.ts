@@ -9,7 +9,7 @@
  * *unexplained*, and this node never goes on by itself without it.
  */
 import type { Millis } from '../ids.js';
-import { type Membership, type Outputs, wake } from './control.js';
+import { wake, type Membership, type Outputs } from './control.js';
 import type { Found } from './found.js';
 import type { Peer } from './others.js';
 

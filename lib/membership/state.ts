@@ -6,10 +6,10 @@
  */
 import type { DecreeNumber, DomainId, GroupId, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
 import { smallDomainMax } from '../limits.js';
+import type { Capabilities } from '../wire/capabilities.js';
 
-/** A node as the domain knows it. `address` is where its transport takes unicast datagrams and streams. */
-export interface NodeInfo {
-  readonly id: NodeId;
+/** What a node says of itself when it joins. `address` is where its transport takes unicast datagrams and streams. */
+export interface Profile {
   readonly name: string;
   readonly incarnation: Incarnation;
   readonly address: string;
@@ -19,6 +19,7 @@ export interface NodeInfo {
   readonly process: string;
   /** What the node says of itself, for `authorize`. */
   readonly metadata: string;
+  readonly capabilities: Capabilities;
   /**
    * The key by which the node agrees on secrets with the others, base64url; '' if it does not: see
    * `transport/sealing/key-agreement.ts`.
@@ -26,6 +27,11 @@ export interface NodeInfo {
   readonly publicKey: string;
   /** The newest version of the protocol that the node can speak. */
   readonly version: number;
+}
+
+/** A node of the domain. */
+export interface NodeInfo extends Profile {
+  readonly id: NodeId;
   /** The decree that let it in. */
   readonly joined: DecreeNumber;
 }
@@ -149,17 +155,7 @@ export type LeaveCause = 'left' | 'failed' | 'excluded';
 
 /** One change that a decree makes. */
 export type Change =
-  | {
-      readonly kind: 'join';
-      readonly name: string;
-      readonly incarnation: Incarnation;
-      readonly address: string;
-      readonly weight: number;
-      readonly process: string;
-      readonly metadata: string;
-      readonly publicKey: string;
-      readonly version: number;
-    }
+  | (Profile & { readonly kind: 'join' })
   | { readonly kind: 'leave'; readonly node: NodeId }
   /**
    * `failed`: nobody hears the node. `excluded`: the node lives but cannot stay, because it and another one do not hear
@@ -227,4 +223,20 @@ export function hasPublicKeys({ nodes }: DomainState): boolean {
 /** True if the node is a member of any group. */
 export function isInGroup({ groups }: DomainState, id: NodeId): boolean {
   return [...groups.values()].some((group) => membershipIn(group, id) !== undefined);
+}
+
+/** The profile in a larger record, without the other fields. */
+export function profileOf(node: Profile): Profile {
+  const { name, incarnation, address, weight, process, metadata, capabilities, publicKey, version } = node;
+  return { name, incarnation, address, weight, process, metadata, capabilities, publicKey, version };
+}
+
+/** True if the node keeps its votes on disk. */
+export function hasFolder({ capabilities }: Profile): boolean {
+  return capabilities.hasFolder;
+}
+
+/** True if the node runs a later release than 0.1.0. */
+export function keepsLedger({ capabilities }: Profile): boolean {
+  return capabilities.keepsLedger;
 }

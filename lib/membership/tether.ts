@@ -18,14 +18,12 @@
  * This node may read the last packets of a dead one after the probe. So for a timeout no packet from the dead node
  * counts as a sign of life.
  */
-import type { Found } from './found.js';
 import type { Millis } from '../ids.js';
-import { peerOf, wake } from './control.js';
-import type { Membership, Outputs } from './control.js';
-import type { Peer } from './others.js';
+import { peerOf, wake, type Membership, type Outputs } from './control.js';
 import { hear, roundTripOf } from './detector.js';
-import { ageRank } from './state.js';
-import type { DomainState, NodeInfo } from './state.js';
+import type { Found } from './found.js';
+import type { Peer } from './others.js';
+import { ageRank, type DomainState, type NodeInfo } from './state.js';
 
 /** In a domain of up to this many nodes, each node is tethered to all others. */
 const meshMax = 16;

@@ -9,38 +9,14 @@
  *
  * A node of an earlier release does neither, and has the founder's times. Where deaths are confirmed, it can only be in
  * a domain whose nodes all have those.
- *
- * The times precede the node's metadata as white space, which JSON allows and earlier releases pass on unchanged: two
- * binary numbers of line feeds (0) and carriage returns (1), each followed by a space.
  */
-import type { Millis } from '../ids.js';
-import { metadataBytesMax } from '../limits.js';
-import { utf8Length } from '../wire/utf8.js';
+import type { Times } from '../wire/capabilities.js';
 import type { Membership } from './control.js';
-import type { DomainState, NodeInfo } from './state.js';
+import type { DomainState, Profile } from './state.js';
 
-/** The times of a failure detector. */
-export interface Times {
-  readonly heartbeat: Millis;
-  readonly timeout: Millis;
-}
+type Claimant = Pick<Profile, 'capabilities'>;
 
-type Claimant = Pick<NodeInfo, 'metadata'>;
-
-/** Adds a node's times to its metadata. If there is no room for them, the node counts as one of an earlier release. */
-export function withTimes(metadata: string, { heartbeat, timeout }: Times): string {
-  const spell = (millis: Millis) => Math.round(millis).toString(2).replaceAll('0', '\n').replaceAll('1', '\r');
-  const text = `${spell(heartbeat)} ${spell(timeout)} ${metadata}`;
-  return metadata !== '' && utf8Length(text) <= metadataBytesMax ? text : metadata;
-}
-
-/** The times that a node states; undefined if it states none. */
-export function timesOf({ metadata }: Claimant): Times | undefined {
-  const [, heartbeat, timeout] = /^(\r[\r\n]{0,30}) (\r[\r\n]{0,30}) /.exec(metadata) ?? [];
-  if (heartbeat === undefined || timeout === undefined) return undefined;
-  const read = (digits: string) => Number.parseInt(digits.replaceAll('\n', '0').replaceAll('\r', '1'), 2);
-  return { heartbeat: read(heartbeat), timeout: read(timeout) };
-}
+const timesOf = ({ capabilities }: Claimant): Times | undefined => capabilities.times;
 
 /** Follows a state whose nodes have changed. */
 export function followTimes(m: Membership, state: DomainState): void {

@@ -5,15 +5,13 @@
  * reviews only the groups that it touches, so its cost does not grow with the node's other groups.
  */
 import { changesPerDecreeMax, decreeBytesMax } from '../limits.js';
+import { codecOf, durableMark, isDivisible, isDurable } from '../wire/capabilities.js';
 import type { Membership, Outputs } from './control.js';
+import { changeBytes } from './forms.js';
 import { isOutdated } from './heirs.js';
-import { changeBytes } from './messages.js';
-import { codecOf, durableMark, isDurable } from './restart/marks.js';
 import { whyNoRoom } from './room.js';
 import { releaseOf } from './roster.js';
-import { membershipIn, sameSettings } from './state.js';
-import type { Change, DomainState, GroupSettings } from './state.js';
-import { isDivisible } from './side-marks.js';
+import { membershipIn, sameSettings, type Change, type DomainState, type GroupSettings } from './state.js';
 
 /** Works out what this node wishes for in one group. */
 export function reviewGroup(m: Membership, state: DomainState, name: string, out: Outputs): void {

@@ -3,9 +3,8 @@ import type { Deliveries } from '../events.js';
 import { timeOriginOf } from '../group/clock.js';
 import { deliverRest } from '../group/delivery.js';
 import { pass } from '../group/replica.js';
-import { founderOf } from '../membership/control.js';
+import { founderOf } from '../membership/domain-ids.js';
 import { formerLifeOf } from '../membership/former.js';
-import { traitsOf } from '../membership/restart/marks.js';
 import { holdersOf, isVolatile, keepsRoster, succeeds } from '../membership/roster.js';
 import type { DomainState } from '../membership/state.js';
 import type { Group, Held, ViewState } from '../state/group.js';
@@ -23,7 +22,7 @@ export function formerNodeOf({ membership, copies }: Node, isDisplaced: boolean)
 export function keepCopy(node: Node, group: Group): void {
   const { current, replica, leaving, settings } = group;
   if (!node.domain || !current || replica.kind !== 'present' || leaving !== 'no') return;
-  if (!isVolatile(settings) || traitsOf(node.options) === null) return;
+  if (!isVolatile(settings) || !node.membership.profile.capabilities.keepsRoster) return;
   const deliveries = current.isQuiet ? [] : restOf(node, group, current);
   if (deliveries.length > 0) pass(node, group, { kind: 'rest', deliveries });
   const { id, number } = node.domain;

@@ -23,13 +23,14 @@ import {
 } from '../membership/membership.js';
 import type { Decree, DomainState, LeaveCause } from '../membership/state.js';
 import { weightOf } from '../membership/quorum.js';
-import { hasFolder } from '../membership/restart/marks.js';
+import { hasFolder } from '../membership/state.js';
 import type { Group } from '../state/group.js';
 import { type Node, log, trace } from '../state/node.js';
 import { addBesides, addSection, byMulticast, overStream, sectionBytesMax, speak, toNode } from '../links/outbox.js';
 import { Writer } from '../wire/bytes.js';
 import { Section } from '../wire/packet.js';
-import { isDivisible, isSide } from '../membership/side-marks.js';
+import { isDivisible } from '../wire/capabilities.js';
+import { isSide } from '../membership/domain-ids.js';
 import { groupsTouchedBy } from '../membership/decree.js';
 import { isVolatile, isVoter, votersOf } from '../membership/roster.js';
 import { holdSends } from './resuming-sends.js';

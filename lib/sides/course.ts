@@ -1,8 +1,8 @@
 /** When a node parts from its domain, looks for a side, or ends its side. */
 import type { Millis } from '../ids.js';
 import { isQuorate } from '../membership/membership.js';
-import { keepsLedger } from '../membership/restart/marks.js';
-import { isDivisible } from '../membership/side-marks.js';
+import { keepsLedger } from '../membership/state.js';
+import { isDivisible } from '../wire/capabilities.js';
 import type { DomainState } from '../membership/state.js';
 import type { Side } from '../state/cut.js';
 import type { Node } from '../state/node.js';

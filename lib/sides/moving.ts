@@ -2,7 +2,7 @@
 import { fillWindow, openWindow } from '../group/window.js';
 import { partingsMax } from '../limits.js';
 import { domainTag, leaveGroup } from '../membership/membership.js';
-import { isDivisible } from '../membership/side-marks.js';
+import { isDivisible } from '../wire/capabilities.js';
 import { carryOut } from '../node/outputs.js';
 import { retire } from '../node/serving.js';
 import type { Asking } from '../state/asks.js';

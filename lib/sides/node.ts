@@ -8,7 +8,7 @@
  */
 import type { Effect, NodeEvent } from '../events.js';
 import type { Millis } from '../ids.js';
-import { isDivisible } from '../membership/side-marks.js';
+import { isDivisible } from '../wire/capabilities.js';
 import { nextTick as coreDue, ready as readyCore, step as stepCore, turnAway as isNotForCore } from '../node/node.js';
 import type { Side } from '../state/cut.js';
 import type { Node } from '../state/node.js';

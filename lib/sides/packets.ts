@@ -71,8 +71,7 @@ function overhear({ membership, domain, now }: Node, r: Reader): void {
   while (r.left > 0) {
     const { kind, end } = readSection(r);
     const message = kind === Section.control ? controlMessage.read(new Reader(r.bytes, r.at, end)) : null;
-    if (message?.kind === 'heartbeat' && message.domain !== domain?.id)
-      sight(membership, message, now, message.strangers);
+    if (message?.kind === 'heartbeat' && message.domain !== domain?.id) sight(membership, message, now);
     r.at = end;
   }
 }

@@ -7,10 +7,10 @@
  */
 import { must } from '../assert.js';
 import type { DomainId } from '../ids.js';
-import { domainTag } from '../membership/control.js';
+import { domainTag, sideId, sidesName } from '../membership/domain-ids.js';
 import { rulesOf } from '../membership/founding.js';
 import { enter } from '../membership/learning.js';
-import { isDivisible, sideId, sidesName } from '../membership/side-marks.js';
+import { isDivisible } from '../wire/capabilities.js';
 import type { DomainState, GroupState } from '../membership/state.js';
 import { createNode } from '../node/node.js';
 import { carryOut } from '../node/outputs.js';

@@ -1,7 +1,7 @@
 /** What a node holds about a cut of the network. Plain data: the functions are in `sides/`. */
 import type { Effect } from '../events.js';
 import type { DecreeNumber, Incarnation, Millis } from '../ids.js';
-import { sidesName } from '../membership/side-marks.js';
+import { sidesName } from '../membership/domain-ids.js';
 import { tagOf } from '../wire/packet.js';
 import type { Parting } from '../wire/side-messages.js';
 

@@ -3,6 +3,7 @@ import test from 'ava';
 import { spawnReplicated } from '../../actors/index.js';
 import { nodeId } from '../../lib/ids.js';
 import { addUnknown, createLedger } from '../../lib/membership/restart/ledger.js';
+import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 import type { Cluster } from './cluster.js';
 import { confirms, lose, reach, scenario } from './scenario.js';
 
@@ -119,7 +120,7 @@ async function startOldNode(cluster: Cluster): Promise<void> {
   cluster.start('x');
   await cluster.domain.until(() => cluster.host('x').life.core !== undefined);
   const { membership } = cluster.host('x').life.core!;
-  Object.assign(membership.options, { metadata: '' });
+  Object.assign(membership.profile, { metadata: '', capabilities: capabilitiesOf('') });
   Object.defineProperty(membership, 'ledger', { get: createLedger, set: () => undefined });
   await cluster.bringUp();
   cluster.crash('a');

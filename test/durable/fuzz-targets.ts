@@ -5,7 +5,7 @@ import { deliveriesOf, fieldsOf, readRecord, viewInfoOf, type LogRecord } from '
 import { createSuffix, seekSuffix } from '../../lib/durable/suffix.js';
 import type { FoundLog } from '../../lib/events.js';
 import type { DomainId, NodeId } from '../../lib/ids.js';
-import { durableMark, folderMark } from '../../lib/membership/restart/marks.js';
+import { durableMark, folderMark } from '../../lib/wire/capabilities.js';
 import { readVotes } from '../../lib/membership/restart/votes-form.js';
 import { takeOne } from '../../lib/multicasts/deliveries.js';
 import { Malformed } from '../../lib/wire/bytes.js';

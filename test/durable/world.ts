@@ -1,6 +1,6 @@
 /** One random run: its cluster, its chance, and the places for nodes that it keeps filled. */
 import assert from 'node:assert/strict';
-import { hasFolder } from '../../lib/membership/restart/marks.js';
+import { hasFolder } from '../../lib/membership/state.js';
 import { chance, createRandom, integer, pick, shuffled, type Random } from '../../transport/simulation/random.js';
 import { Cluster, isKeeper } from './cluster.js';
 

@@ -15,7 +15,7 @@ import { silentSince } from '../../lib/membership/detector.js';
 
 const ignored: ReadonlySet<string> = new Set([
   // the same for the whole life
-  ...['options', 'habits', 'settings'],
+  ...['options', 'profile', 'capabilities', 'habits', 'settings'],
   // follows from the rest, or holds nothing
   ...[
     'now',

@@ -12,7 +12,7 @@ import { LazyMap } from '../../lib/lazy-map.js';
 
 /** Fields with values that are never changed once they are there; copies share them. */
 const immutable: ReadonlySet<string> = new Set([
-  ...['options', 'settings', 'habits'],
+  ...['options', 'profile', 'capabilities', 'settings', 'habits'],
   // views, domain states and how views were installed
   ...['view', 'info', 'target', 'domain', 'lastInstall', 'record'],
   // multicasts and frames

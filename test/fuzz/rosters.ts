@@ -1,7 +1,7 @@
 /** The fuzz target of a domain with voters: packets with a roster, reports with a copy, and votes of format 2. */
 import assert from 'node:assert/strict';
 import type { DomainId } from '../../lib/ids.js';
-import { durableMark, folderMark, traitsMark } from '../../lib/membership/restart/marks.js';
+import { durableMark, folderMark, traitsMark } from '../../lib/wire/capabilities.js';
 import { readVotes, writeVotes } from '../../lib/membership/restart/votes-form.js';
 import { formerNodeOf } from '../../lib/node/former.js';
 import type { FormerNode } from '../../lib/state/options.js';

@@ -43,6 +43,7 @@ import { durableTargets } from '../durable/fuzz-targets.js';
 import { natsPieces } from '../nats/fuzz-target.js';
 import { goodTrace } from '../trace/good.js';
 import { packet } from '../lib/packets.js';
+import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 import { ringOf } from '../transport/keyed.js';
 import type { Target } from './fuzz.js';
 import { type Moment, moments, recorded, takeInAt } from './moments.js';
@@ -267,7 +268,15 @@ function openRekeyed() {
   const pairs = [new KeyPair(), new KeyPair(), new KeyPair()] as const;
   const nodes = ['a', 'b', 'x'].map((name, i): NodeInfo => {
     const publicKey = pairs[i]?.publicKey ?? '';
-    const rest = { weight: 1, process: '', metadata: '', publicKey, version: 1, joined: i + 1 };
+    const rest = {
+      weight: 1,
+      process: '',
+      metadata: '',
+      capabilities: capabilitiesOf(''),
+      publicKey,
+      version: 1,
+      joined: i + 1,
+    };
     return { id: nodeId(name, i + 1), name, incarnation: i + 1, address: name, ...rest };
   });
   const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;

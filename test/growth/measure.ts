@@ -17,7 +17,7 @@ import {
   multicast,
   start,
 } from '../simulation/world.js';
-import { laterMark } from '../../lib/membership/restart/marks.js';
+import { laterMark } from '../../lib/wire/capabilities.js';
 import { type NodeOptions, defaults } from '../../lib/state/options.js';
 import { type Counts, calmWorld, counted, pass, settings } from './counting.js';
 import { smallDomainMax } from '../../lib/limits.js';

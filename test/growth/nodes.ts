@@ -8,6 +8,7 @@ import { enter } from '../../lib/membership/learning.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import { carryOut } from '../../lib/node/outputs.js';
 import type { Node } from '../../lib/state/node.js';
+import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 import { addProcess, crash, joinGroup, start } from '../simulation/world.js';
 import { type Counts, calmWorld, counted, isSettled, pass, passUntil, settings } from './counting.js';
 
@@ -24,7 +25,14 @@ const groupSize = 10;
 function stateOf(size: number): DomainState {
   const nodes = Array.from({ length: size }, (_, i) => {
     const [name, incarnation] = [`n${i}`, i + 1];
-    const claims = { weight: 1, process: '', metadata: '', publicKey: '', version: 1 };
+    const claims = {
+      weight: 1,
+      process: '',
+      metadata: '',
+      capabilities: capabilitiesOf(''),
+      publicKey: '',
+      version: 1,
+    };
     return { id: nodeId(name, incarnation), name, incarnation, address: `addr-${name}`, ...claims, joined: 1 };
   });
   const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;

@@ -4,7 +4,7 @@ import { createEar, followDomain, hear, heardView } from '../../actors/inspector
 import type { Seen } from '../../actors/inspector/format.js';
 import { createSampling, isSampled, maybeShow, reviewSampling } from '../../actors/inspector/sampling.js';
 import { matrixOf } from '../../lib/looking/inspect.js';
-import { laterMark } from '../../lib/membership/restart/marks.js';
+import { laterMark } from '../../lib/wire/capabilities.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import { actorOf, at, grouped, isQuiet, join, multicast, run, runUntil } from '../lib/network.js';
 

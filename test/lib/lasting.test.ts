@@ -8,10 +8,20 @@ import { controlMessage, isLasting } from '../../lib/membership/messages.js';
 import type { ControlMessage } from '../../lib/membership/messages.js';
 import { Reader, Writer } from '../../lib/wire/bytes.js';
 import { beginSection, endSection, Section, writeHeader } from '../../lib/wire/packet.js';
+import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 
 const domain = 'a#17' as DomainId;
 const rules = { quorum: 'majority', minimumWeight: 1.5, heartbeat: 0, timeout: 0 } as const;
-const who = { incarnation: 300, name: 'b', address: 'y', weight: 2, process: 'p', metadata: '{}', publicKey: 'k' };
+const who = {
+  incarnation: 300,
+  name: 'b',
+  address: 'y',
+  weight: 2,
+  process: 'p',
+  metadata: '{}',
+  capabilities: capabilitiesOf('{}'),
+  publicKey: 'k',
+};
 
 const lasting: readonly (readonly [ControlMessage, string])[] = [
   [{ kind: 'hello', name: 'b', address: 'y', padding: Uint8Array.of(0, 0) }, '0001620179020000'],

@@ -4,6 +4,7 @@ import type { DomainId, NodeId } from '../../lib/ids.js';
 import { applyDecree } from '../../lib/membership/decree.js';
 import { isQuorum, keepsQuorum } from '../../lib/membership/quorum.js';
 import type { Change, DomainState, GroupSettings, GroupState, Rules } from '../../lib/membership/state.js';
+import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 
 const settings: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };
 const idOf = (name: string) => `${name}#${name.charCodeAt(0)}` as NodeId;
@@ -15,6 +16,7 @@ const join = (name: string, address = name, version = 1): Change => ({
   weight: 1,
   process: '',
   metadata: '',
+  capabilities: capabilitiesOf(''),
   publicKey: '',
   version,
 });
@@ -44,6 +46,7 @@ function domainOf(...names: string[]): DomainState {
     weight: 1,
     process: '',
     metadata: '',
+    capabilities: capabilitiesOf(''),
     publicKey: '',
     version: 1,
     joined: 1,
@@ -88,6 +91,7 @@ test('a name is free again in the decree that removes its node', (t) => {
     weight: 1,
     process: '',
     metadata: '',
+    capabilities: capabilitiesOf(''),
     publicKey: '',
     version: 1,
   });

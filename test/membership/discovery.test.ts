@@ -4,6 +4,7 @@ import type { DomainId } from '../../lib/ids.js';
 import { gather } from '../../lib/membership/batch.js';
 import { multicastSent, receive } from '../../lib/membership/membership.js';
 import type { DomainState } from '../../lib/membership/state.js';
+import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 import type { Process } from './world.js';
 import { World, calm, letters } from './world.js';
 
@@ -355,6 +356,7 @@ test('a domain refuses a node whose rekey option differs, and a new proposer doe
         weight: 1,
         process: '',
         metadata: '',
+        capabilities: capabilitiesOf(''),
         publicKey,
         version: 1,
         least: 1,

@@ -15,8 +15,10 @@ import type { ControlMessage, MembershipOutput } from '../../lib/membership/memb
 import { gather } from '../../lib/membership/batch.js';
 import { learn } from '../../lib/membership/learning.js';
 import { domainTag, heard, receive } from '../../lib/membership/membership.js';
-import { changeBytes, messageBytes } from '../../lib/membership/messages.js';
+import { messageBytes } from '../../lib/membership/messages.js';
+import { changeBytes } from '../../lib/membership/forms.js';
 import type { Change } from '../../lib/membership/state.js';
+import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 import { World, plain, type Process } from './world.js';
 
 function pair(): { w: World; a: Process; b: Process } {
@@ -55,6 +57,7 @@ test('a domain admits a limited number of joiners a second from a flood of offer
       weight: 1,
       process: '',
       metadata: '',
+      capabilities: capabilitiesOf(''),
       publicKey: '',
       version: 1,
       least: 1,
@@ -177,6 +180,7 @@ test('a node sends little to an address until the other end has proved that it i
       weight: 1,
       process: '',
       metadata: '',
+      capabilities: capabilitiesOf(''),
       publicKey: '',
       version: 1,
       least: 1,
@@ -219,6 +223,7 @@ test('a node sends little to an address until the other end has proved that it i
       kind: 'offer',
       domain,
       ...who,
+      capabilities: capabilitiesOf(''),
       publicKey: '',
       version: 1,
       least: 1,

@@ -3,10 +3,12 @@
  */
 import test from 'ava';
 import type { DomainId, NodeId } from '../../lib/ids.js';
-import { changeBytes, controlMessage, isWelcome, messageBytes } from '../../lib/membership/messages.js';
+import { controlMessage, isWelcome, messageBytes } from '../../lib/membership/messages.js';
+import { changeBytes } from '../../lib/membership/forms.js';
 import type { ControlMessage } from '../../lib/membership/messages.js';
 import type { Change, Decree, DomainState } from '../../lib/membership/state.js';
 import { Malformed, Reader, Writer } from '../../lib/wire/bytes.js';
+import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 
 const a = 'a#17' as NodeId;
 const b = 'bé#18' as NodeId;
@@ -22,6 +24,7 @@ const changes: readonly Change[] = [
     weight: 2,
     process: 'p 1',
     metadata: '{"role":"é"}',
+    capabilities: capabilitiesOf('{"role":"é"}'),
     publicKey: '',
     version: 2,
   },
@@ -46,6 +49,7 @@ const state: DomainState = {
       weight: 1,
       process: '',
       metadata: '',
+      capabilities: capabilitiesOf(''),
       publicKey: 'k',
       version: 1,
       joined: 1,
@@ -58,6 +62,7 @@ const state: DomainState = {
       weight: 0,
       process: 'q',
       metadata: 'm',
+      capabilities: capabilitiesOf('m'),
       publicKey: 'k',
       version: 2,
       joined: 2,
@@ -73,6 +78,7 @@ const who = {
   weight: 1,
   process: '',
   metadata: '',
+  capabilities: capabilitiesOf(''),
   publicKey: '',
   version: 1,
   rules: state.rules,
@@ -98,6 +104,7 @@ const samples: readonly ControlMessage[] = [
     weight: 3,
     process: '',
     metadata: '{}',
+    capabilities: capabilitiesOf('{}'),
     publicKey: '',
     version: 3,
     least: 2,

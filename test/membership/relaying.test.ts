@@ -2,7 +2,7 @@
 import test from 'ava';
 import { noteDeath } from '../../lib/membership/membership.js';
 import type { Peer } from '../../lib/membership/others.js';
-import { laterMark } from '../../lib/membership/restart/marks.js';
+import { laterMark } from '../../lib/wire/capabilities.js';
 import { type Packet, type Settings, World } from './world.js';
 
 const names = [...'abcdefghijklmnopqrst'];

@@ -6,15 +6,23 @@ import type { Membership } from '../../lib/membership/control.js';
 import { applyDecree } from '../../lib/membership/decree.js';
 import { messageBytes } from '../../lib/membership/messages.js';
 import { createLedger, followInLedger } from '../../lib/membership/restart/ledger.js';
-import { durableMark } from '../../lib/membership/restart/marks.js';
 import { whyNoRoom, withinRoom } from '../../lib/membership/room.js';
 import type { Change, DomainState, GroupSettings } from '../../lib/membership/state.js';
+import { capabilitiesOf, durableMark } from '../../lib/wire/capabilities.js';
 
 /** A domain of forty nodes, whose proposer takes whatever fits. */
 function domainOf(settings: GroupSettings) {
   const nodes = Array.from({ length: 40 }, (_, i) => {
     const who = { name: `node-${i}`, incarnation: 2 ** 51 + i, address: `10.0.0.${i}:7000`, weight: 1, joined: 1 };
-    return { ...who, id: nodeId(who.name, who.incarnation), process: '', metadata: '', publicKey: '', version: 1 };
+    return {
+      ...who,
+      id: nodeId(who.name, who.incarnation),
+      process: '',
+      metadata: '',
+      capabilities: capabilitiesOf(''),
+      publicKey: '',
+      version: 1,
+    };
   });
   const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;
   let state: DomainState = { id: 'node-0#1' as DomainId, number: 100_000, rules, version: 1, nodes, groups: new Map() };

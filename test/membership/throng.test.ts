@@ -1,6 +1,6 @@
 /** Many nodes of one machine start at once (J3, J12). */
 import test from 'ava';
-import { laterMark } from '../../lib/membership/restart/marks.js';
+import { laterMark } from '../../lib/wire/capabilities.js';
 import { World } from './world.js';
 
 const names = Array.from({ length: 64 }, (_, i) => `n${i}`);

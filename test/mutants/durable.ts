@@ -277,7 +277,7 @@ export const durableMutants: readonly Mutant[] = [
     name: 'durable groups do not count when domains meet',
     rule: 'P10',
     why: 'Two domains go on, or the one with the history gives way.',
-    file: 'membership/strength.js',
+    file: 'membership/standing.js',
     find: 'isKnown && (isKeeping || other.isKeeping)',
     replace: '!hit()',
     foundBy: 'history/rules',

@@ -376,7 +376,7 @@ const comings: readonly Mutant[] = [
     name: 'the larger of two domains wins, however new it is',
     rule: 'J9',
     why: 'What people have used gives way to what others have founded while it stood still.',
-    file: 'membership/strength.js',
+    file: 'membership/standing.js',
     find: `    const isKnown = strength > 0 && other.isSeasoned !== null;`,
     replace: `    const isKnown = strength > 0 && other.isSeasoned !== null && !hit();`,
     foundBy: 'membership/arrivals',

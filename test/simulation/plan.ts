@@ -3,7 +3,7 @@
  * drawn anew for each seed, so that no two seeds are the same mix.
  */
 import { type GroupSettings, type Order } from '../../lib/membership/state.js';
-import { laterMark } from '../../lib/membership/restart/marks.js';
+import { laterMark } from '../../lib/wire/capabilities.js';
 import { defaults } from '../../lib/state/options.js';
 import type { Habits } from './application.js';
 import type { Weighing } from './chains.js';

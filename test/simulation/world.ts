@@ -14,7 +14,7 @@ import { type NodeId, nodeId } from '../../lib/ids.js';
 import { latestEpoch } from '../../lib/keying/group-keys.js';
 import { type KeyingEffect, type KeyingEvent, type Way, nextTick as nextKeyTick } from '../../lib/keying/keying.js';
 import type { GroupSettings, Order } from '../../lib/membership/state.js';
-import { asReturning, laterMark, traitsMark, traitsOf } from '../../lib/membership/restart/marks.js';
+import { asReturning, laterMark, traitsMark, capabilitiesOf } from '../../lib/wire/capabilities.js';
 import { type Node, formerNodeOf } from '../../lib/node/node.js';
 import type { FormerNode, NodeOptions } from '../../lib/state/options.js';
 import type { Traced, TraceRecord } from '../../lib/trace/format.js';
@@ -369,7 +369,7 @@ export function crash(world: World, process: Process, silent = false): void {
   endLife(process);
   // groups wait for a holder whose machine is silent, and the one machine of all processes never is
   const { node } = world.options;
-  process.machineGone = silent && !(node.quorum === 'verified-deaths' && traitsOf(node) !== null);
+  process.machineGone = silent && !(node.quorum === 'verified-deaths' && capabilitiesOf(node.metadata).keepsRoster);
   dropStreams(world, process, silent);
 }
 
@@ -555,7 +555,8 @@ function carryOut(world: World, process: Process, effect: Effect): void {
       return;
     case 'restart':
       endByDecree(world, process);
-      if (process.node && traitsOf(process.node.options)) return beginAnew(world, process, process.node, effect);
+      if (process.node && process.node.membership.profile.capabilities.keepsRoster)
+        return beginAnew(world, process, process.node, effect);
       return restart(world, process, between(world.random, 0, 20), effect.forced === 'found');
   }
 }

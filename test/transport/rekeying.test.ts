@@ -17,6 +17,7 @@ import { cipherOf } from '../../transport/sealing/group-key.js';
 import { KeyPair } from '../../transport/sealing/key-agreement.js';
 import { Rekeying, type Clock } from '../../transport/sealing/rekeying.js';
 import { open, packet } from '../lib/packets.js';
+import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 import { Thief } from './thief.js';
 
 type Heard = readonly { readonly kind: number; readonly text: string }[];
@@ -128,7 +129,7 @@ class Bench {
     this.nodes.set(name, node);
     const { publicKey } = keyPair;
     const own = { weight: 1, process: '', metadata: '', publicKey, version: 1, joined: this.#number };
-    return { id: self, name, incarnation, address: node.address, ...own };
+    return { id: self, name, incarnation, address: node.address, capabilities: capabilitiesOf(''), ...own };
   }
 
   /** A packet as the core of a node would make it. */

@@ -23,7 +23,6 @@ import { keepsRoster } from '../roster.js';
 import type { Caller } from './estate.js';
 import { endFounding } from './giving-up.js';
 import { takeLegacy } from './legacy.js';
-import { traitsOf } from './marks.js';
 import { callerOf, presenceOf, wayTo } from './presence.js';
 import { isOutside, knownDecrees, knownState } from './votes.js';
 
@@ -81,7 +80,7 @@ export function fetchSuccessor(
   { standing }: Sighting,
   out: Outputs,
 ): void {
-  if (!m.isWritten || !traitsOf(m.options)?.voters || knownState(m) !== null) return;
+  if (!m.isWritten || !m.profile.capabilities.voters || knownState(m) !== null) return;
   if (!standing?.isWritten || !standing.isComplete || m.ledger.ended.includes(domain)) return;
   unicast(replyTo(m, from), { kind: 'fetch', domain, who: callerOf(m), proof: 0 }, out);
 }

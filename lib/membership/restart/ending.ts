@@ -6,17 +6,17 @@
  */
 import { incarnationOf, type Millis } from '../../ids.js';
 import { isDeserted, isReplaced } from '../absence.js';
-import { domainTag, type Membership, type Outputs } from '../control.js';
+import type { Membership, Outputs } from '../control.js';
+import { domainTag } from '../domain-ids.js';
 import { votingIn } from '../quorum.js';
 import { isVoter, keepsRoster, majorityOf, succeeds, votersOf } from '../roster.js';
-import { nodeOf, type DomainState, type Seat } from '../state.js';
+import { hasFolder, nodeOf, type DomainState, type Seat } from '../state.js';
 import type { Presence } from './estate.js';
-import { hasFolder, traitsOf } from './marks.js';
 import { absentFrom, newcomersAmong, presenceOf, seatsHeldBy, votingSeatsOf } from './presence.js';
 
 /** True if a voter's domain has never had a majority of the voters, and so has never had a group. */
 export function isForming(m: Membership, state: DomainState): boolean {
-  if (!traitsOf(m.options)?.voters || votersOf(state) > 0) return false;
+  if (!m.profile.capabilities.voters || votersOf(state) > 0) return false;
   return keepsRoster(state) && state.groups.size === 0 && m.ledger.rolls.size === 0;
 }
 

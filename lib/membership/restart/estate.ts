@@ -6,10 +6,10 @@
  */
 import type { Incarnation, Millis, NodeId } from '../../ids.js';
 import type { Acceptor, Ballot, Vote } from '../consensus.js';
-import type { Decree, DomainState, NodeInfo, Rules } from '../state.js';
+import type { Decree, DomainState, Profile, Rules } from '../state.js';
 
 /** What a node says of itself in a roll call. It is also an offer to join. */
-export interface Caller extends Omit<NodeInfo, 'id' | 'joined'> {
+export interface Caller extends Profile {
   readonly rules: Rules;
 }
 

@@ -4,7 +4,8 @@
  * because the next founding waits for the holders of the last (H4).
  */
 import type { DomainId, Millis } from '../../ids.js';
-import { founderOf, end, type Forced, type Membership, type Outputs } from '../control.js';
+import { end, type Forced, type Membership, type Outputs } from '../control.js';
+import { founderOf } from '../domain-ids.js';
 import { asHolder, holdersOf, keepsRoster } from '../roster.js';
 import type { DomainState, Holder } from '../state.js';
 import { createEstate } from './estate.js';

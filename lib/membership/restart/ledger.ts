@@ -7,8 +7,8 @@
  */
 import type { DecreeNumber, DomainId, ViewId } from '../../ids.js';
 import { endedDomainsMax, formerMembersMax, formerMembersMin, groupsMax, ledgerEntriesMax } from '../../limits.js';
+import { isDurable } from '../../wire/capabilities.js';
 import { membershipIn, type DomainState, type GroupMember } from '../state.js';
-import { isDurable } from './marks.js';
 import { buriedBy, bury, isBefore, markedBy, momentOf, tombstoneOf } from './tombstones.js';
 
 /** A member that is out of its group. */

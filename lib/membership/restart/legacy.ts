@@ -5,10 +5,9 @@ import { end, unicast, type Membership, type Outputs } from '../control.js';
 import { changedSince } from '../decree-log.js';
 import { enter } from '../learning.js';
 import { refuseDirectory } from '../meeting.js';
-import { nodeOf, type Change } from '../state.js';
+import { keepsLedger, nodeOf, type Change } from '../state.js';
 import { isForming } from './ending.js';
 import { addUnknown, followInLedger, type Ledger } from './ledger.js';
-import { keepsLedger } from './marks.js';
 import { hasForked, isOutside, moveOn, type Legacy } from './votes.js';
 
 /** Takes in a state. It lets this node in if it contains the node. */

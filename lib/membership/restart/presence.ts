@@ -4,26 +4,14 @@ import type { Membership } from '../control.js';
 import { rulesOf } from '../founding.js';
 import { isQuorum, votingIn } from '../quorum.js';
 import { isVoter, majorityOf, seatsOf, succeeds, votersOf } from '../roster.js';
-import { hasPublicKeys, type DomainState, type Seat } from '../state.js';
+import { hasFolder, hasPublicKeys, type DomainState, type Seat } from '../state.js';
 import { timesToCompare } from '../timing.js';
 import type { Caller, Estate, Presence } from './estate.js';
-import { hasFolder } from './marks.js';
 import { isOutside } from './votes.js';
 
 /** What this node says of itself. */
 export function callerOf(m: Membership): Caller {
-  const { name, incarnation, address, weight, process, metadata, publicKey, versions } = m.options;
-  return {
-    name,
-    incarnation,
-    address,
-    weight,
-    process,
-    metadata,
-    publicKey,
-    version: versions.most,
-    rules: rulesOf(m),
-  };
+  return { ...m.profile, rules: rulesOf(m) };
 }
 
 /** The way to a caller. */

@@ -12,8 +12,8 @@ import { incarnationOf, type Millis } from '../../ids.js';
 import { heartbeatsHeardFor, restartToldEvery, timeoutsToHearNeighbour } from '../../limits.js';
 import { accept, compareBallots, nextBallot, promise, valueToCarry, type Ballot } from '../consensus.js';
 import { end, jittered, log, multicast, unicast, wake, type Membership, type Outputs } from '../control.js';
-import { applyChange, applyDecree, draftOf } from '../decree.js';
 import { changedSince, tail } from '../decree-log.js';
+import { applyChange, applyDecree, draftOf } from '../decree.js';
 import { isQuorate } from '../judging.js';
 import { isRunning } from '../meeting.js';
 import { canGoOn, keepsWeight } from '../quorum.js';
@@ -24,7 +24,6 @@ import type { Estate, Presence } from './estate.js';
 import { endFounding, giveWay } from './giving-up.js';
 import { followInLedger } from './ledger.js';
 import { takeLegacy } from './legacy.js';
-import { traitsOf } from './marks.js';
 import {
   absentFrom,
   allPresent,
@@ -179,7 +178,7 @@ function releasesBy(state: DomainState, answers: readonly Presence[], excluded: 
 
 /** True if the process that answers has been in the domain itself, and so may have states in memory. */
 function isLiving({ who, lives }: Presence): boolean {
-  return lives.includes(who.incarnation) || traitsOf(who)?.isReturning === true;
+  return lives.includes(who.incarnation) || who.capabilities.isReturning;
 }
 
 function isHeard(m: Membership, { id }: Seat, now: Millis, within = m.options.timeout): boolean {

@@ -7,7 +7,7 @@
  *
  * Both have forms that all releases pass on and store: the mark is a group, and the tombstone is a roll.
  */
-import { type DecreeNumber, type DomainId, incarnationOf, nameOf, type NodeId, nodeId } from '../../ids.js';
+import { incarnationOf, nameOf, nodeId, type DecreeNumber, type DomainId, type NodeId } from '../../ids.js';
 import type { GroupMember } from '../state.js';
 
 const markStart = '~';

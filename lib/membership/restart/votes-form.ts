@@ -3,18 +3,18 @@ import type { Incarnation } from '../../ids.js';
 import { decreesPerMessageMax, inheritedLivesMax, nodesMax } from '../../limits.js';
 import { Reader, Writer } from '../../wire/bytes.js';
 import { bool, list, nullable, struct, uint, type Of } from '../../wire/schema.js';
-import { ballotForm, decreeForm, ledgerForm, stateForm, voteForm } from '../messages.js';
+import { forms } from '../forms.js';
 
 const votesForm = struct({
   /** The lives for which the folder votes. The last one has written this. */
   lives: list(uint<Incarnation>(), nodesMax + inheritedLivesMax + 1),
-  state: nullable(stateForm),
+  state: nullable(forms.state),
   /** The decrees that led to the state. */
-  decrees: list(decreeForm, decreesPerMessageMax),
+  decrees: list(forms.decree, decreesPerMessageMax),
   /** The promise and the vote on the decree after the state. */
-  promised: ballotForm,
-  accepted: nullable(voteForm),
-  ledger: ledgerForm,
+  promised: forms.ballot,
+  accepted: nullable(forms.vote),
+  ledger: forms.ledger,
 });
 
 /** What a folder remembers of its domain. */

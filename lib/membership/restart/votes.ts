@@ -2,11 +2,12 @@
 import { incarnationOf, type Incarnation, type Millis } from '../../ids.js';
 import { inheritedLivesMax } from '../../limits.js';
 import { compareBallots, createInstance, firstBallot } from '../consensus.js';
-import { end, founderOf, jittered, wake, type Membership, type Outputs } from '../control.js';
+import { end, jittered, wake, type Membership, type Outputs } from '../control.js';
 import { tail } from '../decree-log.js';
+import { founderOf } from '../domain-ids.js';
+import { isSameDecree } from '../forms.js';
 import { keepsRoster, seatsOf } from '../roster.js';
 import type { Decree, DomainState } from '../state.js';
-import { isSameDecree } from '../messages.js';
 import { createEstate, type Estate } from './estate.js';
 import { addUnknown, closeLedger, noteEnded, type Ledger } from './ledger.js';
 import type { Votes } from './votes-form.js';

@@ -4,7 +4,7 @@
  * The sides form a tree (X1). The run of a side has the records along the path that leads to it. A member that goes
  * another way ends there, as if it had crashed.
  */
-import { isSide } from '../../membership/side-marks.js';
+import { isSide } from '../../membership/domain-ids.js';
 import type { Traced } from '../format.js';
 import type { Of } from '../history.js';
 import { domainGroup } from '../history.js';

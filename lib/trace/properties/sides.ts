@@ -2,7 +2,7 @@
  * Checks how sides begin, and how memberships of divisible groups end. The second is Self-Delivery of Moser, Amir,
  * Melliar-Smith, Agarwal, "Extended virtual synchrony", ICDCS 1994.
  */
-import { isSide } from '../../membership/side-marks.js';
+import { isSide } from '../../membership/domain-ids.js';
 import type { Divisible, Replica } from '../cuts/replicas.js';
 import type { Finding } from '../finding.js';
 import { finding, violate } from '../finding.js';

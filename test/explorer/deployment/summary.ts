@@ -7,9 +7,9 @@
  * the search finds can happen.
  */
 import type { Acceptor } from '../../../lib/membership/consensus.js';
-import { type Membership, founderOf } from '../../../lib/membership/control.js';
+import type { Membership } from '../../../lib/membership/control.js';
+import { founderOf } from '../../../lib/membership/domain-ids.js';
 import type { Estate } from '../../../lib/membership/restart/estate.js';
-import { traitsOf } from '../../../lib/membership/restart/marks.js';
 import { readVotes } from '../../../lib/membership/restart/votes-form.js';
 import { seatsOf } from '../../../lib/membership/roster.js';
 import type { Change, DomainState, Holder } from '../../../lib/membership/state.js';
@@ -81,7 +81,7 @@ function ofMembership(m: Membership): string {
     life(m.id),
     phase.kind,
     phase.kind === 'joining' ? founding(phase.domain) : '',
-    flags(m.quorate, m.complete, m.isWritten, state === null && traitsOf(m.options)?.isReturning === true),
+    flags(m.quorate, m.complete, m.isWritten, state === null && m.profile.capabilities.isReturning),
     ofState(state),
     estate && ofEstate(estate, state),
     ofAcceptor(instance.acceptor),

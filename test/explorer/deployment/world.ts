@@ -6,8 +6,7 @@
  * one millisecond, and a cut loses it even on its way.
  */
 import type { Effect, NodeEvent } from '../../../lib/events.js';
-import { asReturning, folderMark, laterMark, traitsMark } from '../../../lib/membership/restart/marks.js';
-import { withTimes } from '../../../lib/membership/timing.js';
+import { asReturning, folderMark, laterMark, traitsMark, withTimes } from '../../../lib/wire/capabilities.js';
 import { type Node, createNode, defaults, formerNodeOf, nextTick, ready, step } from '../../../lib/node/node.js';
 import type { FormerNode } from '../../../lib/state/options.js';
 import { type Program, type Writes, beginLife, createProgram, group, settings, take, write } from './program.js';

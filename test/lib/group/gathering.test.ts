@@ -2,7 +2,7 @@
 import test from 'ava';
 import { floorFlag } from '../../../lib/group/rows.js';
 import { explain } from '../../../lib/looking/explain.js';
-import { laterMark } from '../../../lib/membership/restart/marks.js';
+import { laterMark } from '../../../lib/wire/capabilities.js';
 import { Section } from '../../../lib/wire/packet.js';
 import {
   type Network,

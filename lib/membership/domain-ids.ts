@@ -1,18 +1,18 @@
-/**
- * How a domain's state says that a group goes on at both sides of a cut, and that the state is that of a side. The
- * group's mark ends the name of its codec, so nodes of release 0.1.0 stay in the domain and cannot join such a group.
- */
-import type { DomainId } from '../ids.js';
+/** A domain's id is that of its founder. This file has what follows from an id, and the ids of sides. */
+import { incarnationOf, type DomainId, type Incarnation, type NodeId } from '../ids.js';
 import { digest } from '../wire/digest.js';
 import { encodeUtf8 } from '../wire/utf8.js';
-import type { GroupSettings } from './state.js';
 
-/** Ends the codec's name in a group with `whenCut: 'both'`. */
-export const divisibleMark = ', both sides';
+/** A 32-bit tag of a domain for packet headers (FNV-1a); never 0, which stands for none. */
+export function domainTag(id: DomainId): number {
+  let hash = 0x811c9dc5;
+  for (let i = 0; i < id.length; i++) hash = Math.imul(hash ^ id.charCodeAt(i), 0x01000193);
+  return hash >>> 0 || 1;
+}
 
-/** True if the group goes on at every side of a cut. */
-export function isDivisible({ codec }: GroupSettings): boolean {
-  return codec.endsWith(divisibleMark);
+/** The incarnation of a domain's founder. The smaller it is, the older is the domain. */
+export function founderOf(domain: DomainId): Incarnation {
+  return incarnationOf(domain as string as NodeId);
 }
 
 /** The id of the side that has this origin. It is that of a founder without a name, which no node is. */

@@ -1,0 +1,303 @@
+/**
+ * The binary forms of configurations, their changes, ballots and ledgers. Messages and the votes on disk consist of them.
+ */
+import {
+  incarnationOf,
+  nameOf,
+  nodeId,
+  type DecreeNumber,
+  type DomainId,
+  type GroupId,
+  type Incarnation,
+  type NodeId,
+  type ViewId,
+} from '../ids.js';
+import {
+  addressBytesMax,
+  changesPerDecreeMax,
+  endedDomainsMax,
+  formerMembersMax,
+  groupNameBytesMax,
+  groupsMax,
+  metadataBytesMax,
+  nameBytesMax,
+  nodesMax,
+  processBytesMax,
+  publicKeyBytesMax,
+  weightMax,
+} from '../limits.js';
+import { Malformed, Reader, varintBytes, Writer } from '../wire/bytes.js';
+import { withCapabilities } from '../wire/capabilities.js';
+import { bool, list, oneOf, recurring, struct, text, uint, union, type Codec, type Of } from '../wire/schema.js';
+import { utf8Length } from '../wire/utf8.js';
+import { versionMax } from './protocol.js';
+import type { Ledger } from './restart/ledger.js';
+import type {
+  Change,
+  Decree,
+  DomainState,
+  GroupMember,
+  GroupSettings,
+  GroupState,
+  NodeInfo,
+  Roster,
+  Rules,
+} from './state.js';
+
+const name = text(nameBytesMax);
+const address = text(addressBytesMax);
+const groupName = text(groupNameBytesMax);
+const number = uint<DecreeNumber>();
+
+const incarnation: Codec<Incarnation> = atLeastOne(uint<Incarnation>());
+
+/** A decree names the same few nodes and settings hundreds of times. */
+const recurringMax = 8;
+
+const id: Codec<NodeId> = recurring(
+  {
+    write: (w, value) => {
+      name.write(w, nameOf(value));
+      incarnation.write(w, incarnationOf(value));
+    },
+    read: (r) => nodeId(name.read(r), incarnation.read(r)),
+  },
+  recurringMax,
+);
+
+/** A domain is named by its founder. */
+const domain: Codec<DomainId> = {
+  write: (w, value) => id.write(w, value as string as NodeId),
+  read: (r) => id.read(r) as string as DomainId,
+};
+
+const settings: Codec<GroupSettings> = recurring(
+  struct({
+    kind: oneOf('replicated', 'plain'),
+    order: oneOf('fifo', 'causal', 'total'),
+    codec: text(groupNameBytesMax),
+  }),
+  recurringMax,
+);
+
+const weight = uint(weightMax);
+const process = text(processBytesMax);
+const metadata = text(metadataBytesMax);
+const publicKey = text(publicKeyBytesMax);
+/** A minimum weight, in halves. Weights are whole numbers, so a finer minimum would make no difference. */
+const halves: Codec<number> = {
+  write: (w, value) => uint(2 * weightMax * nodesMax).write(w, 2 * value),
+  read: (r) => uint(2 * weightMax * nodesMax).read(r) / 2,
+};
+const version: Codec<number> = atLeastOne(uint(versionMax));
+const profileFields = { name, incarnation, address, weight, process, metadata, publicKey, version };
+const quorums = ['majority', 'verified-deaths'] as const;
+const otherRules = { minimumWeight: halves, heartbeat: uint(), timeout: uint() };
+const rules: Codec<Rules> = struct({ quorum: oneOf(...quorums), ...otherRules });
+
+/** Written and read by hand, since joins come by the thousand. */
+const groupJoin: Codec<Change & { kind: 'group-join' }> = {
+  write: (w, value) => {
+    groupName.write(w, value.group);
+    id.write(w, value.node);
+    settings.write(w, value.settings);
+  },
+  read: (r) => ({ kind: 'group-join', group: groupName.read(r), node: id.read(r), settings: settings.read(r) }),
+};
+
+const change: Codec<Change> = union({
+  join: withCapabilities(struct(profileFields)),
+  leave: struct({ node: id }),
+  exclude: struct({ node: id, cause: oneOf('failed', 'excluded'), dead: bool }),
+  'group-join': groupJoin,
+  'group-leave': struct({ group: groupName, node: id }),
+  'group-barrier': struct({ group: groupName, node: id, view: uint<ViewId>() }),
+});
+
+/** A decree comes three times: in its ballot, as decided, and with the next ballot. */
+const decree: Codec<Decree> = recurring(struct({ number, changes: list(change, changesPerDecreeMax) }), 2);
+
+const node = withCapabilities(struct({ ...profileFields, joined: number }));
+/** A group. It names each member by the age rank of its node: groups are many, and names are long. */
+const group = struct({
+  id: uint<GroupId>(),
+  name: groupName,
+  settings,
+  view: uint<ViewId>(),
+  members: list(struct({ rank: uint(nodesMax - 1), joined: number }), nodesMax),
+});
+/** A state. Its kind of quorum is 2 higher if a roster follows, which makes it malformed for releases that know none. */
+const table = struct({
+  id: domain,
+  number,
+  form: uint(2 * quorums.length - 1),
+  rules: struct(otherRules),
+  version,
+  nodes: list(node, nodesMax),
+  groups: list(group, groupsMax),
+});
+
+/** A roster. It names the groups that the state has by their places there. */
+const spelledRoster = struct({
+  voters: uint(nodesMax),
+  vacant: list(struct({ id, address }), nodesMax),
+  holders: list(
+    struct({
+      id,
+      address,
+      founder: incarnation,
+      last: number,
+      places: list(uint(groupsMax), groupsMax),
+      others: list(groupName, groupsMax),
+    }),
+    nodesMax,
+  ),
+});
+
+function writeRoster(w: Writer, roster: Roster, groups: DomainState['groups']): void {
+  const places = new Map([...groups.keys()].map((group, place) => [group, place]));
+  const holders = roster.holders.map((holder) => ({
+    ...holder,
+    places: holder.groups.flatMap((group) => places.get(group) ?? []),
+    others: holder.groups.filter((group) => !places.has(group)),
+  }));
+  spelledRoster.write(w, { ...roster, holders });
+}
+
+function readRoster(r: Reader, groups: readonly { readonly name: string }[]): Roster {
+  const { holders, ...rest } = spelledRoster.read(r);
+  const nameAt = (place: number): string => {
+    const found = groups[place];
+    if (found === undefined) throw new Malformed('a holder of a group that is not in the state');
+    return found.name;
+  };
+  return {
+    ...rest,
+    holders: holders.map(({ places, others, ...who }) => ({ ...who, groups: [...places.map(nameAt), ...others] })),
+  };
+}
+
+const state: Codec<DomainState> = {
+  write: (w, value) => {
+    const ranks = new Map(value.nodes.map((info, rank) => [info.id, rank]));
+    const spell = (member: GroupMember) => ({ rank: ranks.get(member.node) ?? 0, joined: member.joined });
+    const groups = [...value.groups.values()].map((one) => ({ ...one, members: one.members.map(spell) }));
+    const form = quorums.indexOf(value.rules.quorum) + (value.roster ? quorums.length : 0);
+    table.write(w, { ...value, form, groups });
+    if (value.roster) writeRoster(w, value.roster, value.groups);
+  },
+  read: (r) => {
+    const { groups, form, ...rest } = table.read(r);
+    const nodes = rest.nodes.map((info): NodeInfo => ({ id: nodeId(info.name, info.incarnation), ...info }));
+    if (nodes.length === 0) throw new Malformed('a domain without nodes');
+    mustDiffer('a node twice', nodes, ({ incarnation }) => incarnation);
+    mustDiffer('a name twice', nodes, ({ name }) => name);
+    mustDiffer('a group twice', groups, ({ id }) => id);
+    mustDiffer('a group name twice', groups, ({ name }) => name);
+    return {
+      ...rest,
+      rules: { quorum: form % quorums.length === 0 ? 'majority' : 'verified-deaths', ...rest.rules },
+      nodes,
+      groups: new Map(groups.map((one) => [one.name, readGroup(one, nodes)])),
+      ...(form >= quorums.length ? { roster: readRoster(r, groups) } : {}),
+    };
+  },
+};
+
+function mustDiffer<T>(otherwise: string, items: readonly T[], keyOf: (item: T) => unknown): void {
+  if (new Set(items.map(keyOf)).size < items.length) throw new Malformed(otherwise);
+}
+
+function readGroup(spelled: Of<typeof group>, nodes: readonly NodeInfo[]): GroupState {
+  const members = spelled.members.map(({ rank, joined }): GroupMember => {
+    const info = nodes[rank];
+    if (info === undefined) throw new Malformed('a member that is not in the domain');
+    return { node: info.id, joined };
+  });
+  if (members.length === 0) throw new Malformed('a group without members');
+  mustDiffer('a member twice', members, ({ node }) => node);
+  return { ...spelled, members };
+}
+
+const ballot = struct({ round: uint(0x7fffffff), rank: uint(nodesMax - 1) });
+const vote = struct({ ballot, decree });
+
+const spelledLedger = struct({
+  rolls: list(
+    struct({
+      name: groupName,
+      former: list(struct({ node: id, joined: number, last: uint<ViewId>() }), formerMembersMax),
+      isWhole: bool,
+      forcedAt: number,
+    }),
+    groupsMax,
+  ),
+  ended: list(domain, endedDomainsMax),
+});
+
+const ledger: Codec<Ledger> = {
+  write: (w, { rolls, ended }) =>
+    spelledLedger.write(w, { rolls: [...rolls].map(([name, roll]) => ({ name, ...roll })), ended }),
+  read: (r) => {
+    const { rolls, ended } = spelledLedger.read(r);
+    return { rolls: new Map(rolls.map(({ name, ...roll }) => [name, roll])), ended };
+  },
+};
+
+/** The forms, by the names that fields have in messages. */
+export const forms = {
+  ...{ name, address, groupName, number, incarnation, id, domain, version, rules },
+  ...{ profileFields, change, decree, state, ballot, vote, ledger },
+} as const;
+
+const scratch = new Writer();
+
+/** The size of a value on the wire. */
+export function bytesOf<T>(form: Codec<T>, value: T): number {
+  scratch.clear();
+  form.write(scratch, value);
+  return scratch.length;
+}
+
+/** The size of a decree on the wire. */
+export function decreeBytes(value: Decree): number {
+  return bytesOf(decree, value);
+}
+
+/** True if two decrees say the same. */
+export function isSameDecree(one: Decree, other: Decree): boolean {
+  const length = decreeBytes(one);
+  const bytes = scratch.bytes.slice(0, length);
+  return decreeBytes(other) === length && bytes.every((byte, i) => byte === scratch.bytes[i]);
+}
+
+/** The size of a change on the wire. */
+export function changeBytes(value: Change): number {
+  return value.kind === 'group-join' ? joinBytes(value) : bytesOf(change, value);
+}
+
+/** The bytes of each recent node's request to join a group, without the group's name. */
+const joinsWithoutName = new Map<NodeId, { readonly settings: GroupSettings; readonly bytes: number }>();
+
+/** Thousands of joins may wait, and are measured for each decree. They differ only in the group's name. */
+function joinBytes(value: Change & { kind: 'group-join' }): number {
+  let known = joinsWithoutName.get(value.node);
+  if (known?.settings !== value.settings) {
+    known = { settings: value.settings, bytes: bytesOf(change, { ...value, group: '' }) - 1 };
+    if (joinsWithoutName.size === recurringMax) joinsWithoutName.clear();
+    joinsWithoutName.set(value.node, known);
+  }
+  const length = utf8Length(value.group);
+  return known.bytes + varintBytes(length) + length;
+}
+
+function atLeastOne<T extends number>(integer: Codec<T>): Codec<T> {
+  return {
+    write: (w, value) => integer.write(w, value),
+    read: (r: Reader) => {
+      const value = integer.read(r);
+      if (value < 1) throw new Malformed('zero where a number from 1 is due');
+      return value;
+    },
+  };
+}

@@ -1,0 +1,124 @@
+/**
+ * Capabilities: what a node or a group can do that release 0.1.0 did not know of.
+ *
+ * The packet format has no fields for them. So they travel inside texts that every release passes on unchanged, and only
+ * this file knows how:
+ *
+ * - A node's capabilities are white space around its metadata, which is JSON: times, then the JSON, then traits, then a
+ *   final mark. The decoder puts them into the field `capabilities`, and the protocol reads only that.
+ * - A group's are a suffix of its codec's name. So a node of 0.1.0 stays in the domain, and cannot join such a group.
+ */
+
+import type { Millis } from '../ids.js';
+import { metadataBytesMax } from '../limits.js';
+import type { Codec } from './schema.js';
+import { utf8Length } from './utf8.js';
+
+/** The times of a failure detector. */
+export interface Times {
+  readonly heartbeat: Millis;
+  readonly timeout: Millis;
+}
+
+/** What a node's release and options let it do. They never change during an incarnation. */
+export interface Capabilities {
+  /** Later than release 0.1.0: the node keeps a ledger, and gives it to the nodes that it admits. */
+  readonly keepsLedger: boolean;
+  /** Later than release 0.2.0: the node keeps a roster, and says whether its domain has writes. */
+  readonly keepsRoster: boolean;
+  /** True if the node keeps its votes on disk. */
+  readonly hasFolder: boolean;
+  /** The number of voters that its deployment has; 0 if the node states none. */
+  readonly voters: number;
+  /** True if this incarnation follows one in the same process, and so may have states in memory. */
+  readonly isReturning: boolean;
+  /** The times of the node's failure detector; undefined if it states none. */
+  readonly times: Times | undefined;
+}
+
+/** Ends the metadata, which is JSON, of every node later than release 0.1.0. */
+export const laterMark = ' ';
+/** Ends the metadata of a node that keeps its votes on disk. */
+export const folderMark = `\t${laterMark}`;
+/** Ends the name of a durable group's codec. */
+export const durableMark = ', durable';
+/** Ends the codec's name in a group with `whenCut: 'both'`. */
+export const divisibleMark = ', both sides';
+
+/** Two binary numbers of line feeds (0) and carriage returns (1), each followed by a space. */
+const timesPattern = /^(\r[\r\n]{0,30}) (\r[\r\n]{0,30}) /;
+/** A binary number of spaces (0) and carriage returns (1) between two line feeds, before the final mark. */
+const traitsPattern = /\n([ \r]{1,11})\n(?=\t? $)/;
+
+function spell(number: number, zero: string): string {
+  return Math.round(number).toString(2).replaceAll('0', zero).replaceAll('1', '\r');
+}
+
+function parse(digits: string): number {
+  return Number.parseInt(digits.replace(/[\n ]/g, '0').replaceAll('\r', '1'), 2);
+}
+
+/** Decodes the capabilities in a node's metadata. */
+export function capabilitiesOf(metadata: string): Capabilities {
+  const [, heartbeat, timeout] = timesPattern.exec(metadata) ?? [];
+  const [, digits] = traitsPattern.exec(metadata) ?? [];
+  const traits = digits === undefined ? 0 : parse(digits);
+  return {
+    keepsLedger: metadata.endsWith(laterMark),
+    keepsRoster: digits !== undefined,
+    hasFolder: metadata.endsWith(folderMark),
+    voters: traits >> 1,
+    isReturning: (traits & 1) === 1,
+    times: heartbeat && timeout ? { heartbeat: parse(heartbeat), timeout: parse(timeout) } : undefined,
+  };
+}
+
+/** A record with a node's metadata, whose decoder adds the capabilities. The metadata is written back as it came. */
+export function withCapabilities<T extends { readonly metadata: string }>(
+  form: Codec<T>,
+): Codec<T & { readonly capabilities: Capabilities }> {
+  return {
+    write: form.write,
+    read: (r) => {
+      const value = form.read(r);
+      return { ...value, capabilities: capabilitiesOf(value.metadata) };
+    },
+  };
+}
+
+/** Encodes the capabilities that came after release 0.2.0. A final mark has to follow. */
+export function traitsMark({ voters, isReturning }: Pick<Capabilities, 'voters' | 'isReturning'>): string {
+  return `\n${spell(2 * voters + Number(isReturning), ' ')}\n`;
+}
+
+/** The metadata of an incarnation that follows one with this metadata. */
+export function asReturning(metadata: string): string {
+  return metadata.replace(traitsPattern, traitsMark({ ...capabilitiesOf(metadata), isReturning: true }));
+}
+
+/** Adds a node's times to its metadata. If there is no room for them, the node counts as one of an earlier release. */
+export function withTimes(metadata: string, { heartbeat, timeout }: Times): string {
+  const text = `${spell(heartbeat, '\n')} ${spell(timeout, '\n')} ${metadata}`;
+  return metadata !== '' && utf8Length(text) <= metadataBytesMax ? text : metadata;
+}
+
+/** The settings of a group, as far as they carry capabilities. */
+interface Marked {
+  readonly codec: string;
+}
+
+/** True if the group's members keep its state on disk. */
+export function isDurable({ codec }: Marked): boolean {
+  return codec.endsWith(durableMark);
+}
+
+/** True if the group goes on in every component of a partition. */
+export function isDivisible({ codec }: Marked): boolean {
+  return codec.endsWith(divisibleMark);
+}
+
+/** The name of the group's codec, without the mark. */
+export function codecOf(settings: Marked): string {
+  if (isDivisible(settings)) return settings.codec.slice(0, -divisibleMark.length);
+  return isDurable(settings) ? settings.codec.slice(0, -durableMark.length) : settings.codec;
+}
