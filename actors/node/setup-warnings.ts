@@ -1,8 +1,7 @@
 /** Warnings about set-ups that work, and that may lose writes one day. */
 import { dirname, join } from 'node:path';
 import { hasFolder } from '../../lib/membership/state.js';
-import { votingIn } from '../../lib/membership/quorum.js';
-import { votersOf } from '../../lib/membership/roster.js';
+import { votingIn, votersOf } from '../../lib/membership/quorum.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import { escapeName } from '../disk/names.js';
 import type { Host } from '../host/host.js';

@@ -9,13 +9,12 @@ import { behindSince, noteBacklog } from '../multicasts/backlog.js';
 import type { Group, ViewState } from '../state/group.js';
 import { nakTriesOverDatagrams, waitsNotedEvery, waitsNotedMax } from '../limits.js';
 import { missedBy } from '../membership/membership.js';
-import { weightOf } from '../membership/quorum.js';
+import { weightOf, votersLacking } from '../membership/quorum.js';
 import type { DomainState } from '../membership/state.js';
 import { type Node, log } from '../state/node.js';
 import { onAllDisks } from '../durable/confirming.js';
 import { diskWait } from '../durable/resuming.js';
 import { restartWait } from '../membership/restart/presence.js';
-import { votersLacking } from '../membership/requesting.js';
 import { hasWishes } from '../membership/wishes.js';
 
 /**

@@ -20,7 +20,7 @@ import { sparingHolders } from './holders.js';
 import { exclusions, isSilentForGood, isSurelyGone } from './judging.js';
 import type { Offer } from './others.js';
 import { isHeardByAll } from './probation.js';
-import { electorateOf, isQuorum, keepsQuorum, keepsWeight, votingIn } from './quorum.js';
+import { canGoOn, confirmsDeaths, keepsQuorum, keepsWeight, roomForJoiners } from './quorum.js';
 import { inTurns, requestedChanges } from './requested.js';
 import { releaseOf } from './roster.js';
 import { hasPublicKeys, profileOf, type Change, type Decree, type DomainState, type NodeInfo } from './state.js';
@@ -53,11 +53,16 @@ export function gather(m: Membership, state: DomainState, now: Millis): Decree |
     [],
   ];
   for (const departures of attempts) {
-    const room = roomBesides(m, state, departures, now);
+    const going = new Set(departures.map(({ node }) => node));
+    const room = roomForJoiners(
+      state,
+      (id) => !going.has(id),
+      (node) => isHeardInside(m, state, node, now),
+    );
     const crashed = departures.filter((change) => change.kind === 'exclude' && isSurelyGone(m, change.node));
     const releases = crashed.map(({ node }) => releaseOf(node));
-    const decree = compose(state, [...departures, ...releases, ...joiners.slice(0, room), ...others]);
-    const isAllowed = keepsQuorum(state, decree) && keepsWeight(state, decree);
+    const { decree, nodes } = compose(state, [...departures, ...releases, ...joiners.slice(0, room), ...others]);
+    const isAllowed = keepsQuorum(state, decree) && keepsWeight(state, nodes);
     if (isAllowed && leavesVoters(m, state, decree) && leavesTheLiving(m, state, decree, now)) {
       return decree.changes.length > 0 ? decree : null;
     }
@@ -70,7 +75,7 @@ export function gather(m: Membership, state: DomainState, now: Millis): Decree |
  * come, and one decree can serve them all. Where deaths are confirmed, a decree would wait for their votes anyway (D14).
  */
 function awaitsNewcomers(m: Membership, state: DomainState, now: Millis): boolean {
-  if (state.rules.quorum !== 'verified-deaths' || state.nodes.at(-manyNewcomers)?.joined !== state.number) return false;
+  if (!confirmsDeaths(state) || state.nodes.at(-manyNewcomers)?.joined !== state.number) return false;
   const { heartbeat } = m.options;
   const until = (m.peers.get(state.nodes.at(-1)?.incarnation ?? 0)?.watchedAt ?? -Infinity) + 2 * heartbeat;
   // a request follows the first sign of life, but this node may read it a moment later
@@ -80,19 +85,6 @@ function awaitsNewcomers(m: Membership, state: DomainState, now: Millis): boolea
   if (now >= until || state.nodes.every((node) => node.joined < state.number || hasSpoken(node))) return false;
   wake(m, now + heartbeat / 10);
   return true;
-}
-
-/**
- * How many newcomers a decree may let in. The nodes that are heard in the domain have to stay a quorum of it: newcomers
- * may be gone before they are in, and then nobody could exclude them. So each node that is heard in the domain makes
- * room for another newcomer.
- */
-function roomBesides(m: Membership, state: DomainState, departures: readonly Change[], now: Millis): number {
-  const gone = new Set(departures.map((change) => 'node' in change && change.node));
-  const stay = votingIn(state).filter(({ id }) => !gone.has(id));
-  const heard = stay.filter((node) => isHeardInside(m, state, node, now));
-  const isOldestHeard = heard.length > 0 && heard[0] === stay[0];
-  return Math.max(0, 2 * heard.length - stay.length - (isOldestHeard ? 0 : 1));
 }
 
 /** True if this node has just heard the given one, and that one has shown that it knows that it is in the domain. */
@@ -123,7 +115,7 @@ function leavesVoters(m: Membership, state: DomainState, decree: Decree): boolea
   const stay = stayersOf(state, decree);
   if (stay.length === state.nodes.length) return true;
   const voters = new Set(stay.filter((node) => isInside(m, state, node)).map(({ id }) => id));
-  return isQuorum(electorateOf(state, stay), (id) => voters.has(id));
+  return canGoOn(state, stay, (id) => voters.has(id));
 }
 
 /**
@@ -174,7 +166,7 @@ function bearable(
   if (state.rules.minimumWeight === 0) return leaves;
   const chosen: (Change & { kind: 'leave' })[] = [];
   for (const leave of [...leaves.filter(({ node }) => node !== m.id), ...leaves.filter(({ node }) => node === m.id)]) {
-    if (keepsWeight(state, compose(state, [...chosen, leave]))) chosen.push(leave);
+    if (keepsWeight(state, compose(state, [...chosen, leave]).nodes)) chosen.push(leave);
   }
   return chosen;
 }
@@ -193,11 +185,11 @@ function leavesTheLiving(m: Membership, state: DomainState, decree: Decree, now:
   const heard = new Set(
     stay.filter((node) => (m.peers.get(node.incarnation)?.heardAt ?? now) >= recently).map(({ id }) => id),
   );
-  return isQuorum(electorateOf(state, stay), (id) => heard.has(id));
+  return canGoOn(state, stay, (id) => heard.has(id));
 }
 
-/** The changes that have an effect, within the limits of a decree. */
-function compose(state: DomainState, changes: readonly Change[]): Decree {
+/** The changes that have an effect, within the limits of a decree, and the nodes after them. */
+function compose(state: DomainState, changes: readonly Change[]): { decree: Decree; nodes: readonly NodeInfo[] } {
   const draft = draftOf(state);
   const chosen: Change[] = [];
   let bytes = 0;
@@ -206,7 +198,7 @@ function compose(state: DomainState, changes: readonly Change[]): Decree {
     if (chosen.length >= changesPerDecreeMax || bytes > decreeBytesMax) break;
     if (applyChange(draft, change)) chosen.push(change);
   }
-  return { number: draft.number, changes: chosen };
+  return { decree: { number: draft.number, changes: chosen }, nodes: draft.nodes };
 }
 
 /**

@@ -41,31 +41,16 @@ import { log, wake, type Membership, type Outputs } from './control.js';
 import { hasStalled } from './detector.js';
 import { domainTag } from './domain-ids.js';
 import type { Peer } from './others.js';
-import { isQuorum } from './quorum.js';
+import { canDoWithout, confirmsDeaths } from './quorum.js';
 import { isExplained, lookSoon } from './standstill.js';
 import { nodeOf, type DomainState, type NodeInfo } from './state.js';
 
 /** Begins the identity of a process that has only its id to go by. In another container that id means another process. */
 export const bareIdMark = 'pid only ';
 
-/** True if the nodes that answered can decide for the whole state. */
-export function canDecide(m: Membership, state: DomainState, hasAnswered: (id: NodeId) => boolean): boolean {
-  const isMajority = isQuorum(state, hasAnswered);
-  if (state.rules.quorum === 'majority') return isMajority;
-  const missing = state.nodes.filter(({ id }) => !hasAnswered(id)).map(({ id }) => id);
-  return areDead(m, state, missing) || (isMajority && missing.every((id) => m.suspects.has(id)));
-}
-
-/** True if all these nodes are confirmed dead, and their deaths count. */
-export function areDead(m: Membership, { rules }: DomainState, ids: Iterable<NodeId>): boolean {
-  if (rules.quorum === 'majority') return false;
-  for (const id of ids) if (!m.confirmed.has(id)) return false;
-  return true;
-}
-
 /** Asks the system about the nodes that have been silent for longer than living nodes are. */
 export function askForDeaths(m: Membership, now: Millis, out: Outputs): void {
-  if (m.phase.kind !== 'member' || m.state?.rules.quorum !== 'verified-deaths') return;
+  if (m.phase.kind !== 'member' || m.state === null || !confirmsDeaths(m.state)) return;
   if (now < m.confirmAt) {
     wake(m, m.confirmAt);
     return;
@@ -94,9 +79,8 @@ export function askForDeaths(m: Membership, now: Millis, out: Outputs): void {
  * process closes its sockets some milliseconds before it is dead.
  */
 export function mournedFrom(m: Membership, state: DomainState, { id, process }: NodeInfo, peer: Peer): Millis {
-  if (peer.goneAt === null || state.rules.quorum === 'majority' || process === '') return -Infinity;
-  const isSpared = isQuorum(state, (other) => other !== id && !m.suspects.has(other));
-  return isSpared || areDead(m, state, [id, ...m.suspects]) ? -Infinity : peer.goneAt + m.options.heartbeat;
+  if (peer.goneAt === null || !confirmsDeaths(state) || process === '') return -Infinity;
+  return canDoWithout(m, state, new Set([id, ...m.suspects])) ? -Infinity : peer.goneAt + m.options.heartbeat;
 }
 
 /** The system says that a node's process is dead. So the node has crashed, whether or not its death counts. */
@@ -105,7 +89,7 @@ export function noteDeath(m: Membership, id: NodeId, now: Millis, out: Outputs):
   const peer = node && m.peers.get(node.incarnation);
   if (m.state === null || peer === undefined || id === m.id || m.confirmed.has(id)) return;
   // the answer may be from after a stall that the detector has not seen yet: this node asks again
-  if (m.state.rules.quorum !== 'verified-deaths' || hasStalled(m.detector, now)) return;
+  if (!confirmsDeaths(m.state) || hasStalled(m.detector, now)) return;
   const isBare = [m.options.process, node?.process].some((process) => process?.startsWith(bareIdMark));
   if (isBare && peer.goneAt === null) return seekWitness(m, peer, now);
   peer.goneAt ??= now;

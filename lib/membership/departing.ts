@@ -9,8 +9,7 @@
 import type { Millis, NodeId } from '../ids.js';
 import { end, lastResort, wake, type Membership, type Outputs } from './control.js';
 import { domainTag } from './domain-ids.js';
-import { isQuorum } from './quorum.js';
-import { votersOf } from './roster.js';
+import { confirmsDeaths, isQuorum, votersOf } from './quorum.js';
 import { nodeOf, type DomainState, type NodeInfo } from './state.js';
 
 /**
@@ -47,5 +46,5 @@ function isKnown(m: Membership, state: DomainState, now: Millis): boolean {
   // with verified deaths, any node may be the only one left: so all nodes that can be heard have to know
   const silent = now - m.options.timeout;
   const isSilent = (node: NodeInfo) => (m.peers.get(node.incarnation)?.heardAt ?? -Infinity) <= silent;
-  return state.rules.quorum === 'majority' || state.nodes.every((node) => knows(node.id) || isSilent(node));
+  return !confirmsDeaths(state) || state.nodes.every((node) => knows(node.id) || isSilent(node));
 }

@@ -17,13 +17,14 @@
 import type { Millis, NodeId } from '../ids.js';
 import { pollsUnnamedMax } from '../limits.js';
 import { wake, type Membership } from './control.js';
+import { confirmsDeaths } from './quorum.js';
 import { keepsLedger, nodeOf, type DomainState } from './state.js';
 
 /** Follows a new state. It is *relayed* if it has many nodes, all of one machine, and none of release 0.1.0. */
 export function followInExcuses({ id, options, relay }: Membership, state: DomainState): void {
-  const { nodes, rules, number } = state;
+  const { nodes, number } = state;
   relay.succeededBy = null;
-  if (nodes.length <= options.relayAbove || rules.quorum !== 'verified-deaths' || !nodes.every(keepsLedger)) {
+  if (nodes.length <= options.relayAbove || !confirmsDeaths(state) || !nodes.every(keepsLedger)) {
     relay.since = null;
   } else if (relay.since === null) {
     relay.since = number;

@@ -17,9 +17,10 @@ import { nameOf, type Millis, type NodeId } from '../ids.js';
 import { log, unicast, wake, type Forced, type Membership, type Outputs, type Sender } from './control.js';
 import { isQuorate } from './judging.js';
 import type { ControlMessageOf } from './messages.js';
+import { absentFrom } from './quorum.js';
 import type { Estate } from './restart/estate.js';
 import { giveUp, holdersAtEnd } from './restart/giving-up.js';
-import { absentFrom, allPresent } from './restart/presence.js';
+import { allPresent } from './restart/presence.js';
 import { isOutside } from './restart/votes.js';
 import type { DomainState, NodeInfo } from './state.js';
 

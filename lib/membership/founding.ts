@@ -12,7 +12,8 @@ import type { DomainId, Millis } from '../ids.js';
 import { log, wake, type Membership, type Outputs, type Phase } from './control.js';
 import type { Found } from './found.js';
 import { enter } from './learning.js';
-import { keepsRoster, rosterOf, statedBy } from './roster.js';
+import { statedBy } from './quorum.js';
+import { keepsRoster, rosterOf } from './roster.js';
 import { noteStandstill } from './standstill.js';
 import type { DomainState, Rules } from './state.js';
 

@@ -14,7 +14,7 @@ import type { Membership } from './control.js';
 import { changedSince } from './decree-log.js';
 import { isSilentForGood, isSurelyGone } from './judging.js';
 import type { DecreeRequest } from './others.js';
-import { votersOf } from './roster.js';
+import { votersOf } from './quorum.js';
 import { membershipIn, type Change, type DomainState, type GroupState } from './state.js';
 
 /**

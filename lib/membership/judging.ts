@@ -15,12 +15,11 @@ import { must } from '../assert.js';
 import { incarnationOf, type Incarnation, type Millis, type NodeId } from '../ids.js';
 import { heartbeatsToComeRound } from '../limits.js';
 import { lastResort, log, wake, type Membership, type Outputs } from './control.js';
-import { areDead, mournedFrom, noteDoubt } from './deaths.js';
+import { mournedFrom, noteDoubt } from './deaths.js';
 import { connectedBy, muteFrom, silentSince, suspectAt, unheardSince } from './detector.js';
 import { noteWanted, reviewExcuses } from './excuses.js';
 import type { Peer } from './others.js';
-import { isHeavy, isQuorum, weightOf } from './quorum.js';
-import { votersOf } from './roster.js';
+import { areTooLight, canDoWithout, isQuorum, votersOf, weightOf } from './quorum.js';
 import { ageRank, nodeByIncarnation, nodeOf, type Change, type DomainState, type NodeInfo } from './state.js';
 import { lookAt } from './tether.js';
 
@@ -45,8 +44,7 @@ export function isQuorate(m: Membership): boolean {
   if (m.reports.size > 0 && votersOf(m.state) > 0) return isHeardByQuorum(m, m.state);
   if (m.suspects.size === 0) return true;
   const unsuspected = m.state.nodes.filter(({ id }) => !m.suspects.has(id));
-  if (isHeavy(m.state, m.state.nodes) && !isHeavy(m.state, unsuspected)) return false;
-  return isQuorum(m.state, (id) => !m.suspects.has(id)) || areDead(m, m.state, m.suspects);
+  return !areTooLight(m.state, unsuspected) && canDoWithout(m, m.state, m.suspects);
 }
 
 /** True if a voter has asked for a later state for a timeout in vain. Nobody hears it, and it may be excluded there. */
@@ -66,8 +64,7 @@ function isHeardByQuorum(m: Membership, state: DomainState): boolean {
   const isUnaware = (node: NodeInfo) =>
     node.id !== m.id && signalsOf(m, node).tag === 0 && m.movedAt + m.options.timeout <= signalsOf(m, node).heardAt;
   const inTouch = state.nodes.filter((node) => !m.suspects.has(node.id) && !isDeafToMe(node) && !isUnaware(node));
-  if (isHeavy(state, state.nodes) && !isHeavy(state, inTouch)) return false;
-  return isQuorum(state, (id) => inTouch.some((node) => node.id === id));
+  return !areTooLight(state, inTouch) && isQuorum(state, (id) => inTouch.some((node) => node.id === id));
 }
 
 /**
@@ -80,8 +77,7 @@ function isDazed(m: Membership, state: DomainState): boolean {
   if (resumedAt === null) return false;
   const canGoOnWithout = !isQuorum(state, (id) => id === m.id);
   if (canGoOnWithout && awakeAt < resumedAt + heartbeatsToComeRound * m.options.heartbeat) return true;
-  const unheard = new Set(unheardOf(m, state, resumedAt));
-  return !isQuorum(state, (id) => !unheard.has(id)) && !areDead(m, state, unheard);
+  return !canDoWithout(m, state, new Set(unheardOf(m, state, resumedAt)));
 }
 
 /** The nodes that this node has not heard since its process resumed. */
@@ -113,7 +109,7 @@ export function lackOf(m: Membership): string {
     return m.behindSince === null && m.reports.size > 0
       ? `these nodes do not hear this one: ${[...m.reports.keys()].join(', ')}`
       : 'others are in a later state, which is being fetched';
-  if (isHeavy(m.state, m.state.nodes) && !isHeavy(m.state, heard)) {
+  if (areTooLight(m.state, heard)) {
     const { minimumWeight } = m.state.rules;
     return `nodes that can be heard weigh ${weightOf(heard)}, not more than ${minimumWeight}: ${missing.join(', ')} missing`;
   }

@@ -9,8 +9,7 @@ import type { Millis, NodeId } from '../ids.js';
 import { heartbeatsHeardFor } from '../limits.js';
 import { isDurable } from '../wire/capabilities.js';
 import type { Membership } from './control.js';
-import { canGoOn } from './quorum.js';
-import { votersOf } from './roster.js';
+import { canGoOn, votersOf } from './quorum.js';
 import type { Change, DomainState } from './state.js';
 
 /** True if the domain could not go on without this node, and so decides no leave of it. */

@@ -11,10 +11,10 @@ import { end, log, wake, type Membership, type Outputs, type Sighting } from './
 import { believedProposer, isQuorate } from './judging.js';
 import type { ControlMessageOf, Ranking } from './messages.js';
 import type { Standing } from './others.js';
+import { votersOf } from './quorum.js';
 import type { Presence } from './restart/estate.js';
 import { endFounding, giveWay, holdsOut } from './restart/giving-up.js';
 import { isOutside, knownState } from './restart/votes.js';
-import { votersOf } from './roster.js';
 import { outranks, standingOf, winsOver } from './standing.js';
 import type { DomainState } from './state.js';
 

@@ -19,14 +19,14 @@ import { domainTag } from './domain-ids.js';
 import { force } from './forcing.js';
 import { believedProposer } from './judging.js';
 import type { Peer } from './others.js';
-import { isHeavy, isQuorum } from './quorum.js';
+import { confirmsDeaths, isHeavy, isQuorum } from './quorum.js';
 import { isExplained, lookSoon } from './standstill.js';
 import { hasFolder, nodeByIncarnation, type Decree, type DomainState, type NodeInfo } from './state.js';
 
 /** Founds the domain anew if this node lacks a quorum, and nobody else can go on. */
 export function outlive(m: Membership, now: Millis, out: Outputs): void {
   const { state, detector, options } = m;
-  if (m.quorate || m.phase.kind !== 'member' || state?.rules.quorum !== 'verified-deaths') return;
+  if (m.quorate || m.phase.kind !== 'member' || state === null || !confirmsDeaths(state)) return;
   if (m.suspects.size === 0 || m.behindSince !== null || m.leavingSince !== null || m.forcing !== null) return;
   const missing = state.nodes.filter(({ id }) => m.suspects.has(id));
   const diedAt = Math.max(...missing.map((node) => deathOf(m, node) ?? Infinity));
@@ -91,7 +91,7 @@ function mayNewcomerHide({ detector, peers }: Membership, state: DomainState): b
  * passes it over: a node that lives will tell it again. If none does, this node has the newest state that is left.
  */
 export function isOldExclusion({ detector, id, options, state }: Membership, decree: Decree, now: Millis): boolean {
-  if (state?.rules.quorum !== 'verified-deaths' || detector.resumedAt === null) return false;
+  if (!confirmsDeaths(state) || detector.resumedAt === null) return false;
   const isFresh = now > detector.resumedAt + options.heartbeat / 2;
   return !isFresh && decree.changes.some((change) => change.kind === 'exclude' && change.node === id);
 }

@@ -31,10 +31,10 @@ import {
   type Outputs,
   type Sender,
 } from './control.js';
-import { canDecide } from './deaths.js';
 import { isQuorate, mayPropose } from './judging.js';
 import { joinersOf, learn } from './learning.js';
 import type { ControlMessageOf } from './messages.js';
+import { canDecide } from './quorum.js';
 import { isBlank } from './restart/ledger.js';
 import { ageRank, nodeByIncarnation, type Decree, type DomainState } from './state.js';
 

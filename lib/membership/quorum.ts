@@ -1,28 +1,115 @@
 /**
- * Quorums (dynamic linear voting): more than half of the nodes, or exactly half if the oldest is among them. Any two
- * quorums of one state have a node in common, and a domain of two survives the loss of the younger.
+ * Quorums. This file alone counts votes and weights: the rest of the protocol asks it, and is the same under every rule.
  *
- * The oldest node is the oldest of the state, suspected or not, in both phases and at every ballot. If it were the
- * oldest *living* node, two halves could both decide.
+ * | question | function |
+ * |---|---|
+ * | Do these nodes intersect every other quorum? | {@link isQuorum} |
+ * | Is a phase of Paxos complete with these answers? | {@link canDecide} |
+ * | The same, in a recovery round? | {@link canRecover} |
+ * | Can the domain decide while these nodes are missing? | {@link canDoWithout} |
+ * | May the configuration change like this? | {@link keepsQuorum}, {@link keepsWeight}, {@link canGoOn}, {@link roomForJoiners} |
  *
- * With a stated number of voters, only voters count, and a quorum is also a majority of that number (Q1).
+ * The basic rule is dynamic linear voting (D2): more than half of a configuration's nodes, or exactly half with the oldest.
+ * So a domain of two survives the loss of the younger. The oldest is that of the configuration, suspected or not. If it
+ * were the oldest *living* node, two halves could both decide. Three options refine the answers:
+ *
+ * - **Stated voters** (Q1): only voters count, and a quorum is also a majority of the stated number.
+ * - **A minimum weight** (D17): nodes that weigh too little do not go on, however many they are.
+ * - **Verified deaths** (D14): nodes whose deaths count need not answer, but all unsuspected nodes must. `deaths.ts` proves
+ *   that any two such quorums intersect.
  */
-import type { NodeId } from '../ids.js';
-import { applyDecree } from './decree.js';
-import { isVoter, majorityOf, statedBy, votersOf } from './roster.js';
-import type { Decree, DomainState, NodeInfo } from './state.js';
+import { incarnationOf, type Incarnation, type NodeId } from '../ids.js';
+import { hasFolder, succeeds, type Decree, type DomainState, type NodeInfo, type Profile, type Seat } from './state.js';
 
 /** Nodes by age, and the number of voters that is in force among them. */
 export type Electorate = Pick<DomainState, 'nodes' | 'roster'>;
 
-/** True if the nodes for which `among` holds are a quorum. */
-export function isQuorum(electorate: Electorate, among: (id: NodeId) => boolean): boolean {
-  return isHalfOrMore(votingIn(electorate), among, majorityOf(votersOf(electorate)));
+/** What a node knows of failures. */
+export interface Evidence {
+  readonly suspects: ReadonlySet<NodeId>;
+  /** The nodes whose deaths are confirmed and count. */
+  readonly confirmed: ReadonlySet<NodeId>;
+}
+
+/** An answer in a recovery round: a process, and the incarnations for which it votes. */
+export interface Voice {
+  readonly who: Profile;
+  readonly lives: readonly Incarnation[];
+}
+
+// Who votes -------------------------------------------------------------------------------------------------------
+
+/** True if deaths that the operating system confirms count in this configuration. */
+export function confirmsDeaths(state: DomainState | null): boolean {
+  return state?.rules.quorum === 'verified-deaths';
+}
+
+/** The smallest majority of so many voters. */
+export function majorityOf(voters: number): number {
+  return Math.floor(voters / 2) + 1;
+}
+
+/** True if a node counts towards the stated number of voters. */
+export function isVoter({ weight }: Pick<NodeInfo, 'weight'>): boolean {
+  return weight > 0;
+}
+
+/** The number of voters that is in force in a state; 0 if none is. */
+export function votersOf({ roster }: Pick<DomainState, 'roster'>): number {
+  return roster?.voters ?? 0;
+}
+
+/**
+ * The number of voters that these nodes put in force. It changes once all that state a number state the same one, and
+ * are a majority of it. So a rolling restart changes it, and one node with a wrong number does not (Q3).
+ */
+export function statedBy(nodes: readonly NodeInfo[], before: number): number {
+  const numbers = nodes.filter(isVoter).flatMap((node) => node.capabilities.voters || []);
+  const [stated = 0, other] = new Set(numbers);
+  return other === undefined && numbers.length >= majorityOf(stated) ? stated : before;
 }
 
 /** The nodes whose votes count. */
 export function votingIn(electorate: Electorate): readonly NodeInfo[] {
   return votersOf(electorate) > 0 ? electorate.nodes.filter(isVoter) : electorate.nodes;
+}
+
+/** The seats that have a vote. */
+export function votingSeatsOf(state: DomainState): readonly Seat[] {
+  return [...votingIn(state), ...(state.roster?.vacant ?? [])];
+}
+
+/** How many more voters the domain needs before its first group forms, by the number that this node states. */
+export function votersLacking({ profile }: { readonly profile: Profile }, nodes: readonly NodeInfo[]): number {
+  const { voters } = profile.capabilities;
+  return voters === 0 ? 0 : Math.max(0, majorityOf(voters) - nodes.filter(isVoter).length);
+}
+
+/** True if these nodes fill all of so many seats. */
+export function fillAllSeats(nodes: readonly Profile[], voters: number): boolean {
+  return nodes.filter(isVoter).length >= voters;
+}
+
+/** The total weight of nodes. */
+export function weightOf(nodes: readonly Pick<NodeInfo, 'weight'>[]): number {
+  return nodes.reduce((sum, { weight }) => sum + weight, 0);
+}
+
+/** True if nodes weigh enough for groups. */
+export function isHeavy({ rules }: DomainState, nodes: readonly NodeInfo[]): boolean {
+  return weightOf(nodes) > rules.minimumWeight;
+}
+
+/** True if only these nodes weigh too little, while the whole configuration does not. A new domain may still be light. */
+export function areTooLight(state: DomainState, nodes: readonly NodeInfo[]): boolean {
+  return isHeavy(state, state.nodes) && !isHeavy(state, nodes);
+}
+
+// Deciding --------------------------------------------------------------------------------------------------------
+
+/** True if the nodes for which `among` holds are a quorum. */
+export function isQuorum(electorate: Electorate, among: (id: NodeId) => boolean): boolean {
+  return isHalfOrMore(votingIn(electorate), among, majorityOf(votersOf(electorate)));
 }
 
 function isHalfOrMore(nodes: readonly NodeInfo[], among: (id: NodeId) => boolean, least: number): boolean {
@@ -33,15 +120,24 @@ function isHalfOrMore(nodes: readonly NodeInfo[], among: (id: NodeId) => boolean
   return 2 * count > nodes.length || (2 * count === nodes.length && oldest !== undefined && among(oldest.id));
 }
 
-/** The electorate that is left of a state if only these nodes stay. */
-export function electorateOf({ roster }: DomainState, nodes: readonly NodeInfo[]): Electorate {
-  return { nodes, roster: roster?.voters ? { ...roster, voters: statedBy(nodes, roster.voters) } : undefined };
+/** True if a phase of Paxos is complete with the nodes that have answered. */
+export function canDecide(m: Evidence, state: DomainState, hasAnswered: (id: NodeId) => boolean): boolean {
+  const isMajority = isQuorum(state, hasAnswered);
+  if (!confirmsDeaths(state)) return isMajority;
+  const missing = state.nodes.filter(({ id }) => !hasAnswered(id)).map(({ id }) => id);
+  return areDead(m, state, missing) || (isMajority && missing.every((id) => m.suspects.has(id)));
 }
 
-/** True if these nodes are enough for a quorum, should only they stay. */
-export function canGoOn(state: DomainState, nodes: readonly NodeInfo[]): boolean {
-  return isQuorum(electorateOf(state, nodes), () => true);
+/** True if the other nodes can decide without these: they are a quorum, or these are all dead. */
+export function canDoWithout(m: Evidence, state: DomainState, missing: ReadonlySet<NodeId>): boolean {
+  return isQuorum(state, (id) => !missing.has(id)) || areDead(m, state, [...missing]);
 }
+
+function areDead({ confirmed }: Evidence, state: DomainState, ids: readonly NodeId[]): boolean {
+  return confirmsDeaths(state) && ids.every((id) => confirmed.has(id));
+}
+
+// Changing the configuration --------------------------------------------------------------------------------------
 
 /**
  * True if the nodes that stay are a quorum of the state. Graceful leavers and the confirmed dead do not count.
@@ -64,21 +160,85 @@ export function keepsQuorum(state: DomainState, decree: Decree): boolean {
   return base.length > 0 && isHalfOrMore(base, (id) => !excluded.has(id), 1);
 }
 
-/** The total weight of nodes. */
-export function weightOf(nodes: readonly Pick<NodeInfo, 'weight'>[]): number {
-  return nodes.reduce((sum, { weight }) => sum + weight, 0);
+/** True if a change to these nodes does not take the weight from above the minimum to the minimum or below. */
+export function keepsWeight(state: DomainState, nodes: readonly NodeInfo[]): boolean {
+  return state.rules.minimumWeight === 0 || !areTooLight(state, nodes);
 }
 
-/** True if nodes weigh enough for groups. */
-export function isHeavy({ rules }: DomainState, nodes: readonly NodeInfo[]): boolean {
-  return weightOf(nodes) > rules.minimumWeight;
+/** True if the nodes for which `among` holds would be a quorum, should only `nodes` stay. */
+export function canGoOn(state: DomainState, nodes: readonly NodeInfo[], among = (_: NodeId) => true): boolean {
+  const { roster } = state;
+  return isQuorum(
+    { nodes, roster: roster?.voters ? { ...roster, voters: statedBy(nodes, roster.voters) } : undefined },
+    among,
+  );
 }
 
 /**
- * True if a decree does not take the nodes' weight from above the minimum to the minimum or below. While a domain is
- * being set up, its weight may be below.
+ * How many nodes one change may add to those that stay (J1). The nodes that are heard have to remain a quorum: joiners
+ * may be dead before they are in, and then nobody could exclude them. So each node that is heard makes room for one.
  */
-export function keepsWeight(state: DomainState, decree: Decree): boolean {
-  if (state.rules.minimumWeight === 0 || !isHeavy(state, state.nodes)) return true;
-  return isHeavy(state, applyDecree(state, decree).nodes);
+export function roomForJoiners(
+  state: DomainState,
+  stays: (id: NodeId) => boolean,
+  isHeard: (node: NodeInfo) => boolean,
+): number {
+  const stay = votingIn(state).filter(({ id }) => stays(id));
+  const heard = stay.filter(isHeard);
+  const isOldestHeard = heard.length > 0 && heard[0] === stay[0];
+  return Math.max(0, 2 * heard.length - stay.length - (isOldestHeard ? 0 : 1));
+}
+
+// Recovering ------------------------------------------------------------------------------------------------------
+
+/** The seats for which none of these answers speaks. */
+export function absentFrom(state: DomainState, answers: readonly Voice[]): readonly Seat[] {
+  const lives = new Set(answers.flatMap((answer) => answer.lives));
+  return votingSeatsOf(state).filter(({ id }) => !lives.has(incarnationOf(id)));
+}
+
+/** The number of seats for which these answers speak. */
+function seatsHeldBy(state: DomainState, answers: readonly Voice[]): number {
+  return votingSeatsOf(state).length - absentFrom(state, answers).length;
+}
+
+/** How many of these answers come from voters that can take a seat that nobody has had yet. */
+function newcomersAmong(state: DomainState, answers: readonly Voice[]): number {
+  const seats = votingSeatsOf(state);
+  const isNew = ({ who, lives }: Voice) =>
+    lives.length === 0 && isVoter(who) && !seats.some((seat) => succeeds(who, seat));
+  return Math.max(0, Math.min(votersOf(state) - seats.length, answers.filter(isNew).length));
+}
+
+/**
+ * True if a phase of a recovery round is complete with these answers. Where deaths are confirmed, any one node may have
+ * gone on alone, so every node has to be accounted for (P7). Vacant seats vote too, and a new disk votes for a seat that
+ * nobody has had yet (Q2).
+ */
+export function canRecover(state: DomainState, answers: readonly Voice[]): boolean {
+  const absent = new Set(absentFrom(state, answers).map(({ id }) => id));
+  if (confirmsDeaths(state)) return absent.size === 0;
+  const voters = votersOf(state);
+  if (votingIn(state).length >= voters) return isQuorum(state, (id) => !absent.has(id));
+  const folders = answers.filter(({ who }) => hasFolder(who));
+  return seatsHeldBy(state, answers) + newcomersAmong(state, folders) >= majorityOf(voters);
+}
+
+/**
+ * Among stated voters: true if a majority has answered, and no quorum can have decided anything without it (Q5). `ended`
+ * is null unless all absent seats have ended; then it counts those whose machines run no node. `idle` counts the absent
+ * seats that are known to have decided nothing.
+ */
+export function blocksAllQuorums(
+  state: DomainState,
+  answers: readonly Voice[],
+  ended: number | null,
+  idle: number,
+): boolean {
+  const voters = votersOf(state);
+  const here = answers.filter(({ who }) => isVoter(who)).length;
+  if (here < majorityOf(voters)) return false;
+  if (ended !== null && here + ended >= voters) return true;
+  const accounted = seatsHeldBy(state, answers) + idle + newcomersAmong(state, answers);
+  return Math.max(voters, votingIn(state).length) - accounted < majorityOf(voters);
 }

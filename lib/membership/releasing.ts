@@ -3,8 +3,8 @@ import type { Millis } from '../ids.js';
 import { isDeserted } from './absence.js';
 import { wake, type Membership, type Outputs } from './control.js';
 import { believedProposer } from './judging.js';
-import { holdersOf, succeeds } from './roster.js';
-import type { DomainState, Holder } from './state.js';
+import { holdersOf } from './roster.js';
+import { succeeds, type DomainState, type Holder } from './state.js';
 
 /** Asks to release the holders for which no group has to wait any more. */
 export function reviewHolders(m: Membership, now: Millis, out: Outputs): void {

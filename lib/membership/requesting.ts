@@ -24,9 +24,9 @@ import {
 import { believedProposer, isSurelyGone } from './judging.js';
 import { isIndispensable, isInMemory, stopsAfter } from './leavers.js';
 import type { ControlMessageOf } from './messages.js';
-import { isHeavy } from './quorum.js';
+import { areTooLight, fillAllSeats, isHeavy, votersLacking } from './quorum.js';
 import { whyNoRoom } from './room.js';
-import { holdersOf, isVoter, majorityOf } from './roster.js';
+import { holdersOf } from './roster.js';
 import {
   membershipIn,
   nodeByIncarnation,
@@ -127,17 +127,11 @@ export function reconsider(m: Membership, touched: Iterable<string> | null, now:
 function hasMinimum(m: Membership, state: DomainState, now: Millis): boolean {
   const { nodes } = state;
   if (nodes.length < m.options.minimumNodes || !isHeavy(state, nodes) || votersLacking(m, nodes) > 0) return false;
-  if (nodes.filter(isVoter).length >= m.profile.capabilities.voters) return true;
+  if (fillAllSeats(nodes, m.profile.capabilities.voters)) return true;
   if (!m.quorate) return false;
   const isOutranked = [...m.sightings.values()].some(({ strongerAt }) => now - strongerAt <= m.options.timeout);
   const continues = m.options.former?.founds === true && now - m.bornAt < m.options.timeout;
   return !isOutranked && (continues || now - m.movedAt >= m.options.discoveryMax);
-}
-
-/** How many more voters the domain needs before its first group forms. */
-export function votersLacking({ profile }: Membership, nodes: readonly NodeInfo[]): number {
-  const { voters } = profile.capabilities;
-  return voters === 0 ? 0 : Math.max(0, majorityOf(voters) - nodes.filter(isVoter).length);
 }
 
 /** Tells the node that can propose it which changes this node wants. */
@@ -176,7 +170,7 @@ function leaveAlone(m: Membership, state: DomainState, since: Millis, now: Milli
   if (now < soughtUntil) wake(m, soughtUntil);
   const rest = state.nodes.filter(({ id }) => id !== m.id);
   // the domain decides no leave that makes it too light
-  const light = isHeavy(state, state.nodes) && !isHeavy(state, rest) && now - since >= 2 * m.options.timeout;
+  const light = areTooLight(state, rest) && now - since >= 2 * m.options.timeout;
   const stops = isIndispensable(m, state) && now - since >= stopsAfter(m, state);
   const inVain = light || stops || now - since >= lastResort(m);
   if (!last && !inVain) return false;

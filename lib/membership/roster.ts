@@ -9,26 +9,22 @@
  *
  * Earlier releases know no roster, so a state has none while it, or the state before it, has such a node.
  */
-import { nameOf, type NodeId } from '../ids.js';
+import type { NodeId } from '../ids.js';
 import { nodesMax } from '../limits.js';
 import { isDivisible, isDurable } from '../wire/capabilities.js';
 import { isSide } from './domain-ids.js';
-import type { Change, DomainState, GroupSettings, GroupState, Holder, NodeInfo, Roster, Seat } from './state.js';
-
-/** The smallest majority of so many voters. */
-export function majorityOf(voters: number): number {
-  return Math.floor(voters / 2) + 1;
-}
-
-/** True if a node counts towards the stated number of voters. */
-export function isVoter({ weight }: Pick<NodeInfo, 'weight'>): boolean {
-  return weight > 0;
-}
-
-/** The number of voters that is in force in a state; 0 if none is. */
-export function votersOf({ roster }: Pick<DomainState, 'roster'>): number {
-  return roster?.voters ?? 0;
-}
+import { isVoter, statedBy, votersOf } from './quorum.js';
+import {
+  succeeds,
+  type Change,
+  type DomainState,
+  type GroupSettings,
+  type GroupState,
+  type Holder,
+  type NodeInfo,
+  type Roster,
+  type Seat,
+} from './state.js';
 
 /** The holders that a state knows of. */
 export function holdersOf(state: DomainState | null): readonly Holder[] {
@@ -43,11 +39,6 @@ export function seatsOf({ nodes, roster }: DomainState): readonly Seat[] {
 /** True if all nodes of a domain can keep a roster. A side of a cut keeps none. */
 export function keepsRoster({ id, nodes }: Pick<DomainState, 'id' | 'nodes'>): boolean {
   return !isSide(id) && nodes.every(({ capabilities }) => capabilities.keepsRoster);
-}
-
-/** True if a node has the name or the address of an earlier one. That one has ended, or lives on as this node. */
-export function succeeds(node: Pick<NodeInfo, 'name' | 'address'>, { id, address }: Seat): boolean {
-  return node.name === nameOf(id) || node.address === address;
 }
 
 /** True if a group's state exists only in the memory of its members, and is never merged with another. */
@@ -70,16 +61,6 @@ export function asHolder(
 /** The change that releases a holder: the exclusion of a node that is out already. Earlier releases ignore it. */
 export function releaseOf(node: NodeId): Change & { kind: 'exclude' } {
   return { kind: 'exclude', node, cause: 'failed', dead: true };
-}
-
-/**
- * The number of voters that these nodes put in force. It changes once all that state a number state the same one, and
- * are a majority of it. So a rolling restart changes it, and one node with a wrong number does not (Q3).
- */
-export function statedBy(nodes: readonly NodeInfo[], before: number): number {
-  const numbers = nodes.filter(isVoter).flatMap((node) => node.capabilities.voters || []);
-  const [stated = 0, other] = new Set(numbers);
-  return other === undefined && numbers.length >= majorityOf(stated) ? stated : before;
 }
 
 /** The roster of the state that follows `before`, and has these nodes and holders. */

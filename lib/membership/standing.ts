@@ -19,8 +19,8 @@ import { founderOf } from './domain-ids.js';
 import { isQuorate, isSurelyGone } from './judging.js';
 import type { Ranking } from './messages.js';
 import { scoreOf, type Standing } from './others.js';
-import { isQuorum } from './quorum.js';
-import { keepsRoster, votersOf } from './roster.js';
+import { isQuorum, votersOf } from './quorum.js';
+import { keepsRoster } from './roster.js';
 import type { DomainState } from './state.js';
 
 /** The standing of the domain that has this state, as this node sees it; null beside an earlier release. */

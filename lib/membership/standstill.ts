@@ -12,6 +12,7 @@ import type { Millis } from '../ids.js';
 import { wake, type Membership, type Outputs } from './control.js';
 import type { Found } from './found.js';
 import type { Peer } from './others.js';
+import { confirmsDeaths } from './quorum.js';
 
 /** Looks at the machine, at most once a heartbeat. */
 export function lookSoon(m: Membership, now: Millis, out: Outputs): void {
@@ -23,7 +24,7 @@ export function lookSoon(m: Membership, now: Millis, out: Outputs): void {
 
 /** Takes in what the machine shows. `silence`: it cannot tell, so the assumption stands unchecked. */
 export function noteStandstill(m: Membership, found: Found, now: Millis): void {
-  if (m.phase.kind !== 'member' || m.state?.rules.quorum !== 'verified-deaths') return;
+  if (m.phase.kind !== 'member' || m.state === null || !confirmsDeaths(m.state)) return;
   m.detector.lastLook = { found, at: now };
   for (const { incarnation } of m.state.nodes) {
     const peer = m.peers.get(incarnation);

@@ -4,7 +4,16 @@
  * All values are immutable. Decree *k* turns state *k - 1* into state *k*, the same at every node. The nodes read a
  * group's views off the decrees, so the data plane never has to agree on membership, only on the cut.
  */
-import type { DecreeNumber, DomainId, GroupId, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
+import {
+  nameOf,
+  type DecreeNumber,
+  type DomainId,
+  type GroupId,
+  type Incarnation,
+  type Millis,
+  type NodeId,
+  type ViewId,
+} from '../ids.js';
 import { smallDomainMax } from '../limits.js';
 import type { Capabilities } from '../wire/capabilities.js';
 
@@ -239,4 +248,9 @@ export function hasFolder({ capabilities }: Profile): boolean {
 /** True if the node runs a later release than 0.1.0. */
 export function keepsLedger({ capabilities }: Profile): boolean {
   return capabilities.keepsLedger;
+}
+
+/** True if a node has the name or the address of an earlier one. That one has ended, or lives on as this node. */
+export function succeeds(node: Pick<NodeInfo, 'name' | 'address'>, { id, address }: Seat): boolean {
+  return node.name === nameOf(id) || node.address === address;
 }

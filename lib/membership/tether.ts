@@ -23,6 +23,7 @@ import { peerOf, wake, type Membership, type Outputs } from './control.js';
 import { hear, roundTripOf } from './detector.js';
 import type { Found } from './found.js';
 import type { Peer } from './others.js';
+import { confirmsDeaths } from './quorum.js';
 import { ageRank, type DomainState, type NodeInfo } from './state.js';
 
 /** In a domain of up to this many nodes, each node is tethered to all others. */
@@ -85,7 +86,7 @@ export function tetherBroke(m: Membership, address: string, now: Millis): void {
  * that finds its crash tells all others.
  */
 function isLeftToOthers({ id, state }: Membership, address: string): boolean {
-  if (state === null || state.nodes.length <= meshMax || state.rules.quorum === 'majority') return false;
+  if (state === null || state.nodes.length <= meshMax || !confirmsDeaths(state)) return false;
   const own = ageRank(state, id);
   const distance = Math.abs(own - state.nodes.findIndex((node) => node.address === address));
   return own >= heads && Math.min(distance, state.nodes.length - distance) > neighbours;
@@ -97,7 +98,7 @@ function isLeftToOthers({ id, state }: Membership, address: string): boolean {
  * does it show its sender's state, so it counts for nothing where deaths are confirmed (D15).
  */
 export function noteArriving(m: Membership, address: string, now: Millis): void {
-  if (m.state?.rules.quorum === 'verified-deaths') return;
+  if (confirmsDeaths(m.state)) return;
   noteStreaming(m, address, now);
   for (const peer of peersAt(m, address)) {
     if (peer.claimedAt === null && roundTripOf(m.detector, peer) > 0) hear(m.detector, peer, now, false);
@@ -116,7 +117,7 @@ export function noteStreaming(m: Membership, address: string, now: Millis): void
 export function lookAt(m: Membership, state: DomainState, node: NodeInfo, now: Millis): void {
   const peer = peerOf(m, node, now);
   if (peer.probes > 0 || peer.goneAt !== null) return;
-  const isTakeover = ageRank(state, node.id) < heads && state.rules.quorum === 'majority';
+  const isTakeover = ageRank(state, node.id) < heads && !confirmsDeaths(state);
   const isNeeded = state.nodes.length <= meshMax || ageRank(state, m.id) < heads || isTakeover;
   peer.probes = 1;
   peer.probeAt = isNeeded ? now : now + m.options.heartbeat;

@@ -12,6 +12,7 @@
  */
 import type { Times } from '../wire/capabilities.js';
 import type { Membership } from './control.js';
+import { confirmsDeaths } from './quorum.js';
 import type { DomainState, Profile } from './state.js';
 
 type Claimant = Pick<Profile, 'capabilities'>;
@@ -54,7 +55,7 @@ export function timesFault(state: DomainState, joiner: Claimant, own: Times): st
  * founding back: a rolling restart may have replaced the founder's.
  */
 export function timesToCompare(state: DomainState, caller: Claimant, own: Times): Times {
-  if (state.rules.quorum !== 'verified-deaths') return state.rules;
+  if (!confirmsDeaths(state)) return state.rules;
   const known = state.nodes.map((node) => timesOf(node) ?? state.rules);
   const isKnown = [state.rules, ...known].some((times) => areSame(times, own));
   if (isKnown && timesFault(state, caller, own) === null) return own;

@@ -22,7 +22,7 @@ import {
   noteWritten,
 } from '../membership/membership.js';
 import type { Decree, DomainState, LeaveCause } from '../membership/state.js';
-import { weightOf } from '../membership/quorum.js';
+import { weightOf, isVoter, votersOf } from '../membership/quorum.js';
 import { hasFolder } from '../membership/state.js';
 import type { Group } from '../state/group.js';
 import { type Node, log, trace } from '../state/node.js';
@@ -32,7 +32,7 @@ import { Section } from '../wire/packet.js';
 import { isDivisible } from '../wire/capabilities.js';
 import { isSide } from '../membership/domain-ids.js';
 import { groupsTouchedBy } from '../membership/decree.js';
-import { isVolatile, isVoter, votersOf } from '../membership/roster.js';
+import { isVolatile } from '../membership/roster.js';
 import { holdSends } from './resuming-sends.js';
 import { keepCopy, judgeCopies } from './former.js';
 

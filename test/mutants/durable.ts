@@ -217,9 +217,11 @@ export const durableMutants: readonly Mutant[] = [
     name: 'a majority of folders will do where deaths are verified',
     rule: 'P7',
     why: 'The domain forks from a node that went on alone.',
-    file: 'membership/restart/presence.js',
-    find: "state.rules.quorum === 'verified-deaths'",
-    replace: '!hit()',
+    file: 'membership/quorum.js',
+    find: `if (confirmsDeaths(state))
+        return absent.size === 0;`,
+    replace: `if (confirmsDeaths(state) && !hit())
+        return absent.size === 0;`,
     foundBy: 'durable/rules',
     title: 'P7: with',
   },

@@ -8,11 +8,11 @@ import { incarnationOf, type Millis } from '../../ids.js';
 import { isDeserted, isReplaced } from '../absence.js';
 import type { Membership, Outputs } from '../control.js';
 import { domainTag } from '../domain-ids.js';
-import { votingIn } from '../quorum.js';
-import { isVoter, keepsRoster, majorityOf, succeeds, votersOf } from '../roster.js';
-import { hasFolder, nodeOf, type DomainState, type Seat } from '../state.js';
+import { absentFrom, blocksAllQuorums, confirmsDeaths, fillAllSeats, votersOf, votingSeatsOf } from '../quorum.js';
+import { keepsRoster } from '../roster.js';
+import { hasFolder, nodeOf, succeeds, type DomainState, type Seat } from '../state.js';
 import type { Presence } from './estate.js';
-import { absentFrom, newcomersAmong, presenceOf, seatsHeldBy, votingSeatsOf } from './presence.js';
+import { presenceOf } from './presence.js';
 
 /** True if a voter's domain has never had a majority of the voters, and so has never had a group. */
 export function isForming(m: Membership, state: DomainState): boolean {
@@ -29,25 +29,26 @@ export function hasEnded(
   out: Outputs,
 ): boolean {
   const voters = votersOf(state);
-  const here = answers.filter(({ who }) => isVoter(who)).length;
+  const isCountedOut = fillAllSeats(
+    answers.map(({ who }) => who),
+    voters,
+  );
   const absent = absentFrom(state, answers);
   // a life that does not answer may be the same process, which has gone on in a later founding
   const replaced = absent.filter(
     (seat) => answers.some(({ who }) => succeeds(who, seat)) || (voters === 0 && isReplaced(m, state, seat, now)),
   );
-  const deserted = absent.filter((seat) => !replaced.includes(seat) && isDeserted(m, seat, now, out, here >= voters));
+  const deserted = absent.filter((seat) => !replaced.includes(seat) && isDeserted(m, seat, now, out, isCountedOut));
   if (isHeardElsewhere(m, state, answers, now) || absent.some((seat) => isDiskAwaited(m, state, seat, replaced)))
     return false;
   const haveAllEnded = replaced.length + deserted.length === absent.length;
   if (voters === 0) return haveAllEnded && hasNoSuccessors(m, state);
-  if (here < majorityOf(voters)) return false;
   // where restarted nodes come back at their addresses, an address at which nobody listens is a machine without a node
   const areAddressesFixed = answers.some(({ who }) => replaced.some(({ address }) => address === who.address));
-  if (haveAllEnded && here + (areAddressesFixed ? deserted.length : 0) >= voters) return true;
+  const unused = areAddressesFixed ? deserted.length : 0;
   const seen = absent.filter((seat) => wasSeenCrashing(m, state, seat, replaced.includes(seat)));
   const idle = hasCastingVote(m, state, [...replaced, ...deserted, ...seen]) ? seen.length : 0;
-  const accounted = seatsHeldBy(state, answers) + idle + newcomersAmong(state, answers);
-  return Math.max(voters, votingIn(state).length) - accounted < majorityOf(voters);
+  return blocksAllQuorums(state, answers, haveAllEnded ? unused : null, idle);
 }
 
 /**
@@ -63,9 +64,9 @@ function hasCastingVote(m: Membership, state: DomainState, ended: readonly Seat[
  * Without a stated number: true if nodes that have ended cannot have handed the domain on to others that this node does
  * not hear. Only one machine can show that. A directory waits for the logs of its groups in any case (P9).
  */
-function hasNoSuccessors({ phase, estate }: Membership, { rules }: DomainState): boolean {
+function hasNoSuccessors({ phase, estate }: Membership, state: DomainState): boolean {
   const isAlone = phase.kind === 'seeking' && phase.sight.found !== 'somebody';
-  return isAlone && (rules.quorum === 'verified-deaths' || estate?.isOnDisk === true);
+  return isAlone && (confirmsDeaths(state) || estate?.isOnDisk === true);
 }
 
 /**

@@ -2,9 +2,9 @@
 import { incarnationOf, nodeId, type Incarnation, type NodeId } from '../../ids.js';
 import type { Membership } from '../control.js';
 import { rulesOf } from '../founding.js';
-import { isQuorum, votingIn } from '../quorum.js';
-import { isVoter, majorityOf, seatsOf, succeeds, votersOf } from '../roster.js';
-import { hasFolder, hasPublicKeys, type DomainState, type Seat } from '../state.js';
+import { absentFrom, confirmsDeaths } from '../quorum.js';
+import { seatsOf } from '../roster.js';
+import { hasPublicKeys, type DomainState } from '../state.js';
 import { timesToCompare } from '../timing.js';
 import type { Caller, Estate, Presence } from './estate.js';
 import { isOutside } from './votes.js';
@@ -30,44 +30,6 @@ export function presenceOf(m: Membership, state: DomainState): Presence {
 /** All answers, this node's own first. */
 export function allPresent(m: Membership, estate: Estate, state: DomainState): readonly Presence[] {
   return [presenceOf(m, state), ...estate.present.values()];
-}
-
-/** The seats that have a vote. */
-export function votingSeatsOf(state: DomainState): readonly Seat[] {
-  return [...votingIn(state), ...(state.roster?.vacant ?? [])];
-}
-
-/** The seats for which none of these answers speaks. */
-export function absentFrom(state: DomainState, answers: readonly Presence[]): readonly Seat[] {
-  const lives = new Set(answers.flatMap((answer) => answer.lives));
-  return votingSeatsOf(state).filter(({ id }) => !lives.has(incarnationOf(id)));
-}
-
-/** The number of seats for which these answers speak. */
-export function seatsHeldBy(state: DomainState, answers: readonly Presence[]): number {
-  return votingSeatsOf(state).length - absentFrom(state, answers).length;
-}
-
-/** How many of these answers come from voters that can take a seat that nobody has had yet. */
-export function newcomersAmong(state: DomainState, answers: readonly Presence[]): number {
-  const seats = votingSeatsOf(state);
-  const isNew = ({ who, lives }: Presence) =>
-    lives.length === 0 && isVoter(who) && !seats.some((seat) => succeeds(who, seat));
-  return Math.max(0, Math.min(votersOf(state) - seats.length, answers.filter(isNew).length));
-}
-
-/**
- * True if these answers can decide for the state. Where deaths are confirmed, any one node may have gone on alone, so
- * every node has to be accounted for (P7). Vacant seats vote too, and a new folder votes for a seat that nobody has had
- * yet (Q2).
- */
-export function areEnough(state: DomainState, answers: readonly Presence[]): boolean {
-  const absent = new Set(absentFrom(state, answers).map(({ id }) => id));
-  if (state.rules.quorum === 'verified-deaths') return absent.size === 0;
-  const voters = votersOf(state);
-  if (votingIn(state).length >= voters) return isQuorum(state, (id) => !absent.has(id));
-  const folders = answers.filter(({ who }) => hasFolder(who));
-  return seatsHeldBy(state, answers) + newcomersAmong(state, folders) >= majorityOf(voters);
 }
 
 /** True if the caller's options allow it to be a node of this founding. */
@@ -112,7 +74,7 @@ export function restartWait(m: Membership): Wait | null {
   const who = absentFrom(estate.state, answers).map(({ id }) => id);
   if (who.length === 0) return null;
   const names = answers.map((answer) => `'${answer.who.name}'`).join(', ');
-  const needed = estate.state.rules.quorum === 'majority' ? 'a majority' : 'all';
+  const needed = confirmsDeaths(estate.state) ? 'all' : 'a majority';
   const what = estate.isOnDisk
     ? `the folders of ${needed} of the domain's last nodes; forceOn([${names}]) would give up every message that ` +
       'only the missing folders hold; missing'

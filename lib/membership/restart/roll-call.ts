@@ -16,26 +16,15 @@ import { changedSince, tail } from '../decree-log.js';
 import { applyChange, applyDecree, draftOf } from '../decree.js';
 import { isQuorate } from '../judging.js';
 import { isRunning } from '../meeting.js';
-import { canGoOn, keepsWeight } from '../quorum.js';
-import { holdersOf, releaseOf, seatsOf, votersOf } from '../roster.js';
+import { absentFrom, canGoOn, canRecover, keepsWeight, votersOf } from '../quorum.js';
+import { holdersOf, releaseOf, seatsOf } from '../roster.js';
 import { nodeOf, type Change, type Decree, type DomainState, type Seat } from '../state.js';
 import { hasEnded, isForming } from './ending.js';
 import type { Estate, Presence } from './estate.js';
 import { endFounding, giveWay } from './giving-up.js';
 import { followInLedger } from './ledger.js';
 import { takeLegacy } from './legacy.js';
-import {
-  absentFrom,
-  allPresent,
-  areEnough,
-  callerOf,
-  changedOptions,
-  fits,
-  presenceOf,
-  restartWait,
-  startThem,
-  wayTo,
-} from './presence.js';
+import { allPresent, callerOf, changedOptions, fits, presenceOf, restartWait, startThem, wayTo } from './presence.js';
 import { isOutside, knownDecrees, knownState } from './votes.js';
 
 /** A turn of a node that has an estate. */
@@ -98,14 +87,14 @@ function call(m: Membership, estate: Estate, state: DomainState, now: Millis, ou
 /** Takes the next steps that the answers allow. */
 function advance(m: Membership, estate: Estate, state: DomainState, now: Millis, out: Outputs): void {
   const answers = () => allPresent(m, estate, state);
-  if (!areEnough(state, answers()) || !fits(state, callerOf(m))) return wait(m, estate, state, now, out);
+  if (!canRecover(state, answers()) || !fits(state, callerOf(m))) return wait(m, estate, state, now, out);
   const ballot = estate.attempt?.ballot ?? prepare(m, estate, state, now);
   if (ballot === null) return;
   if (answers().some(({ promised }) => compareBallots(promised, ballot) > 0)) return pause(m, estate, now);
   let decree = estate.attempt?.decree ?? null;
   if (decree === null) {
     const promises = answers().filter(({ promised }) => compareBallots(promised, ballot) === 0);
-    if (!areEnough(state, promises)) return;
+    if (!canRecover(state, promises)) return;
     const carried = valueToCarry(new Map(promises.map(({ who, accepted }) => [wayTo(who).id, accepted])));
     if (carried === null && hasFallenSilent(m, state, promises, now)) return;
     decree = carried ?? replacing(m, estate, state, now);
@@ -115,7 +104,7 @@ function advance(m: Membership, estate: Estate, state: DomainState, now: Millis,
     estate.callAt = now;
   }
   const votes = answers().filter(({ accepted }) => accepted !== null && compareBallots(accepted.ballot, ballot) === 0);
-  if (areEnough(state, votes)) announce(m, estate, state, decree, now, out);
+  if (canRecover(state, votes)) announce(m, estate, state, decree, now, out);
 }
 
 /** Begins a ballot in the rank of a dead life. Null if this node has no life in the state. */
@@ -165,7 +154,7 @@ function replacing(m: Membership, estate: Estate, state: DomainState, now: Milli
   const releases = releasesBy(state, answers, excluded);
   const changes = [...exclusions, ...releases, ...joins].filter((one) => applyChange(draft, one));
   const decree = { number: draft.number, changes };
-  return changes.length > 0 && canGoOn(state, draft.nodes) && keepsWeight(state, decree) ? decree : null;
+  return changes.length > 0 && canGoOn(state, draft.nodes) && keepsWeight(state, draft.nodes) ? decree : null;
 }
 
 /** Releases the holders whose folders other processes have taken over (H2). */
@@ -207,7 +196,7 @@ function wait(m: Membership, estate: Estate, state: DomainState, now: Millis, ou
   const answers = allPresent(m, estate, state);
   // only a node that holds a life of the state can propose
   const mayPropose = ({ who, lives }: Presence): boolean => lives.length > 0 && fits(state, who);
-  const isHopeless = !areEnough(state, answers) || !answers.some(mayPropose);
+  const isHopeless = !canRecover(state, answers) || !answers.some(mayPropose);
   estate.overSince = isHopeless && hasEnded(m, state, answers, now, out) ? (estate.overSince ?? now) : null;
   if (estate.overSince !== null) return foundAnew(m, estate.overSince, state, answers, now, out);
   estate.isWaiting = true;

@@ -3,7 +3,8 @@
  * goes no further there. A course without a crash has no excuse.
  */
 import { knownState } from '../../../lib/membership/restart/votes.js';
-import { majorityOf, seatsOf } from '../../../lib/membership/roster.js';
+import { seatsOf } from '../../../lib/membership/roster.js';
+import { majorityOf } from '../../../lib/membership/quorum.js';
 import type { Fork } from './promises.js';
 import { type World, names, timeout } from './world.js';
 

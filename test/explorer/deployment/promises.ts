@@ -10,7 +10,7 @@
  *
  * MINORITY and RESUMES are promised only with a stated number of voters.
  */
-import { majorityOf } from '../../../lib/membership/roster.js';
+import { majorityOf } from '../../../lib/membership/quorum.js';
 import type { Violation } from '../judge.js';
 import { spell, subsets } from './faults.js';
 import type { History } from './program.js';

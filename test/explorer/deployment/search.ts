@@ -9,7 +9,7 @@
  * when it comes to rest in such a world.
  */
 import { createHash } from 'node:crypto';
-import { majorityOf } from '../../../lib/membership/roster.js';
+import { majorityOf } from '../../../lib/membership/quorum.js';
 import { copyData } from '../copy.js';
 import type { Violation } from '../judge.js';
 import { playCourse } from './course.js';
