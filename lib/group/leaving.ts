@@ -6,7 +6,7 @@
 import { type Node, trace } from '../state/node.js';
 import { must } from '../assert.js';
 import { pass } from './replica.js';
-import { mayHaveHeir } from '../membership/heirs.js';
+import { mayHaveHeir } from '../membership/last-copy.js';
 import { leaveGroup as leaveGroupByDecree } from '../membership/requesting.js';
 import { endAsksOf } from '../requests/answers.js';
 import { heartbeatsToHearOfHeirs, timeoutsToHandOver } from '../limits.js';

@@ -2,7 +2,7 @@
 import type { Millis } from '../ids.js';
 import { multicast, wake, type Membership, type Outputs, type Sender } from './control.js';
 import { missesOldest, noteWanted } from './excuses.js';
-import { isNeeded } from './holders.js';
+import { isNeeded } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
 import { nodeByIncarnation, type DomainState } from './state.js';
 

@@ -1,7 +1,7 @@
 /**
  * What the proposer proposes when it is free to choose: every change that is waiting, in one decree.
  */
-import type { Millis, NodeId } from '../ids.js';
+import type { Millis } from '../ids.js';
 import {
   changesPerDecreeMax,
   decreeBytesMax,
@@ -9,15 +9,13 @@ import {
   joinsCountedFor,
   joinsPerSecondMax,
 } from '../limits.js';
-import { listsBy } from '../lists.js';
 import { wake, type Membership } from './control.js';
 import { changedSince, covers } from './decree-log.js';
 import { applyChange, draftOf } from './decree.js';
 import { domainTag } from './domain-ids.js';
 import { changeBytes } from './forms.js';
-import { sparingHeirs } from './heirs.js';
-import { sparingHolders } from './holders.js';
-import { exclusions, isSilentForGood, isSurelyGone } from './judging.js';
+import { exclusions, isSurelyGone } from './judging.js';
+import { sparingHeirs, sparingHolders, sparingLastMembers } from './last-copy.js';
 import type { Offer } from './others.js';
 import { isHeardByAll } from './probation.js';
 import { canGoOn, confirmsDeaths, keepsQuorum, keepsWeight, roomForJoiners } from './quorum.js';
@@ -40,7 +38,7 @@ export function gather(m: Membership, state: DomainState, now: Millis): Decree |
       requests.filter((change) => change.kind !== 'leave'),
     ),
   );
-  const gone = sparing(m, state, requests, sparingHolders(m, state, exclusions(m, state, now), now), now);
+  const gone = sparingLastMembers(m, state, sparingHolders(m, state, exclusions(m, state, now), now), requests, now);
   if (requests.length + joiners.length + gone.length === 0) return null;
   if (leaves.length + gone.length === 0 && awaitsNewcomers(m, state, now)) return null;
   // Leavers can wait, and the proposer itself longest. If the nodes that stay are too few to go on without the excluded
@@ -116,41 +114,6 @@ function leavesVoters(m: Membership, state: DomainState, decree: Decree): boolea
   if (stay.length === state.nodes.length) return true;
   const voters = new Set(stay.filter((node) => isInside(m, state, node)).map(({ id }) => id));
   return canGoOn(state, stay, (id) => voters.has(id));
-}
-
-/**
- * The exclusions, without silent nodes that would be the last of a group beside the members that leave it. Such a node
- * may only be slow, and it has the state that would be gone with the leavers. So the leavers wait for it, for as long
- * as a node waits for another.
- */
-function sparing(
-  m: Membership,
-  state: DomainState,
-  requests: readonly Change[],
-  gone: readonly (Change & { kind: 'exclude' })[],
-  now: Millis,
-): readonly (Change & { kind: 'exclude' })[] {
-  if (gone.every(({ node }) => isSurelyGone(m, node))) return gone;
-  const isGone = (id: NodeId) => gone.some(({ node }) => node === id);
-  const leavers = new Set(requests.flatMap((change) => (change.kind === 'leave' ? [change.node] : [])));
-  const byGroup = listsBy(
-    requests.filter((change) => change.kind === 'group-leave'),
-    ({ group }) => group,
-  );
-  const leaves = (id: NodeId, group: string) =>
-    leavers.has(id) ||
-    (id === m.id && (m.isLeaving || m.wishes.leaves.has(group))) ||
-    byGroup.get(group)?.some(({ node }) => node === id);
-  const isAnybodyLeaving = m.isLeaving || leavers.size > 0;
-  const last = new Set<NodeId>();
-  for (const { name, members } of state.groups.values()) {
-    const staying = members.filter(({ node }) => !leaves(node, name));
-    if (!isAnybodyLeaving && staying.length === members.length) continue;
-    if (staying.every(({ node }) => isGone(node))) {
-      for (const { node } of staying) last.add(node);
-    }
-  }
-  return gone.filter(({ node }) => !last.has(node) || isSurelyGone(m, node) || isSilentForGood(m, node, now));
 }
 
 /**

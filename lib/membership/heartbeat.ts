@@ -21,7 +21,7 @@ import {
 } from './control.js';
 import { lagOf } from './detector.js';
 import { isExcused } from './excuses.js';
-import { isNeeded } from './holders.js';
+import { isNeeded } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
 import { strangersHeard } from './probation.js';
 import { rankingOf, standingOf, strengthOf } from './standing.js';

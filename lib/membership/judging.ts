@@ -14,13 +14,13 @@
 import { must } from '../assert.js';
 import { incarnationOf, type Incarnation, type Millis, type NodeId } from '../ids.js';
 import { heartbeatsToComeRound } from '../limits.js';
-import { lastResort, log, wake, type Membership, type Outputs } from './control.js';
+import { log, wake, type Membership, type Outputs } from './control.js';
 import { mournedFrom, noteDoubt } from './deaths.js';
 import { connectedBy, muteFrom, silentSince, suspectAt, unheardSince } from './detector.js';
 import { noteWanted, reviewExcuses } from './excuses.js';
 import type { Peer } from './others.js';
 import { areTooLight, canDoWithout, isQuorum, votersOf, weightOf } from './quorum.js';
-import { ageRank, nodeByIncarnation, nodeOf, type Change, type DomainState, type NodeInfo } from './state.js';
+import { ageRank, nodeByIncarnation, nodeOf, type DomainState, type Exclusion, type NodeInfo } from './state.js';
 import { lookAt } from './tether.js';
 
 /** True if this node suspects the given one. */
@@ -281,21 +281,8 @@ export function isSurelyGone(m: Membership, id: NodeId): boolean {
   return m.confirmed.has(id) || (m.peers.get(incarnationOf(id))?.goneAt ?? null) !== null;
 }
 
-/**
- * True if a node has been silent for the longest time that a node waits for another. If not, this node looks again when
- * that time is over.
- */
-export function isSilentForGood(m: Membership, id: NodeId, now: Millis): boolean {
-  const peer = m.peers.get(incarnationOf(id));
-  if (!peer) return false;
-  // silence that this process slept through does not count
-  const due = Math.max(silentSince(peer), m.detector.awakeSince) + lastResort(m);
-  if (due > now) wake(m, due);
-  return due <= now;
-}
-
 /** The exclusions that the proposer ought to propose: the dead first, then living nodes that others do not hear. */
-export function exclusions(m: Membership, state: DomainState, now: Millis): readonly (Change & { kind: 'exclude' })[] {
+export function exclusions(m: Membership, state: DomainState, now: Millis): readonly Exclusion[] {
   const suspects = state.nodes.filter((node) => m.suspects.has(node.id));
   const isDeafItself = !hearsMost(m, state, now);
   const dead = isDeafItself ? suspects.filter(({ id }) => isSurelyGone(m, id)) : suspects;

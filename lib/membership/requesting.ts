@@ -22,7 +22,7 @@ import {
   type Sender,
 } from './control.js';
 import { believedProposer, isSurelyGone } from './judging.js';
-import { isIndispensable, isInMemory, stopsAfter } from './leavers.js';
+import { isIndispensable, isInMemory, isNeedless, stopsAfter } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
 import { areTooLight, fillAllSeats, isHeavy, votersLacking } from './quorum.js';
 import { whyNoRoom } from './room.js';
@@ -34,6 +34,7 @@ import {
   type DomainState,
   type GroupSettings,
   type GroupState,
+  type Holder,
   type NodeInfo,
 } from './state.js';
 import { fitting, hasWishes, refuseBeyondRoom, reviewGroup, wishesOf } from './wishes.js';
@@ -233,4 +234,20 @@ export function onGroupRefusal(
 function concernsOnly({ state }: Membership, change: Change, id: NodeId): boolean {
   if (change.kind === 'exclude') return holdersOf(state).some((holder) => holder.id === change.node);
   return change.kind !== 'join' && change.node === id;
+}
+
+/** Asks to release the holders for which no group has to wait any more. */
+export function reviewHolders(m: Membership, now: Millis, out: Outputs): void {
+  const { state } = m;
+  if (m.phase.kind !== 'member' || state === null) return;
+  for (const holder of holdersOf(state)) {
+    if (!m.wishes.releases.has(holder.id) && isNeedless(m, state, holder, now, out)) release(m, holder, now);
+  }
+}
+
+/** Asks the domain to release a holder. */
+export function release(m: Membership, { id }: Holder, now: Millis): void {
+  m.wishes.releases.add(id);
+  m.requestAt = now;
+  wake(m, now);
 }

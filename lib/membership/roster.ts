@@ -16,8 +16,8 @@ import { isSide } from './domain-ids.js';
 import { isVoter, statedBy, votersOf } from './quorum.js';
 import {
   succeeds,
-  type Change,
   type DomainState,
+  type Exclusion,
   type GroupSettings,
   type GroupState,
   type Holder,
@@ -59,7 +59,7 @@ export function asHolder(
 }
 
 /** The change that releases a holder: the exclusion of a node that is out already. Earlier releases ignore it. */
-export function releaseOf(node: NodeId): Change & { kind: 'exclude' } {
+export function releaseOf(node: NodeId): Exclusion {
   return { kind: 'exclude', node, cause: 'failed', dead: true };
 }
 

@@ -182,6 +182,9 @@ export type Change =
   /** A new view of the same members has to follow this one, because the member has sent a barrier in it. */
   | { readonly kind: 'group-barrier'; readonly group: string; readonly node: NodeId; readonly view: ViewId };
 
+/** A change that excludes a node. */
+export type Exclusion = Change & { readonly kind: 'exclude' };
+
 /** One agreed change of the domain. */
 export interface Decree {
   readonly number: DecreeNumber;

@@ -8,7 +8,7 @@ import { changesPerDecreeMax, decreeBytesMax } from '../limits.js';
 import { codecOf, durableMark, isDivisible, isDurable } from '../wire/capabilities.js';
 import type { Membership, Outputs } from './control.js';
 import { changeBytes } from './forms.js';
-import { isOutdated } from './heirs.js';
+import { isOutdated } from './last-copy.js';
 import { whyNoRoom } from './room.js';
 import { releaseOf } from './roster.js';
 import { membershipIn, sameSettings, type Change, type DomainState, type GroupSettings } from './state.js';
@@ -54,7 +54,7 @@ export function wishesOf(m: Membership): readonly Change[] {
 
 /** Barriers come before joins: a group stands still until its barrier's decree, and thousands of joins may wait. */
 function* groupWishes({ id: node, wishes, barriers, complete, isLeaving, state }: Membership): Iterable<Change> {
-  // announces why this node leaves its groups: see `leavers.ts`
+  // announces why this node leaves its groups: see `last-copy.ts`
   if (isLeaving && wishes.leaves.size > 0 && state?.roster?.voters) yield { kind: 'leave', node };
   for (const holder of wishes.releases) yield releaseOf(holder);
   for (const group of wishes.leaves) yield { kind: 'group-leave', group, node };

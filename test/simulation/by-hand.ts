@@ -7,7 +7,7 @@ import type { Node } from '../../lib/node/node.js';
 import type { Packet } from '../../transport/simulation/network.js';
 import { type Process, type World, onTimer, post, runUntil } from './world.js';
 import { lastResort, type Membership } from '../../lib/membership/control.js';
-import { sparingHolders } from '../../lib/membership/holders.js';
+import { sparingHolders } from '../../lib/membership/last-copy.js';
 import { exclusions, mayPropose, believedProposer } from '../../lib/membership/judging.js';
 import { ageRank } from '../../lib/membership/state.js';
 
