@@ -18,7 +18,7 @@ import type {
   WallTime,
   Incarnation,
 } from './ids.js';
-import type { Forced } from './membership/control.js';
+import type { Forced } from './membership/outputs.js';
 import type { DomainState, GroupSettings, LeaveCause, Order } from './membership/state.js';
 import type { Train } from './multicasts/train.js';
 import type { TraceRecord } from './trace/format.js';

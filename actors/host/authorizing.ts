@@ -5,7 +5,7 @@
  * itself to some groups when it joined, the others keep it out of all other groups.
  */
 import type { Authorize } from '../../lib/membership/authorizing.js';
-import { markedBy } from '../../lib/membership/restart/tombstones.js';
+import { markedBy } from '../../lib/membership/restart/ledger.js';
 import type { Looker } from '../../lib/state/options.js';
 import type { AuthorizeRequest } from '../types/options.js';
 import { claimsFrom } from './claims.js';

@@ -1,7 +1,7 @@
 /** One life of a node, from its start until it has left its domain or starts again. */
 import type { NodeEvent } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
-import type { Forced } from '../../lib/membership/control.js';
+import type { Forced } from '../../lib/membership/outputs.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import type { Node } from '../../lib/node/node.js';
 import type { Rekeying } from '../../transport/sealing/rekeying.js';

@@ -1,6 +1,6 @@
 /** The node's folder: opens and closes it, writes the votes, and brings the votes of dead nodes to the core. */
 import { inheritEvery } from '../../lib/limits.js';
-import { isOutside } from '../../lib/membership/restart/votes.js';
+import { isOutside } from '../../lib/membership/phase.js';
 import { step, type Node } from '../../lib/node/node.js';
 import { openFolder } from '../disk/folder.js';
 import { wake, type Host } from '../host/host.js';

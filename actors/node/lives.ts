@@ -3,7 +3,7 @@
  * and passes on what was not sent.
  */
 import type { NodeId } from '../../lib/ids.js';
-import type { Forced } from '../../lib/membership/control.js';
+import type { Forced } from '../../lib/membership/outputs.js';
 import { formerNodeOf } from '../../lib/node/node.js';
 import { type Host, type Member, wake } from '../host/host.js';
 import { textOf } from '../host/logging.js';

@@ -1,6 +1,6 @@
 /** Begins a node's life: creates the core with the options from the user and the transport. */
 import { nodeId } from '../../lib/ids.js';
-import type { Forced } from '../../lib/membership/control.js';
+import type { Forced } from '../../lib/membership/outputs.js';
 import { bareIdMark } from '../../lib/membership/deaths.js';
 import { withTimes, asReturning } from '../../lib/wire/capabilities.js';
 import { createNode, defaults } from '../../lib/node/node.js';

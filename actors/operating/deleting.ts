@@ -1,7 +1,7 @@
 /** Deletes a group: what the node does that an operator has asked, and what all nodes do. See `tombstones.ts` in `lib`. */
 import { nameOf } from '../../lib/ids.js';
 import { groupNameBytesMax } from '../../lib/limits.js';
-import { buriedBy, deathMarkOf, isBefore, markedBy, momentOf } from '../../lib/membership/restart/tombstones.js';
+import { buriedBy, deathMarkOf, isBefore, markedBy, momentOf } from '../../lib/membership/restart/ledger.js';
 import { holdersOf } from '../../lib/membership/roster.js';
 import { isDivisible } from '../../lib/wire/capabilities.js';
 import { type DomainState, type GroupSettings, membershipIn } from '../../lib/membership/state.js';

@@ -5,9 +5,8 @@ import { advance, createCursor, foundAt, type Cursor } from '../../lib/durable/c
 import { readRecord } from '../../lib/durable/records.js';
 import { incarnationOf } from '../../lib/ids.js';
 import { founderOf } from '../../lib/membership/domain-ids.js';
-import { emptyRoll, type Ledger } from '../../lib/membership/restart/ledger.js';
+import { emptyRoll, type Ledger, isBefore, tombstoneOf } from '../../lib/membership/restart/ledger.js';
 import { isDurable } from '../../lib/wire/capabilities.js';
-import { isBefore, tombstoneOf } from '../../lib/membership/restart/tombstones.js';
 import { readVotes as decodeVotes, type Votes } from '../../lib/membership/restart/votes-form.js';
 import type { DomainState, GroupMember } from '../../lib/membership/state.js';
 import { Malformed } from '../../lib/wire/bytes.js';

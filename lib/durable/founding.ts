@@ -1,6 +1,6 @@
 /** What the founder of a group begins with: the initial state or, in a durable group, one of its logs. */
 import type { GroupItem } from '../events.js';
-import { tombstoneOf } from '../membership/restart/tombstones.js';
+import { tombstoneOf } from '../membership/restart/ledger.js';
 import { forgetGone, takeServed } from '../requests/serving.js';
 import type { Group } from '../state/group.js';
 import { trace, type Node } from '../state/node.js';

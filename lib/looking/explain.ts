@@ -15,7 +15,7 @@ import { type Node, log } from '../state/node.js';
 import { onAllDisks } from '../durable/confirming.js';
 import { diskWait } from '../durable/resuming.js';
 import { restartWait } from '../membership/restart/presence.js';
-import { hasWishes } from '../membership/wishes.js';
+import { hasWishes } from '../membership/requesting.js';
 
 /**
  * One thing for which this node waits, and the nodes on which that depends. Nodes for which it has waited equally long

@@ -6,7 +6,7 @@ import { reasonOf } from '../membership/authorizing.js';
 import { isQuorate } from '../membership/judging.js';
 import { allPresent, restartWait } from '../membership/restart/presence.js';
 import { absentFrom } from '../membership/quorum.js';
-import { isOutside } from '../membership/restart/votes.js';
+import { isOutside } from '../membership/phase.js';
 import type { DomainState } from '../membership/state.js';
 import type { Node } from '../state/node.js';
 import { tagOf } from '../wire/packet.js';

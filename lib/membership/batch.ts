@@ -1,28 +1,27 @@
 /**
  * What the proposer proposes when it is free to choose: every change that is waiting, in one decree.
  */
-import type { Millis } from '../ids.js';
-import {
-  changesPerDecreeMax,
-  decreeBytesMax,
-  heartbeatsHeardFor,
-  joinsCountedFor,
-  joinsPerSecondMax,
-} from '../limits.js';
+import type { DecreeNumber, Millis, NodeId } from '../ids.js';
+import { changesPerDecreeMax, decreeBytesMax, heartbeatsHeardFor } from '../limits.js';
+import { listsBy } from '../lists.js';
+import { ripeJoins } from './admitting.js';
+import { reasonOf } from './authorizing.js';
 import { wake, type Membership } from './control.js';
-import { changedSince, covers } from './decree-log.js';
+import { covers } from './decree-log.js';
 import { applyChange, draftOf } from './decree.js';
 import { domainTag } from './domain-ids.js';
+import { exclusions } from './excluding.js';
 import { changeBytes } from './forms.js';
-import { exclusions, isSurelyGone } from './judging.js';
-import { sparingHeirs, sparingHolders, sparingLastMembers } from './last-copy.js';
-import type { Offer } from './others.js';
-import { isHeardByAll } from './probation.js';
+import { isSurelyGone } from './judging.js';
+import { inLeavingTurn, isOutdated, sparingHeirs, sparingHolders, sparingLastMembers } from './last-copy.js';
+import type { ControlMessageOf } from './messages.js';
+import type { DecreeRequest } from './others.js';
+import { unicast, type Outputs, type Sender } from './outputs.js';
 import { canGoOn, confirmsDeaths, keepsQuorum, keepsWeight, roomForJoiners } from './quorum.js';
-import { inTurns, requestedChanges } from './requested.js';
-import { releaseOf } from './roster.js';
-import { hasPublicKeys, profileOf, type Change, type Decree, type DomainState, type NodeInfo } from './state.js';
-import { mayMix } from './timing.js';
+import { fitting, wishesOf } from './requesting.js';
+import { whyNoRoom, withinRoom } from './room.js';
+import { holdersOf, releaseOf } from './roster.js';
+import { membershipIn, nodeByIncarnation, type Change, type Decree, type DomainState, type NodeInfo } from './state.js';
 
 /** The proposer waits for the requests of so many newcomers. */
 const manyNewcomers = 4;
@@ -31,7 +30,7 @@ const manyNewcomers = 4;
 export function gather(m: Membership, state: DomainState, now: Millis): Decree | null {
   const requests = requestedChanges(m, state);
   const leaves = bearable(m, state, requests);
-  const joiners = joins(m, state, now);
+  const joiners = ripeJoins(m, state, now);
   const others = inTurns(
     sparingHeirs(
       state,
@@ -164,64 +163,109 @@ function compose(state: DomainState, changes: readonly Change[]): { decree: Decr
   return { decree: { number: draft.number, changes: chosen }, nodes: draft.nodes };
 }
 
+/** Requests of which nothing counts any more. The proposer need not compare them with the log again. */
+const lapsed = new WeakSet<DecreeRequest>();
+
+/** The changes that the nodes want, by the nodes' age. */
+function requestedChanges(m: Membership, state: DomainState): readonly Change[] {
+  const wanted = state.nodes.flatMap(({ id }) => {
+    if (id === m.id) return inLeavingTurn(m, state, id, wishesOf(m));
+    const request = m.requests.get(id);
+    if (request === undefined || lapsed.has(request)) return [];
+    const changes = request.at >= state.number ? request.changes : stillMeant(m, state, id, request);
+    if (changes.length === 0) lapsed.add(request);
+    return inLeavingTurn(m, state, id, changes, request.changes);
+  });
+  return withinRoom(m, state, wanted);
+}
+
 /**
- * The joins for the next decree. The proposer waits a moment after the first offer, so that nodes that are started
- * together join together. It also waits a moment after the last nodes that were let in: once it hears these, more can
- * follow by one decree.
+ * The changes of a request that still count. A change lapses if a later decree has settled the same matter: then the
+ * request came late, or twice.
  */
-function joins(m: Membership, state: DomainState, now: Millis): readonly Change[] {
-  const moment = m.options.heartbeat / 10;
-  let ripeAt = Infinity;
-  for (const [incarnation, offer] of m.offers) {
-    if (now - offer.lastAt > m.options.timeout) m.offers.delete(incarnation);
-    else if (mayJoin(m, state, offer, now)) ripeAt = Math.min(ripeAt, offer.firstAt + moment);
+function stillMeant(m: Membership, state: DomainState, id: NodeId, { at, changes }: DecreeRequest): readonly Change[] {
+  if (!covers(m.log, at, state.number)) return [];
+  const settled = settledSince(m, id, at);
+  return changes.filter((wish) => {
+    if (wish.kind === 'group-leave' && isOutdated(state.groups.get(wish.group), at)) return false;
+    if (wish.kind === 'exclude') return holdersOf(state).some((holder) => holder.id === wish.node);
+    return !isMove(wish) || !settled.has(wish.group);
+  });
+}
+
+/** The groups that a node has joined or left by the decrees after this number. */
+function settledSince({ log }: Membership, id: NodeId, at: DecreeNumber): ReadonlySet<string> {
+  const groups = new Set<string>();
+  for (const { changes } of log.slice(at + 1 - (log[0]?.number ?? 0))) {
+    for (const change of changes) if (isMove(change) && change.node === id) groups.add(change.group);
   }
-  const youngest = m.peers.get(state.nodes.at(-1)?.incarnation ?? 0);
-  if (ripeAt < Infinity && youngest !== undefined) ripeAt = Math.max(ripeAt, youngest.watchedAt + moment);
-  if (ripeAt > now) {
-    wake(m, ripeAt);
-    return [];
+  return groups;
+}
+
+function isMove(change: Change): change is Change & { kind: 'group-join' | 'group-leave' } {
+  return change.kind === 'group-join' || change.kind === 'group-leave';
+}
+
+/**
+ * Orders changes of groups that are too many for one decree. The nodes take turns, so that none waits for another's
+ * thousands. A node's turn brings all changes of its next group, so that the group has one new view and not one for
+ * each member.
+ */
+function inTurns(changes: readonly Change[]): readonly Change[] {
+  if (fitting(changes).length === changes.length) return changes;
+  const ofGroups = changes.filter((change) => 'group' in change);
+  const byGroup = listsBy(ofGroups, ({ group }) => group);
+  const queues = new Set(listsBy(ofGroups.toReversed(), ({ node }) => node).values());
+  const ordered: Change[] = [];
+  while (queues.size > 0) {
+    for (const queue of queues) {
+      let next = queue.pop();
+      while (next && !byGroup.has(next.group)) next = queue.pop();
+      if (next === undefined) queues.delete(queue);
+      else {
+        ordered.push(...(byGroup.get(next.group) ?? []));
+        byGroup.delete(next.group);
+      }
+    }
   }
-  const room = roomForJoins(m, now);
-  return [...m.offers.values()]
-    .filter((offer) => mayJoin(m, state, offer, now))
-    .slice(0, room)
-    .filter((_, i, all) => mayMix(state, all.slice(0, i + 1)))
-    .map((offer) => ({ kind: 'join', ...profileOf(offer) }));
+  return ordered;
 }
 
-/** How many nodes may join now. If none may, this node looks again when some may. */
-function roomForJoins(m: Membership, now: Millis): number {
-  const { since, count } = m.joins;
-  if (now - since >= joinsCountedFor) return joinsPerSecondMax;
-  if (count >= joinsPerSecondMax && m.offers.size > 0) wake(m, since + joinsCountedFor);
-  return Math.max(0, joinsPerSecondMax - count);
-}
-
-function mayJoin(m: Membership, state: DomainState, offer: Offer, now: Millis): boolean {
-  // another proposer may have refused this node for its keys, while this proposer still holds the offer
-  if (hasPublicKeys(state) !== (offer.publicKey !== '') || !isRenewed(m, offer, now)) return false;
-  return isNew(m, state, offer) && isHeardByAll(m, state, offer, now);
-}
-
-/**
- * True if a node still wants to join, which it says again and again. A process that stood still may read offers that
- * are long out of date. So after a standstill only the next offer counts.
- */
-function isRenewed({ options, detector }: Membership, { lastAt }: Offer, now: Millis): boolean {
-  const { heartbeat } = options;
-  return now - lastAt <= heartbeatsHeardFor * heartbeat && lastAt >= detector.awakeSince + heartbeat / 4;
-}
-
-/**
- * True if this incarnation has certainly not been in the domain before. No identity is ever used twice: the second life
- * would not know what the first one has promised.
- */
-export function isNew(
+/** Keeps the latest request of each node. A node may ask only for itself, and for the release of holders. */
+export function takeRequest(
   m: Membership,
-  state: DomainState,
-  { seen, incarnation }: Pick<Offer, 'seen' | 'incarnation'>,
-): boolean {
-  const joined = (change: Change) => change.kind === 'join' && change.incarnation === incarnation;
-  return covers(m.log, seen, state.number) && !changedSince(m.log, seen, joined);
+  from: Sender,
+  message: ControlMessageOf<'request'>,
+  now: Millis,
+  out: Outputs,
+): void {
+  const node = m.state === null ? undefined : nodeByIncarnation(m.state, from.incarnation);
+  if (node === undefined || !message.changes.every((change) => concernsOnly(m, change, node.id))) return;
+  // no node of this protocol asks for more at a time than one decree takes
+  if (fitting(message.changes).length < message.changes.length) return;
+  const before = m.requests.get(node.id);
+  if (before !== undefined && before.at > message.at) return;
+  const changes = message.changes.filter((change) => isAllowed(m, node, change, out));
+  const isLeaving = changes.some(({ kind }) => kind === 'leave');
+  m.requests.set(node.id, { at: message.at, changes, leavingSince: isLeaving ? (before?.leavingSince ?? now) : null });
+}
+
+/** True if a node may have the change that it asks for. If not, tells the node so. */
+function isAllowed(m: Membership, node: NodeInfo, change: Change, out: Outputs): boolean {
+  if (change.kind !== 'group-join' || m.state === null) return true;
+  const { id, name, address, metadata } = node;
+  const { group, settings } = change;
+  const isIn = membershipIn(m.state.groups.get(group), id) !== undefined;
+  const denial =
+    m.options.authorize({ kind: 'group', id, name, address, metadata, group }) ??
+    (isIn ? null : whyNoRoom(m, m.state, group, settings));
+  if (denial === null) return true;
+  const refusal = { kind: 'group-refusal', domain: m.state.id, group, why: reasonOf(denial) } as const;
+  unicast(node, refusal, out);
+  return false;
+}
+
+function concernsOnly({ state }: Membership, change: Change, id: NodeId): boolean {
+  if (change.kind === 'exclude') return holdersOf(state).some((holder) => holder.id === change.node);
+  return change.kind !== 'join' && change.node === id;
 }

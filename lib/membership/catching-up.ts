@@ -9,19 +9,7 @@
  */
 import type { DecreeNumber, Millis } from '../ids.js';
 import { answersPerHeartbeat, datagramsInVain } from '../limits.js';
-import {
-  end,
-  jittered,
-  lastResort,
-  log,
-  peerOf,
-  replyTo,
-  unicast,
-  wake,
-  type Membership,
-  type Outputs,
-  type Sender,
-} from './control.js';
+import { jittered, lastResort, peerOf, replyTo, wake, type Membership } from './control.js';
 import { decreesAfter, tail } from './decree-log.js';
 import { domainTag } from './domain-ids.js';
 import { believedProposer } from './judging.js';
@@ -29,6 +17,8 @@ import { learn } from './learning.js';
 import type { ControlMessageOf } from './messages.js';
 import type { Peer } from './others.js';
 import { isOldExclusion } from './outliving.js';
+import { log, unicast, type Outputs, type Sender } from './outputs.js';
+import { endOrLeave } from './phase.js';
 import { draw } from './random.js';
 import { isBlank } from './restart/ledger.js';
 import { isLarge, nodeByIncarnation, type Decree, type DomainState } from './state.js';
@@ -48,7 +38,7 @@ export function noteNumber(
   if (shown.tag !== 0 && shown.tag !== peer.tag) {
     peer.tag = shown.tag;
     // a newcomer that is heard in the domain makes room for another
-    if (m.offers.size > 0) wake(m, now);
+    if (m.admission.offers.size > 0) wake(m, now);
   }
   if (shown.number > peer.number) {
     peer.number = shown.number;
@@ -91,10 +81,10 @@ function isTurnToPush(m: Membership, state: DomainState): boolean {
 }
 
 function askSoon(m: Membership, from: Sender, now: Millis): void {
-  m.behindSince ??= now;
-  if (m.ask === null) m.ask = { to: from.incarnation, at: now + jittered(m, m.options.heartbeat / 8) };
-  else m.ask.to = from.incarnation;
-  wake(m, m.ask.at);
+  m.learner.behindSince ??= now;
+  if (m.learner.ask === null) m.learner.ask = { to: from.incarnation, at: now + jittered(m, m.options.heartbeat / 8) };
+  else m.learner.ask.to = from.incarnation;
+  wake(m, m.learner.ask.at);
 }
 
 /** Sends missing decrees to the nodes that are behind, and requests those that this node lacks. */
@@ -114,24 +104,24 @@ export function catchUp(m: Membership, now: Millis, out: Outputs): void {
 }
 
 function askWhenDue(m: Membership, state: DomainState, now: Millis, out: Outputs): void {
-  if (m.ask === null || m.phase.kind !== 'member') return;
-  const peer = m.peers.get(m.ask.to);
+  if (m.learner.ask === null || m.phase.kind !== 'member') return;
+  const peer = m.peers.get(m.learner.ask.to);
   // a dead node cannot send its decrees; a quorum has to find out whether another node has them
   if (peer === undefined || peer.number <= state.number || peer.heardAt < now - m.options.timeout) {
-    m.ask = null;
-    m.behindSince = null;
+    m.learner.ask = null;
+    m.learner.behindSince = null;
     return;
   }
-  if (m.behindSince !== null && now - m.behindSince >= lastResort(m)) {
+  if (m.learner.behindSince !== null && now - m.learner.behindSince >= lastResort(m)) {
     giveUp(m, state, 'nobody has the decrees that this node lacks', out);
     return;
   }
-  if (now >= m.ask.at) {
-    m.ask.at = now + m.options.heartbeat;
-    const to = replyTo(m, { incarnation: m.ask.to, address: peer.address });
+  if (now >= m.learner.ask.at) {
+    m.learner.ask.at = now + m.options.heartbeat;
+    const to = replyTo(m, { incarnation: m.learner.ask.to, address: peer.address });
     unicast(to, { kind: 'ask', domain: state.id, after: state.number }, out);
   }
-  wake(m, m.ask.at);
+  wake(m, m.learner.ask.at);
 }
 
 /** Sends one node the decrees or the state that it lacks. */
@@ -220,5 +210,5 @@ export function onForgotten(m: Membership, message: ControlMessageOf<'forgotten'
 function giveUp(m: Membership, state: DomainState, why: string, out: Outputs): void {
   log(out, 'warn', why, { founding: state.id, number: state.number });
   out.push({ kind: 'excluded', why, state });
-  end(m, m.leavingSince === null ? { kind: 'restart', why } : { kind: 'left' }, out);
+  endOrLeave(m, { kind: 'restart', why }, out);
 }

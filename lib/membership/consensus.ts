@@ -74,12 +74,15 @@ export function compareBallots(a: Ballot, b: Ballot): number {
 
 /** Phase one at an acceptor: true if it promises. */
 export function promise(instance: Instance, ballot: Ballot): boolean {
-  return yieldTo(instance, ballot);
+  if (compareBallots(ballot, instance.acceptor.promised) < 0) return false;
+  instance.acceptor.promised = ballot;
+  preempt(instance, ballot);
+  return true;
 }
 
 /** Phase two at an acceptor: true if it accepts. */
 export function accept(instance: Instance, { ballot, decree }: Vote): boolean {
-  if (!yieldTo(instance, ballot)) return false;
+  if (!promise(instance, ballot)) return false;
   instance.acceptor.accepted = { ballot, decree };
   return true;
 }
@@ -111,12 +114,5 @@ export function preempt(instance: Instance, ballot: Ballot): boolean {
   instance.round = Math.max(instance.round, ballot.round);
   if (instance.proposer.kind === 'idle' || compareBallots(ballot, instance.proposer.ballot) <= 0) return false;
   instance.proposer = { kind: 'idle' };
-  return true;
-}
-
-function yieldTo(instance: Instance, ballot: Ballot): boolean {
-  if (compareBallots(ballot, instance.acceptor.promised) < 0) return false;
-  instance.acceptor.promised = ballot;
-  preempt(instance, ballot);
   return true;
 }

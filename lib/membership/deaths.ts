@@ -18,7 +18,7 @@
  *
  * The dead one may have stood still for any time before it died. That time gave it no suspicion: a process that resumes
  * first reads its packets, and hears all who run (`detector.ts`). But a long silence may also mean that the assumption
- * is broken. So the death does not count if the machine showed meanwhile that nobody stood still (`standstill.ts`).
+ * is broken. So the death does not count if the machine showed meanwhile that nobody stood still.
  *
  * Then two proposers never decide differently about one decree. Say p decided in a lower ballot, with the answers of
  * the nodes A, and q in a higher one, with the answers of the nodes B. If A and B share a node, q learns the value of
@@ -37,12 +37,13 @@
  * of events. `outliving.ts` says what becomes of a node at which deaths do not count.
  */
 import type { Millis, NodeId } from '../ids.js';
-import { log, wake, type Membership, type Outputs } from './control.js';
+import { wake, type Membership } from './control.js';
 import { hasStalled } from './detector.js';
 import { domainTag } from './domain-ids.js';
+import type { Found } from './found.js';
 import type { Peer } from './others.js';
+import { log, type Outputs } from './outputs.js';
 import { canDoWithout, confirmsDeaths } from './quorum.js';
-import { isExplained, lookSoon } from './standstill.js';
 import { nodeOf, type DomainState, type NodeInfo } from './state.js';
 
 /** Begins the identity of a process that has only its id to go by. In another container that id means another process. */
@@ -51,15 +52,15 @@ export const bareIdMark = 'pid only ';
 /** Asks the system about the nodes that have been silent for longer than living nodes are. */
 export function askForDeaths(m: Membership, now: Millis, out: Outputs): void {
   if (m.phase.kind !== 'member' || m.state === null || !confirmsDeaths(m.state)) return;
-  if (now < m.confirmAt) {
-    wake(m, m.confirmAt);
+  if (now < m.deaths.confirmAt) {
+    wake(m, m.deaths.confirmAt);
     return;
   }
   const { heartbeat, timeout } = m.options;
   let pause = Infinity;
   for (const { id, incarnation, process } of m.state.nodes) {
     const peer = m.peers.get(incarnation);
-    if (id === m.id || peer === undefined || process === '' || m.confirmed.has(id)) continue;
+    if (id === m.id || peer === undefined || process === '' || m.deaths.confirmed.has(id)) continue;
     const silence = now - Math.max(peer.heardAt, peer.watchedAt);
     // after one crash there may be more, of nodes that are excused from heartbeats
     const isExcused = peer.excusedUntil === Infinity && m.suspects.size === 0;
@@ -69,8 +70,8 @@ export function askForDeaths(m: Membership, now: Millis, out: Outputs): void {
     out.push({ kind: 'confirm', who: id, process });
   }
   if (pause === Infinity) return;
-  m.confirmAt = now + pause;
-  wake(m, m.confirmAt);
+  m.deaths.confirmAt = now + pause;
+  wake(m, m.deaths.confirmAt);
 }
 
 /**
@@ -87,7 +88,7 @@ export function mournedFrom(m: Membership, state: DomainState, { id, process }: 
 export function noteDeath(m: Membership, id: NodeId, now: Millis, out: Outputs): void {
   const node = m.state === null || m.phase.kind !== 'member' ? undefined : nodeOf(m.state, id);
   const peer = node && m.peers.get(node.incarnation);
-  if (m.state === null || peer === undefined || id === m.id || m.confirmed.has(id)) return;
+  if (m.state === null || peer === undefined || id === m.id || m.deaths.confirmed.has(id)) return;
   // the answer may be from after a stall that the detector has not seen yet: this node asks again
   if (!confirmsDeaths(m.state) || hasStalled(m.detector, now)) return;
   const isBare = [m.options.process, node?.process].some((process) => process?.startsWith(bareIdMark));
@@ -96,7 +97,7 @@ export function noteDeath(m: Membership, id: NodeId, now: Millis, out: Outputs):
   peer.death ??= { at: now, isExplained: isExplained(m, peer, now) };
   wake(m, now);
   const why = whyNot(m, m.state, peer, now);
-  if (why === null) m.confirmed.add(id);
+  if (why === null) m.deaths.confirmed.add(id);
   else if (!peer.isDeathLogged) {
     peer.isDeathLogged = true;
     log(out, 'warn', 'a death is confirmed that does not count', { peer: id, why });
@@ -124,7 +125,7 @@ function whyNot(m: Membership, state: DomainState, peer: Peer, now: Millis): str
   if (!isHere) return 'it was not heard in this state';
   // for a timeout after its first offer nobody can suspect this node, so nothing was decided without its vote: a node
   // that died unheard has decided nothing either
-  const isNewHere = now <= m.offeredAt + timeout && m.detector.awakeSince === -Infinity;
+  const isNewHere = now <= m.detector.offeredAt + timeout && m.detector.awakeSince === -Infinity;
   if (isNewHere && peer.heardAt === -Infinity) return null;
   if (!isExplained(m, peer, now)) return 'it had not been heard for longer than the timeout';
   const sameAt = peer.number <= state.number ? peer.heardAt : peer.sameAt;
@@ -132,7 +133,33 @@ function whyNot(m: Membership, state: DomainState, peer: Peer, now: Millis): str
   return isAwake ? null : 'this process had stood still, or others did not hear it';
 }
 
-/** Other nodes suspect this one: they may be about to go on without it. */
-export function noteDoubt(m: Membership, now: Millis): void {
-  m.detector.awakeSince = Math.max(m.detector.awakeSince, now);
+/** Looks at the machine, at most once a heartbeat. */
+export function lookSoon(m: Membership, now: Millis, out: Outputs): void {
+  const { deaths, options } = m;
+  if (now < deaths.lookAt) return wake(m, deaths.lookAt);
+  deaths.lookAt = now + options.heartbeat;
+  out.push({ kind: 'look' });
+}
+
+/**
+ * Takes in a probe of the machine, which checks the assumption above. While a node is silent, some process has to leave
+ * its packets unread. If all have read theirs for a timeout, the silent node runs and is not heard. Its silence is then
+ * *unexplained*, and this node never goes on by itself without it. `silence`: the machine cannot tell.
+ */
+export function noteStandstill(m: Membership, found: Found, now: Millis): void {
+  if (m.phase.kind !== 'member' || m.state === null || !confirmsDeaths(m.state)) return;
+  m.deaths.lastLook = { found, at: now };
+  for (const { incarnation } of m.state.nodes) {
+    const peer = m.peers.get(incarnation);
+    if (peer === undefined) continue;
+    // a later stall of this process must not explain it
+    if (!isExplained(m, peer, now)) peer.lostAfter = peer.heardAt;
+    else if (found !== 'nobody') peer.stillAt = now;
+  }
+}
+
+/** True if the node was heard within the timeout, or if one of the two processes stood still since it was. */
+export function isExplained({ detector, options }: Membership, peer: Peer, now: Millis): boolean {
+  if (peer.lostAfter === peer.heardAt) return false;
+  return now - Math.max(peer.heardAt, peer.stillAt ?? -Infinity, detector.awakeSince) <= options.timeout;
 }

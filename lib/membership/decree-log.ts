@@ -3,7 +3,7 @@
  * has overtaken an offer or a request.
  */
 import { assert } from '../assert.js';
-import type { DecreeNumber } from '../ids.js';
+import type { DecreeNumber, Incarnation } from '../ids.js';
 import { decreesPerMessageMax, logLengthMax, messageBytesMax } from '../limits.js';
 import { decreeBytes } from './forms.js';
 import type { Change, Decree } from './state.js';
@@ -51,11 +51,16 @@ export function tail(log: DecreeLog): readonly Decree[] {
 }
 
 /** True if a decree after `number` makes a change of this sort. */
-export function changedSince(log: DecreeLog, number: DecreeNumber, sort: (change: Change) => boolean): boolean {
+export function changedSince(log: readonly Decree[], number: DecreeNumber, sort: (change: Change) => boolean): boolean {
   for (let i = log.length - 1; i >= 0; i--) {
     const decree = log[i] as Decree;
     if (decree.number <= number) return false;
     if (decree.changes.some(sort)) return true;
   }
   return false;
+}
+
+/** True if a decree after `number` admits this incarnation. */
+export function hasJoined(log: readonly Decree[], number: DecreeNumber, incarnation: Incarnation): boolean {
+  return changedSince(log, number, (change) => change.kind === 'join' && change.incarnation === incarnation);
 }

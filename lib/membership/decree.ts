@@ -11,18 +11,17 @@ import { creationsPerDecreeMax, groupIdsPerDecree, groupsMax, joinsPerDecreeMax,
 import { sharingLists } from '../lists.js';
 import { versionAfter } from './protocol.js';
 import { asHolder, holdersOf, keepsRoster, rosterAfter } from './roster.js';
-import {
-  profileOf,
-  sameSettings,
-  type Change,
-  type Decree,
-  type DomainState,
-  type GroupMember,
-  type GroupSettings,
-  type GroupState,
-  type Holder,
-  type LeaveCause,
-  type NodeInfo,
+import { profileOf, sameSettings } from './state.js';
+import type {
+  Change,
+  Decree,
+  DomainState,
+  GroupMember,
+  GroupSettings,
+  GroupState,
+  Holder,
+  LeaveCause,
+  NodeInfo,
 } from './state.js';
 
 const shared = sharingLists<GroupMember>((a, b) => a.node === b.node && a.joined === b.joined);

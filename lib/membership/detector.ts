@@ -23,7 +23,6 @@
  */
 import type { Millis } from '../ids.js';
 import { linkRoundTrips, queueRoundTrips, stallRoundTrips } from '../limits.js';
-import type { Found } from './found.js';
 
 /** How patient a detector is. */
 export interface Patience {
@@ -46,6 +45,9 @@ export interface Worst {
 /** What the detector knows of its own process. */
 export interface Detector {
   readonly patience: Patience;
+  /** When this incarnation began, and when it first offered itself to a domain; -Infinity if it has not. */
+  readonly bornAt: Millis;
+  offeredAt: Millis;
   /** When the process last ran. */
   awakeAt: Millis;
   /** The detector suspects no further node before this time. */
@@ -61,9 +63,6 @@ export interface Detector {
    * packets. Otherwise null.
    */
   resumedAt: Millis | null;
-  /** When the process may look at its machine again, and what it saw there last (`standstill.ts`). */
-  lookAt: Millis;
-  lastLook: { readonly found: Found; readonly at: Millis } | null;
 }
 
 /** What the detector knows of one node. */
@@ -110,14 +109,14 @@ export const never: Worst = { millis: 0, at: 0 };
 export function createDetector(patience: Patience, now: Millis): Detector {
   return {
     patience,
+    bornAt: now,
+    offeredAt: -Infinity,
     awakeAt: now,
     judgeFrom: now,
     lag: never,
     farthest: 0,
     awakeSince: -Infinity,
     resumedAt: null,
-    lookAt: -Infinity,
-    lastLook: null,
   };
 }
 
@@ -137,6 +136,23 @@ export function awake(detector: Detector, now: Millis): boolean {
     if (late + 2 * patience.heartbeat > patience.timeout) detector.resumedAt = now;
   }
   return stalled;
+}
+
+/** The process still has packets to read, which may show living nodes. So nobody becomes a suspect for a moment. */
+export function noteBacklog(detector: Detector, heartbeat: Millis, now: Millis): void {
+  detector.judgeFrom = Math.max(detector.judgeFrom, now + heartbeat / 4);
+  if (detector.resumedAt !== null) detector.resumedAt = now;
+}
+
+/** A stall before the first offer is only a later start. But a recovery round may have admitted a node that is not new (D15). */
+export function noteFirstOffer(detector: Detector, isNew: boolean, now: Millis): void {
+  if (isNew) detector.awakeSince = -Infinity;
+  detector.offeredAt = now;
+}
+
+/** Other nodes suspect this one: they may be about to go on without it. */
+export function noteDoubt(detector: Detector, now: Millis): void {
+  detector.awakeSince = Math.max(detector.awakeSince, now);
 }
 
 /** True if this process has stood still since it last noted that it runs. */

@@ -83,7 +83,7 @@ export function reviewExcuses(m: Membership, { nodes }: DomainState, now: Millis
   }
 }
 
-function isReported({ suspects, reports }: Membership, id: NodeId): boolean {
+function isReported({ suspects, suspicion: { reports } }: Membership, id: NodeId): boolean {
   if (reports.size > 0) for (const report of reports.values()) if (report.has(id)) return true;
   return suspects.has(id);
 }

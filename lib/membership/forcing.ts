@@ -14,27 +14,28 @@
  */
 import { must } from '../assert.js';
 import { nameOf, type Millis, type NodeId } from '../ids.js';
-import { log, unicast, wake, type Forced, type Membership, type Outputs, type Sender } from './control.js';
+import { wake, type Membership } from './control.js';
 import { isQuorate } from './judging.js';
 import type { ControlMessageOf } from './messages.js';
+import { log, unicast, type Forced, type Outputs, type Sender } from './outputs.js';
+import { isOutside } from './phase.js';
 import { absentFrom } from './quorum.js';
+import { giveUp, holdersAtEnd } from './restart/ending.js';
 import type { Estate } from './restart/estate.js';
-import { giveUp, holdersAtEnd } from './restart/giving-up.js';
 import { allPresent } from './restart/presence.js';
-import { isOutside } from './restart/votes.js';
 import type { DomainState, NodeInfo } from './state.js';
 
 /** An operator says that these nodes, by name, go on by themselves. */
 export function force(m: Membership, nodes: readonly string[], now: Millis, out: Outputs): void {
   if (m.estate?.state && isOutside(m)) return forceRestart(m, m.estate, m.estate.state, nodes, out);
   const why = whyNot(m, nodes);
-  if (why !== null || m.state === null) {
+  if (why !== null || m.phase.kind !== 'member' || m.state === null) {
     out.push({ kind: 'force-refused', why: why ?? '' });
     return;
   }
   const founder = oldestOf(m.state, nodes);
   log(out, 'error', 'an operator forces the domain on', { number: m.state.number, nodes: nodes.join(' ') });
-  m.forcing = { nodes, founder, at: now, until: now + 5 * m.options.timeout };
+  m.phase.forcing = { nodes, founder, at: now, until: now + 5 * m.options.timeout };
   if (founder.id === m.id) begin(m, m.state, nodes, out);
   else wake(m, now);
 }
@@ -68,8 +69,8 @@ function obey(
 ): void {
   const why = `an operator has forced ${nodes.join(', ')} on, without ${missing.join(', ')}`;
   log(out, 'error', why, { founding: state.id, number: state.number });
-  m.sequel = { holders: holdersAtEnd(state).filter(({ id }) => nodes.includes(nameOf(id))), founds: false };
-  giveUp(m, state, { why, isFinal: true, forced }, out);
+  const sequel = { holders: holdersAtEnd(state).filter(({ id }) => nodes.includes(nameOf(id))), founds: false };
+  giveUp(m, state, { why, isFinal: true, forced, sequel }, out);
 }
 
 /** Why the domain cannot be forced on with these nodes, or null if it can. */
@@ -102,7 +103,7 @@ function oldestOf(state: DomainState, nodes: readonly string[]): NodeInfo {
  * domain, which is stronger.
  */
 function begin(m: Membership, state: DomainState, nodes: readonly string[], out: Outputs): void {
-  for (const node of state.nodes) if (node.id !== m.id && nodes.includes(node.name)) tell(m, state, nodes, node, out);
+  for (const node of state.nodes) if (node.id !== m.id && nodes.includes(node.name)) tell(state, nodes, node, out);
   obey(m, state, nodes, missingOf(state, nodes), 'found', out);
 }
 
@@ -110,7 +111,7 @@ function missingOf(state: DomainState, nodes: readonly string[]): NodeId[] {
   return state.nodes.filter(({ name }) => !nodes.includes(name)).map(({ id }) => id);
 }
 
-function tell(m: Membership, state: DomainState, nodes: readonly string[], to: NodeInfo, out: Outputs): void {
+function tell(state: DomainState, nodes: readonly string[], to: NodeInfo, out: Outputs): void {
   const founder = oldestOf(state, nodes).id;
   unicast(to, { kind: 'force', domain: state.id, number: state.number, nodes, founder }, out);
 }
@@ -120,10 +121,10 @@ function tell(m: Membership, state: DomainState, nodes: readonly string[], to: N
  * this one misses.
  */
 export function keepForcing(m: Membership, now: Millis, out: Outputs): void {
-  const { forcing, state } = m;
-  if (forcing === null || state === null || m.phase.kind !== 'member') return;
+  if (m.phase.kind !== 'member' || m.state === null || m.phase.forcing === null) return;
+  const { forcing } = m.phase;
   if (now >= forcing.until || isQuorate(m)) {
-    m.forcing = null;
+    m.phase.forcing = null;
     const why = isQuorate(m)
       ? 'a quorum can be heard again'
       : `${nameOf(forcing.founder.id)}, the oldest of them, does not do it: force it on there, its log says why`;
@@ -131,7 +132,7 @@ export function keepForcing(m: Membership, now: Millis, out: Outputs): void {
     return;
   }
   if (now >= forcing.at) {
-    tell(m, state, forcing.nodes, forcing.founder, out);
+    tell(m.state, forcing.nodes, forcing.founder, out);
     forcing.at = now + m.options.heartbeat;
   }
   wake(m, Math.min(forcing.at, forcing.until));

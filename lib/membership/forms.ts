@@ -1,17 +1,8 @@
 /**
  * The binary forms of configurations, their changes, ballots and ledgers. Messages and the votes on disk consist of them.
  */
-import {
-  incarnationOf,
-  nameOf,
-  nodeId,
-  type DecreeNumber,
-  type DomainId,
-  type GroupId,
-  type Incarnation,
-  type NodeId,
-  type ViewId,
-} from '../ids.js';
+import { incarnationOf, nameOf, nodeId } from '../ids.js';
+import type { DecreeNumber, DomainId, GroupId, Incarnation, NodeId, ViewId } from '../ids.js';
 import {
   addressBytesMax,
   changesPerDecreeMax,

@@ -9,21 +9,13 @@
 import { must } from '../assert.js';
 import type { DecreeNumber, Millis } from '../ids.js';
 import { heartbeatsToConfirm, lagMax } from '../limits.js';
-import {
-  lastResort,
-  multicast,
-  replyTo,
-  unicast,
-  wake,
-  type Membership,
-  type Outputs,
-  type Sender,
-} from './control.js';
+import { strangersHeard } from './admitting.js';
+import { lastResort, multicast, replyTo, wake, type Membership } from './control.js';
 import { lagOf } from './detector.js';
 import { isExcused } from './excuses.js';
 import { isNeeded } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
-import { strangersHeard } from './probation.js';
+import { unicast, type Outputs, type Sender } from './outputs.js';
 import { rankingOf, standingOf, strengthOf } from './standing.js';
 import type { DomainState } from './state.js';
 
@@ -49,9 +41,9 @@ export function beat(m: Membership, now: Millis, out: Outputs): void {
   if (m.phase.kind !== 'member' && m.phase.kind !== 'departing') return;
   if (now >= dueAt(m, now)) {
     const heartbeat = heartbeatOf(m, now);
-    m.news = false;
-    m.lastHeartbeat = now;
-    m.toldLag = heartbeat.lag;
+    m.beats.news = false;
+    m.beats.lastHeartbeat = now;
+    m.beats.toldLag = heartbeat.lag;
     multicast(m, heartbeat, now, out);
   }
   wake(m, dueAt(m, now));
@@ -62,8 +54,8 @@ export function beat(m: Membership, now: Millis, out: Outputs): void {
  * then wakes once for many heartbeats, which costs far less than waking for each.
  */
 export function beatAlong(m: Membership, now: Millis): void {
-  if (now - m.lastMulticast < m.options.heartbeat / 2 || isSilent(m, now)) return;
-  m.news = true;
+  if (now - m.beats.lastMulticast < m.options.heartbeat / 2 || isSilent(m, now)) return;
+  m.beats.news = true;
   wake(m, now);
 }
 
@@ -80,15 +72,16 @@ function isSilent(m: Membership, now: Millis): boolean {
   if (m.suspects.size > 0 || !isExcused(m, now)) return false;
   const lag = Math.min(lagMax, lagOf(m.detector, now));
   // a process that was ever late repeats its delay now and then, as a heartbeat may be lost
-  const isTold = m.detector.lag.millis === 0 || now < m.lastHeartbeat + lastResort(m);
-  return isTold && Math.abs(lag - m.toldLag) < m.options.heartbeat;
+  const isTold = m.detector.lag.millis === 0 || now < m.beats.lastHeartbeat + lastResort(m);
+  return isTold && Math.abs(lag - m.beats.toldLag) < m.options.heartbeat;
 }
 
 function dueAt(m: Membership, now: Millis): Millis {
-  if (m.news) return -Infinity;
+  if (m.beats.news) return -Infinity;
   const { heartbeat, timeout } = m.options;
   // if polls are late, the others must still have heard this node lately enough for its death to count (D15)
-  if (isSilent(m, now)) return Math.max(m.relay.namedAt, m.lastMulticast) + timeout - heartbeatsToConfirm * heartbeat;
-  const repeat = m.lastHeartbeat + (m.suspects.size > 0 ? heartbeat : timeout / 2);
-  return Math.min(m.lastMulticast + heartbeat, repeat);
+  if (isSilent(m, now))
+    return Math.max(m.relay.namedAt, m.beats.lastMulticast) + timeout - heartbeatsToConfirm * heartbeat;
+  const repeat = m.beats.lastHeartbeat + (m.suspects.size > 0 ? heartbeat : timeout / 2);
+  return Math.min(m.beats.lastMulticast + heartbeat, repeat);
 }

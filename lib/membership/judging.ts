@@ -14,13 +14,15 @@
 import { must } from '../assert.js';
 import { incarnationOf, type Incarnation, type Millis, type NodeId } from '../ids.js';
 import { heartbeatsToComeRound } from '../limits.js';
-import { log, wake, type Membership, type Outputs } from './control.js';
-import { mournedFrom, noteDoubt } from './deaths.js';
-import { connectedBy, muteFrom, silentSince, suspectAt, unheardSince } from './detector.js';
+import { resetBackoff } from './backoff.js';
+import { signalsOf, wake, type Membership } from './control.js';
+import { mournedFrom } from './deaths.js';
+import { connectedBy, muteFrom, noteDoubt, silentSince, suspectAt, unheardSince } from './detector.js';
 import { noteWanted, reviewExcuses } from './excuses.js';
 import type { Peer } from './others.js';
+import { log, type Outputs } from './outputs.js';
 import { areTooLight, canDoWithout, isQuorum, votersOf, weightOf } from './quorum.js';
-import { ageRank, nodeByIncarnation, nodeOf, type DomainState, type Exclusion, type NodeInfo } from './state.js';
+import { nodeByIncarnation, type DomainState, type NodeInfo } from './state.js';
 import { lookAt } from './tether.js';
 
 /** True if this node suspects the given one. */
@@ -39,16 +41,18 @@ export function isSuspected(m: Membership, id: NodeId): boolean {
  * - The node stood still for so long that the others may have gone on without it. It first has to hear a quorum again.
  */
 export function isQuorate(m: Membership): boolean {
-  if (m.phase.kind !== 'member' || m.state === null || (!m.quorate && m.behindSince !== null)) return false;
+  if (m.phase.kind !== 'member' || m.state === null || (!m.suspicion.quorate && m.learner.behindSince !== null))
+    return false;
   if (isDazed(m, m.state) || isLeftBehind(m, m.state)) return false;
-  if (m.reports.size > 0 && votersOf(m.state) > 0) return isHeardByQuorum(m, m.state);
+  if (m.suspicion.reports.size > 0 && votersOf(m.state) > 0) return isHeardByQuorum(m, m.state);
   if (m.suspects.size === 0) return true;
   const unsuspected = m.state.nodes.filter(({ id }) => !m.suspects.has(id));
   return !areTooLight(m.state, unsuspected) && canDoWithout(m, m.state, m.suspects);
 }
 
 /** True if a voter has asked for a later state for a timeout in vain. Nobody hears it, and it may be excluded there. */
-function isLeftBehind({ behindSince, detector, options }: Membership, state: DomainState): boolean {
+function isLeftBehind({ learner, detector, options }: Membership, state: DomainState): boolean {
+  const { behindSince } = learner;
   return behindSince !== null && votersOf(state) > 0 && behindSince + options.timeout <= detector.awakeAt;
 }
 
@@ -58,11 +62,13 @@ function isLeftBehind({ behindSince, detector, options }: Membership, state: Dom
  */
 function isHeardByQuorum(m: Membership, state: DomainState): boolean {
   const isDeafToMe = (node: NodeInfo) =>
-    (m.reports.get(node.id)?.get(m.id) ?? Infinity) + m.options.timeout <=
+    (m.suspicion.reports.get(node.id)?.get(m.id) ?? Infinity) + m.options.timeout <=
     (m.peers.get(node.incarnation)?.reportedAt ?? 0);
   // a newcomer that never gets its welcome reports nobody
   const isUnaware = (node: NodeInfo) =>
-    node.id !== m.id && signalsOf(m, node).tag === 0 && m.movedAt + m.options.timeout <= signalsOf(m, node).heardAt;
+    node.id !== m.id &&
+    signalsOf(m, node).tag === 0 &&
+    m.learner.movedAt + m.options.timeout <= signalsOf(m, node).heardAt;
   const inTouch = state.nodes.filter((node) => !m.suspects.has(node.id) && !isDeafToMe(node) && !isUnaware(node));
   return !areTooLight(state, inTouch) && isQuorum(state, (id) => inTouch.some((node) => node.id === id));
 }
@@ -106,8 +112,8 @@ export function lackOf(m: Membership): string {
     return `this process stood still, and others may have gone on without it: ${who}`;
   }
   if (missing.length === 0)
-    return m.behindSince === null && m.reports.size > 0
-      ? `these nodes do not hear this one: ${[...m.reports.keys()].join(', ')}`
+    return m.learner.behindSince === null && m.suspicion.reports.size > 0
+      ? `these nodes do not hear this one: ${[...m.suspicion.reports.keys()].join(', ')}`
       : 'others are in a later state, which is being fetched';
   if (areTooLight(m.state, heard)) {
     const { minimumWeight } = m.state.rules;
@@ -138,31 +144,12 @@ export function judge(m: Membership, now: Millis, out: Outputs): void {
     else suspect(m, node, reasonToSuspect(m, peer, now), out);
   }
   sayWhetherQuorate(m, m.state, now, out);
-  if (m.quorate) m.detector.resumedAt = null;
-}
-
-/**
- * True if a node has reported for a timeout that it misses too many nodes for a quorum. Such a node lives and can be
- * heard, but it cannot decide anything. If it were the proposer, all nodes would wait for it.
- *
- * This node does not suspect it for being deaf. If nodes reported such suspicions in turn, they could come to take each
- * other for deaf.
- */
-function isDeaf(m: Membership, state: DomainState, node: NodeInfo): boolean {
-  const report = m.reports.get(node.id);
-  if (report === undefined || node.id === m.id) return false;
-  const { reportedAt, number } = signalsOf(m, node);
-  const long = reportedAt - m.options.timeout;
-  // a roll call may have let in nodes of which a deaf voter has never learned, so it cannot report them
-  const isStuck = votersOf(state) > 0 && number < state.number && m.movedAt <= long;
-  if (!isStuck && 2 * report.size < state.nodes.length) return false;
-  const isUnknown = (id: NodeId) => isStuck && (nodeOf(state, id)?.joined ?? 0) > number;
-  return !isQuorum(state, (other) => (report.get(other) ?? Infinity) > long && !isUnknown(other));
+  if (m.suspicion.quorate) m.detector.resumedAt = null;
 }
 
 function suspect(m: Membership, node: NodeInfo, why: string, out: Outputs): void {
   m.suspects.add(node.id);
-  m.news = true;
+  m.beats.news = true;
   out.push({ kind: 'suspect', who: node.id, why, address: node.address });
 }
 
@@ -181,23 +168,21 @@ export function unsuspect(m: Membership, incarnation: Incarnation, now: Millis, 
   if (m.suspects.size === 0 || m.state === null) return;
   const node = nodeByIncarnation(m.state, incarnation);
   if (node === undefined || !m.suspects.delete(node.id)) return;
-  m.news = true;
+  m.beats.news = true;
   out.push({ kind: 'unsuspect', who: node.id });
   sayWhetherQuorate(m, m.state, now, out);
 }
 
 function sayWhetherQuorate(m: Membership, state: DomainState, now: Millis, out: Outputs): void {
   const quorate = isQuorate(m);
-  if (quorate === m.quorate) return;
-  m.quorate = quorate;
+  if (quorate === m.suspicion.quorate) return;
+  m.suspicion.quorate = quorate;
   out.push({ kind: 'quorate' });
   // this node may be about to hear the others as well: it excludes no node for coming back last
   if (quorate) {
-    m.quietUntil = Math.max(m.quietUntil, now + 2 * m.options.heartbeat);
     // but the domain may have decided an earlier proposal: the sooner this node settles that, the less it surprises the
     // nodes that come back
-    m.attempts = 0;
-    m.retryAt = now;
+    resetBackoff(m, Math.max(m.backoff.quietUntil, now + 2 * m.options.heartbeat), now);
     wake(m, now);
   }
   if (quorate) log(out, 'warn', 'in touch with a quorum again', { number: state.number });
@@ -212,13 +197,13 @@ export function takeReport(
   now: Millis,
   out: Outputs,
 ): boolean {
-  const before = m.reports.get(reporter.id);
+  const before = m.suspicion.reports.get(reporter.id);
   if (m.state === null || suspected.length === 0) {
-    m.reports.delete(reporter.id);
+    m.suspicion.reports.delete(reporter.id);
     return false;
   }
   if (suspected.includes(m.options.incarnation)) {
-    noteDoubt(m, now);
+    noteDoubt(m.detector, now);
     noteWanted(m, now);
   }
   const report = new Map<NodeId, Millis>();
@@ -229,7 +214,7 @@ export function takeReport(
     report.set(node.id, before?.get(node.id) ?? now);
     if (report.get(node.id) === now) news.push(node);
   }
-  m.reports.set(reporter.id, report);
+  m.suspicion.reports.set(reporter.id, report);
   nameBrokenLinks(m, m.state, reporter, now, out);
   signalsOf(m, reporter).reportedAt = now;
   for (const node of news) if (node.id !== m.id && !m.suspects.has(node.id)) lookAt(m, m.state, node, now);
@@ -242,7 +227,7 @@ function nameBrokenLinks(m: Membership, state: DomainState, reporter: NodeInfo, 
   const { reportedAt } = signalsOf(m, reporter);
   const { timeout } = m.options;
   const unheard = state.nodes.filter((node) => {
-    const since = m.reports.get(reporter.id)?.get(node.id) ?? Infinity;
+    const since = m.suspicion.reports.get(reporter.id)?.get(node.id) ?? Infinity;
     if (now < since + timeout / 2 || reportedAt >= since + timeout / 2) return false;
     return node.id === m.id || (!m.suspects.has(node.id) && signalsOf(m, node).heardAt > since);
   });
@@ -257,122 +242,7 @@ function isPremature(m: Membership, reporter: NodeInfo, suspected: NodeInfo, now
   return [reporter, suspected].some((node) => now < connectedBy(m.detector, signalsOf(m, node)));
 }
 
-/**
- * True if this node may propose: it suspects every older node, and so do most of the nodes that it hears. If they do
- * not, the fault may lie between this node and the older one alone. Then the older node gets the time to notice the
- * fault and to exclude this one. A death that the system has confirmed needs no other witness.
- */
-export function mayPropose(m: Membership, state: DomainState, now: Millis): boolean {
-  if (state.nodes.find((node) => node.id === m.id || isFit(m, state, node))?.id !== m.id) return false;
-  return state.nodes.slice(0, ageRank(state, m.id)).every((older) => {
-    if (m.confirmed.has(older.id) || isDeaf(m, state, older)) return true;
-    const heard = heardBy(m, state, older.id);
-    if (2 * (reportersOf(m, heard, older.id) + 1) > heard.length) return true;
-    return now - silentSince(signalsOf(m, older)) >= 6 * m.options.timeout;
-  });
-}
-
-function isFit(m: Membership, state: DomainState, node: NodeInfo): boolean {
-  return !m.suspects.has(node.id) && !isDeaf(m, state, node);
-}
-
 /** True if there is more evidence than silence that a node has crashed. */
 export function isSurelyGone(m: Membership, id: NodeId): boolean {
-  return m.confirmed.has(id) || (m.peers.get(incarnationOf(id))?.goneAt ?? null) !== null;
-}
-
-/** The exclusions that the proposer ought to propose: the dead first, then living nodes that others do not hear. */
-export function exclusions(m: Membership, state: DomainState, now: Millis): readonly Exclusion[] {
-  const suspects = state.nodes.filter((node) => m.suspects.has(node.id));
-  const isDeafItself = !hearsMost(m, state, now);
-  const dead = isDeafItself ? suspects.filter(({ id }) => isSurelyGone(m, id)) : suspects;
-  const accused = new Set<NodeId>();
-  for (const report of m.reports.values()) for (const id of report.keys()) accused.add(id);
-  if (accused.size === 0 || isDeafItself)
-    return dead.map(({ id }) => ({ kind: 'exclude', node: id, cause: 'failed', dead: m.confirmed.has(id) }));
-  const outvoted = state.nodes.filter(
-    (node) =>
-      node.id !== m.id &&
-      !dead.includes(node) &&
-      (isDeaf(m, state, node) || (accused.has(node.id) && isOutvoted(m, state, node))),
-  );
-  const rest = state.nodes.filter((node) => !dead.includes(node) && !outvoted.includes(node));
-  const unlucky = rest.some(({ id }) => accused.has(id)) ? losers(m, rest, now) : [];
-  return [
-    ...dead.map(({ id }) => ({ kind: 'exclude', node: id, cause: 'failed', dead: m.confirmed.has(id) }) as const),
-    ...outvoted.map((node) => {
-      return { kind: 'exclude', node: node.id, cause: causeOf(m, node, now), dead: false } as const;
-    }),
-    ...unlucky.map(({ id }) => ({ kind: 'exclude', node: id, cause: 'excluded', dead: false }) as const),
-  ];
-}
-
-/**
- * True if this node has just heard multicasts of at least half of the nodes that it does not suspect. If not, this node
- * itself has most likely stopped hearing, and will suspect one node after the other. Then it leaves the judgement to
- * the others.
- */
-function hearsMost(m: Membership, state: DomainState, now: Millis): boolean {
-  const { heartbeat, timeout } = m.options;
-  const others = state.nodes.filter(({ id }) => id !== m.id && !m.suspects.has(id));
-  const lately = now - Math.max(3 * heartbeat, timeout / 2);
-  return 2 * others.filter((node) => unheardSince(signalsOf(m, node)) >= lately).length >= others.length;
-}
-
-/**
- * The cause to give for excluding a node that most others do not hear. `excluded`: the node lives, and this node hears
- * it. `failed`: the node has fallen silent here too or has broken its connection, and this node merely does not suspect
- * it yet.
- */
-function causeOf(m: Membership, node: NodeInfo, now: Millis): 'failed' | 'excluded' {
-  if ((m.peers.get(node.incarnation)?.probes ?? 0) > 0) return 'failed';
-  return now - silentSince(signalsOf(m, node)) > 2 * m.options.heartbeat ? 'failed' : 'excluded';
-}
-
-/** True if most of the nodes that this node hears, itself included, report that they do not hear the given node. */
-function isOutvoted(m: Membership, state: DomainState, node: NodeInfo): boolean {
-  const heard = heardBy(m, state, node.id);
-  return 2 * reportersOf(m, heard, node.id) > heard.length;
-}
-
-/** The nodes that this node hears, itself included, without the given one. */
-function heardBy(m: Membership, state: DomainState, except: NodeId): readonly NodeInfo[] {
-  return state.nodes.filter((node) => node.id !== except && !m.suspects.has(node.id));
-}
-
-function reportersOf(m: Membership, reporters: readonly NodeInfo[], who: NodeId): number {
-  return reporters.filter((node) => m.reports.get(node.id)?.has(who)).length;
-}
-
-/**
- * The nodes that have to go, until none of the given nodes has reported another for a timeout. The node in most such
- * pairs goes first. By then all nodes have reported one that has failed, so the pairs that are left are broken links.
- */
-function losers(m: Membership, nodes: readonly NodeInfo[], now: Millis): readonly NodeInfo[] {
-  const long = now - m.options.timeout;
-  const deaf = (a: NodeInfo, b: NodeInfo) => (m.reports.get(a.id)?.get(b.id) ?? Infinity) <= long;
-  const lost: NodeInfo[] = [];
-  for (;;) {
-    const left = nodes.filter((node) => !lost.includes(node));
-    let loser: NodeInfo | null = null;
-    let most = 0;
-    for (const node of left) {
-      if (node.id === m.id) continue;
-      const feuds = left.filter((other) => deaf(node, other) || deaf(other, node)).length;
-      // at a tie the fault is likelier at a node whose multicasts do not come here either, and else at one that is deaf
-      const isMute = unheardSince(signalsOf(m, node)) < long;
-      const blame = 4 * feuds + 2 * Number(isMute) + Number(left.some((other) => deaf(node, other)));
-      // if that does not tell, the younger goes, which comes later in the list
-      if (feuds > 0 && blame >= most) {
-        most = blame;
-        loser = node;
-      }
-    }
-    if (loser === null) return lost;
-    lost.push(loser);
-  }
-}
-
-function signalsOf(m: Membership, node: NodeInfo): Peer {
-  return must(m.peers.get(node.incarnation), 'everybody in the state is watched');
+  return m.deaths.confirmed.has(id) || (m.peers.get(incarnationOf(id))?.goneAt ?? null) !== null;
 }

@@ -20,22 +20,16 @@ import { incarnationOf, type DecreeNumber, type Millis, type NodeId } from '../i
 import { heartbeatsHeardFor, heartbeatsToAsk } from '../limits.js';
 import { listsBy } from '../lists.js';
 import { isDurable } from '../wire/capabilities.js';
-import { isDeserted } from './absence.js';
-import { lastResort, wake, type Membership, type Outputs } from './control.js';
+import { lastResort, wake, type Membership } from './control.js';
 import { changedSince } from './decree-log.js';
 import { silentSince } from './detector.js';
 import { believedProposer, isSurelyGone } from './judging.js';
 import type { DecreeRequest } from './others.js';
+import type { Outputs } from './outputs.js';
 import { canGoOn, votersOf } from './quorum.js';
-import {
-  membershipIn,
-  succeeds,
-  type Change,
-  type DomainState,
-  type Exclusion,
-  type GroupState,
-  type Holder,
-} from './state.js';
+import { membershipIn, succeeds } from './state.js';
+import type { Change, DomainState, Exclusion, GroupState, Holder } from './state.js';
+import { isDeserted } from './tether.js';
 
 // 1. Leaving ------------------------------------------------------------------------------------------------------
 
@@ -43,7 +37,7 @@ import {
 export function mayHaveHeir(m: Membership, group: string, now: Millis): boolean {
   if (m.phase.kind !== 'member' || m.state === null) return false;
   const { heartbeat } = m.options;
-  if (m.offers.size > 0 || now - m.soughtAt <= heartbeatsToAsk * heartbeat) return true;
+  if (m.admission.offers.size > 0 || now - m.admission.soughtAt <= heartbeatsToAsk * heartbeat) return true;
   const members = m.state.groups.get(group);
   return m.state.nodes.some(({ id, incarnation }) => {
     const peer = m.peers.get(incarnation);
@@ -123,7 +117,7 @@ function canGoOnWithout(state: DomainState, goes: (id: NodeId) => boolean): bool
  * this, and the proposer serves the announcements in turn. `asked` is the node's whole request.
  */
 export function inLeavingTurn(
-  { leavers }: Membership,
+  { lastCopy: { leavers } }: Membership,
   state: DomainState,
   id: NodeId,
   changes: readonly Change[],
@@ -173,9 +167,9 @@ export function sparingLastMembers(
   const lastMembers = ({ name }: GroupState, going: readonly NodeId[], staying: readonly NodeId[]) => {
     const leaves = (id: NodeId) =>
       leavers.has(id) ||
-      (id === m.id && (m.isLeaving || m.wishes.leaves.has(name))) ||
+      (id === m.id && (m.wishes.isLeaving || m.wishes.leaves.has(name))) ||
       byGroup.get(name)?.some(({ node }) => node === id);
-    const isAnybodyLeaving = m.isLeaving || leavers.size > 0 || [...going, ...staying].some(leaves);
+    const isAnybodyLeaving = m.wishes.isLeaving || leavers.size > 0 || [...going, ...staying].some(leaves);
     return isAnybodyLeaving && staying.every(leaves) ? going.filter((id) => !leaves(id)) : [];
   };
   return sparing(m, state, gone, now, lastMembers);
@@ -223,14 +217,14 @@ function isSilentForGood(m: Membership, id: NodeId, now: Millis): boolean {
 export function isNeeded(m: Membership, state: DomainState, id: NodeId): boolean {
   if (votersOf(state) > 0) return false;
   if (isSurelyGone(m, id)) return false;
-  const wanted = [...m.wanted.keys()].filter((name) => lacks(m, state.groups.get(name)));
+  const wanted = [...m.wishes.wanted.keys()].filter((name) => lacks(m, state.groups.get(name)));
   return wanted.some((name) => membershipIn(state.groups.get(name), id) !== undefined);
 }
 
 /** True if this node wants to be a member of a replicated group and does not have the group's state yet. */
 function lacks(m: Membership, group: GroupState | undefined): boolean {
-  if (group?.settings.kind !== 'replicated' || !m.wanted.has(group.name)) return false;
-  return m.lacking.has(group.name) || membershipIn(group, m.id) === undefined;
+  if (group?.settings.kind !== 'replicated' || !m.wishes.wanted.has(group.name)) return false;
+  return m.lastCopy.lacking.has(group.name) || membershipIn(group, m.id) === undefined;
 }
 
 /** True if a node that stays has asked to join a group. */
@@ -245,9 +239,9 @@ function isAskedFor(m: Membership, group: GroupState): boolean {
  * members without the state do not do, or it joined the group before the silent member.
  */
 function hasStateOf(m: Membership, group: GroupState, id: NodeId, silent: NodeId): boolean {
-  if (id === m.id) return !m.lacking.has(group.name);
+  if (id === m.id) return !m.lastCopy.lacking.has(group.name);
   const joined = membershipIn(group, id)?.joined ?? Infinity;
-  return m.reports.get(id)?.has(silent) === true || joined < (membershipIn(group, silent)?.joined ?? 0);
+  return m.suspicion.reports.get(id)?.has(silent) === true || joined < (membershipIn(group, silent)?.joined ?? 0);
 }
 
 // 3. Beginning anew -----------------------------------------------------------------------------------------------

@@ -3,19 +3,23 @@
  * whole.
  */
 import { assert } from '../assert.js';
-import type { Millis } from '../ids.js';
-import { joinsCountedFor } from '../limits.js';
+import type { DecreeNumber, Millis, NodeId } from '../ids.js';
+import { logChangesKept } from '../limits.js';
+import { followInAdmission, noteAdmitted } from './admitting.js';
+import { resetBackoff } from './backoff.js';
 import { createInstance } from './consensus.js';
-import { lastResort, log, peerOf, unicast, wake, type Membership, type Outputs } from './control.js';
+import { lastResort, peerOf, wake, type Membership } from './control.js';
 import { append, tail } from './decree-log.js';
 import { applyDecree, groupsTouchedBy } from './decree.js';
+import { domainTag } from './domain-ids.js';
 import { followInExcuses } from './excuses.js';
-import { forgetDecrees } from './forgetting.js';
 import { heartbeatOf } from './heartbeat.js';
-import { noteExclusions } from './probation.js';
-import { reconsider } from './requesting.js';
+import { log, unicast, type Outputs } from './outputs.js';
+import { becomeDeparting, becomeMember, endOrLeave } from './phase.js';
+import { confirmsDeaths, isQuorum, votersOf } from './quorum.js';
+import { forgetReleases, reconsider } from './requesting.js';
+import { dropRound } from './restart/estate.js';
 import { followInLedger } from './restart/ledger.js';
-import { holdersOf } from './roster.js';
 import { mayHaveUntoldWrites } from './standing.js';
 import { isLarge, keepsLedger, nodeOf, type Decree, type DomainState, type NodeInfo } from './state.js';
 import { tether } from './tether.js';
@@ -24,11 +28,10 @@ import { followTimes } from './timing.js';
 /** Takes up a first state: that of a domain that this node has just founded, or of one that has let it in. */
 export function enter(m: Membership, state: DomainState, decrees: readonly Decree[], now: Millis, out: Outputs): void {
   assert(nodeOf(state, m.id) !== undefined, 'a first state contains its holder');
-  m.phase = { kind: 'member' };
+  becomeMember(m);
   m.log.push(...decrees);
-  m.seasonedFrom = m.sightings.get(state.id)?.isSeasoned ? -Infinity : now + lastResort(m);
+  m.learner.seasonedFrom = m.sightings.get(state.id)?.isSeasoned ? -Infinity : now + lastResort(m);
   m.isWritten ||= m.sightings.get(state.id)?.standing?.isWritten === true || mayHaveUntoldWrites(m, state);
-  m.sequel = { holders: [], founds: false };
   m.sightings.delete(state.id);
   const { instance, estate } = m;
   moveTo(m, state, state.nodes, now);
@@ -51,9 +54,8 @@ export function learn(m: Membership, decree: Decree, now: Millis, out: Outputs):
   forgetDecrees(m, state, now);
   followInLedger(m.ledger, before, state);
   const joiners = joinersOf(state);
-  noteJoins(m, joiners.length, now);
   moveTo(m, state, joiners, now);
-  noteExclusions(m, before, decree);
+  followInAdmission(m, before, decree, joiners.length, now);
   forgetTheGone(m, before, state);
   if (nodeOf(state, m.id) === undefined) {
     depart(m, state, decree, now, out);
@@ -77,11 +79,6 @@ function giveLedger({ log: known, ledger }: Membership, state: DomainState, out:
   }
 }
 
-function noteJoins(m: Membership, count: number, now: Millis): void {
-  const { joins } = m;
-  m.joins = now - joins.since < joinsCountedFor ? { ...joins, count: joins.count + count } : { since: now, count };
-}
-
 /** The nodes that the state's own decree let in. */
 export function joinersOf(state: DomainState): readonly NodeInfo[] {
   return state.nodes.filter((node) => node.joined === state.number);
@@ -90,35 +87,25 @@ export function joinersOf(state: DomainState): readonly NodeInfo[] {
 function moveTo(m: Membership, state: DomainState, watched: readonly NodeInfo[], now: Millis): void {
   m.state = state;
   m.instance = createInstance(state.number + 1);
-  m.movedAt = m.quietUntil = now;
-  m.attempts = 0;
-  if (m.estate) {
-    m.estate.attempt = null;
-    m.estate.present.clear();
-  }
-  const holders = holdersOf(state);
-  for (const id of m.wishes.releases) if (!holders.some((holder) => holder.id === id)) m.wishes.releases.delete(id);
-  m.behindSince = null;
+  m.learner.movedAt = now;
+  resetBackoff(m, now, now);
+  if (m.estate) dropRound(m.estate);
+  forgetReleases(m, state);
+  m.learner.behindSince = null;
   followInExcuses(m, state);
   // in a large domain only newcomers show a new state at once, and the others with their next heartbeat
-  m.news ||= !isLarge(state) || watched.some(({ id }) => id === m.id);
+  m.beats.news ||= !isLarge(state) || watched.some(({ id }) => id === m.id);
   for (const node of watched) {
     if (node.id === m.id) continue;
     const peer = peerOf(m, node, now);
     peer.watchedAt = now;
     peer.address = node.address;
-    m.offers.delete(node.incarnation);
-    m.challenges.delete(node.incarnation);
+    noteAdmitted(m, node);
     // this node sends the state to a newcomer that does not show in time that it knows the state
-    if (peer.tag === 0) schedulePush(m, peer, now);
+    if (peer.tag === 0) peer.pushAt ??= now + 2 * m.options.heartbeat;
   }
   followTimes(m, state);
   wake(m, now);
-}
-
-function schedulePush(m: Membership, peer: { pushAt: Millis | null }, now: Millis): void {
-  peer.pushAt ??= now + 2 * m.options.heartbeat;
-  wake(m, peer.pushAt);
 }
 
 function forgetTheGone(m: Membership, before: DomainState, state: DomainState): void {
@@ -126,25 +113,60 @@ function forgetTheGone(m: Membership, before: DomainState, state: DomainState): 
   for (const { id } of before.nodes) {
     if (staying.has(id)) continue;
     m.suspects.delete(id);
-    m.confirmed.delete(id);
-    m.reports.delete(id);
+    m.deaths.confirmed.delete(id);
+    m.suspicion.reports.delete(id);
     m.requests.delete(id);
-    m.leavers.delete(id);
-    for (const report of m.reports.values()) report.delete(id);
+    m.lastCopy.leavers.delete(id);
+    for (const report of m.suspicion.reports.values()) report.delete(id);
   }
 }
 
 /** The domain goes on without this node. The node stays until a quorum of the others knows that. */
 function depart(m: Membership, state: DomainState, decree: Decree, now: Millis, out: Outputs): void {
   const change = decree.changes.find((one) => (one.kind === 'leave' || one.kind === 'exclude') && one.node === m.id);
-  if (change?.kind === 'leave') {
-    m.phase = { kind: 'departing', cause: 'left', why: 'left', since: now };
-    return;
-  }
+  if (change?.kind === 'leave') return becomeDeparting(m, 'left', 'left', now);
   const failed = change?.kind === 'exclude' && change.cause === 'failed';
   const why = failed ? 'the others did not hear this node' : 'this node and others did not hear each other';
-  m.phase = { kind: 'departing', cause: 'excluded', why, since: now };
+  becomeDeparting(m, 'excluded', why, now);
   out.push({ kind: 'excluded', why, state });
+}
+
+/**
+ * Ends this incarnation once a quorum of the configuration without it *knows* that configuration, or after ten timeouts
+ * (D7, D8). To have voted is not to know. Until then, all nodes that know it may be gone the next moment. Those that stay
+ * could then never learn it, since some of the votes that decided it are not theirs.
+ */
+export function departWhenKnown(m: Membership, now: Millis, out: Outputs): void {
+  if (m.phase.kind !== 'departing' || m.state === null) return;
+  const deadline = m.phase.since + lastResort(m);
+  // an excluded voter's next life knows the decree too, and the others may need its vote
+  const staysAVoter = m.phase.cause === 'excluded' && m.leavingSince === null && votersOf(m.state) > 0;
+  if (!staysAVoter && !isKnown(m, m.state, now) && now < deadline) {
+    wake(m, Math.min(deadline, now + m.options.heartbeat));
+    return;
+  }
+  const { cause, why } = m.phase;
+  endOrLeave(m, cause === 'left' ? { kind: 'left' } : { kind: 'restart', why }, out);
+}
+
+/**
+ * True if a quorum knows of this node's departure. A higher number at any node is proof as well: a quorum of nodes that
+ * knew the departure has decided the next decree.
+ */
+function isKnown(m: Membership, state: DomainState, now: Millis): boolean {
+  const tag = domainTag(state.id);
+  const numbers = [...m.peers.values()].filter((peer) => peer.tag === tag).map((peer) => peer.number);
+  if (numbers.some((number) => number > state.number)) return true;
+  const knows = (id: NodeId): boolean => {
+    const node = nodeOf(state, id);
+    const peer = node && m.peers.get(node.incarnation);
+    return peer !== undefined && peer.tag === tag && peer.number >= state.number;
+  };
+  if (!isQuorum(state, knows)) return false;
+  // with verified deaths, any node may be the only one left: so all nodes that can be heard have to know
+  const silent = now - m.options.timeout;
+  const isSilent = (node: NodeInfo) => (m.peers.get(node.incarnation)?.heardAt ?? -Infinity) <= silent;
+  return !confirmsDeaths(state) || state.nodes.every((node) => knows(node.id) || isSilent(node));
 }
 
 /** Shows each leaver that this node knows of its leave: a leaver waits until a quorum does. */
@@ -153,4 +175,31 @@ function sayGoodbye(m: Membership, before: DomainState, decree: Decree, now: Mil
     const leaver = change.kind === 'leave' ? nodeOf(before, change.node) : undefined;
     if (leaver !== undefined) unicast(leaver, heartbeatOf(m, now), out);
   }
+}
+
+/**
+ * Compacts the log. It keeps its last entries whatever their size, and they may name thousands of groups that are gone.
+ * So a large log drops the oldest entries that all nodes have. What a joiner or the disk gets stays.
+ */
+function forgetDecrees(m: Membership, state: DomainState, now: Millis): void {
+  const { log } = m;
+  let changes = log.reduce((sum, decree) => sum + decree.changes.length, 0);
+  if (changes <= logChangesKept) return;
+  const last = Math.min(knownToAll(m, state, now), state.number - tail(log).length);
+  for (let oldest = log[0]; oldest && oldest.number <= last && changes > logChangesKept; oldest = log[0]) {
+    changes -= oldest.changes.length;
+    log.shift();
+  }
+}
+
+/** The last decree that all have: the domain's nodes, those that have just gone, and those that offer themselves. */
+function knownToAll({ id, peers, admission, options }: Membership, state: DomainState, now: Millis): DecreeNumber {
+  const tag = domainTag(state.id);
+  let known = state.number;
+  for (const node of state.nodes) if (node.id !== id) known = Math.min(known, peers.get(node.incarnation)?.number ?? 0);
+  for (const peer of peers.values())
+    if (peer.tag === tag && now - peer.heardAt <= options.timeout) known = Math.min(known, peer.number);
+  for (const { seen, lastAt } of admission.offers.values())
+    if (now - lastAt <= options.timeout) known = Math.min(known, seen);
+  return known;
 }

@@ -7,14 +7,17 @@
 import type { DomainId, Millis } from '../ids.js';
 import { heartbeatsHeardFor, sightingsMax } from '../limits.js';
 import { isDivisible } from '../wire/capabilities.js';
-import { end, log, wake, type Membership, type Outputs, type Sighting } from './control.js';
+import { holdUntil } from './backoff.js';
+import { wake, type Membership } from './control.js';
 import { believedProposer, isQuorate } from './judging.js';
 import type { ControlMessageOf, Ranking } from './messages.js';
-import type { Standing } from './others.js';
+import type { Sighting, Standing } from './others.js';
+import { log, type Outputs } from './outputs.js';
+import { endOrLeave, isOutside, noteDomainHeard } from './phase.js';
 import { votersOf } from './quorum.js';
+import { endFounding, giveWay, holdsOut } from './restart/ending.js';
 import type { Presence } from './restart/estate.js';
-import { endFounding, giveWay, holdsOut } from './restart/giving-up.js';
-import { isOutside, knownState } from './restart/votes.js';
+import { knownState } from './restart/votes.js';
 import { outranks, standingOf, winsOver } from './standing.js';
 import type { DomainState } from './state.js';
 
@@ -31,7 +34,7 @@ export function sight(
   const { standing, isSeasoned, isKeeping = false }: Ranking = message.kind === 'heartbeat' ? message : {};
   // an invitation says nothing but the size, and so may a heartbeat of an earlier release
   const isBare = message.kind === 'invitation' || (!standing && isSeasoned === undefined && !message.strangers.length);
-  m.domainHeardAt = now;
+  noteDomainHeard(m, now);
   const sighting = m.sightings.get(domain) ?? (m.sightings.size < sightingsMax ? createSighting(number, now) : null);
   if (sighting === null) return null;
   m.sightings.set(domain, sighting);
@@ -51,7 +54,7 @@ export function sight(
   // a domain with a quorum needs no roll call, and none is held beside a history that this one may have to respect
   const isHeld = size > 0 && (domain === state.id || isStronger || isBare);
   if (m.state === null && (isHeld || isIntruding(m, state, domain, sighting, now))) {
-    m.quietUntil = now + (domain === state.id || isStronger ? m.options.timeout : 2 * m.options.heartbeat);
+    holdUntil(m, now + (domain === state.id || isStronger ? m.options.timeout : 2 * m.options.heartbeat));
     if (m.estate && domain === state.id) m.estate.isWaiting = false;
   }
   return sighting;
@@ -209,7 +212,7 @@ export function refuseDirectory(m: Membership, state: DomainState, running: Doma
   const why =
     `${what}. Nothing was changed. To run both, give this one another domain name and an empty directory. To join ` +
     "the running nodes, move this directory away. To go on with this directory's state, stop them first";
-  end(m, m.leavingSince === null ? { kind: 'refused', why } : { kind: 'left' }, out);
+  endOrLeave(m, { kind: 'refused', why }, out);
 }
 
 /** Forgets domains that have not been heard of for long. */

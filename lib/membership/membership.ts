@@ -12,51 +12,41 @@ import { assert, assertNever } from '../assert.js';
 import { incarnationOf, type DecreeNumber, type Millis } from '../ids.js';
 import { addressBytesMax, nameBytesMax, smallDomainMax } from '../limits.js';
 import { encodeUtf8 } from '../wire/utf8.js';
-import { forgetProbes, noteDeserted } from './absence.js';
-import { onOffer } from './admitting.js';
-import { alarm, onAlarm } from './alarms.js';
+import { forgetWithdrawals, noteSought, onHello, onOffer } from './admitting.js';
+import { takeRequest } from './batch.js';
+import { join, noteCandidate, noteContact, noteLocalProbe, onInvitation, onReply, seek } from './bootstrap.js';
 import { catchUp, noteNumber, onAsk, onDecrees, onForgotten } from './catching-up.js';
-import { createControl, lastResort, peerOf, wake, type Membership, type Outputs, type Sender } from './control.js';
-import { askForDeaths } from './deaths.js';
-import { departWhenKnown } from './departing.js';
-import { awake, hear, muteFrom, silentSince } from './detector.js';
-import { onHello, onInvitation } from './discovery.js';
+import { createControl, lastResort, peerOf, wake, type Membership } from './control.js';
+import { askForDeaths, noteStandstill } from './deaths.js';
+import { awake, hear, muteFrom, noteBacklog, silentSince } from './detector.js';
 import { noteWanted } from './excuses.js';
 import { keepForcing, onForce } from './forcing.js';
-import { takeFormerLife } from './former.js';
 import type { Found } from './found.js';
 import { answerOtherFounding, beat, beatAlong, beatBack } from './heartbeat.js';
-import { join, noteContact, onChallenge, onExpired, onRefusal, onWelcome } from './joining.js';
 import { doubtOneself, judge, takeReport, unsuspect } from './judging.js';
+import { departWhenKnown } from './learning.js';
 import { forgetSightings, refuseDirectory, sight, yieldToStronger } from './meeting.js';
-import {
-  isInward,
-  isRelayed,
-  isRestart,
-  type ControlMessage,
-  type ControlMessageOf,
-  type InwardMessage,
-  type OutwardMessage,
-  type RelayedMessage,
-} from './messages.js';
+import { isInward, isRelayed, isRestart } from './messages.js';
+import type { ControlMessage, ControlMessageOf, InwardMessage, OutwardMessage, RelayedMessage } from './messages.js';
 import type { MembershipOptions } from './options.js';
 import { outlive } from './outliving.js';
-import { onAccept, onAccepted, onPrepare, onPromise, onRejected, propose } from './proposing.js';
-import { answer, onAnswer, onPoll, poll } from './relaying.js';
-import { onGroupRefusal, request, reviewHolders, takeRequest } from './requesting.js';
+import type { Outputs, Sender } from './outputs.js';
+import { noteDomainHeard } from './phase.js';
+import { onBallot, onVote, propose } from './proposing.js';
+import { alarm, answer, onAlarm, onAnswer, onPoll, poll } from './relaying.js';
+import { onGroupRefusal, request, reviewHolders } from './requesting.js';
 import { fetchSuccessor, receiveRestart, tellSurvivor } from './restart/answering.js';
 import { callRoll } from './restart/roll-call.js';
-import { hasForked } from './restart/votes.js';
+import { hasForked, takeFormerLife, takeWritten } from './restart/votes.js';
 import { holdersOf } from './roster.js';
-import { seek } from './seeking.js';
 import { isLarge, nodeByIncarnation } from './state.js';
-import { isGone, noteReach, probeDue } from './tether.js';
+import { forgetProbes, isGone, noteDeserted, noteReach, probeDue } from './tether.js';
 
 export { domainTag } from './domain-ids.js';
-export type { Destination, Membership, MembershipOutput, Outputs, Sender } from './control.js';
+export type { Membership };
+export type { Destination, MembershipOutput } from './outputs.js';
 export type { MembershipOptions };
 export { noteDeath } from './deaths.js';
-export { noteSight } from './founding.js';
 export { isQuorate, lackOf, missedBy } from './judging.js';
 export { controlMessage, isLasting, isWelcome } from './messages.js';
 export type { ControlMessage } from './messages.js';
@@ -93,7 +83,7 @@ export function heard(m: Membership, from: Sender, { tag, number, isToAll }: Sho
   const peer = peerOf(m, from, now);
   hear(m.detector, peer, now, isToAll);
   // a busy node sends packets more often than it names its domain: while that domain lives, this node founds no other
-  if (m.state === null && tag !== 0) m.domainHeardAt = now;
+  if (tag !== 0) noteDomainHeard(m, now);
   if (m.state !== null && number <= m.state.number) peer.sameAt = now;
   // the node is alive beside the one that claims its address
   if (peer.claimedAt !== null && now > peer.claimedAt + 2 * m.options.heartbeat) peer.claimedAt = null;
@@ -101,7 +91,7 @@ export function heard(m: Membership, from: Sender, { tag, number, isToAll }: Sho
   const isNews = tag !== peer.tag || number !== peer.number || number !== m.state?.number || peer.pushAt !== null;
   if (isNews) noteNumber(m, peer, from, { tag, number }, now);
   if (!isGone(m, peer, now) && now < muteFrom(m.detector, peer)) unsuspect(m, from.incarnation, now, out);
-  if (m.news || m.detector.resumedAt !== null) wake(m, now);
+  if (m.beats.news || m.detector.resumedAt !== null) wake(m, now);
   if (m.phase.kind === 'departing') departWhenKnown(m, now, out);
 }
 
@@ -120,23 +110,20 @@ function receiveRelayed(m: Membership, from: Sender, message: RelayedMessage, no
   if (message.kind === 'poll') onPoll(m, from, message, now, out);
   else if (message.kind === 'answer') onAnswer(m, from, message, now);
   else onAlarm(m, from, message, now);
-  if (m.news) wake(m, now);
+  if (m.beats.news) wake(m, now);
 }
 
 function receiveOutward(m: Membership, from: Sender, message: OutwardMessage, now: Millis, out: Outputs): void {
   switch (message.kind) {
     case 'hello':
-      return onHello(m, from, message, now, out);
+      return m.phase.kind === 'seeking' ? noteCandidate(m.phase, from, now) : onHello(m, from, message, now, out);
     case 'invitation':
       return onInvitation(m, message, now);
     case 'challenge':
-      return onChallenge(m, message, now);
     case 'refusal':
-      return onRefusal(m, message, out);
     case 'expired':
-      return onExpired(m, message, out);
     case 'welcome':
-      return onWelcome(m, message, now, out);
+      return onReply(m, message, now, out);
     case 'heartbeat':
       tellSurvivor(m, from, message, out);
       if (onHeartbeat(m, from, message, now, out)) propose(m, now, out);
@@ -154,8 +141,8 @@ function receiveInward(m: Membership, from: Sender, message: InwardMessage, now:
   else propose(m, now, out);
 }
 
-function isCrowd({ state, offers }: Membership): boolean {
-  return (state?.nodes.length ?? 0) + offers.size > smallDomainMax;
+function isCrowd({ state, admission }: Membership): boolean {
+  return (state?.nodes.length ?? 0) + admission.offers.size > smallDomainMax;
 }
 
 function stepInward(m: Membership, from: Sender, message: InwardMessage, now: Millis, out: Outputs): void {
@@ -167,15 +154,12 @@ function stepInward(m: Membership, from: Sender, message: InwardMessage, now: Mi
     case 'group-refusal':
       return onGroupRefusal(m, message, now, out);
     case 'prepare':
-      return onPrepare(m, from, message, now, out);
-    case 'promise':
-      return onPromise(m, from, message, now, out);
     case 'accept':
-      return onAccept(m, from, message, now, out);
+      return onBallot(m, from, message, now, out);
+    case 'promise':
     case 'accepted':
-      return onAccepted(m, from, message, now, out);
     case 'rejected':
-      return onRejected(m, from, message, now);
+      return onVote(m, from, message, now, out);
     case 'decided':
       return onDecrees(m, [message.decree], now, out);
     case 'force':
@@ -229,9 +213,8 @@ export function tick(m: Membership, now: Millis, out: Outputs, behind = false): 
   // a tick comes at least this often, so that this process can tell its own pauses from the silence of others
   m.wakeAt = now + m.options.heartbeat;
   if (behind) {
-    // the queued packets may show living nodes, or a domain to join
-    m.detector.judgeFrom = Math.max(m.detector.judgeFrom, now + m.options.heartbeat / 4);
-    if (m.detector.resumedAt !== null) m.detector.resumedAt = now;
+    // the queued packets may also show a domain to join
+    noteBacklog(m.detector, m.options.heartbeat, now);
     wake(m, m.detector.judgeFrom);
   } else if (m.phase.kind === 'seeking') seek(m, m.phase, now, out);
   else if (m.phase.kind === 'joining') join(m, m.phase, now, out);
@@ -261,18 +244,19 @@ export function noteProbe(m: Membership, address: string, found: Found, now: Mil
   else noteReach(m, address, found, now);
 }
 
+/** Takes in what the machine shows of other processes that have the domain open. */
+export function noteSight(m: Membership, found: Found, now: Millis, out: Outputs): void {
+  noteStandstill(m, found, now);
+  if (m.phase.kind === 'seeking') noteLocalProbe(m, m.phase, found, now, out);
+  else if (m.phase.kind === 'member' && found === 'somebody') noteSought(m, now);
+}
+
 /** A member of this node has applied a write. The others hear of that at once, since it decides when domains meet. */
 export function noteWritten(m: Membership, now: Millis): void {
   if (m.isWritten) return;
   takeWritten(m);
-  m.news = true;
+  m.beats.news = true;
   wake(m, now);
-}
-
-/** The votes say whether the durable groups have writes. */
-function takeWritten(m: Membership): void {
-  m.isWritten = true;
-  if (m.estate && m.ledger.rolls.size > 0) m.estate.kept = null;
 }
 
 /** When `tick` is due. */
@@ -282,7 +266,7 @@ export function nextTick(m: Membership): Millis {
 
 /** Notes that a packet to all went out, so that no heartbeat is due. */
 export function multicastSent(m: Membership, now: Millis): void {
-  m.lastMulticast = now;
+  m.beats.lastMulticast = now;
 }
 
 function awaken(m: Membership, now: Millis, out: Outputs): void {
@@ -290,7 +274,7 @@ function awaken(m: Membership, now: Millis, out: Outputs): void {
   if (m.detector.resumedAt === now) noteWanted(m, now);
   doubtOneself(m, now, out);
   // this node tells the others at once how late it runs
-  m.news = true;
+  m.beats.news = true;
   wake(m, now);
 }
 
@@ -299,7 +283,7 @@ function prune(m: Membership, now: Millis): void {
   if (now - m.lastPruned < m.options.timeout) return;
   m.lastPruned = now;
   if (m.phase.kind !== 'joining') forgetSightings(m, now);
-  for (const [incarnation, at] of m.withdrawn) if (now - at > m.options.timeout) m.withdrawn.delete(incarnation);
+  forgetWithdrawals(m, now);
   forgetProbes(m, now);
   const holders = new Set(holdersOf(m.state).map(({ id }) => incarnationOf(id)));
   for (const [incarnation, peer] of m.peers) {

@@ -1,20 +1,17 @@
 /** The options of a node that the control plane reads. */
 import type { DecreeNumber, DomainId, Incarnation, Millis } from '../ids.js';
 import type { Authorize } from './authorizing.js';
+import type { Sequel } from './phase.js';
 import type { Versions } from './protocol.js';
 import type { Votes } from './restart/votes-form.js';
-import type { Holder, Rules } from './state.js';
+import type { Rules } from './state.js';
 
 /** What one life of a process passes to the next: see `former.ts`. */
-export interface FormerLife {
+export interface FormerLife extends Sequel {
   /** Null if the folder keeps them. */
   readonly votes: Votes | null;
   /** True if the history that the process belongs to has confirmed writes. */
   readonly isWritten: boolean;
-  /** The holders of a founding that has ended. The next founding waits for them. */
-  readonly holders: readonly Holder[];
-  /** True if this process has found that its founding cannot go on, and founds the next one. */
-  readonly founds: boolean;
 }
 
 /** The identity of a node, and how long it waits for others. */
@@ -86,4 +83,12 @@ export interface MembershipOptions {
   readonly stays?: ReadonlyMap<number, DecreeNumber>;
   /** The seed for the few things that the node draws by chance (who retries first). */
   readonly seed: number;
+}
+
+/** The rules that this node wants for its domain. */
+export function rulesOf({ options }: { readonly options: MembershipOptions }): Rules {
+  const { quorum, minimumWeight, heartbeat, timeout } = options;
+  return quorum === 'majority'
+    ? { quorum, minimumWeight, heartbeat: 0, timeout: 0 }
+    : { quorum, minimumWeight, heartbeat: Math.round(heartbeat), timeout: Math.round(timeout) };
 }

@@ -2,7 +2,7 @@
 import type { DecreeNumber, Incarnation, Millis } from '../ids.js';
 import { nodesMax } from '../limits.js';
 import type { Signals } from './detector.js';
-import type { Change, Profile } from './state.js';
+import type { Change, Profile, Seat } from './state.js';
 
 /** What this node knows of another one, inside the domain or outside. */
 export interface Peer extends Signals {
@@ -54,49 +54,6 @@ export interface Poll {
   readonly at: Millis;
 }
 
-/** This node's part in relaying signs of life. */
-export interface Relay {
-  /** The first of the relayed states that this node has been in since it was in another; null in another. */
-  since: DecreeNumber | null;
-  /** True once no node that watches this one can be in a state before `since`. */
-  isKnown: boolean;
-  /** Another node may expect heartbeats until this time. */
-  wantedUntil: Millis;
-  /** Until when this node stays silent although it has voted for the oldest node's departure; null if it has not. */
-  succeededBy: Millis | null;
-  /** When this node's next alarm is due; Infinity while it needs no heartbeats. */
-  alarmAt: Millis;
-  /** When this node's next answer is due. */
-  answerAt: Millis;
-  /** The time of the latest sign of life that polls have given of this node. */
-  namedAt: Millis;
-  /** The polls in a row that should have named this node, and the latest round whose answers the last poll named. */
-  unnamed: number;
-  latestNamed: number;
-  /** At the oldest node: its last polls, when the next is due, and the last poll that each node has answered since. */
-  readonly polls: Poll[];
-  pollAt: Millis;
-  readonly answers: Map<Incarnation, number>;
-}
-
-/** A node that has taken no part in relaying yet. */
-export function createRelay(now: Millis): Relay {
-  return {
-    since: null,
-    isKnown: false,
-    wantedUntil: -Infinity,
-    succeededBy: null,
-    alarmAt: Infinity,
-    answerAt: now,
-    namedAt: -Infinity,
-    unnamed: 0,
-    latestNamed: -1,
-    polls: [],
-    pollAt: now,
-    answers: new Map(),
-  };
-}
-
 /** A node that wants to join. */
 export interface Offer extends Profile {
   readonly seen: DecreeNumber;
@@ -112,6 +69,28 @@ export interface DecreeRequest {
   readonly changes: readonly Change[];
   /** Since when the node has asked to leave the domain; null if it has not. */
   readonly leavingSince: Millis | null;
+}
+
+/** Another domain of the same name, of which this node has heard. */
+export interface Sighting {
+  size: number;
+  number: DecreeNumber;
+  /** The domain's proposer, once a node has named it. */
+  contact: Seat | null;
+  heardAt: Millis;
+  /** When one of its nodes last said that it is in touch with a quorum, and in which state. */
+  runningAt: Millis;
+  runningIn: DecreeNumber;
+  /** Null if its nodes do not say. */
+  standing: Standing | null;
+  /** True if the domain has lasted for a while. Null if its nodes do not say. */
+  isSeasoned: boolean | null;
+  /** True if the domain has durable groups. */
+  isKeeping: boolean;
+  /** Since when that domain is stronger than this node's own, moved on by long silences; null if it is not. */
+  strongerSince: Millis | null;
+  /** When that domain last showed that it is stronger; -Infinity if it never has. */
+  strongerAt: Millis;
 }
 
 /** What counts when domains meet, in this order. At a tie the older domain wins. */

@@ -14,27 +14,30 @@
  * So a write that the dead confirmed without this node is lost, but only with every process that held it.
  */
 import type { Millis } from '../ids.js';
-import { end, log, type Membership, type Outputs } from './control.js';
+import type { Membership } from './control.js';
+import { isExplained, lookSoon } from './deaths.js';
 import { domainTag } from './domain-ids.js';
 import { force } from './forcing.js';
 import { believedProposer } from './judging.js';
 import type { Peer } from './others.js';
+import { log, type Outputs } from './outputs.js';
+import { end } from './phase.js';
 import { confirmsDeaths, isHeavy, isQuorum } from './quorum.js';
-import { isExplained, lookSoon } from './standstill.js';
 import { hasFolder, nodeByIncarnation, type Decree, type DomainState, type NodeInfo } from './state.js';
 
 /** Founds the domain anew if this node lacks a quorum, and nobody else can go on. */
 export function outlive(m: Membership, now: Millis, out: Outputs): void {
-  const { state, detector, options } = m;
-  if (m.quorate || m.phase.kind !== 'member' || state === null || !confirmsDeaths(state)) return;
-  if (m.suspects.size === 0 || m.behindSince !== null || m.leavingSince !== null || m.forcing !== null) return;
+  const { state, detector, deaths, options } = m;
+  if (m.suspicion.quorate || m.phase.kind !== 'member' || state === null || !confirmsDeaths(state)) return;
+  if (m.suspects.size === 0 || m.learner.behindSince !== null || m.leavingSince !== null || m.phase.forcing !== null)
+    return;
   const missing = state.nodes.filter(({ id }) => m.suspects.has(id));
   const diedAt = Math.max(...missing.map((node) => deathOf(m, node) ?? Infinity));
   if (diedAt === Infinity || believedProposer(m, state).id !== m.id) return;
   if (!mayInherit(m, missing) && !mayOutlive(m, state, missing)) return;
   lookSoon(m, now, out);
   const waitedUntil = Math.max(diedAt, detector.awakeSince) + options.timeout;
-  if (detector.lastLook === null || detector.lastLook.at < waitedUntil || mayOthersLive(m, state, now)) return;
+  if (deaths.lastLook === null || deaths.lastLook.at < waitedUntil || mayOthersLive(m, state, now)) return;
   const why = `${missing.map(({ id }) => id).join(', ')} died around a time when this process stood still`;
   if (mayInherit(m, missing) || mayNewcomerHide(m, state)) {
     out.push({ kind: 'excluded', why, state });
@@ -58,7 +61,7 @@ function deathOf(m: Membership, { incarnation }: NodeInfo): Millis | undefined {
 function mayOutlive(m: Membership, state: DomainState, dead: readonly NodeInfo[]): boolean {
   const living = state.nodes.filter((node) => !dead.includes(node));
   // the founder's states replace those of the others
-  const isWhole = living.length === 1 || m.lacking.size === 0;
+  const isWhole = living.length === 1 || m.lastCopy.lacking.size === 0;
   return isWhole && !dead.some(hasFolder) && isHeavy(state, living);
 }
 
@@ -68,8 +71,8 @@ function mayInherit({ estate }: Membership, dead: readonly NodeInfo[]): boolean 
 }
 
 /** True if a process outside this node's state may be in a domain of this name, and run or stand still. */
-function mayOthersLive({ detector, options, peers }: Membership, state: DomainState, now: Millis): boolean {
-  if (detector.lastLook?.found === 'somebody') return true;
+function mayOthersLive({ deaths, options, peers }: Membership, state: DomainState, now: Millis): boolean {
+  if (deaths.lastLook?.found === 'somebody') return true;
   return [...peers].some(([incarnation, peer]) => {
     const isOutside = peer.tag !== 0 && nodeByIncarnation(state, incarnation) === undefined;
     return (isOutside || isAhead(peer, state)) && now - peer.heardAt <= options.timeout;
@@ -81,8 +84,8 @@ function isAhead({ tag, number }: Peer, state: DomainState): boolean {
 }
 
 /** True if a later state has a node that this one's lacks, and the machine cannot show whether that one stands still. */
-function mayNewcomerHide({ detector, peers }: Membership, state: DomainState): boolean {
-  if (detector.lastLook?.found === 'nobody') return false;
+function mayNewcomerHide({ deaths, peers }: Membership, state: DomainState): boolean {
+  if (deaths.lastLook?.found === 'nobody') return false;
   return [...peers].some(([incarnation, peer]) => isAhead(peer, state) && !nodeByIncarnation(state, incarnation));
 }
 
@@ -115,7 +118,7 @@ export function isOnlyDelayed(m: Membership, now: Millis): boolean {
   };
   const living = state.nodes.filter((node) => !dead.includes(node));
   if (!missing.every((node) => dead.includes(node) || isAwaited(node))) return false;
-  if (dead.every(({ id }) => m.confirmed.has(id))) return dead.length === 0 || isHeavy(state, living);
+  if (dead.every(({ id }) => m.deaths.confirmed.has(id))) return dead.length === 0 || isHeavy(state, living);
   return (
     isQuorum(state, (id) => living.some((node) => node.id === id)) || mayOutlive(m, state, dead) || mayInherit(m, dead)
   );

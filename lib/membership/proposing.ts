@@ -7,6 +7,7 @@
 import { must } from '../assert.js';
 import type { Millis } from '../ids.js';
 import { crowdGroups, crowdMillis, datagramsInVain, messageBytesMax } from '../limits.js';
+import { backOff, noteFailure, retryLater, yieldTurn } from './backoff.js';
 import { gather } from './batch.js';
 import { correct, onDecrees, welcomeOf } from './catching-up.js';
 import {
@@ -18,22 +19,14 @@ import {
   preempt,
   promise,
   valueToCarry,
-  type Ballot,
 } from './consensus.js';
-import {
-  jittered,
-  mayTryEveryWay,
-  multicast,
-  replyTo,
-  unicast,
-  wake,
-  type Membership,
-  type Outputs,
-  type Sender,
-} from './control.js';
-import { isQuorate, mayPropose } from './judging.js';
+import type { Ballot } from './consensus.js';
+import { mayTryEveryWay, multicast, replyTo, wake, type Membership } from './control.js';
+import { mayPropose } from './excluding.js';
+import { isQuorate } from './judging.js';
 import { joinersOf, learn } from './learning.js';
 import type { ControlMessageOf } from './messages.js';
+import { unicast, type Outputs, type Sender } from './outputs.js';
 import { canDecide } from './quorum.js';
 import { isBlank } from './restart/ledger.js';
 import { ageRank, nodeByIncarnation, type Decree, type DomainState } from './state.js';
@@ -44,7 +37,7 @@ export function propose(m: Membership, now: Millis, out: Outputs): void {
   while (m.phase.kind === 'member' && m.state !== null) {
     const number = m.state.number;
     if (m.instance.proposer.kind !== 'idle') repeat(m, m.state, now, out);
-    else if (now < m.quietUntil) wake(m, m.quietUntil);
+    else if (now < m.backoff.quietUntil) wake(m, m.backoff.quietUntil);
     else if (mayPropose(m, m.state, now) && isQuorate(m)) begin(m, m.state, now, out);
     if (m.state.number === number) return;
   }
@@ -84,7 +77,7 @@ function startAccept(
 function ballotSaid(m: Membership, state: DomainState, now: Millis, out: Outputs): void {
   const { proposer, number } = m.instance;
   const previous = m.log.at(-1) ?? null;
-  const isAgain = m.attempts > datagramsInVain;
+  const isAgain = m.backoff.attempts > datagramsInVain;
   if (proposer.kind === 'preparing') {
     multicast(m, { kind: 'prepare', domain: state.id, number, ballot: proposer.ballot, previous }, now, out, isAgain);
   } else if (proposer.kind === 'proposing') {
@@ -94,8 +87,7 @@ function ballotSaid(m: Membership, state: DomainState, now: Millis, out: Outputs
   // the voters carry out the previous decree before they answer
   const changes =
     (previous?.changes.length ?? 0) + (proposer.kind === 'proposing' ? proposer.decree.changes.length : 0);
-  m.retryAt = now + backoff(m) + Math.min(m.options.timeout / 4, Math.floor(changes / crowdGroups) * crowdMillis);
-  wake(m, m.retryAt);
+  retryLater(m, Math.min(m.options.timeout / 4, Math.floor(changes / crowdGroups) * crowdMillis), now);
 }
 
 function repeat(m: Membership, state: DomainState, now: Millis, out: Outputs): void {
@@ -103,63 +95,37 @@ function repeat(m: Membership, state: DomainState, now: Millis, out: Outputs): v
   countPromises(m, state, now, out);
   countVotes(m, state, now, out);
   if (m.state !== state || m.instance.proposer.kind === 'idle') return;
-  if (now >= m.retryAt) {
-    m.attempts += 1;
+  if (now >= m.backoff.retryAt) {
+    noteFailure(m);
     ballotSaid(m, state, now, out);
   }
-  wake(m, m.retryAt);
+  wake(m, m.backoff.retryAt);
 }
 
 /**
- * How long a proposer waits before it tries again. The pause grows each time and differs between nodes, so that two
- * proposers do not stay in each other's way.
+ * At an acceptor: promises a ballot or votes for its decree, or rejects it. An excluded node's vote for its own exclusion
+ * counts like any other.
  */
-function backoff(m: Membership): Millis {
-  const { heartbeat, timeout } = m.options;
-  return jittered(m, Math.min((heartbeat / 2) * 2 ** Math.min(m.attempts, 10), timeout));
-}
-
-/** Phase one, at an acceptor: promises the ballot or rejects it. */
-export function onPrepare(
+export function onBallot(
   m: Membership,
   from: Sender,
-  message: ControlMessageOf<'prepare'>,
+  message: ControlMessageOf<'prepare' | 'accept'>,
   now: Millis,
   out: Outputs,
 ): void {
   const state = stateToVoteIn(m, from, message, now, out);
-  if (state === null) return;
+  if (state === null || (message.kind === 'accept' && message.decree.number !== message.number)) return;
+  const { promised, accepted } = m.instance.acceptor;
   const { number, ballot } = message;
-  const reply = { domain: state.id, number };
-  const isAgain = compareBallots(m.instance.acceptor.promised, ballot) === 0 && mayTryEveryWay(m, state);
-  if (promise(m.instance, ballot)) {
-    giveWay(m, now);
-    const { accepted } = m.instance.acceptor;
-    unicast(replyTo(m, from), { kind: 'promise', ...reply, ballot, accepted }, out, isAgain);
-  } else unicast(replyTo(m, from), { kind: 'rejected', ...reply, ballot: m.instance.acceptor.promised }, out);
-}
-
-/**
- * Phase two, at an acceptor: votes for the decree or rejects it. An excluded node's vote for its own exclusion counts
- * like any other.
- */
-export function onAccept(
-  m: Membership,
-  from: Sender,
-  message: ControlMessageOf<'accept'>,
-  now: Millis,
-  out: Outputs,
-): void {
-  const state = stateToVoteIn(m, from, message, now, out);
-  if (state === null || message.decree.number !== message.number) return;
-  const { number, ballot, decree } = message;
-  const reply = { domain: state.id, number };
-  const { accepted } = m.instance.acceptor;
-  const isAgain = accepted !== null && compareBallots(accepted.ballot, ballot) === 0 && mayTryEveryWay(m, state);
-  if (accept(m.instance, { ballot, decree })) {
-    giveWay(m, now);
-    unicast(replyTo(m, from), { kind: 'accepted', ...reply, ballot }, out, isAgain);
-  } else unicast(replyTo(m, from), { kind: 'rejected', ...reply, ballot: m.instance.acceptor.promised }, out);
+  const reply = { domain: state.id, number, ballot };
+  const last = message.kind === 'prepare' ? promised : accepted?.ballot;
+  const isAgain = last !== undefined && compareBallots(last, ballot) === 0 && mayTryEveryWay(m, state);
+  const isGranted = message.kind === 'prepare' ? promise(m.instance, ballot) : accept(m.instance, message);
+  if (!isGranted) return unicast(replyTo(m, from), { kind: 'rejected', ...reply, ballot: promised }, out);
+  yieldTurn(m, now);
+  wake(m, m.backoff.quietUntil);
+  if (message.kind === 'prepare') unicast(replyTo(m, from), { kind: 'promise', ...reply, accepted }, out, isAgain);
+  else unicast(replyTo(m, from), { kind: 'accepted', ...reply }, out, isAgain);
 }
 
 /**
@@ -170,7 +136,7 @@ export function onAccept(
 function stateToVoteIn(
   m: Membership,
   from: Sender,
-  message: ControlMessageOf<'prepare'> | ControlMessageOf<'accept'>,
+  message: ControlMessageOf<'prepare' | 'accept'>,
   now: Millis,
   out: Outputs,
 ): DomainState | null {
@@ -183,26 +149,27 @@ function stateToVoteIn(
   return m.state.nodes[message.ballot.rank]?.incarnation === from.incarnation ? m.state : null;
 }
 
-/** Another node is proposing: this node does not try before the other has had the time to finish. */
-function giveWay(m: Membership, now: Millis): void {
-  m.quietUntil = Math.max(m.quietUntil, now + jittered(m, 2 * m.options.heartbeat));
-  wake(m, m.quietUntil);
-}
-
-/** An acceptor promises the ballot that this node is preparing. */
-export function onPromise(
+/** At the proposer: takes in an acceptor's answer. Only nodes of a configuration vote on the change that follows it. */
+export function onVote(
   m: Membership,
   from: Sender,
-  message: ControlMessageOf<'promise'>,
+  message: ControlMessageOf<'promise' | 'accepted' | 'rejected'>,
   now: Millis,
   out: Outputs,
 ): void {
+  if (m.phase.kind !== 'member' || m.state === null || message.number !== m.instance.number) return;
   const { proposer } = m.instance;
-  const node = voter(m, from, message);
-  if (node === undefined || proposer.kind !== 'preparing' || compareBallots(message.ballot, proposer.ballot) !== 0)
-    return;
-  proposer.promises.set(node.id, message.accepted);
-  countPromises(m, must(m.state, 'the state in which it is prepared'), now, out);
+  const node = nodeByIncarnation(m.state, from.incarnation);
+  if (node === undefined) return;
+  if (message.kind === 'rejected' && preempt(m.instance, message.ballot)) backOff(m, now);
+  if (proposer.kind === 'idle' || compareBallots(message.ballot, proposer.ballot) !== 0) return;
+  if (message.kind === 'promise' && proposer.kind === 'preparing') {
+    proposer.promises.set(node.id, message.accepted);
+    countPromises(m, m.state, now, out);
+  } else if (message.kind === 'accepted' && proposer.kind === 'proposing') {
+    proposer.votes.add(node.id);
+    countVotes(m, m.state, now, out);
+  }
 }
 
 function countPromises(m: Membership, state: DomainState, now: Millis, out: Outputs): void {
@@ -211,22 +178,6 @@ function countPromises(m: Membership, state: DomainState, now: Millis, out: Outp
   const decree = valueToCarry(proposer.promises) ?? gather(m, state, now);
   if (decree === null) m.instance.proposer = { kind: 'idle' };
   else startAccept(m, state, proposer.ballot, decree, now, out);
-}
-
-/** An acceptor votes for the ballot that this node is proposing. */
-export function onAccepted(
-  m: Membership,
-  from: Sender,
-  message: ControlMessageOf<'accepted'>,
-  now: Millis,
-  out: Outputs,
-): void {
-  const { proposer } = m.instance;
-  const node = voter(m, from, message);
-  if (node === undefined || proposer.kind !== 'proposing' || compareBallots(message.ballot, proposer.ballot) !== 0)
-    return;
-  proposer.votes.add(node.id);
-  countVotes(m, must(m.state, 'the state in which it is proposed'), now, out);
 }
 
 function countVotes(m: Membership, state: DomainState, now: Millis, out: Outputs): void {
@@ -255,18 +206,4 @@ function roughBytes(state: DomainState): number {
   let bytes = 64 * state.nodes.length;
   for (const group of state.groups.values()) bytes += 64 + 8 * group.members.length;
   return bytes;
-}
-
-/** An acceptor has promised a higher ballot: this node gives up its own and waits before it tries again. */
-export function onRejected(m: Membership, from: Sender, message: ControlMessageOf<'rejected'>, now: Millis): void {
-  if (voter(m, from, message) === undefined || !preempt(m.instance, message.ballot)) return;
-  m.attempts += 1;
-  m.quietUntil = now + backoff(m);
-  wake(m, m.quietUntil);
-}
-
-/** The sender as a voter. Only nodes of the state have a vote on the decree that follows it. */
-function voter(m: Membership, from: Sender, message: { number: number }) {
-  if (m.phase.kind !== 'member' || m.state === null || message.number !== m.instance.number) return undefined;
-  return nodeByIncarnation(m.state, from.incarnation);
 }

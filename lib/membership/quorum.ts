@@ -28,7 +28,7 @@ export type Electorate = Pick<DomainState, 'nodes' | 'roster'>;
 export interface Evidence {
   readonly suspects: ReadonlySet<NodeId>;
   /** The nodes whose deaths are confirmed and count. */
-  readonly confirmed: ReadonlySet<NodeId>;
+  readonly deaths: { readonly confirmed: ReadonlySet<NodeId> };
 }
 
 /** An answer in a recovery round: a process, and the incarnations for which it votes. */
@@ -133,8 +133,8 @@ export function canDoWithout(m: Evidence, state: DomainState, missing: ReadonlyS
   return isQuorum(state, (id) => !missing.has(id)) || areDead(m, state, [...missing]);
 }
 
-function areDead({ confirmed }: Evidence, state: DomainState, ids: readonly NodeId[]): boolean {
-  return confirmsDeaths(state) && ids.every((id) => confirmed.has(id));
+function areDead({ deaths }: Evidence, state: DomainState, ids: readonly NodeId[]): boolean {
+  return confirmsDeaths(state) && ids.every((id) => deaths.confirmed.has(id));
 }
 
 // Changing the configuration --------------------------------------------------------------------------------------

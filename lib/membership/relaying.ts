@@ -13,13 +13,16 @@
  */
 import type { DecreeNumber, DomainId, Incarnation, Millis } from '../ids.js';
 import { pollsKept } from '../limits.js';
-import { multicast, peerOf, unicast, wake, type Membership, type Outputs, type Sender } from './control.js';
+import { multicast, peerOf, wake, type Membership } from './control.js';
 import { hear, suspectAt } from './detector.js';
 import { domainTag } from './domain-ids.js';
+import { missesOldest, noteWanted } from './excuses.js';
 import { beat } from './heartbeat.js';
 import { unsuspect } from './judging.js';
+import { isNeeded } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
 import type { Peer, Poll } from './others.js';
+import { unicast, type Outputs, type Sender } from './outputs.js';
 import { nodeByIncarnation, type DomainState } from './state.js';
 import { isGone } from './tether.js';
 
@@ -32,7 +35,7 @@ export function poll(m: Membership, now: Millis, out: Outputs): void {
     const round = (relay.polls.at(-1)?.round ?? 0) + 1;
     remember(relay.polls, { round, at: now });
     // nodes outside the domain need heartbeats, and those of release 0.1.0 read no further than the poll
-    m.news ||= m.lastHeartbeat < now;
+    m.beats.news ||= m.beats.lastHeartbeat < now;
     beat(m, now, out);
     multicast(m, { kind: 'poll', domain: state.id, round, answers: takeAnswers(m) }, now, out);
   }
@@ -70,7 +73,7 @@ export function onAnswer(m: Membership, from: Sender, message: ControlMessageOf<
   const peer = m.peers.get(from.incarnation);
   if (!node || peer === undefined || round > (relay.polls.at(-1)?.round ?? 0)) return;
   peer.heardToAllAt = now;
-  m.reports.delete(node.id);
+  m.suspicion.reports.delete(node.id);
   relay.answers.set(from.incarnation, Math.max(round, relay.answers.get(from.incarnation) ?? 0));
 }
 
@@ -132,16 +135,51 @@ function hearOf(m: Membership, domain: DomainId, { incarnation, number, at }: Wo
   if (state === null) return;
   if (number <= state.number && at > peer.sameAt) peer.sameAt = at;
   if (peer.claimedAt !== null && at > peer.claimedAt + 2 * m.options.heartbeat) peer.claimedAt = null;
-  if (m.reports.size > 0 && at > peer.reportedAt) forgetReport(m, state, incarnation);
+  if (m.suspicion.reports.size > 0 && at > peer.reportedAt) forgetReport(m, state, incarnation);
   if (isAlive(m, peer, at, now)) unsuspect(m, incarnation, now, out);
 }
 
 /** The heartbeat by which a node took its report back may be lost, and no other follows. */
 function forgetReport(m: Membership, state: DomainState, reporter: Incarnation): void {
   const node = nodeByIncarnation(state, reporter);
-  if (node !== undefined) m.reports.delete(node.id);
+  if (node !== undefined) m.suspicion.reports.delete(node.id);
 }
 
 function isAlive(m: Membership, peer: Peer, at: Millis, now: Millis): boolean {
   return !isGone(m, peer, at) && m.suspects.size > 0 && suspectAt(m.detector, peer) > now;
+}
+
+/** Sends an alarm each heartbeat while there is a reason. The first one waits: after a crash, a decree mostly comes sooner. */
+export function alarm(m: Membership, now: Millis, out: Outputs): void {
+  const { relay, state } = m;
+  if (relay.since === null || state === null || m.phase.kind !== 'member' || !hasReason(m, state)) {
+    relay.alarmAt = Infinity;
+    return;
+  }
+  if (now >= relay.alarmAt) {
+    const suspected = state.nodes.filter(({ id }) => m.suspects.has(id)).map(({ incarnation }) => incarnation);
+    multicast(m, { kind: 'alarm', domain: state.id, suspected }, now, out);
+  }
+  if (now >= relay.alarmAt || relay.alarmAt === Infinity) relay.alarmAt = now + m.options.heartbeat;
+  wake(m, relay.alarmAt);
+}
+
+/**
+ * True if this node misses the oldest. The oldest itself has two reasons: a node on probation has to hear all (E8), or
+ * others have to watch a suspect that it does not report (J8).
+ */
+function hasReason(m: Membership, state: DomainState): boolean {
+  if (state.nodes[0]?.id !== m.id) return missesOldest(m);
+  const hasProbationer = [...m.admission.offers.values()].some(({ address }) => m.admission.excludedFrom.has(address));
+  return hasProbationer || [...m.suspects].some((id) => isNeeded(m, state, id));
+}
+
+/** Another node wants heartbeats. */
+export function onAlarm(m: Membership, from: Sender, { suspected }: ControlMessageOf<'alarm'>, now: Millis): void {
+  if (m.state === null || !nodeByIncarnation(m.state, from.incarnation)) return;
+  noteWanted(m, now);
+  for (const incarnation of suspected) {
+    const peer = m.peers.get(incarnation);
+    if (peer !== undefined) peer.accusedUntil = now + m.options.timeout;
+  }
 }

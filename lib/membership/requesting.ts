@@ -6,38 +6,22 @@
  * proposer, again and again. So no request can get lost with a proposer, and a node need not withdraw any: a membership
  * that the node does not want is a wish to leave.
  */
-import type { DecreeNumber, Millis, NodeId, ViewId } from '../ids.js';
-import { crowdGroups, datagramsInVain, groupNameBytesMax } from '../limits.js';
+import type { DecreeNumber, Millis, ViewId } from '../ids.js';
+import { changesPerDecreeMax, crowdGroups, datagramsInVain, decreeBytesMax, groupNameBytesMax } from '../limits.js';
+import { codecOf, durableMark, isDivisible, isDurable } from '../wire/capabilities.js';
 import { utf8Length } from '../wire/utf8.js';
-import { reasonOf } from './authorizing.js';
-import {
-  end,
-  lastResort,
-  log,
-  mayTryEveryWay,
-  unicast,
-  wake,
-  type Membership,
-  type Outputs,
-  type Sender,
-} from './control.js';
+import { lastResort, mayTryEveryWay, wake, type Membership } from './control.js';
+import { changeBytes } from './forms.js';
 import { believedProposer, isSurelyGone } from './judging.js';
-import { isIndispensable, isInMemory, isNeedless, stopsAfter } from './last-copy.js';
+import { isIndispensable, isInMemory, isNeedless, isOutdated, stopsAfter } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
-import { areTooLight, fillAllSeats, isHeavy, votersLacking } from './quorum.js';
+import { log, unicast, type Outputs } from './outputs.js';
+import { end } from './phase.js';
+import { areTooLight, fillAllSeats, isHeavy, votersLacking, votersOf } from './quorum.js';
 import { whyNoRoom } from './room.js';
-import { holdersOf } from './roster.js';
-import {
-  membershipIn,
-  nodeByIncarnation,
-  type Change,
-  type DomainState,
-  type GroupSettings,
-  type GroupState,
-  type Holder,
-  type NodeInfo,
-} from './state.js';
-import { fitting, hasWishes, refuseBeyondRoom, reviewGroup, wishesOf } from './wishes.js';
+import { holdersOf, releaseOf } from './roster.js';
+import { membershipIn, sameSettings } from './state.js';
+import type { Change, DomainState, GroupSettings, GroupState, Holder } from './state.js';
 
 /**
  * Wants to be in a group. If this node is still in the group from a previous life, that life ends first. So does a life
@@ -59,10 +43,10 @@ export function joinGroup(
     });
     return;
   }
-  if (m.wanted.has(group)) return;
+  if (m.wishes.wanted.has(group)) return;
   const held = membershipIn(m.state?.groups.get(group), m.id);
-  m.wanted.set(group, { settings, after: Math.max(after, held?.joined ?? 0) });
-  m.left.delete(group);
+  m.wishes.wanted.set(group, { settings, after: Math.max(after, held?.joined ?? 0) });
+  m.wishes.left.delete(group);
   reconsider(m, [group], now, out);
 }
 
@@ -72,20 +56,20 @@ export function joinGroup(
  */
 export function leaveGroup(m: Membership, group: string, now: Millis, out: Outputs, hasHeirs = false): void {
   const at = hasHeirs ? (m.state?.number ?? 0) : Infinity;
-  if (!m.wanted.delete(group) && (m.left.get(group) ?? at) === at) return;
-  m.left.set(group, at);
+  if (!m.wishes.wanted.delete(group) && (m.wishes.left.get(group) ?? at) === at) return;
+  m.wishes.left.set(group, at);
   reconsider(m, [group], now, out);
 }
 
 /** Wants another view to follow this view of a group, because this node has sent a barrier in it. */
 export function endView(m: Membership, group: string, view: ViewId, now: Millis, out: Outputs): void {
-  m.barriers.set(group, view);
+  m.wishes.barriers.set(group, view);
   reconsider(m, [group], now, out);
 }
 
 /** Notes that this node will leave the domain, and is about to leave its groups first. */
 export function prepareToLeave(m: Membership): void {
-  m.isLeaving = true;
+  m.wishes.isLeaving = true;
 }
 
 /** Wants to leave the domain and all its groups. */
@@ -105,18 +89,24 @@ export function reconsider(m: Membership, touched: Iterable<string> | null, now:
   m.complete ||= m.state.groups.size > 0 || hasMinimum(m, m.state, now);
   const names =
     touched ??
-    new Set([...m.wanted.keys(), ...m.state.groups.keys(), ...m.left.keys(), ...m.barriers.keys(), ...m.wishes.leaves]);
+    new Set([
+      ...m.wishes.wanted.keys(),
+      ...m.state.groups.keys(),
+      ...m.wishes.left.keys(),
+      ...m.wishes.barriers.keys(),
+      ...m.wishes.leaves,
+    ]);
   const { joins, leaves } = m.wishes;
   const before = joins.size + leaves.size;
   for (const name of names) reviewGroup(m, m.state, name, out);
   refuseBeyondRoom(m, m.state, out);
   // a request that was granted in part was not in vain
-  if (joins.size + leaves.size < before) m.requestTries = 0;
+  if (joins.size + leaves.size < before) m.wishes.requestTries = 0;
   // a long request is not sent again for each decree that serves other nodes
   const isSame = touched !== null && before > crowdGroups && joins.size + leaves.size === before;
-  if (isSame && m.barriers.size === 0 && m.leavingSince === null) return;
+  if (isSame && m.wishes.barriers.size === 0 && m.leavingSince === null) return;
   if (hasWishes(m)) {
-    m.requestAt = now;
+    m.wishes.requestAt = now;
     wake(m, now);
   }
 }
@@ -129,45 +119,45 @@ function hasMinimum(m: Membership, state: DomainState, now: Millis): boolean {
   const { nodes } = state;
   if (nodes.length < m.options.minimumNodes || !isHeavy(state, nodes) || votersLacking(m, nodes) > 0) return false;
   if (fillAllSeats(nodes, m.profile.capabilities.voters)) return true;
-  if (!m.quorate) return false;
+  if (!m.suspicion.quorate) return false;
   const isOutranked = [...m.sightings.values()].some(({ strongerAt }) => now - strongerAt <= m.options.timeout);
-  const continues = m.options.former?.founds === true && now - m.bornAt < m.options.timeout;
-  return !isOutranked && (continues || now - m.movedAt >= m.options.discoveryMax);
+  const continues = m.options.former?.founds === true && now - m.detector.bornAt < m.options.timeout;
+  return !isOutranked && (continues || now - m.learner.movedAt >= m.options.discoveryMax);
 }
 
 /** Tells the node that can propose it which changes this node wants. */
 export function request(m: Membership, now: Millis, out: Outputs): void {
   if (m.state === null || m.phase.kind !== 'member') return;
   if (!m.complete && hasMinimum(m, m.state, now)) reconsider(m, [], now, out);
-  if (m.isLeaving && isIndispensable(m, m.state) && isDone(m, m.state)) leaveDomain(m, now, out);
+  if (m.wishes.isLeaving && isIndispensable(m, m.state) && isDone(m, m.state)) leaveDomain(m, now, out);
   if (m.leavingSince !== null && leaveAlone(m, m.state, m.leavingSince, now, out)) return;
   const proposer = believedProposer(m, m.state);
   if (!hasWishes(m) || proposer.id === m.id) {
-    m.requestTries = 0;
+    m.wishes.requestTries = 0;
     return;
   }
-  if (now >= m.requestAt) {
+  if (now >= m.wishes.requestAt) {
     const changes = wishesOf(m);
-    m.requestTries += 1;
-    const isAgain = m.requestTries > datagramsInVain && mayTryEveryWay(m, m.state);
+    m.wishes.requestTries += 1;
+    const isAgain = m.wishes.requestTries > datagramsInVain && mayTryEveryWay(m, m.state);
     unicast(proposer, { kind: 'request', domain: m.state.id, at: m.state.number, changes }, out, isAgain);
-    m.requestAt = now + m.options.heartbeat;
+    m.wishes.requestAt = now + m.options.heartbeat;
   }
-  wake(m, m.requestAt);
+  wake(m, m.wishes.requestAt);
 }
 
 /** True if this node has nothing left to do in its groups, or lacks a quorum because other nodes have ended. */
 function isDone(m: Membership, state: DomainState): boolean {
-  if (!m.quorate) return m.wanted.size === 0 || [...m.suspects].every((id) => isSurelyGone(m, id));
+  if (!m.suspicion.quorate) return m.wishes.wanted.size === 0 || [...m.suspects].every((id) => isSurelyGone(m, id));
   const holds = (group: GroupState) => isInMemory(state, group.name) && membershipIn(group, m.id) !== undefined;
-  return m.wanted.size === 0 && ![...state.groups.values()].some(holds);
+  return m.wishes.wanted.size === 0 && ![...state.groups.values()].some(holds);
 }
 
 /** Leaves without a decree if this node is the last one, or if nobody has answered it for long. True if it has left. */
 function leaveAlone(m: Membership, state: DomainState, since: Millis, now: Millis, out: Outputs): boolean {
   // a node that has just had an answer is about to offer itself
-  const soughtUntil = m.soughtAt + m.options.heartbeat;
-  const last = state.nodes.length === 1 && m.offers.size === 0 && now >= soughtUntil;
+  const soughtUntil = m.admission.soughtAt + m.options.heartbeat;
+  const last = state.nodes.length === 1 && m.admission.offers.size === 0 && now >= soughtUntil;
   if (now < soughtUntil) wake(m, soughtUntil);
   const rest = state.nodes.filter(({ id }) => id !== m.id);
   // the domain decides no leave that makes it too light
@@ -184,40 +174,6 @@ function leaveAlone(m: Membership, state: DomainState, since: Millis, now: Milli
   return true;
 }
 
-/** Keeps the latest request of each node. A node may ask only for itself, and for the release of holders. */
-export function takeRequest(
-  m: Membership,
-  from: Sender,
-  message: ControlMessageOf<'request'>,
-  now: Millis,
-  out: Outputs,
-): void {
-  const node = m.state === null ? undefined : nodeByIncarnation(m.state, from.incarnation);
-  if (node === undefined || !message.changes.every((change) => concernsOnly(m, change, node.id))) return;
-  // no node of this protocol asks for more at a time than one decree takes
-  if (fitting(message.changes).length < message.changes.length) return;
-  const before = m.requests.get(node.id);
-  if (before !== undefined && before.at > message.at) return;
-  const changes = message.changes.filter((change) => isAllowed(m, node, change, out));
-  const isLeaving = changes.some(({ kind }) => kind === 'leave');
-  m.requests.set(node.id, { at: message.at, changes, leavingSince: isLeaving ? (before?.leavingSince ?? now) : null });
-}
-
-/** True if a node may have the change that it asks for. If not, tells the node so. */
-function isAllowed(m: Membership, node: NodeInfo, change: Change, out: Outputs): boolean {
-  if (change.kind !== 'group-join' || m.state === null) return true;
-  const { id, name, address, metadata } = node;
-  const { group, settings } = change;
-  const isIn = membershipIn(m.state.groups.get(group), id) !== undefined;
-  const denial =
-    m.options.authorize({ kind: 'group', id, name, address, metadata, group }) ??
-    (isIn ? null : whyNoRoom(m, m.state, group, settings));
-  if (denial === null) return true;
-  const refusal = { kind: 'group-refusal', domain: m.state.id, group, why: reasonOf(denial) } as const;
-  unicast(node, refusal, out);
-  return false;
-}
-
 /** The domain does not let this node into a group. */
 export function onGroupRefusal(
   m: Membership,
@@ -225,15 +181,10 @@ export function onGroupRefusal(
   now: Millis,
   out: Outputs,
 ): void {
-  if (!m.wanted.has(group) || membershipIn(m.state?.groups.get(group), m.id) !== undefined) return;
-  m.wanted.delete(group);
+  if (!m.wishes.wanted.has(group) || membershipIn(m.state?.groups.get(group), m.id) !== undefined) return;
+  m.wishes.wanted.delete(group);
   out.push({ kind: 'group-refused', group, why });
   reconsider(m, [group], now, out);
-}
-
-function concernsOnly({ state }: Membership, change: Change, id: NodeId): boolean {
-  if (change.kind === 'exclude') return holdersOf(state).some((holder) => holder.id === change.node);
-  return change.kind !== 'join' && change.node === id;
 }
 
 /** Asks to release the holders for which no group has to wait any more. */
@@ -248,6 +199,101 @@ export function reviewHolders(m: Membership, now: Millis, out: Outputs): void {
 /** Asks the domain to release a holder. */
 export function release(m: Membership, { id }: Holder, now: Millis): void {
   m.wishes.releases.add(id);
-  m.requestAt = now;
+  m.wishes.requestAt = now;
   wake(m, now);
+}
+
+/** Stops asking for releases that the configuration shows. */
+export function forgetReleases({ wishes: { releases } }: Membership, state: DomainState): void {
+  for (const id of releases) if (!holdersOf(state).some((holder) => holder.id === id)) releases.delete(id);
+}
+
+/** Works out what this node wishes for in one group. */
+function reviewGroup(m: Membership, state: DomainState, name: string, out: Outputs): void {
+  refuseDifferentSettings(m, state, name, out);
+  const group = state.groups.get(name);
+  const held = membershipIn(group, m.id);
+  const want = m.wishes.wanted.get(name);
+  // whatever ended a view, it has delivered its barriers
+  if (held === undefined || group?.view !== m.wishes.barriers.get(name)) m.wishes.barriers.delete(name);
+  if (held === undefined) m.wishes.left.delete(name);
+  const { leaves, joins } = m.wishes;
+  const isOver = held && (want ? held.joined <= want.after : !isOutdated(group, m.wishes.left.get(name) ?? Infinity));
+  if (isOver) leaves.add(name);
+  else leaves.delete(name);
+  if (want && !held) joins.set(name, want.settings);
+  else joins.delete(name);
+}
+
+/** Gives up the oldest joins while the state has no room for them. Each later one is judged when it is the oldest. */
+function refuseBeyondRoom(m: Membership, state: DomainState, out: Outputs): void {
+  for (const [group, settings] of m.wishes.joins) {
+    const why = whyNoRoom(m, state, group, settings);
+    if (why === null) return;
+    m.wishes.wanted.delete(group);
+    m.wishes.joins.delete(group);
+    out.push({ kind: 'group-refused', group, why });
+  }
+}
+
+/** True if this node waits for a decree. */
+export function hasWishes({ leavingSince, wishes, complete }: Membership): boolean {
+  const { leaves, joins, barriers, releases } = wishes;
+  return leavingSince !== null || leaves.size + barriers.size + releases.size > 0 || (complete && joins.size > 0);
+}
+
+/** The changes that this node asks for now. */
+export function wishesOf(m: Membership): readonly Change[] {
+  return m.leavingSince !== null ? [{ kind: 'leave', node: m.id }] : fitting(groupWishes(m));
+}
+
+/** Barriers come before joins: a group stands still until its barrier's decree, and thousands of joins may wait. */
+function* groupWishes({ id: node, wishes, complete, state }: Membership): Iterable<Change> {
+  // announces why this node leaves its groups: see `last-copy.ts`
+  if (wishes.isLeaving && wishes.leaves.size > 0 && state && votersOf(state) > 0) yield { kind: 'leave', node };
+  for (const holder of wishes.releases) yield releaseOf(holder);
+  for (const group of wishes.leaves) yield { kind: 'group-leave', group, node };
+  for (const [group, view] of wishes.barriers) yield { kind: 'group-barrier', group, node, view };
+  if (complete) for (const [group, settings] of wishes.joins) yield { kind: 'group-join', group, node, settings };
+}
+
+/** As many of the changes as one decree takes. The others follow when these are done. */
+export function fitting(changes: Iterable<Change>): readonly Change[] {
+  const chosen: Change[] = [];
+  let bytes = 0;
+  for (const change of changes) {
+    bytes += changeBytes(change);
+    if (bytes > decreeBytesMax || chosen.length === changesPerDecreeMax) break;
+    chosen.push(change);
+  }
+  return chosen;
+}
+
+function refuseDifferentSettings(m: Membership, state: DomainState, group: string, out: Outputs): void {
+  const settings = m.wishes.wanted.get(group)?.settings;
+  if (settings === undefined) return;
+  // a durable group is still there when all its members are gone
+  const kept = m.ledger.rolls.has(group)
+    ? ({ kind: 'replicated', order: 'total', codec: codecOf(settings) + durableMark } as const)
+    : undefined;
+  const agreed = state.groups.get(group)?.settings ?? kept;
+  if (agreed === undefined || sameSettings(agreed, settings)) return;
+  m.wishes.wanted.delete(group);
+  out.push({
+    kind: 'group-refused',
+    group,
+    why: `the group is ${spell(agreed)}, this member wants ${spell(settings)}${remedyFor(agreed, settings)}`,
+  });
+}
+
+function remedyFor(agreed: GroupSettings, wanted: GroupSettings): string {
+  if (isDivisible(agreed) !== isDivisible(wanted)) return '; give all members the same whenCut';
+  if (isDurable(agreed) === isDurable(wanted)) return '';
+  return isDurable(agreed)
+    ? '; give all members durable: true, or go on without the disk under a new name, and copy what you need'
+    : '; leave out durable: true here, or give all members that option under a new name, and copy what you need';
+}
+
+function spell({ kind, order, codec }: GroupSettings): string {
+  return `${kind}, ${order}, codec ${codec}`;
 }

@@ -14,17 +14,8 @@ import { nodesMax } from '../limits.js';
 import { isDivisible, isDurable } from '../wire/capabilities.js';
 import { isSide } from './domain-ids.js';
 import { isVoter, statedBy, votersOf } from './quorum.js';
-import {
-  succeeds,
-  type DomainState,
-  type Exclusion,
-  type GroupSettings,
-  type GroupState,
-  type Holder,
-  type NodeInfo,
-  type Roster,
-  type Seat,
-} from './state.js';
+import { succeeds } from './state.js';
+import type { DomainState, Exclusion, GroupSettings, GroupState, Holder, NodeInfo, Roster, Seat } from './state.js';
 
 /** The holders that a state knows of. */
 export function holdersOf(state: DomainState | null): readonly Holder[] {

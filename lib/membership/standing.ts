@@ -13,15 +13,15 @@
  */
 import type { DomainId, Millis } from '../ids.js';
 import { isDivisible } from '../wire/capabilities.js';
-import { isReplaced } from './absence.js';
-import type { Membership, Sighting } from './control.js';
+import type { Membership } from './control.js';
 import { founderOf } from './domain-ids.js';
 import { isQuorate, isSurelyGone } from './judging.js';
 import type { Ranking } from './messages.js';
-import { scoreOf, type Standing } from './others.js';
+import { scoreOf, type Sighting, type Standing } from './others.js';
 import { isQuorum, votersOf } from './quorum.js';
 import { keepsRoster } from './roster.js';
 import type { DomainState } from './state.js';
+import { isReplaced } from './tether.js';
 
 /** The standing of the domain that has this state, as this node sees it; null beside an earlier release. */
 export function standingOf(m: Membership, state: DomainState, now: Millis): Standing | null {
@@ -39,7 +39,7 @@ export function standingOf(m: Membership, state: DomainState, now: Millis): Stan
 /** What this node's heartbeats say about the rank of its domain. */
 export function rankingOf(m: Membership, state: DomainState, now: Millis): Ranking {
   const standing = standingOf(m, state, now) ?? undefined;
-  return { standing, isSeasoned: now >= m.seasonedFrom, isKeeping: m.ledger.rolls.size > 0 };
+  return { standing, isSeasoned: now >= m.learner.seasonedFrom, isKeeping: m.ledger.rolls.size > 0 };
 }
 
 /** True if the nodes that may still run are a quorum. A process that knows a state only from disk cannot vouch for it. */
@@ -73,7 +73,7 @@ export function winsOver(m: Membership, own: DomainId, id: DomainId, other: Sigh
   const isKeeping = m.ledger.rolls.size > 0;
   if (isKnown && (isKeeping || other.isKeeping))
     return other.isKeeping && (!isKeeping || founderOf(id) < founderOf(own));
-  if (isKnown && other.isSeasoned !== now >= m.seasonedFrom) return other.isSeasoned === true;
+  if (isKnown && other.isSeasoned !== now >= m.learner.seasonedFrom) return other.isSeasoned === true;
   return isStronger(id, other.size, own, strength);
 }
 

@@ -4,16 +4,8 @@
  * All values are immutable. Decree *k* turns state *k - 1* into state *k*, the same at every node. The nodes read a
  * group's views off the decrees, so the data plane never has to agree on membership, only on the cut.
  */
-import {
-  nameOf,
-  type DecreeNumber,
-  type DomainId,
-  type GroupId,
-  type Incarnation,
-  type Millis,
-  type NodeId,
-  type ViewId,
-} from '../ids.js';
+import { nameOf } from '../ids.js';
+import type { DecreeNumber, DomainId, GroupId, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
 import { smallDomainMax } from '../limits.js';
 import type { Capabilities } from '../wire/capabilities.js';
 

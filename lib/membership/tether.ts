@@ -18,13 +18,15 @@
  * This node may read the last packets of a dead one after the probe. So for a timeout no packet from the dead node
  * counts as a sign of life.
  */
-import type { Millis } from '../ids.js';
-import { peerOf, wake, type Membership, type Outputs } from './control.js';
+import { incarnationOf, type Millis } from '../ids.js';
+import { peerOf, wake, type Membership } from './control.js';
 import { hear, roundTripOf } from './detector.js';
+import { domainTag } from './domain-ids.js';
 import type { Found } from './found.js';
 import type { Peer } from './others.js';
+import type { Outputs } from './outputs.js';
 import { confirmsDeaths } from './quorum.js';
-import { ageRank, type DomainState, type NodeInfo } from './state.js';
+import { ageRank, type DomainState, type NodeInfo, type Seat } from './state.js';
 
 /** In a domain of up to this many nodes, each node is tethered to all others. */
 const meshMax = 16;
@@ -53,8 +55,8 @@ const reachTimeouts = 5;
 /** Asks for the tethers that this node ought to have in the domain's new state. */
 export function tether(m: Membership, out: Outputs): void {
   const to = m.phase.kind === 'member' && m.state !== null ? tethersOf(m, m.state) : [];
-  if (to.length === m.tethered.length && to.every((address, i) => address === m.tethered[i])) return;
-  m.tethered = to;
+  if (to.length === m.probing.tethered.length && to.every((address, i) => address === m.probing.tethered[i])) return;
+  m.probing.tethered = to;
   out.push({ kind: 'tether', to });
 }
 
@@ -146,12 +148,12 @@ export function probeDue(m: Membership, now: Millis, out: Outputs): void {
  * since the system can tell them of a crash. For the same reason, probes of and by the oldest wait there until the
  * groups have had time for their new views.
  */
-function firstReachAt({ options, movedAt }: Membership, own: number, other: number, { watchedAt }: Peer): Millis {
+function firstReachAt({ options, learner }: Membership, own: number, other: number, { watchedAt }: Peer): Millis {
   const distance = Math.abs(own - other);
   const isHead = Math.min(own, other) < heads;
   if (distance <= neighbours) return -Infinity;
   if (options.quorum === 'majority') return isHead ? -Infinity : watchedAt + distance * options.timeout;
-  return isHead ? movedAt + options.heartbeat : Infinity;
+  return isHead ? learner.movedAt + options.heartbeat : Infinity;
 }
 
 /** Probes nodes of which this one does not know whether it can connect to them. */
@@ -220,4 +222,53 @@ function peersAt(m: Membership, address: string): readonly Peer[] {
     const peer = node.id === m.id || node.address !== address ? undefined : m.peers.get(node.incarnation);
     return peer === undefined ? [] : [peer];
   });
+}
+
+/** The answer of a probe counts for so many timeouts. The next probe follows after one. */
+const timeoutsKnown = 3;
+
+/**
+ * J14: true if the seat's machine has lately answered that nobody listens at its address. Silence never shows that a node
+ * has ended. Probes the address when that is due. `isCountedOut`: others have all seats, so it is enough that a broker
+ * knows no such subscriber.
+ */
+export function isDeserted(
+  m: Membership,
+  { id, address }: Seat,
+  now: Millis,
+  out: Outputs,
+  isCountedOut = false,
+): boolean {
+  // some living nodes can never be connected to (E4)
+  const peer = m.peers.get(incarnationOf(id));
+  if (address === m.options.address || (peer?.reached === false && peer.heardAt > -Infinity)) return false;
+  const { timeout } = m.options;
+  const probe = m.probing.probes.get(address) ?? { dueAt: now, desertedAt: -Infinity };
+  m.probing.probes.set(address, probe);
+  if (now >= probe.dueAt) {
+    probe.dueAt = now + timeout;
+    out.push({ kind: 'probe', to: address, isKnown: !isCountedOut });
+  }
+  return now - probe.desertedAt <= timeoutsKnown * timeout;
+}
+
+/** Takes in the result of a probe. */
+export function noteDeserted(m: Membership, address: string, found: Found, now: Millis): void {
+  const probe = m.probing.probes.get(address);
+  if (probe) probe.desertedAt = found === 'nobody' ? now : -Infinity;
+}
+
+/** Forgets the addresses that nobody has asked about for a while. */
+export function forgetProbes(m: Membership, now: Millis): void {
+  for (const [address, { dueAt }] of m.probing.probes)
+    if (now - dueAt > m.options.timeout) m.probing.probes.delete(address);
+}
+
+/** True if another life has the seat's address, and is no node of this founding. */
+export function isReplaced(m: Membership, state: DomainState, { id, address }: Seat, now: Millis): boolean {
+  if (address === m.options.address) return id !== m.id;
+  const tag = domainTag(state.id);
+  const last = m.peers.get(incarnationOf(id))?.heardAt ?? -Infinity;
+  const since = Math.max(last, now - m.options.timeout);
+  return [...m.peers.values()].some((peer) => peer.address === address && peer.tag !== tag && peer.heardAt > since);
 }

@@ -4,7 +4,7 @@ import { timeOriginOf } from '../group/clock.js';
 import { deliverRest } from '../group/delivery.js';
 import { pass } from '../group/replica.js';
 import { founderOf } from '../membership/domain-ids.js';
-import { formerLifeOf } from '../membership/former.js';
+import { formerLifeOf } from '../membership/restart/votes.js';
 import { holdersOf, isVolatile, keepsRoster } from '../membership/roster.js';
 import { succeeds } from '../membership/state.js';
 import type { DomainState } from '../membership/state.js';

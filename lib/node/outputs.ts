@@ -198,7 +198,7 @@ function followState(node: Node, state: DomainState, decree: Decree | null): voi
   // first the groups that change, so that each flush knows how many begin with it
   for (const group of groups) if (state.groups.get(group.name)?.view !== group.current?.view.id) node.dirty.add(group);
   for (const group of groups) {
-    const after = node.membership.wanted.get(group.name)?.after ?? 0;
+    const after = node.membership.wishes.wanted.get(group.name)?.after ?? 0;
     followDecree(node, group, state.groups.get(group.name), decree, nodes, after);
     if (group.id !== 0) node.groupsById.set(group.id, group);
   }

@@ -13,7 +13,8 @@ export function holdSends(node: Node): void {
 
 /** Lets the multicasts go when the time is over, unless this node has heard of a later state. */
 export function resumeSends(node: Node): void {
-  if (node.sendsHeldUntil === null || node.now < node.sendsHeldUntil || node.membership.behindSince !== null) return;
+  if (node.sendsHeldUntil === null || node.now < node.sendsHeldUntil || node.membership.learner.behindSince !== null)
+    return;
   node.sendsHeldUntil = null;
   for (const group of node.queueing) node.dirty.add(group);
 }

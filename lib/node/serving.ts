@@ -30,7 +30,8 @@ export function serveGroups(node: Node): Effect[] {
 }
 
 /** Tells the control plane whether this member lacks its state. The control plane then spares the nodes that may give it. */
-function noteLack({ membership: { lacking } }: Node, { name, settings, replica, id, ended }: Group): void {
+function noteLack({ membership }: Node, { name, settings, replica, id, ended }: Group): void {
+  const { lacking } = membership.lastCopy;
   if (settings.kind === 'replicated' && replica.kind !== 'present' && id !== 0 && !ended) lacking.add(name);
   else if (lacking.size > 0) lacking.delete(name);
 }

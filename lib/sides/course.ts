@@ -9,7 +9,7 @@ import type { Node } from '../state/node.js';
 import { beginClosing, continueClosing, endSide, sendHome } from './closing.js';
 import { divisibleGroups } from './moving.js';
 import { mayPart, part, repeatParting, seekSide } from './parting.js';
-import { discoveryOf } from '../membership/founding.js';
+import { discoveryOf } from '../membership/bootstrap.js';
 
 /** A node lacks its quorum for so many heartbeats before it parts: by then it misses all nodes of the other side. */
 const heartbeatsToPart = 3;

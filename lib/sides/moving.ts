@@ -61,11 +61,11 @@ export function moveGroups(from: Node, to: Node): void {
 }
 
 function moveWishes({ membership: old, now, outputs }: Node, { membership }: Node, { name }: Group): void {
-  const [want, left, barrier] = [old.wanted.get(name), old.left.get(name), old.barriers.get(name)];
-  if (want) membership.wanted.set(name, want);
-  if (left !== undefined) membership.left.set(name, left);
-  if (barrier !== undefined) membership.barriers.set(name, barrier);
-  old.lacking.delete(name);
+  const [want, left, barrier] = [old.wishes.wanted.get(name), old.wishes.left.get(name), old.wishes.barriers.get(name)];
+  if (want) membership.wishes.wanted.set(name, want);
+  if (left !== undefined) membership.wishes.left.set(name, left);
+  if (barrier !== undefined) membership.wishes.barriers.set(name, barrier);
+  old.lastCopy.lacking.delete(name);
   leaveGroup(old, name, now, outputs);
 }
 

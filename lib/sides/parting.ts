@@ -8,7 +8,7 @@
 import { must } from '../assert.js';
 import type { DomainId } from '../ids.js';
 import { domainTag, sideId, sidesName } from '../membership/domain-ids.js';
-import { rulesOf } from '../membership/founding.js';
+import { rulesOf } from '../membership/options.js';
 import { enter } from '../membership/learning.js';
 import { isDivisible } from '../wire/capabilities.js';
 import type { DomainState, GroupState } from '../membership/state.js';
@@ -66,7 +66,7 @@ export function seekSide(node: Node, from: Node, founds: boolean): void {
   const { core } = openSide(node, sideId(`${node.self} ${node.cut.cores}`), null, founds);
   moveGroups(from, core);
   // the decrees of another founding say nothing about this one
-  const { wanted } = core.membership;
+  const { wanted } = core.membership.wishes;
   for (const [name, want] of wanted) wanted.set(name, { ...want, after: 0 });
 }
 

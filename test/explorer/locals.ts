@@ -261,7 +261,8 @@ function suspectableBy(locals: Locals, { node, over }: Process): number {
 }
 
 function confirmableBy(locals: Locals, { node, over }: Process): number {
-  const { state, confirmed, phase } = node.membership;
+  const { state, phase } = node.membership;
+  const { confirmed } = node.membership.deaths;
   if (over || state === null || phase.kind !== 'member') return 0;
   return bits(
     locals,

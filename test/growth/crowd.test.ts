@@ -98,5 +98,5 @@ test('a node stops asking to leave a group that has ended together with another 
     await domain.advance(0.5);
   }
   await domain.advance(1000);
-  t.is(hostOf(domain.node('b').system).life.core?.membership.requestTries, 0);
+  t.is(hostOf(domain.node('b').system).life.core?.membership.wishes.requestTries, 0);
 });

@@ -1,6 +1,6 @@
 /** What so many groups cost four nodes that are in all of them, counted in the simulator. */
 import { must } from '../../lib/assert.js';
-import type { Want } from '../../lib/membership/control.js';
+import type { Want } from '../../lib/membership/parts.js';
 import type { Group } from '../../lib/state/group.js';
 import { addProcess, crash, joinGroup, leaveDomain, multicast, start } from '../simulation/world.js';
 import type { Process } from '../simulation/world.js';

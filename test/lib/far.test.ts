@@ -163,7 +163,7 @@ test('D15: parts of a packet show no state, so they make no death count', (t) =>
     act(net, b, { kind: 'arriving', from: 'at-a' });
   }
   act(net, b, { kind: 'death', who: a.node.self });
-  t.deepEqual([...b.node.membership.confirmed], []);
+  t.deepEqual([...b.node.membership.deaths.confirmed], []);
 });
 
 test('E9: a far node whose multicasts wait behind nothing is suspected after three timeouts and a stall', (t) => {

@@ -181,7 +181,7 @@ test('joiners wait for a frozen node that alone has the state', (t) => {
     const joiners = letters(3 + w.below(3)).slice(1);
     // none of them gets the state before a goes on
     for (const name of joiners) {
-      w.start(name).membership.lacking.add('stock');
+      w.start(name).membership.lastCopy.lacking.add('stock');
       w.joinGroup(name, 'stock', settings);
     }
     w.run(w.below(200));

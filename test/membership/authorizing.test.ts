@@ -20,7 +20,7 @@ test('a refused node learns the reason, even if the proposer dies', (t) => {
     const d = w.start('d');
     w.until('refused', () => !d.alive, 5000);
     t.like(d.outputs.at(-1), { kind: 'refused', why: 'no d here' });
-    t.false([...w.processes.values()].some(({ membership }) => membership.offers.size > 0));
+    t.false([...w.processes.values()].some(({ membership }) => membership.admission.offers.size > 0));
   }
   w.until('settled', () => w.settled(), 5000);
   t.deepEqual((w.get('b').membership.state?.nodes ?? []).map(({ name, metadata }) => [name, metadata]).sort(), [

@@ -370,7 +370,7 @@ test('a domain refuses a node whose rekey option differs, and a new proposer doe
         hears: [],
         proof: 0,
       } as const;
-      m.offers.clear();
+      m.admission.offers.clear();
       receive(m, { incarnation: 999, address: 'at-e' }, offer, w.now, []);
       const decree = gather(m, state, w.now + 20);
       t.is(decree?.changes.length ?? 0, publicKey === own ? 1 : 0);

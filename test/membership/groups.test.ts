@@ -132,7 +132,7 @@ test('one new view serves the barriers of many members, though requests are lost
   const number: number = stateOf(w, 'a').number;
   t.is(number, Number(before?.view) + 1, 'one decree');
   t.is(Number(next?.view), number);
-  for (const name of ['a', 'b', 'c', 'd']) t.is(w.get(name).membership.barriers.size, 0);
+  for (const name of ['a', 'b', 'c', 'd']) t.is(w.get(name).membership.wishes.barriers.size, 0);
 
   // the proposer dies before it has heard of the wish
   w.restarts = false;
@@ -140,7 +140,7 @@ test('one new view serves the barriers of many members, though requests are lost
   w.endView('d', 'red');
   w.until('a view without a', () => stateOf(w, 'b').groups.get('red')?.members.length === 3, 3000);
   w.run(1000);
-  t.is(w.get('d').membership.barriers.size, 0, 'a view that ended otherwise will do');
+  t.is(w.get('d').membership.wishes.barriers.size, 0, 'a view that ended otherwise will do');
   t.is(Number(stateOf(w, 'b').groups.get('red')?.view), stateOf(w, 'b').number, 'and no other is made');
 });
 
@@ -156,7 +156,7 @@ test('a node cannot end the view of a group that it is not in, nor speak for ano
   w.inject('c', 'a', { kind: 'request', domain: id, at: number, changes });
   w.run(1000);
   t.is(stateOf(w, 'a').number, number);
-  t.is(w.get('b').membership.barriers.size, 0);
+  t.is(w.get('b').membership.wishes.barriers.size, 0);
 });
 
 test('a group forms only after the minimum number of nodes has been there', (t) => {
@@ -195,7 +195,7 @@ test('a node forgets the groups that it has left', (t) => {
   w.until('in all', () => a?.membership.state?.groups.size === 20, 2000);
   for (let i = 0; i < 20; i++) w.leaveGroup('a', `g${i}`);
   w.until('out of all', () => a?.membership.state?.groups.size === 0, 2000);
-  t.is(a?.membership.left.size, 0);
+  t.is(a?.membership.wishes.left.size, 0);
 });
 
 test("a node's one group does not wait for another node's thousands", (t) => {

@@ -64,12 +64,12 @@ test('a domain admits a limited number of joiners a second from a flood of offer
     };
     tell(w, a, incarnation, { kind: 'offer', domain, ...who, rules, seen, hears: [], proof: 0 });
   }
-  t.is(m.offers.size, 1000);
+  t.is(m.admission.offers.size, 1000);
   // each decree is learned at once, as if there were a quorum for it, and every node is heard
   const joinsAt = (from: number): number => {
     let count = 0;
     for (let now = from; now < from + m.options.heartbeat; now += m.options.heartbeat / 10) {
-      for (const offer of m.offers.values()) offer.lastAt = now;
+      for (const offer of m.admission.offers.values()) offer.lastAt = now;
       const shown = { tag: domainTag(domain), number: domainOf(a).number, isToAll: true };
       for (const { incarnation, address } of domainOf(a).nodes) heard(m, { incarnation, address }, shown, now, []);
       const decree = gather(m, domainOf(a), now);
@@ -197,14 +197,14 @@ test('a node sends little to an address until the other end has proved that it i
       t.is(challenge?.kind, 'challenge');
       t.true(challenge !== undefined && messageBytes(challenge) < messageBytes(offer));
     }
-    t.false(m.offers.has(incarnation));
+    t.false(m.admission.offers.has(incarnation));
     // refusals, too, are for who is there
     w.authorize = () => 'no'.repeat(100);
     t.deepEqual(
       answersTo(w, a, incarnation, offer).map(({ kind }) => kind),
       ['challenge'],
     );
-    const { number: proof = 0 } = m.challenges.get(incarnation) ?? {};
+    const { number: proof = 0 } = m.admission.challenges.get(incarnation) ?? {};
     t.deepEqual(
       answersTo(w, a, incarnation, { ...offer, proof }).map(({ kind }) => kind),
       ['refusal'],
@@ -233,8 +233,8 @@ test('a node sends little to an address until the other end has proved that it i
       proof: 0,
     });
   }
-  t.is(m.challenges.size, challengesMax);
-  t.is(m.offers.size, 0);
+  t.is(m.admission.challenges.size, challengesMax);
+  t.is(m.admission.offers.size, 0);
 });
 
 test('nodes that must prove their addresses found and join a domain, despite loss and a dead proposer', (t) => {
@@ -254,7 +254,7 @@ test('nodes that must prove their addresses found and join a domain, despite los
   w.until('without a, with d', () => w.settled(), 20_000);
   const nodes = w.get('d').membership.state?.nodes ?? [];
   t.deepEqual(nodes.map(({ name }) => name).sort(), ['b', 'c', 'd']);
-  t.true(w.get('b').membership.challenges.size === 0, 'who is in has nothing to prove');
+  t.true(w.get('b').membership.admission.challenges.size === 0, 'who is in has nothing to prove');
   const [hellos, invitations] = [0, 1].map((index) =>
     sizes.map((pair) => pair[index] as number).filter(Number.isFinite),
   );

@@ -5,7 +5,7 @@
 import { isQuorum } from '../../lib/membership/quorum.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import { World, calm, letters } from './world.js';
-import { hasWishes } from '../../lib/membership/wishes.js';
+import { hasWishes } from '../../lib/membership/requesting.js';
 
 /** What a run came to. */
 export interface Outcome {

@@ -50,7 +50,7 @@ function confirmDeaths(w: World): void {
 
 /** True if a node sends a packet to all in each of the next four heartbeats. */
 function beats(w: World, name: string): boolean {
-  return [1, 2, 3, 4].every(() => (w.run(100), w.now - w.get(name).membership.lastMulticast <= 100));
+  return [1, 2, 3, 4].every(() => (w.run(100), w.now - w.get(name).membership.beats.lastMulticast <= 100));
 }
 
 const lose = (isLost: (packet: Packet, to: string) => boolean) => (packet: Packet, to: { name: string }) =>
@@ -254,7 +254,9 @@ for (const seed of [1, 2, 3]) {
         else w.crash(one.key);
       }
       w.run(4000);
-      relayed += running.filter(({ alive, membership }) => alive && w.now - membership.lastMulticast > 1000).length;
+      relayed += running.filter(
+        ({ alive, membership }) => alive && w.now - membership.beats.lastMulticast > 1000,
+      ).length;
     }
     t.true(relayed > 50, `${relayed}`);
   });
@@ -286,7 +288,7 @@ test('the delay of a node fades at the others too, even if heartbeats are lost',
 test('a report is forgotten even if the heartbeat that took it back is lost', (t) => {
   const w = twenty();
   for (const to of ['a', 'b']) report(w, 'k', to, 'm');
-  const reports = () => ['a', 'b'].map((name) => w.get(name).membership.reports.size);
+  const reports = () => ['a', 'b'].map((name) => w.get(name).membership.suspicion.reports.size);
   t.deepEqual(reports(), [1, 1]);
   w.run(400);
   t.deepEqual(reports(), [0, 0]);
@@ -341,7 +343,7 @@ test('a member that hangs is excluded although the oldest node lacks its state, 
   }
   w.crash('k');
   w.joinGroup('a', 'g', replicated);
-  w.get('a').membership.lacking.add('g');
+  w.get('a').membership.lastCopy.lacking.add('g');
   t.true(w.until('nineteen', () => w.settled(), 12_000) < 2000);
 });
 

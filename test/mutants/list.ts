@@ -42,7 +42,7 @@ const admission: readonly Mutant[] = [
     name: 'nobody asks whether a node may be in a group',
     rule: 'D18',
     why: 'A member of the domain would be in any group that it names.',
-    file: 'membership/requesting.js',
+    file: 'membership/batch.js',
     find: `    const denial = m.options.authorize(`,
     replace: `    const denial = hit() ? null : m.options.authorize(`,
     foundBy: 'membership/authorizing',
@@ -114,7 +114,7 @@ const admission: readonly Mutant[] = [
     name: 'who becomes the proposer lets in whoever it knew before, with a public key or without',
     rule: 'D20',
     why: 'As above: nobody has refused it there.',
-    file: 'membership/batch.js',
+    file: 'membership/admitting.js',
     find: `    if (hasPublicKeys(state) !== (offer.publicKey !== '') ||`,
     replace: `    if ((hasPublicKeys(state) !== (offer.publicKey !== '') && !hit()) ||`,
     foundBy: 'membership/discovery',
@@ -299,7 +299,7 @@ const comings: readonly Mutant[] = [
     name: 'who leaves while it joins goes without a word',
     rule: 'J2',
     why: 'It is let in after it has gone, and missed until it is excluded.',
-    file: 'membership/joining.js',
+    file: 'membership/bootstrap.js',
     find: `    if (phase.offers === 0 || contact === null ||`,
     replace: `    if (phase.offers === 0 || hit() || contact === null ||`,
     foundBy: 'membership/arrivals',
@@ -309,11 +309,11 @@ const comings: readonly Mutant[] = [
     rule: 'J2',
     why: 'As above: it has gone by then.',
     file: 'membership/admitting.js',
-    find: `        m.offers.delete(message.incarnation);
-        if (m.withdrawn.size < nodesMax)`,
+    find: `        m.admission.offers.delete(message.incarnation);
+        if (m.admission.withdrawn.size < nodesMax)`,
     replace: `        if (!hit())
-            m.offers.delete(message.incarnation);
-        if (m.withdrawn.size < nodesMax)`,
+            m.admission.offers.delete(message.incarnation);
+        if (m.admission.withdrawn.size < nodesMax)`,
     foundBy: 'membership/arrivals',
   },
   {
@@ -329,7 +329,7 @@ const comings: readonly Mutant[] = [
     name: 'a node founds a domain beside one whose process stands still',
     rule: 'J3',
     why: 'There are two domains then, and one of them loses what it has acknowledged.',
-    file: 'membership/founding.js',
+    file: 'membership/bootstrap.js',
     find: `    if (sight.found === 'somebody')`,
     replace: `    if (sight.found === 'somebody' && !hit())`,
     foundBy: 'membership/discovery',
@@ -744,18 +744,18 @@ const agreement: readonly Mutant[] = [
     rule: 'D7',
     why: 'Without their votes those who stay may be half of the state, and blocked for ever.',
     file: 'membership/proposing.js',
-    find: `    if (state === null || message.decree.number !== message.number)
+    find: `if (state === null || (message.kind === 'accept' && message.decree.number !== message.number))
         return;`,
-    replace: `    if (state === null || message.decree.number !== message.number)
+    replace: `if (state === null || (message.kind === 'accept' && message.decree.number !== message.number))
         return;
-    if (message.decree.changes.some((change) => change.kind === 'exclude' && change.node === m.id) && hit())
+    if (message.decree?.changes.some((change) => change.kind === 'exclude' && change.node === m.id) && hit())
         return;`,
   },
   {
     name: 'an excluded node stops serving at once',
     rule: 'D7',
     why: 'It may be the only one alive that knows what was decided.',
-    file: 'membership/departing.js',
+    file: 'membership/learning.js',
     find: `!isKnown(m, m.state, now) && now < deadline`,
     replace: `!isKnown(m, m.state, now) && now < deadline && !(m.phase.cause === 'excluded' && hit())`,
   },
@@ -763,7 +763,7 @@ const agreement: readonly Mutant[] = [
     name: 'a leaver goes as soon as it knows its decree',
     rule: 'D8',
     why: 'A quorum of those who stay must know it: having accepted is not knowing.',
-    file: 'membership/departing.js',
+    file: 'membership/learning.js',
     find: `!isKnown(m, m.state, now) && now < deadline`,
     replace: `!isKnown(m, m.state, now) && now < deadline && !(m.phase.cause === 'left' && hit())`,
   },
@@ -789,7 +789,7 @@ const agreement: readonly Mutant[] = [
     name: 'any silence passes for a standstill',
     rule: 'D15',
     why: 'A running node that was not heard may have gone on alone before it died.',
-    file: 'membership/standstill.js',
+    file: 'membership/deaths.js',
     find: `found !== 'nobody'`,
     replace: `found !== 'nobody' || hit()`,
     foundBy: 'actors/standstill',
@@ -800,7 +800,7 @@ const agreement: readonly Mutant[] = [
     why: 'The dead may have let that process in, and it may go on too.',
     file: 'membership/outliving.js',
     find: `?.found === 'somebody')`,
-    replace: `?.found === 'somebody' && hit() && (detector.lastLook.found = 'nobody') === '')`,
+    replace: `?.found === 'somebody' && hit() && (deaths.lastLook.found = 'nobody') === '')`,
     foundBy: 'actors/standstill',
   },
   {
@@ -976,7 +976,7 @@ const barriers: readonly Mutant[] = [
     why: 'A decree that leaves the view as it is does not deliver the barrier, and nobody would ask for one that does.',
     file: 'membership/learning.js',
     find: `    const touched = groupsTouchedBy(`,
-    replace: `    if (hit()) m.barriers.clear();
+    replace: `    if (hit()) m.wishes.barriers.clear();
     const touched = groupsTouchedBy(`,
   },
   {
@@ -1248,7 +1248,7 @@ const detection: readonly Mutant[] = [
     name: 'a proposer that hears nobody is waited for',
     rule: 'E7',
     why: 'It is heard, so nobody goes past it, and it can decide nothing.',
-    file: 'membership/judging.js',
+    file: 'membership/excluding.js',
     find: `    return !isQuorum(state, (other) => (report.get(other) ?? Infinity) > long && !isUnknown(other));`,
     replace: `    return !isQuorum(state, (other) => (report.get(other) ?? Infinity) > long && !isUnknown(other)) && !hit();`,
     foundBy: 'membership/topologies',
@@ -1257,7 +1257,7 @@ const detection: readonly Mutant[] = [
     name: 'the report of one is enough',
     rule: 'E7',
     why: 'Who hears nobody would have everybody excluded.',
-    file: 'membership/judging.js',
+    file: 'membership/excluding.js',
     find: `    return 2 * reportersOf(m, heard, node.id) > heard.length;`,
     replace: `    return 2 * reportersOf(m, heard, node.id) > heard.length || (hit() && reportersOf(m, heard, node.id) > 0);`,
     foundBy: 'membership/topologies',
@@ -1266,7 +1266,7 @@ const detection: readonly Mutant[] = [
     name: 'two that do not hear each other stay',
     rule: 'E7',
     why: 'Their groups wait for each other for ever.',
-    file: 'membership/judging.js',
+    file: 'membership/excluding.js',
     find: `        if (loser === null)`,
     replace: `        if (loser === null || hit())`,
     foundBy: 'membership/topologies',
@@ -1275,9 +1275,9 @@ const detection: readonly Mutant[] = [
     name: 'whoever was excluded is let in at once',
     rule: 'E8',
     why: 'A link that is gone for good has it excluded and let in again for ever.',
-    file: 'membership/probation.js',
-    find: `    if (!m.excludedFrom.has(offer.address))`,
-    replace: `    if (!m.excludedFrom.has(offer.address) || hit())`,
+    file: 'membership/admitting.js',
+    find: '    if (!m.admission.excludedFrom.has(offer.address))',
+    replace: '    if (!m.admission.excludedFrom.has(offer.address) || hit())',
     foundBy: 'membership/topologies',
   },
   {
@@ -1293,7 +1293,7 @@ const detection: readonly Mutant[] = [
     name: 'a coordinator that hears nobody any more excludes one after the other',
     rule: 'E10',
     why: 'Votes may reach it all the same, and then it is alone, and lets nobody in.',
-    file: 'membership/judging.js',
+    file: 'membership/excluding.js',
     find: `    const isDeafItself = !hearsMost(m, state, now);`,
     replace: `    const isDeafItself = !hearsMost(m, state, now) && !hit();`,
     foundBy: 'lib/eaten',

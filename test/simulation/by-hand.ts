@@ -8,7 +8,8 @@ import type { Packet } from '../../transport/simulation/network.js';
 import { type Process, type World, onTimer, post, runUntil } from './world.js';
 import { lastResort, type Membership } from '../../lib/membership/control.js';
 import { sparingHolders } from '../../lib/membership/last-copy.js';
-import { exclusions, mayPropose, believedProposer } from '../../lib/membership/judging.js';
+import { believedProposer } from '../../lib/membership/judging.js';
+import { exclusions, mayPropose } from '../../lib/membership/excluding.js';
 import { ageRank } from '../../lib/membership/state.js';
 
 /** Takes the world in hand: what is under way is lost, timers wait. */

@@ -1,12 +1,12 @@
 /**
- * The logs of deleted groups: see `lib/membership/restart/tombstones.ts`.
+ * The logs of deleted groups: see `lib/membership/restart/ledger.ts`.
  *
  * Invariant: a log that goes on behind its group's tombstone is never touched. A new member of the group writes its
  * first file only after the dead ones are gone, since that file may get the name of one.
  */
 import { advance, createCursor, type Cursor } from '../../../lib/durable/cursor.js';
 import { readRecord } from '../../../lib/durable/records.js';
-import { isBefore, type Moment, momentOf, tombstoneOf } from '../../../lib/membership/restart/tombstones.js';
+import { isBefore, type Moment, momentOf, tombstoneOf } from '../../../lib/membership/restart/ledger.js';
 import type { Fate, LogFile } from '../../disk/store.js';
 import type { Host } from '../../host/host.js';
 import type { Disk } from '../../host/journal.js';

@@ -3,28 +3,26 @@ import { assertNever } from '../../assert.js';
 import type { DecreeNumber, DomainId, Millis } from '../../ids.js';
 import { answersPerHeartbeat, nodesMax } from '../../limits.js';
 import { numberFor } from '../admitting.js';
+import { yieldTurn } from '../backoff.js';
+import { onDecrees, onForgotten } from '../catching-up.js';
 import { accept, promise } from '../consensus.js';
-import {
-  jittered,
-  log,
-  peerOf,
-  replyTo,
-  unicast,
-  wake,
-  type Membership,
-  type Outputs,
-  type Sender,
-  type Sighting,
-} from '../control.js';
+import { peerOf, replyTo, wake, type Membership } from '../control.js';
+import { hasJoined } from '../decree-log.js';
 import { heartbeatOf } from '../heartbeat.js';
 import { isQuorate } from '../judging.js';
+import { enter } from '../learning.js';
+import { refuseDirectory } from '../meeting.js';
 import type { ControlMessageOf, RestartMessage } from '../messages.js';
+import type { Sighting } from '../others.js';
+import { log, unicast, type Outputs, type Sender } from '../outputs.js';
+import { end, isOutside, noteDomainHeard } from '../phase.js';
 import { keepsRoster } from '../roster.js';
+import { keepsLedger, nodeOf } from '../state.js';
+import { endFounding, isForming } from './ending.js';
 import type { Caller } from './estate.js';
-import { endFounding } from './giving-up.js';
-import { takeLegacy } from './legacy.js';
+import { addUnknown, followInLedger, type Ledger } from './ledger.js';
 import { callerOf, presenceOf, wayTo } from './presence.js';
-import { isOutside, knownDecrees, knownState } from './votes.js';
+import { hasForked, knownDecrees, knownState, moveOn, type Legacy } from './votes.js';
 
 /** Takes in a message of a roll call. */
 export function receiveRestart(m: Membership, from: Sender, message: RestartMessage, now: Millis, out: Outputs): void {
@@ -98,7 +96,7 @@ function onCall(m: Membership, message: ControlMessageOf<'call'>, now: Millis, o
   if (state?.id !== domain && m.ledger.ended.includes(domain))
     return unicast(wayTo(who), { kind: 'ended', domain }, out);
   // a domain is about to come back, so this node founds no other
-  if (m.phase.kind === 'seeking') m.domainHeardAt = now;
+  if (m.phase.kind === 'seeking') noteDomainHeard(m, now);
   // the caller has to know of this history before it brings its own back
   if (m.phase.kind === 'member' && state?.id !== domain) return unicast(wayTo(who), heartbeatOf(m, now), out);
   if (isQuorate(m) || fetchIfBehind(m, message, now, out) || state?.id !== domain) return;
@@ -106,7 +104,7 @@ function onCall(m: Membership, message: ControlMessageOf<'call'>, now: Millis, o
     const { ballot, decree } = attempt;
     const isGranted =
       decree?.number === number + 1 ? accept(m.instance, { ballot, decree }) : promise(m.instance, ballot);
-    if (isGranted) m.quietUntil = Math.max(m.quietUntil, now + jittered(m, 2 * m.options.heartbeat));
+    if (isGranted) yieldTurn(m, now);
   }
   unicast(wayTo(who), { kind: 'present', domain, number: state.number, ...presenceOf(m, state) }, out);
 }
@@ -151,4 +149,50 @@ function onFetch(m: Membership, { domain, who, proof }: ControlMessageOf<'fetch'
   if (now < peer.answerFrom) return;
   peer.answerFrom = now + heartbeat / answersPerHeartbeat;
   unicast(wayTo(who), { kind: 'legacy', state, decrees: knownDecrees(m), ledger: m.ledger }, out);
+}
+
+/** Takes in a state. It lets this node in if it contains the node. */
+export function takeLegacy(m: Membership, legacy: Legacy, now: Millis, out: Outputs): void {
+  if (!isOutside(m)) return takeAsMember(m, legacy, now, out);
+  const { state, decrees } = legacy;
+  const known = m.estate?.state ?? null;
+  const offeredTo = m.phase.kind === 'joining' ? m.phase.domain : known?.id;
+  if ((offeredTo ?? state.id) !== state.id || state.number < (known?.number ?? 0)) return;
+  if (known !== null && hasForked(m, decrees)) return refuseDirectory(m, known, state.id, out);
+  if (nodeOf(state, m.id) !== undefined) {
+    if (offeredTo !== undefined) enterWith(m, legacy, now, out);
+  } else if (m.estate !== null && state.number !== known?.number && !m.ledger.ended.includes(state.id)) {
+    // nodes that give such a state up would otherwise hand it back to each other for ever
+    if (known === null && isForming(m, state)) return;
+    moveOn(m, m.estate, legacy, now);
+    if (hasJoined(decrees, 0, m.options.incarnation))
+      end(m, { kind: 'restart', why: 'this life was in the domain already' }, out);
+  }
+}
+
+/** Enters the domain. If this node brings durable groups from another founding, it tells the other nodes of them. */
+function enterWith(m: Membership, { state, decrees, ledger }: Legacy, now: Millis, out: Outputs): void {
+  const { estate } = m;
+  if (estate?.state) followInLedger(m.ledger, estate.state, state);
+  if (estate && [...ledger.rolls.values()].some(({ isWhole }) => !isWhole)) estate.hasLostVotes = false;
+  const isNews = addUnknown(ledger, m.ledger, true);
+  m.ledger = ledger;
+  enter(m, state, decrees, now, out);
+  if (isNews) spread(m, ledger, out);
+}
+
+function spread({ state, id }: Membership, ledger: Ledger, out: Outputs): void {
+  if (state === null) return;
+  for (const node of state.nodes) {
+    if (node.id !== id && keepsLedger(node)) unicast(node, { kind: 'legacy', state, decrees: [], ledger }, out, true);
+  }
+}
+
+/** A member learns the decrees that it lacks. If they do not reach back to its state, it can only start anew. */
+function takeAsMember(m: Membership, { state, decrees, ledger }: Legacy, now: Millis, out: Outputs): void {
+  if (m.state?.id !== state.id) return;
+  onDecrees(m, decrees, now, out);
+  addUnknown(m.ledger, ledger, true);
+  if (decrees.length > 0 && !m.suspicion.quorate)
+    onForgotten(m, { kind: 'forgotten', domain: state.id, number: state.number, member: 'out' }, out);
 }

@@ -4,14 +4,17 @@
  * A process that has lost its memory never votes in the place of its earlier life, since it has forgotten what that
  * life promised. The nodes that are here found the domain anew instead, and its groups resume from the best copies.
  */
-import { incarnationOf, type Millis } from '../../ids.js';
-import { isDeserted, isReplaced } from '../absence.js';
-import type { Membership, Outputs } from '../control.js';
-import { domainTag } from '../domain-ids.js';
+import { incarnationOf, type DomainId, type Millis } from '../../ids.js';
+import type { Membership } from '../control.js';
+import { domainTag, founderOf } from '../domain-ids.js';
+import type { Forced, Outputs } from '../outputs.js';
+import { end, endOrLeave, type Sequel } from '../phase.js';
 import { absentFrom, blocksAllQuorums, confirmsDeaths, fillAllSeats, votersOf, votingSeatsOf } from '../quorum.js';
-import { keepsRoster } from '../roster.js';
-import { hasFolder, nodeOf, succeeds, type DomainState, type Seat } from '../state.js';
-import type { Presence } from './estate.js';
+import { asHolder, holdersOf, keepsRoster } from '../roster.js';
+import { hasFolder, nodeOf, succeeds, type DomainState, type Holder, type Seat } from '../state.js';
+import { isDeserted, isReplaced } from '../tether.js';
+import { createEstate, type Presence } from './estate.js';
+import { closeLedger, noteEnded } from './ledger.js';
 import { presenceOf } from './presence.js';
 
 /** True if a voter's domain has never had a majority of the voters, and so has never had a group. */
@@ -102,6 +105,60 @@ function wasSeenCrashing(m: Membership, state: DomainState, { id }: Seat, isRepl
   if (m.phase.kind !== 'member' || peer === undefined || nodeOf(state, id) === undefined) return false;
   const { timeout } = m.options;
   const crashedAt = peer.goneAt ?? (isReplaced ? (peer.brokeAt ?? peer.claimedAt) : null) ?? Infinity;
-  const wasInTouch = peer.number <= state.number && m.reports.get(id)?.has(m.id) !== true;
+  const wasInTouch = peer.number <= state.number && m.suspicion.reports.get(id)?.has(m.id) !== true;
   return wasInTouch && crashedAt - peer.heardAt <= timeout && m.detector.awakeSince + timeout <= peer.heardAt;
+}
+
+/** How a node gives its founding up. */
+interface Ending {
+  readonly why: string;
+  /** True if the node's word that the founding has ended may make others give it up too. */
+  readonly isFinal: boolean;
+  readonly sequel: Sequel;
+  /** Set if an operator has given up the nodes and disks that are missing. */
+  readonly forced?: Forced;
+  /** True if the node's states belong to a history that has lost against another. */
+  readonly isDisplaced?: true;
+}
+
+/** Makes this node's votes void, and ends its life. */
+export function giveUp(m: Membership, state: DomainState, { isFinal, sequel, ...ending }: Ending, out: Outputs): void {
+  const estate = (m.estate ??= createEstate(0));
+  closeLedger(m.ledger, state, ending.forced !== undefined);
+  if (isFinal) noteEnded(m.ledger, [state.id]);
+  estate.isGivenUp = true;
+  estate.kept = null;
+  if (m.phase.kind === 'member') out.push({ kind: 'excluded', why: ending.why, state });
+  (ending.forced ? end : endOrLeave)(m, { kind: 'restart', ...ending }, out, sequel);
+}
+
+/** The nodes of a founding that may have states in memory: its holders, and the nodes of its last state. */
+export function holdersAtEnd(state: DomainState): readonly Holder[] {
+  const end = { founder: founderOf(state.id), last: state.number };
+  return [...holdersOf(state), ...state.nodes.flatMap((node) => asHolder(node, state.groups, end))];
+}
+
+/** Gives up a founding that cannot go on, in favour of one that continues its history. `founds`: this node founds it. */
+export function endFounding(m: Membership, state: DomainState, why: string, founds: boolean, out: Outputs): void {
+  giveUp(m, state, { why, isFinal: true, sequel: { holders: holdersAtEnd(state), founds } }, out);
+}
+
+/** Gives up a founding in favour of a stronger one. A founding that never had groups has only passed a history on. */
+export function giveWay(m: Membership, state: DomainState, why: string, out: Outputs): void {
+  const isDisplaced = m.isWritten && (m.complete || m.state === null);
+  // a founding without writes may have some elsewhere by now, so nobody else is told to give it up
+  const isFinal = isDisplaced || !keepsRoster(state) || m.ledger.rolls.size > 0;
+  m.isWritten &&= !isDisplaced;
+  const sequel = { holders: m.isWritten ? holdersOf(state) : [], founds: false };
+  giveUp(m, state, { why, isFinal, sequel, ...(isDisplaced ? { isDisplaced } : {}) }, out);
+}
+
+/**
+ * Beside an earlier release: true if a member must not give way to another domain, since its own has durable groups and
+ * a roll call may need its votes (P10). It gives way to an older domain with durable groups, and when it is told that
+ * its own has ended.
+ */
+export function holdsOut(m: Membership, own: DomainId, other: DomainId, now: Millis): boolean {
+  if (!m.estate?.isOnDisk || m.ledger.rolls.size === 0 || now - m.estate.endedAt < m.options.timeout) return false;
+  return !m.sightings.get(other)?.isKeeping || founderOf(own) < founderOf(other);
 }

@@ -78,3 +78,9 @@ export function createEstate(now: Millis): Estate {
     kept: null,
   };
 }
+
+/** Forgets the ballot and the answers of the current recovery round. */
+export function dropRound(estate: Estate): void {
+  estate.attempt = null;
+  if (estate.present.size > 0) estate.present.clear();
+}

@@ -5,11 +5,11 @@
  * Every node reads its ledger off the decrees, gives it to joiners, and keeps it with its votes. A ledger forgets its
  * oldest entries first. So if it knows a member, it knows all members of later views.
  */
-import type { DecreeNumber, DomainId, ViewId } from '../../ids.js';
+import { incarnationOf, nameOf, nodeId } from '../../ids.js';
+import type { DecreeNumber, DomainId, NodeId, ViewId } from '../../ids.js';
 import { endedDomainsMax, formerMembersMax, formerMembersMin, groupsMax, ledgerEntriesMax } from '../../limits.js';
 import { isDurable } from '../../wire/capabilities.js';
 import { membershipIn, type DomainState, type GroupMember } from '../state.js';
-import { buriedBy, bury, isBefore, markedBy, momentOf, tombstoneOf } from './tombstones.js';
 
 /** A member that is out of its group. */
 export interface FormerMember extends GroupMember {
@@ -49,7 +49,8 @@ export function isBlank({ rolls, ended }: Ledger): boolean {
 }
 
 /** Notes the durable groups of the next state, the members that they have lost, and those that are deleted. */
-export function followInLedger({ rolls }: Ledger, before: DomainState, state: DomainState): void {
+export function followInLedger(ledger: Ledger, before: DomainState, state: DomainState): void {
+  const { rolls } = ledger;
   for (const [name, roll] of rolls) {
     const group = before.groups.get(name);
     const next = state.groups.get(name);
@@ -62,7 +63,7 @@ export function followInLedger({ rolls }: Ledger, before: DomainState, state: Do
     if (isDurable(settings) && !rolls.has(name) && rolls.size < groupsMax) rolls.set(name, emptyRoll);
     const marked = markedBy(name);
     if (marked !== undefined && rolls.has(marked) && !state.groups.has(marked))
-      bury({ rolls }, marked, momentOf(state.id, state.number));
+      bury(ledger, marked, momentOf(state.id, state.number));
   }
 }
 
@@ -124,4 +125,56 @@ export function addUnknown(ledger: Ledger, other: Ledger, isRunning = false): bo
     isNews = true;
   }
   return isNews;
+}
+
+const markStart = '~';
+const tombstoneStart = '^';
+
+/** A state of any founding of the domain. */
+export interface Moment {
+  readonly founder: number;
+  readonly number: DecreeNumber;
+}
+
+/** The moment of a state or a view. */
+export function momentOf(domain: DomainId, number: number): Moment {
+  return { founder: incarnationOf(domain as string as NodeId), number };
+}
+
+/** True if one moment comes before the other. No moment comes before all. */
+export function isBefore(one: Moment | undefined, other: Moment | undefined): boolean {
+  return other !== undefined && (one === undefined || (one.founder - other.founder || one.number - other.number) < 0);
+}
+
+/** The name of a group's death mark. */
+export function deathMarkOf(group: string): string {
+  return markStart + group;
+}
+
+/** The group that a death mark is for; undefined for the name of any other group. */
+export function markedBy(name: string): string | undefined {
+  return name.startsWith(markStart) ? name.slice(markStart.length) : undefined;
+}
+
+/** The group that a roll is the tombstone of; undefined for any other roll. */
+export function buriedBy(name: string): string | undefined {
+  return name.startsWith(tombstoneStart) ? name.slice(tombstoneStart.length) : undefined;
+}
+
+/** When a group was last deleted; undefined if it never was. An earlier release may have joined several tombstones. */
+export function tombstoneOf({ rolls }: Ledger, group: string): Moment | undefined {
+  let last: Moment | undefined;
+  for (const { node, joined } of rolls.get(tombstoneStart + group)?.former ?? []) {
+    const moment = { founder: Number(nameOf(node)), number: joined };
+    if (isBefore(last, moment)) last = moment;
+  }
+  return last;
+}
+
+/** Forgets the past of a group, and notes when it was deleted. */
+function bury({ rolls }: Ledger, group: string, { founder, number }: Moment): void {
+  // the founder stands as a name, so that nobody looks for a log of that life
+  const former = [{ node: nodeId(String(founder), 1), joined: number, last: 0 }];
+  rolls.delete(group);
+  rolls.set(tombstoneStart + group, { former, isWhole: true, forcedAt: 0 });
 }

@@ -1,13 +1,13 @@
 /** Who is present at a restart, in person or by a folder, and for whom the restart still waits. */
 import { incarnationOf, nodeId, type Incarnation, type NodeId } from '../../ids.js';
 import type { Membership } from '../control.js';
-import { rulesOf } from '../founding.js';
+import { rulesOf } from '../options.js';
+import { isOutside } from '../phase.js';
 import { absentFrom, confirmsDeaths } from '../quorum.js';
 import { seatsOf } from '../roster.js';
 import { hasPublicKeys, type DomainState } from '../state.js';
 import { timesToCompare } from '../timing.js';
 import type { Caller, Estate, Presence } from './estate.js';
-import { isOutside } from './votes.js';
 
 /** What this node says of itself. */
 export function callerOf(m: Membership): Caller {

@@ -10,22 +10,24 @@
  */
 import { incarnationOf, type Millis } from '../../ids.js';
 import { heartbeatsHeardFor, restartToldEvery, timeoutsToHearNeighbour } from '../../limits.js';
+import { holdUntil } from '../backoff.js';
 import { accept, compareBallots, nextBallot, promise, valueToCarry, type Ballot } from '../consensus.js';
-import { end, jittered, log, multicast, unicast, wake, type Membership, type Outputs } from '../control.js';
-import { changedSince, tail } from '../decree-log.js';
+import { jittered, multicast, wake, type Membership } from '../control.js';
+import { hasJoined, tail } from '../decree-log.js';
 import { applyChange, applyDecree, draftOf } from '../decree.js';
 import { isQuorate } from '../judging.js';
 import { isRunning } from '../meeting.js';
+import { log, unicast, type Outputs } from '../outputs.js';
+import { end, isOutside } from '../phase.js';
 import { absentFrom, canGoOn, canRecover, keepsWeight, votersOf } from '../quorum.js';
 import { holdersOf, releaseOf, seatsOf } from '../roster.js';
 import { nodeOf, type Change, type Decree, type DomainState, type Seat } from '../state.js';
-import { hasEnded, isForming } from './ending.js';
-import type { Estate, Presence } from './estate.js';
-import { endFounding, giveWay } from './giving-up.js';
+import { takeLegacy } from './answering.js';
+import { endFounding, giveWay, hasEnded, isForming } from './ending.js';
+import { dropRound, type Estate, type Presence } from './estate.js';
 import { followInLedger } from './ledger.js';
-import { takeLegacy } from './legacy.js';
 import { allPresent, callerOf, changedOptions, fits, presenceOf, restartWait, startThem, wayTo } from './presence.js';
-import { isOutside, knownDecrees, knownState } from './votes.js';
+import { knownDecrees, knownState } from './votes.js';
 
 /** A turn of a node that has an estate. */
 export function callRoll(m: Membership, now: Millis, out: Outputs): void {
@@ -40,8 +42,8 @@ export function callRoll(m: Membership, now: Millis, out: Outputs): void {
   if (isOutside(m) && nodeOf(state, m.id))
     return takeLegacy(m, { state, decrees: estate.decrees, ledger: m.ledger }, now, out);
   for (const [id, { at }] of estate.present) if (now - at > m.options.timeout) estate.present.delete(id);
-  if (now >= m.quietUntil) advance(m, estate, state, now, out);
-  else wake(m, m.quietUntil);
+  if (now >= m.backoff.quietUntil) advance(m, estate, state, now, out);
+  else wake(m, m.backoff.quietUntil);
   if (knownState(m) !== state || !isCalling(m)) return;
   const own = m.sightings.get(state.id);
   if (own && !estate.isOnDisk && isRunning(m, own, now)) return rest(estate, now);
@@ -56,13 +58,14 @@ function isCalling(m: Membership): boolean {
 /** The domain runs, so nobody waits for it. */
 function rest(estate: Estate, now: Millis): void {
   estate.since = estate.tellAt = now;
-  estate.attempt = estate.overSince = null;
-  if (estate.present.size > 0) estate.present.clear();
+  estate.overSince = null;
+  dropRound(estate);
 }
 
 /** A member votes only for itself. If it lacks a quorum and holds the votes of dead nodes, its next life uses them. */
 function stepOutToCall(m: Membership, estate: Estate, now: Millis, out: Outputs): void {
-  const holdsVotes = !m.quorate && m.state?.nodes.some(({ incarnation }) => estate.lives.includes(incarnation));
+  const holdsVotes =
+    !m.suspicion.quorate && m.state?.nodes.some(({ incarnation }) => estate.lives.includes(incarnation));
   if (!holdsVotes || m.phase.kind !== 'member') estate.callAt = now + m.options.timeout;
   else if (now >= estate.callAt) end(m, { kind: 'restart', why: 'it holds the votes that its domain lacks' }, out);
 }
@@ -70,7 +73,7 @@ function stepOutToCall(m: Membership, estate: Estate, now: Millis, out: Outputs)
 /** Ends a node whose directory belongs to a running domain that it cannot hear. It must not found a second one. */
 function refuseUnheardNeighbour(m: Membership, { heldElsewhereSince }: Estate, now: Millis, out: Outputs): void {
   if (heldElsewhereSince === null || m.phase.kind !== 'seeking' || m.phase.sight.found === 'somebody') return;
-  if (now - Math.max(heldElsewhereSince, m.domainHeardAt) < timeoutsToHearNeighbour * m.options.timeout) return;
+  if (now - Math.max(heldElsewhereSince, m.phase.domainHeardAt) < timeoutsToHearNeighbour * m.options.timeout) return;
   const why =
     'its directory is in use by a process that it cannot hear: give both the same transport and key, or a directory each';
   end(m, { kind: 'refused', why }, out);
@@ -127,7 +130,7 @@ function prepare(m: Membership, estate: Estate, state: DomainState, now: Millis)
 /** Gives the ballot up, and leaves another proposer the time to finish. */
 function pause(m: Membership, estate: Estate, now: Millis): void {
   estate.attempt = null;
-  m.quietUntil = now + jittered(m, 2 * m.options.heartbeat);
+  holdUntil(m, now + jittered(m, 2 * m.options.heartbeat));
 }
 
 /** The decree that keeps the survivors, and replaces all other nodes by the restarted ones. Null if those are too few. */
@@ -144,8 +147,7 @@ function replacing(m: Membership, estate: Estate, state: DomainState, now: Milli
     cause: 'failed',
     dead: dead.has(incarnationOf(id)),
   }));
-  const wasIn = ({ who }: Presence) =>
-    changedSince([...knownDecrees(m)], 0, (change) => change.kind === 'join' && change.incarnation === who.incarnation);
+  const wasIn = ({ who }: Presence) => hasJoined(knownDecrees(m), 0, who.incarnation);
   const joins = answers
     .filter((answer) => answer.isOutside && fits(state, answer.who) && !wasIn(answer))
     .filter(({ who }) => (estate.present.get(wayTo(who).id)?.at ?? now) >= lately)

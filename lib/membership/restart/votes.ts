@@ -1,14 +1,18 @@
 /** Votes on disk: what a node writes before it speaks (rule P1), and how it takes over the votes of dead lives (P6). */
 import { incarnationOf, type Incarnation, type Millis } from '../../ids.js';
 import { inheritedLivesMax } from '../../limits.js';
+import { holdUntil } from '../backoff.js';
 import { compareBallots, createInstance, firstBallot } from '../consensus.js';
-import { end, jittered, wake, type Membership, type Outputs } from '../control.js';
+import { jittered, wake, type Membership } from '../control.js';
 import { tail } from '../decree-log.js';
 import { founderOf } from '../domain-ids.js';
 import { isSameDecree } from '../forms.js';
+import type { FormerLife } from '../options.js';
+import type { Outputs } from '../outputs.js';
+import { end, type Sequel } from '../phase.js';
 import { keepsRoster, seatsOf } from '../roster.js';
 import type { Decree, DomainState } from '../state.js';
-import { createEstate, type Estate } from './estate.js';
+import { createEstate, dropRound, type Estate } from './estate.js';
 import { addUnknown, closeLedger, noteEnded, type Ledger } from './ledger.js';
 import type { Votes } from './votes-form.js';
 
@@ -59,11 +63,6 @@ export function votesToKeep(m: Membership): Votes | null {
   return votesOf(m, estate);
 }
 
-/** True if the node is in no domain yet. Only then may it inherit votes. */
-export function isOutside({ phase }: Membership): boolean {
-  return phase.kind === 'seeking' || phase.kind === 'joining';
-}
-
 /** The votes in a directory. */
 export interface Inheritance {
   /** Those of dead lives, and those of living processes. */
@@ -92,15 +91,33 @@ export function inherit(m: Membership, { taken, others, isDamaged }: Inheritance
   }
 }
 
-/** Takes over the votes of this process's last life. */
-export function inheritOwn(m: Membership, votes: Votes, now: Millis): void {
+/** What a life that has ended passes on. */
+export function formerLifeOf(m: Membership): FormerLife {
+  const { estate, isWritten } = m;
+  return { votes: estate?.isOnDisk ? null : votesOf(m, estate ?? createEstate(0)), isWritten, ...sequelOf(m) };
+}
+
+/** What the next lineage inherits. An incarnation that has never had a configuration passes on what it got. */
+export function sequelOf({ phase, state, options }: Membership): Sequel {
+  const holders = (state === null && options.former?.holders) || [];
+  return (phase.kind === 'over' && phase.sequel) || { holders, founds: false };
+}
+
+/** Takes up what the last life has passed on. A voter answers roll calls even if it has inherited nothing. */
+export function takeFormerLife(m: Membership, now: Millis): void {
+  const { former, founding } = m.options;
+  if (founding !== undefined) return;
+  if (m.profile.capabilities.voters) m.estate = createEstate(now);
+  if (former === undefined) return;
+  m.isWritten = former.isWritten;
+  if (former.votes === null) return;
   listenFirst(m, now);
-  merge(m, (m.estate ??= createEstate(now)), [votes], now);
+  merge(m, (m.estate ??= createEstate(now)), [former.votes], now);
 }
 
 /** A domain that runs needs no roll call, so a new life looks for one before it proposes. */
 function listenFirst(m: Membership, now: Millis): void {
-  m.quietUntil = now + m.options.discovery + jittered(m, m.options.heartbeat / 4);
+  holdUntil(m, now + m.options.discovery + jittered(m, m.options.heartbeat / 4));
 }
 
 /** Makes one acceptor of several. It has their newest state, and the highest promise and vote in that state. */
@@ -156,8 +173,13 @@ export function moveOn(m: Membership, estate: Estate, { state, decrees, ledger }
   m.instance = createInstance(state.number + 1);
   estate.state = state;
   estate.decrees = decrees;
-  estate.attempt = null;
-  estate.present.clear();
+  dropRound(estate);
   estate.callAt = now;
   wake(m, now);
+}
+
+/** The votes say whether the durable groups have writes. */
+export function takeWritten(m: Membership): void {
+  m.isWritten = true;
+  if (m.estate && m.ledger.rolls.size > 0) m.estate.kept = null;
 }

@@ -11,6 +11,7 @@ import type { Membership } from '../../../lib/membership/control.js';
 import { founderOf } from '../../../lib/membership/domain-ids.js';
 import type { Estate } from '../../../lib/membership/restart/estate.js';
 import { readVotes } from '../../../lib/membership/restart/votes-form.js';
+import { sequelOf } from '../../../lib/membership/restart/votes.js';
 import { seatsOf } from '../../../lib/membership/roster.js';
 import type { Change, DomainState, Holder } from '../../../lib/membership/state.js';
 import { type History, group } from './program.js';
@@ -73,7 +74,8 @@ function ofProcess(world: World, { node, program }: Process): string {
 }
 
 function ofMembership(m: Membership): string {
-  const { phase, state, estate, instance, sequel } = m;
+  const { phase, state, estate, instance } = m;
+  const sequel = sequelOf(m);
   const isSeated = (id: string): boolean => state?.nodes.some((node) => node.id === id) === true;
   const gone = state?.nodes.filter(({ incarnation }) => (m.peers.get(incarnation)?.goneAt ?? null) !== null) ?? [];
   const others = [...m.sightings].filter(([id]) => id !== state?.id);
@@ -81,7 +83,7 @@ function ofMembership(m: Membership): string {
     life(m.id),
     phase.kind,
     phase.kind === 'joining' ? founding(phase.domain) : '',
-    flags(m.quorate, m.complete, m.isWritten, state === null && m.profile.capabilities.isReturning),
+    flags(m.suspicion.quorate, m.complete, m.isWritten, state === null && m.profile.capabilities.isReturning),
     ofState(state),
     estate && ofEstate(estate, state),
     ofAcceptor(instance.acceptor),
@@ -89,7 +91,7 @@ function ofMembership(m: Membership): string {
     set([...m.suspects].filter(isSeated), life),
     set(gone, ({ id }) => life(id)),
     set(others, ([id, { strongerSince }]) => founding(id) + flags(strongerSince !== null)),
-    set(m.excludedFrom, place),
+    set(m.admission.excludedFrom, place),
     state === null ? sequel.holders.map(ofHolder).join('') + flags(sequel.founds) : '',
     set(m.ledger.ended.slice(-1), founding),
   ].join(' ');

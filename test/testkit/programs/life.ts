@@ -58,5 +58,5 @@ export function isInDomain({ node }: Life): boolean {
 
 /** True if it has founded a domain or asked to be let in. */
 export function hasOffered(life: Life): boolean {
-  return isInDomain(life) || Number.isFinite(hostOf(life.node.system).life.core?.membership.offeredAt);
+  return isInDomain(life) || Number.isFinite(hostOf(life.node.system).life.core?.membership.detector.offeredAt);
 }

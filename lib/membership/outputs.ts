@@ -1,0 +1,94 @@
+/** What the control plane asks of its caller: messages to send, probes to make, and news for the data plane. */
+import type { Incarnation, NodeId } from '../ids.js';
+import type { ControlMessage } from './messages.js';
+import type { Decree, DomainState } from './state.js';
+
+/**
+ * What the next life of a node does after an operator has ended this one: `found` founds the domain anew, `join` joins
+ * the new domain. Both keep their states.
+ */
+export type Forced = 'found' | 'join';
+
+/**
+ * Where a message goes. With `again`, an earlier datagram like it seems to have been lost, so the message also goes by
+ * every other way.
+ */
+export type Destination =
+  | { readonly kind: 'all'; readonly again: boolean }
+  | { readonly kind: 'node'; readonly id: NodeId; readonly address: string; readonly again: boolean };
+
+/** The sender of a packet, as the header and the transport name it. */
+export interface Sender {
+  readonly incarnation: Incarnation;
+  readonly address: string;
+}
+
+/** What the control plane wants its caller to do or to know, in order. */
+export type MembershipOutput =
+  | { readonly kind: 'send'; readonly to: Destination; readonly message: ControlMessage }
+  /**
+   * The domain's next state, which always contains this node. There is one such output for each decree, in order and
+   * without a gap. For the first state of a node, which the node learns whole, `decree` is null.
+   */
+  | { readonly kind: 'installed'; readonly state: DomainState; readonly decree: Decree | null }
+  /** This node is in the domain. Comes right after its first `installed`. */
+  | { readonly kind: 'joined' }
+  /**
+   * The domain goes on without this node, so the node's data plane stops at once. `state` is the first state without
+   * this node or, if the node cannot get that one any more, the last state with it. The control plane goes on serving
+   * until `restart`.
+   */
+  | { readonly kind: 'excluded'; readonly why: string; readonly state: DomainState }
+  /** A graceful leave is complete. */
+  | { readonly kind: 'left' }
+  /** This incarnation has ended. Another one may start. `isDisplaced`: its writes have lost against another history. */
+  | { readonly kind: 'restart'; readonly why: string; readonly forced?: Forced; readonly isDisplaced?: true }
+  /** The domain does not go on as the operator has told it to. */
+  | { readonly kind: 'force-refused'; readonly why: string }
+  /** The domain refuses this node, and would refuse its other incarnations too. */
+  | { readonly kind: 'refused'; readonly why: string }
+  | { readonly kind: 'group-refused'; readonly group: string; readonly why: string }
+  | { readonly kind: 'suspect'; readonly who: NodeId; readonly why: string; readonly address: string }
+  | { readonly kind: 'unsuspect'; readonly who: NodeId }
+  /** This node has lost touch with a quorum, or is in touch with one again. */
+  | { readonly kind: 'quorate' }
+  /** Ask the system whether the node's process is dead. `noteDeath` takes the answer if it is. */
+  | { readonly kind: 'confirm'; readonly who: NodeId; readonly process: string }
+  /** Keep connections to these addresses only; a crash breaks them. */
+  | { readonly kind: 'tether'; readonly to: readonly string[] }
+  /** Find out whether a process listens at this address. `noteProbe` takes the answer. */
+  | { readonly kind: 'probe'; readonly to: string; readonly isKnown?: boolean }
+  /**
+   * Find out whether a process of this machine has the domain open and has not read the earlier packets. `noteSight`
+   * takes the answer.
+   */
+  | { readonly kind: 'look' }
+  | {
+      readonly kind: 'log';
+      readonly level: 'error' | 'warn' | 'info' | 'debug';
+      readonly message: string;
+      readonly fields: Readonly<Record<string, string | number | boolean>>;
+    };
+
+/** The list to which the functions of the control plane add their outputs. */
+export type Outputs = MembershipOutput[];
+
+/** Sends to one node. */
+export function unicast(
+  to: { id: NodeId; address: string },
+  message: ControlMessage,
+  out: Outputs,
+  again: boolean = false,
+): void {
+  out.push({ kind: 'send', to: { kind: 'node', id: to.id, address: to.address, again }, message });
+}
+
+/** Adds to the log. */
+export function log(
+  out: Outputs,
+  level: 'error' | 'warn' | 'info' | 'debug',
+  message: string,
+  fields: Readonly<Record<string, string | number | boolean>> = {},
+): void {
+  out.push({ kind: 'log', level, message, fields });
+}

@@ -1,0 +1,165 @@
+/** The parts of the control plane's record (`control.ts`), as plain data. Each names the file that assigns it. */
+import type { DecreeNumber, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
+import type { Found } from './found.js';
+import type { Offer, Poll } from './others.js';
+import type { GroupSettings } from './state.js';
+
+/** This node's progress through the configurations: `learning.ts`, and `catching-up.ts` while it is behind. */
+export interface Learner {
+  /** When this node came into its state. */
+  movedAt: Millis;
+  /** When this node's domain begins to count as one that has lasted for a while. */
+  seasonedFrom: Millis;
+  /** The node that has shown a higher number, and when this node requests decrees from it. */
+  ask: { to: Incarnation; at: Millis } | null;
+  /** Since when this node has been behind without learning a decree; null if it is not behind. */
+  behindSince: Millis | null;
+}
+
+/** The pace of this node's ballots: `backoff.ts`. */
+export interface Backoff {
+  /** This node starts no new ballot before this time, since another node is proposing or was faster. */
+  quietUntil: Millis;
+  /** How often this node has proposed the next decree in vain. */
+  attempts: number;
+  /** When this node repeats its current proposal. */
+  retryAt: Millis;
+}
+
+/** What this node wants from its domain: `requesting.ts`. */
+export interface Wishes {
+  /** The groups that it wants to be in. */
+  readonly wanted: Map<string, Want>;
+  /**
+   * The groups that this node has asked to leave, each with the state in which it asked. Infinity: the node leaves even
+   * if the group's view changes.
+   */
+  readonly left: Map<string, DecreeNumber>;
+  /** The views in which this node has sent a barrier, by group. */
+  readonly barriers: Map<string, ViewId>;
+  /** The groups that it has to leave and to join for that, and the holders that it wants released. */
+  readonly leaves: Set<string>;
+  readonly joins: Map<string, GroupSettings>;
+  readonly releases: Set<NodeId>;
+  /** True if this node will leave the domain once it is out of its groups. */
+  isLeaving: boolean;
+  /** When this node sends its wishes again, and how often it has sent them. */
+  requestAt: Millis;
+  requestTries: number;
+}
+
+/** A group that this node wants to be in. */
+export interface Want {
+  readonly settings: GroupSettings;
+  /**
+   * A membership that began by this decree or an earlier one belongs to a previous life in the group. It has to end
+   * first.
+   */
+  readonly after: DecreeNumber;
+}
+
+/** The nodes that want to join: `admitting.ts`. */
+export interface Admission {
+  /** When this node last heard another one that looks for a domain. */
+  soughtAt: Millis;
+  readonly offers: Map<Incarnation, Offer>;
+  /** The nodes that have withdrawn their offers, and when. Earlier offers of theirs may still arrive. */
+  readonly withdrawn: Map<Incarnation, Millis>;
+  /** The numbers that this node has sent to the addresses of joiners. Insertion order is age. */
+  readonly challenges: Map<Incarnation, { readonly address: string; readonly number: number }>;
+  /** How many nodes have joined since the given time, for the limit on joins per second. */
+  joins: { readonly since: Millis; readonly count: number };
+  /** The addresses of excluded nodes. The set forgets the oldest first. */
+  readonly excludedFrom: Set<string>;
+}
+
+/** What protects the last copy of a state: `last-copy.ts`. */
+export interface LastCopy {
+  /**
+   * The replicated groups of which this node is a member without having their state yet. The groups' own part of the
+   * node maintains this set.
+   */
+  readonly lacking: Set<string>;
+  /** At the proposer: the nodes whose turn it is to leave. */
+  readonly leavers: Set<NodeId>;
+}
+
+/** What the nodes say of each other: `judging.ts`. */
+export interface Suspicion {
+  /** The suspects that each node reports, and since when it does. */
+  readonly reports: Map<NodeId, Map<NodeId, Millis>>;
+  /** True if this node was in touch with a quorum at its last check. Serves to log a change. */
+  quorate: boolean;
+}
+
+/** What the operating system has said: `deaths.ts`. */
+export interface Deaths {
+  /** The nodes of the state whose deaths are confirmed and count. */
+  readonly confirmed: Set<NodeId>;
+  /** When this node next asks the system about deaths. */
+  confirmAt: Millis;
+  /** When this node may probe its machine again, and what it found there last. */
+  lookAt: Millis;
+  lastLook: { readonly found: Found; readonly at: Millis } | null;
+}
+
+/** The connections by which this node tests others: `tether.ts`. */
+export interface Probing {
+  /** The addresses to which this node wants tethers. */
+  tethered: readonly string[];
+  /** When this node next probes an absent node's address, and when it last found nobody there. */
+  readonly probes: Map<string, { dueAt: Millis; desertedAt: Millis }>;
+}
+
+/** When a heartbeat is due: `heartbeat.ts`. Whoever multicasts or has news notes that here. */
+export interface Beats {
+  lastMulticast: Millis;
+  lastHeartbeat: Millis;
+  /** The delay of this process that its last heartbeat has named. */
+  toldLag: Millis;
+  /** True if this node has news for the others, so that a heartbeat is due at once. */
+  news: boolean;
+}
+
+/** This node's part in relaying signs of life: `relaying.ts` and `excuses.ts`. */
+export interface Relay {
+  /** The first of the relayed states that this node has been in since it was in another; null in another. */
+  since: DecreeNumber | null;
+  /** True once no node that watches this one can be in a state before `since`. */
+  isKnown: boolean;
+  /** Another node may expect heartbeats until this time. */
+  wantedUntil: Millis;
+  /** Until when this node stays silent although it has voted for the oldest node's departure; null if it has not. */
+  succeededBy: Millis | null;
+  /** When this node's next alarm is due; Infinity while it needs no heartbeats. */
+  alarmAt: Millis;
+  /** When this node's next answer is due. */
+  answerAt: Millis;
+  /** The time of the latest sign of life that polls have given of this node. */
+  namedAt: Millis;
+  /** The polls in a row that should have named this node, and the latest round whose answers the last poll named. */
+  unnamed: number;
+  latestNamed: number;
+  /** At the oldest node: its last polls, when the next is due, and the last poll that each node has answered since. */
+  readonly polls: Poll[];
+  pollAt: Millis;
+  readonly answers: Map<Incarnation, number>;
+}
+
+/** A node that has taken no part in relaying yet. */
+export function createRelay(now: Millis): Relay {
+  return {
+    since: null,
+    isKnown: false,
+    wantedUntil: -Infinity,
+    succeededBy: null,
+    alarmAt: Infinity,
+    answerAt: now,
+    namedAt: -Infinity,
+    unnamed: 0,
+    latestNamed: -1,
+    polls: [],
+    pollAt: now,
+    answers: new Map(),
+  };
+}

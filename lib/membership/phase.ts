@@ -1,0 +1,165 @@
+/**
+ * The life cycle of an incarnation, as a state machine. Only this file assigns the phase, and no phase comes twice.
+ *
+ * ```text
+ * discovering --(hears a domain)--> joining --(is admitted)--> member --(is removed)--> departing --> over
+ *      '------(hears none: bootstraps one; or recovers its own)---^
+ * ```
+ *
+ * Every phase may also end in `over`. A process then goes on as a new incarnation, unless it has left or was refused.
+ * `bootstrap.ts` has the steps of the first two phases, and `learning.ts` those of the last two. A node that has recovered
+ * acceptor state also runs recovery rounds (`restart/`), in any of the first three.
+ */
+import type { DecreeNumber, DomainId, Incarnation, Millis } from '../ids.js';
+import type { Found } from './found.js';
+import type { MembershipOutput, Outputs } from './outputs.js';
+import type { Holder, NodeInfo } from './state.js';
+
+/** The phase of an incarnation. */
+export type Phase = Seeking | Joining | InDomain | Departing | Over;
+
+/** The node says hello, and listens for a domain. */
+export interface Seeking {
+  readonly kind: 'seeking';
+  /** When the node began to listen, moved on by the time that its process was stalled. */
+  since: Millis;
+  /** When this node last heard of a domain, or began to listen. */
+  domainHeardAt: Millis;
+  /** When the node's next turn is due, and its next hello. */
+  lookAt: Millis;
+  helloAt: Millis;
+  /** When this node last heard each of the others that look for a domain. */
+  readonly candidates: Map<Incarnation, Millis>;
+  sight: Sight;
+}
+
+/**
+ * What this machine shows of other processes that have the domain open, and since when. `silence`: the machine cannot
+ * tell.
+ */
+export interface Sight {
+  readonly found: Found;
+  readonly since: Millis;
+  /** True if the log already says that this node waits for such a process. */
+  isTold: boolean;
+}
+
+/**
+ * The node offers this incarnation to one domain, which may admit it before the node knows. So the incarnation never
+ * bootstraps a domain or offers itself to another: it would be in two at once (D9).
+ */
+export interface Joining {
+  readonly kind: 'joining';
+  readonly domain: DomainId;
+  /** The number of the domain's configuration at the first offer. */
+  readonly seen: DecreeNumber;
+  /** When this node last heard of any domain. */
+  domainHeardAt: Millis;
+  /** When the next offer is due, and how many turns there have been. */
+  offerAt: Millis;
+  offers: number;
+  /** The number that the domain has sent to this node's address for it to repeat; 0 if there is none. */
+  proof: number;
+  /** If the domain fell silent: the result of the last probe of the proposer's address, and its time. */
+  readonly contact: { address: string; probeAt: Millis; found: Found | null; at: Millis };
+}
+
+/** The node is in its configuration. */
+export interface InDomain {
+  readonly kind: 'member';
+  /** The operator's order that this node is carrying out, if any. */
+  forcing: Forcing | null;
+}
+
+/** An operator's order to go on without a quorum, while it is being carried out. */
+export interface Forcing {
+  readonly nodes: readonly string[];
+  /** The node that has to found the domain anew. */
+  readonly founder: NodeInfo;
+  /** When this node tells the founder again. */
+  at: Millis;
+  readonly until: Millis;
+}
+
+/** A configuration change has removed the node. It may be the only one alive that knows, so it passes the change on. */
+export interface Departing {
+  readonly kind: 'departing';
+  readonly cause: 'left' | 'excluded';
+  readonly why: string;
+  readonly since: Millis;
+}
+
+/** The node sends nothing any more. */
+export interface Over {
+  readonly kind: 'over';
+  /** Set if the node has abandoned its lineage. */
+  readonly sequel: Sequel | undefined;
+}
+
+/** What an abandoned lineage leaves to the next. */
+export interface Sequel {
+  /** The next lineage waits for these holders. */
+  readonly holders: readonly Holder[];
+  /** True if this process bootstraps it. */
+  readonly founds: boolean;
+}
+
+/** What a transition needs of the control plane. For everybody else, `phase` is read-only. */
+interface Phased {
+  phase: Phase;
+  wakeAt: Millis;
+  readonly leavingSince: Millis | null;
+}
+
+/** The first phase. */
+export function firstPhase(now: Millis): Seeking {
+  const sight: Sight = { found: 'silence', since: now, isTold: false };
+  return { kind: 'seeking', since: now, domainHeardAt: now, lookAt: now, helloAt: now, candidates: new Map(), sight };
+}
+
+/** The node has chosen a domain, which it has heard in configuration `seen`. */
+export function becomeJoining(
+  m: Phased,
+  { domainHeardAt }: Seeking,
+  domain: DomainId,
+  seen: DecreeNumber,
+  now: Millis,
+): Joining {
+  const contact = { address: '', probeAt: now, found: null, at: now };
+  return (m.phase = { kind: 'joining', domain, seen, domainHeardAt, offerAt: now, offers: 0, proof: 0, contact });
+}
+
+/** The node has its first configuration. */
+export function becomeMember(m: Phased): void {
+  m.phase = { kind: 'member', forcing: null };
+}
+
+/** The node has learned of a configuration without it. */
+export function becomeDeparting(m: Phased, cause: Departing['cause'], why: string, now: Millis): void {
+  m.phase = { kind: 'departing', cause, why, since: now };
+}
+
+/** How an incarnation ends. */
+export type LastOutput = MembershipOutput & { kind: 'left' | 'restart' | 'refused' };
+
+/** Ends this incarnation. */
+export function end(m: Phased, output: LastOutput, out: Outputs, sequel?: Sequel): void {
+  m.phase = { kind: 'over', sequel };
+  m.wakeAt = Infinity;
+  out.push({ kind: 'tether', to: [] }, output);
+}
+
+/** The same, but for a node that was told to leave, any end completes the leave. */
+export function endOrLeave(m: Phased, output: LastOutput, out: Outputs, sequel?: Sequel): void {
+  end(m, m.leavingSince === null ? output : { kind: 'left' }, out, sequel);
+}
+
+/** True if the node is in no domain yet. Only then may it inherit votes. */
+export function isOutside({ phase }: Phased): boolean {
+  return phase.kind === 'seeking' || phase.kind === 'joining';
+}
+
+/** A domain of this name lives, or is about to recover. So a node outside bootstraps none for a while. */
+export function noteDomainHeard({ phase }: Phased, now: Millis): void {
+  if (phase.kind === 'seeking' || phase.kind === 'joining') phase.domainHeardAt = now;
+}
