@@ -1,4 +1,4 @@
-/** Deletes a group: what the node does that an operator has asked, and what all nodes do. See `tombstones.ts` in `lib`. */
+/** Deletes a group: what the node does that an operator has asked, and what all nodes do. See `ledger.ts` in `lib`. */
 import { nameOf } from '../../lib/ids.js';
 import { groupNameBytesMax } from '../../lib/limits.js';
 import { isLeaving } from '../../lib/member/phase.js';

@@ -14,7 +14,7 @@ import {
   stateBytesMax,
 } from '../limits.js';
 import { reasonOf } from './authorizing.js';
-import { wake, type Membership } from './control.js';
+import { isMember, wake, type Membership } from './control.js';
 import { covers, hasJoined } from './decree-log.js';
 import { domainTag } from './domain-ids.js';
 import { believedProposer } from './judging.js';
@@ -36,7 +36,7 @@ export function onHello(
   now: Millis,
   out: Outputs,
 ): void {
-  if (m.phase.kind !== 'member' || m.state === null) return;
+  if (!isMember(m)) return;
   // this node is the last one and is leaving: the seeker could join, but would find nobody
   if (m.leavingSince !== null && m.state.nodes.length === 1) return;
   noteClaim(m, m.state, from.incarnation, message.address, now);
@@ -78,7 +78,7 @@ function noteClaim(m: Membership, state: DomainState, claimant: Incarnation, add
 
 /** A node outside the domain wants to join. */
 export function onOffer(m: Membership, message: ControlMessageOf<'offer'>, now: Millis, out: Outputs): void {
-  if (m.phase.kind !== 'member' || m.state === null || nodeByIncarnation(m.state, message.incarnation)) return;
+  if (!isMember(m) || nodeByIncarnation(m.state, message.incarnation)) return;
   noteClaim(m, m.state, message.incarnation, message.address, now);
   const proposer = believedProposer(m, m.state);
   if (isOver(m, m.state, message)) return;

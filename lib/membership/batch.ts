@@ -1,5 +1,7 @@
 /**
- * What the proposer proposes when it is free to choose: every change that is waiting, in one decree.
+ * The value that the proposer proposes when Paxos leaves it free to choose: one batch of all pending joins, leaves,
+ * exclusions and group changes. It leaves out what would cost the domain its quorum (`quorum.ts`) or the last copy of a
+ * state (`last-copy.ts`).
  */
 import type { DecreeNumber, Millis, NodeId } from '../ids.js';
 import { changesPerDecreeMax, decreeBytesMax, heartbeatsHeardFor } from '../limits.js';
@@ -115,10 +117,7 @@ function leavesVoters(m: Membership, state: DomainState, decree: Decree): boolea
   return canGoOn(state, stay, (id) => voters.has(id));
 }
 
-/**
- * The requests to leave the domain, as many as it can grant before the rest weighs too little. The proposer's own comes
- * last.
- */
+/** The requests to leave the domain, as many as keep the minimum weight. The proposer's own comes last. */
 function bearable(
   m: Membership,
   state: DomainState,

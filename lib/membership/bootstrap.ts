@@ -48,7 +48,7 @@ const crowdedOffers = 16;
 
 // Discovering -----------------------------------------------------------------------------------------------------
 
-/** A seeker's turn: it says hello, founds a domain, or offers itself to one. */
+/** The tick of a discovering node: it says hello, bootstraps a domain, or begins to join one. */
 export function seek(m: Membership, phase: Seeking, now: Millis, out: Outputs): void {
   if ((m.options.founds || m.options.former?.founds) && !m.estate?.state) {
     // the operator knows which other nodes there are
@@ -80,7 +80,7 @@ export function seek(m: Membership, phase: Seeking, now: Millis, out: Outputs): 
     // in a throng only the eldest speaks: otherwise some process always has a hello to read, and nobody founds (J3)
     const listens = elderUntil > now + 3 * heartbeat && m.sightings.size === 0 && isThronged(m);
     if (!listens) {
-      // looks before it says hello: a process that has not read the last hello by now stands still
+      // probes the machine first: a process that has not read the last hello by now is stalled
       out.push({ kind: 'look' });
       sayHello(m, now, out);
     }
@@ -108,14 +108,14 @@ export function discoveryOf({ options }: Membership, { sight }: Seeking): Millis
   return sight.found === 'nobody' ? options.discovery : Math.max(options.discovery, options.discoveryMax);
 }
 
-/** True if a process may be there that has not had the time to answer. */
+/** True if the machine may have a stalled process with the domain open. */
 function isSomebodyThere({ options }: Membership, { sight }: Seeking, now: Millis): boolean {
   if (sight.found === 'somebody') return true;
   // a process that read one hello and then stood still has not read the next
   return sight.found === 'nobody' && now < sight.since + options.heartbeat;
 }
 
-/** Founds a domain of its own. */
+/** Bootstraps a domain whose only node is this one. */
 function foundDomain(m: Membership, now: Millis, out: Outputs): void {
   const { version } = m.profile;
   const founder = { id: m.id, ...m.profile, joined: 1 };
@@ -204,7 +204,7 @@ export function onInvitation(m: Membership, message: ControlMessageOf<'invitatio
 
 // Joining ---------------------------------------------------------------------------------------------------------
 
-/** A joiner's turn: the node offers itself again and again, until it is in or the domain has gone. */
+/** The tick of a joining node: it repeats its offer, until it is admitted or the domain has gone. */
 export function join(m: Membership, phase: Joining, now: Millis, out: Outputs): void {
   if (m.leavingSince !== null) return withdraw(m, phase, m.leavingSince, now, out);
   const sighting = m.sightings.get(phase.domain);
@@ -274,7 +274,7 @@ function goneFrom(
   return contact.found !== 'somebody' || isOver || domainHeardAt > heardAt ? usual : contact.at + 3 * timeout;
 }
 
-/** Finds out whether the proposer of a silent domain has ended, or merely stands still. */
+/** Probes the proposer of a silent domain, to tell a dead process from a stalled one. */
 function lookAtContact(m: Membership, { contact }: Joining, sighting: Sighting, now: Millis, out: Outputs): void {
   const due = Math.max(sighting.heardAt + heartbeatsHeardFor * m.options.heartbeat, contact.probeAt);
   if (sighting.contact === null || now < due) {

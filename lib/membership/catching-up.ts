@@ -1,15 +1,14 @@
 /**
- * Catching up: no node stays behind. Every packet shows the number of its sender's state. A node that sees a lower
- * number than its own sends the missing decrees; a node that sees a higher one requests them. Both first wait a moment,
- * for decrees that are on their way.
+ * Catching up. Every packet header has the number of its sender's configuration. A node that sees a lower number than its
+ * own pushes the missing changes; one that sees a higher number pulls them. Both first wait a moment, for changes that are
+ * in flight.
  *
- * A newcomer may know the decree that let it in before the older nodes do, if the proposer died after telling the
- * newcomer alone. Then the newcomer brings them the decree in the same way. So does a node that reads of its own
- * exclusion.
+ * A joiner may know the change that admitted it before the older nodes do, if the proposer died after telling it alone.
+ * Then the joiner pushes the change to them. So does a node that learns of its own exclusion.
  */
 import type { DecreeNumber, Millis } from '../ids.js';
 import { answersPerHeartbeat, datagramsInVain } from '../limits.js';
-import { jittered, lastResort, peerOf, replyTo, wake, type Membership } from './control.js';
+import { isMember, jittered, lastResort, peerOf, replyTo, wake, type Membership } from './control.js';
 import { decreesAfter, tail } from './decree-log.js';
 import { domainTag } from './domain-ids.js';
 import { believedProposer } from './judging.js';
@@ -133,22 +132,12 @@ function supply(m: Membership, state: DomainState, to: Sender, peer: Peer, out: 
   else answer(m, state, to, peer.number, out, isAgain);
 }
 
-/**
- * Answers a request for decrees, but not so often that requests cause a flood of answers. An honest node asks again
- * later.
- */
-function answerInTime(
-  m: Membership,
-  state: DomainState,
-  to: Sender,
-  after: DecreeNumber,
-  now: Millis,
-  out: Outputs,
-): void {
+/** True if a node may have a large answer now. Its requests are small, and must not cause a flood. It asks again later. */
+export function mayAnswer(m: Membership, to: Sender, now: Millis): boolean {
   const peer = peerOf(m, to, now);
-  if (now < peer.answerFrom) return;
+  if (now < peer.answerFrom) return false;
   peer.answerFrom = now + m.options.heartbeat / answersPerHeartbeat;
-  answer(m, state, to, after, out);
+  return true;
 }
 
 /** Sends the decrees after a number, or says that this node has forgotten them. */
@@ -158,7 +147,7 @@ function answer(
   to: Sender,
   after: DecreeNumber,
   out: Outputs,
-  isAgain: boolean = false,
+  isAgain = false,
 ): void {
   // the decree that the other has already shows it whether a copy of a directory has taken the domain another way
   const withLast = m.ledger.rolls.size > 0 ? decreesAfter(m.log, after - 1) : [];
@@ -178,21 +167,21 @@ export function welcomeOf(m: Membership, state: DomainState, to: Sender): Contro
 
 /** A node requests decrees. */
 export function onAsk(m: Membership, from: Sender, message: ControlMessageOf<'ask'>, now: Millis, out: Outputs): void {
-  if (m.state !== null && message.after < m.state.number) answerInTime(m, m.state, from, message.after, now, out);
+  if (m.state !== null && message.after < m.state.number && mayAnswer(m, from, now))
+    answer(m, m.state, from, message.after, out);
 }
 
-/** A proposer wants a vote on a decree that this node knows to be decided. Tells the proposer at once. */
+/** A proposer sends a ballot for a change that is decided already. Sends it the decision at once. */
 export function correct(m: Membership, from: Sender, wanted: DecreeNumber, now: Millis, out: Outputs): void {
   if (m.state === null || peerOf(m, from, now).number >= m.state.number) return;
-  answerInTime(m, m.state, from, wanted - 1, now, out);
+  if (mayAnswer(m, from, now)) answer(m, m.state, from, wanted - 1, out);
 }
 
 /** Takes in those of the decided decrees that come next. */
 export function onDecrees(m: Membership, decrees: readonly Decree[], now: Millis, out: Outputs): void {
   for (const decree of decrees) {
     if (isOldExclusion(m, decree, now)) return;
-    if (m.phase.kind === 'member' && m.state !== null && decree.number === m.state.number + 1)
-      learn(m, decree, now, out);
+    if (isMember(m) && decree.number === m.state.number + 1) learn(m, decree, now, out);
   }
 }
 
@@ -202,7 +191,7 @@ export function onDecrees(m: Membership, decrees: readonly Decree[], now: Millis
  * decrees.
  */
 export function onForgotten(m: Membership, message: ControlMessageOf<'forgotten'>, out: Outputs): void {
-  if (m.state === null || m.phase.kind !== 'member' || message.number <= m.state.number) return;
+  if (!isMember(m) || message.number <= m.state.number) return;
   if (message.member === 'out') giveUp(m, m.state, 'excluded, so long ago that the decree is forgotten', out);
 }
 

@@ -26,11 +26,12 @@ import type {
   Suspicion,
   Wishes,
 } from './parts.js';
-import { firstPhase, type Phase } from './phase.js';
+import { firstPhase, type InDomain, type Phase } from './phase.js';
 import { createRandom, draw, type Random } from './random.js';
 import type { Estate } from './restart/estate.js';
 import { createLedger, type Ledger } from './restart/ledger.js';
-import { isLarge, nodeByIncarnation, profileOf, type DomainState, type NodeInfo, type Profile } from './state.js';
+import { isLarge, nodeByIncarnation, profileOf } from './state.js';
+import type { DomainState, NodeInfo, Profile, Seat } from './state.js';
 
 /** The control plane of one node. */
 export interface Membership {
@@ -143,6 +144,11 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
   };
 }
 
+/** True while the node is in its configuration, and so has a vote. */
+export function isMember(m: Membership): m is Membership & { readonly phase: InDomain; state: DomainState } {
+  return m.phase.kind === 'member';
+}
+
 /** Makes the next `tick` due at the given time at the latest. */
 export function wake(m: Membership, at: Millis): void {
   if (at < m.wakeAt) m.wakeAt = at;
@@ -154,27 +160,21 @@ export function jittered(m: Membership, span: Millis): Millis {
 }
 
 /**
- * True if a message that was in vain may go by every way now. One of the ways reaches all nodes, so in a large domain a
- * few nodes at a time take it, by lot.
+ * True if a retry may use every route: datagram, stream and multicast (W1). The multicast reaches all nodes, so in a
+ * large domain only a random few do that at a time.
  */
 export function mayTryEveryWay({ random }: Membership, state: DomainState): boolean {
   return !isLarge(state) || draw(random) < 1 / 8;
 }
 
 /** Sends to everybody. */
-export function multicast(
-  m: Membership,
-  message: ControlMessage,
-  now: Millis,
-  out: Outputs,
-  again: boolean = false,
-): void {
+export function multicast(m: Membership, message: ControlMessage, now: Millis, out: Outputs, again = false): void {
   m.beats.lastMulticast = now;
   out.push({ kind: 'send', to: { kind: 'all', again }, message });
 }
 
 /** The way back to a sender. If the sender is not in the state, its name is unknown, and the reply does not need it. */
-export function replyTo(m: Membership, from: Sender): { id: NodeId; address: string } {
+export function replyTo(m: Membership, from: Sender): Seat {
   const known = m.state === null ? undefined : nodeByIncarnation(m.state, from.incarnation);
   return known ?? { id: nodeId('', from.incarnation), address: from.address };
 }

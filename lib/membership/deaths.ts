@@ -37,7 +37,7 @@
  * of events. `outliving.ts` says what becomes of a node at which deaths do not count.
  */
 import type { Millis, NodeId } from '../ids.js';
-import { wake, type Membership } from './control.js';
+import { isMember, wake, type Membership } from './control.js';
 import { hasStalled } from './detector.js';
 import { domainTag } from './domain-ids.js';
 import type { Found } from './found.js';
@@ -51,7 +51,7 @@ export const bareIdMark = 'pid only ';
 
 /** Asks the system about the nodes that have been silent for longer than living nodes are. */
 export function askForDeaths(m: Membership, now: Millis, out: Outputs): void {
-  if (m.phase.kind !== 'member' || m.state === null || !confirmsDeaths(m.state)) return;
+  if (!isMember(m) || !confirmsDeaths(m.state)) return;
   if (now < m.deaths.confirmAt) {
     wake(m, m.deaths.confirmAt);
     return;
@@ -86,9 +86,10 @@ export function mournedFrom(m: Membership, state: DomainState, { id, process }: 
 
 /** The system says that a node's process is dead. So the node has crashed, whether or not its death counts. */
 export function noteDeath(m: Membership, id: NodeId, now: Millis, out: Outputs): void {
-  const node = m.state === null || m.phase.kind !== 'member' ? undefined : nodeOf(m.state, id);
+  if (!isMember(m)) return;
+  const node = nodeOf(m.state, id);
   const peer = node && m.peers.get(node.incarnation);
-  if (m.state === null || peer === undefined || id === m.id || m.deaths.confirmed.has(id)) return;
+  if (peer === undefined || id === m.id || m.deaths.confirmed.has(id)) return;
   // the answer may be from after a stall that the detector has not seen yet: this node asks again
   if (!confirmsDeaths(m.state) || hasStalled(m.detector, now)) return;
   const isBare = [m.options.process, node?.process].some((process) => process?.startsWith(bareIdMark));
@@ -147,7 +148,7 @@ export function lookSoon(m: Membership, now: Millis, out: Outputs): void {
  * *unexplained*, and this node never goes on by itself without it. `silence`: the machine cannot tell.
  */
 export function noteStandstill(m: Membership, found: Found, now: Millis): void {
-  if (m.phase.kind !== 'member' || m.state === null || !confirmsDeaths(m.state)) return;
+  if (!isMember(m) || !confirmsDeaths(m.state)) return;
   m.deaths.lastLook = { found, at: now };
   for (const { incarnation } of m.state.nodes) {
     const peer = m.peers.get(incarnation);

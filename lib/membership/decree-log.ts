@@ -1,6 +1,6 @@
 /**
- * The recent decrees, without a gap, the latest last. They serve nodes that are behind. They also show whether a decree
- * has overtaken an offer or a request.
+ * The log of recent configuration changes, without a gap, the latest last. It serves nodes that are behind, and shows
+ * whether a change has overtaken an offer or a request.
  */
 import { assert } from '../assert.js';
 import type { DecreeNumber, Incarnation } from '../ids.js';

@@ -1,14 +1,15 @@
 /**
- * What a decree does to the domain. The functions are pure and deterministic: nodes that apply the same decrees to the
- * same state hold the same states, and so read the same views off them.
+ * Applying a configuration change. The functions are pure, so nodes that apply the same changes hold the same
+ * configurations, and derive the same views.
  *
- * A change that is impossible has no effect, such as the join of a node that is in, or the leave of a node that is out.
- * The proposer may have heard of such a change twice.
+ * A single change that is impossible has no effect, such as the join of a node that is in, or the leave of a node that is
+ * out. The proposer may have got the same request twice.
  */
 import { assert, assertNever } from '../assert.js';
-import { incarnationOf, nodeId, type DecreeNumber, type NodeId, type ViewId } from '../ids.js';
+import { nodeId, type DecreeNumber, type NodeId, type ViewId } from '../ids.js';
 import { creationsPerDecreeMax, groupIdsPerDecree, groupsMax, joinsPerDecreeMax, nodesMax } from '../limits.js';
 import { sharingLists } from '../lists.js';
+import { founderOf } from './domain-ids.js';
 import { versionAfter } from './protocol.js';
 import { asHolder, holdersOf, keepsRoster, rosterAfter } from './roster.js';
 import { profileOf, sameSettings } from './state.js';
@@ -26,7 +27,7 @@ import type {
 
 const shared = sharingLists<GroupMember>((a, b) => a.node === b.node && a.joined === b.joined);
 
-/** A state on its way to the next. The functions here apply changes to it one by one. */
+/** The next configuration, while single changes are applied to it. */
 export interface Draft {
   readonly number: DecreeNumber;
   readonly domain: DomainState['id'];
@@ -114,7 +115,7 @@ function exclude(draft: Draft, id: NodeId): boolean {
     draft.holders = holders.filter((holder) => holder.id !== id);
     return draft.holders.length < holders.length;
   }
-  const end = { founder: incarnationOf(draft.domain as string as NodeId), last: draft.number - 1 };
+  const end = { founder: founderOf(draft.domain), last: draft.number - 1 };
   draft.holders = [...holders, ...asHolder(node, draft.groups, end)];
   return remove(draft, id);
 }

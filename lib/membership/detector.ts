@@ -89,7 +89,7 @@ export interface Signals {
   roundTrip: Millis | null;
   /** How long after `watchedAt` a probe first reached the node; 0 if none has. */
   reachedAfter: Millis;
-  /** Until when the node is known to have stood still since it was last heard (`standstill.ts`). */
+  /** Until when the node is known to have stood still since it was last heard (`deaths.ts`). */
   stillAt?: Millis;
   /** The `heardAt` that an unexplained silence has followed. */
   lostAfter?: Millis;

@@ -1,15 +1,15 @@
 /**
- * Excuses (E13): which nodes of a relayed state need each other's heartbeats.
+ * Heartbeat exemptions (E13): where the oldest node relays signs of life, which nodes still need each other's heartbeats.
  *
- * The oldest node and each other one always watch each other. Any other two *excuse* each other's silence for as long as
- * they hear the oldest. An excuse does not run out: heartbeats would make a busy machine busier, until nothing could
- * renew it. It ends for one of three reasons:
+ * The oldest node and each other one always watch each other. Any other two exempt each other for as long as they hear the
+ * oldest. An exemption does not expire: heartbeats would make a busy machine busier, until nothing could renew it. It ends
+ * for one of three reasons:
  *
- * - A report or an alarm names the excused node. That node has stood still then, and sends heartbeats when it goes on.
+ * - A report or an alarm names the exempt node. That node has been stalled then, and sends heartbeats when it resumes.
  * - This node suspects the oldest. It sends *alarms*, to which all respond with heartbeats. Their silence counts only
  *   after a timeout, within which they have heard an alarm.
- * - A decree ends relaying, or takes the oldest away. A node that has voted for it sends heartbeats until it learns it.
- *   The decree needs that vote (D14).
+ * - A configuration change ends relaying, or removes the oldest. A node that has voted for the change sends heartbeats until
+ *   it learns it. The change needs that vote (D14).
  *
  * Invariant: once the silence of a running node counts at another, it sends that one a packet each heartbeat. Confirmed
  * deaths rest on that (`deaths.ts`).

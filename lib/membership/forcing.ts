@@ -1,20 +1,19 @@
 /**
- * Going on without a quorum, because an operator says so.
+ * Forced reconfiguration: an operator makes a minority go on (D12).
  *
- * A domain that loses its majority at once waits: no node that is left can tell what the missing ones know and have
- * decided. An operator who knows that they are gone may name the nodes that are to go on. The oldest of these founds
- * the domain anew, with the states that it has. The others start anew and join it.
+ * A domain that loses its majority at once blocks, as no survivor can tell what the missing nodes have decided. An
+ * operator who knows that they are gone names the nodes that are to go on. The oldest of these bootstraps a new lineage
+ * with the states that it has. The others restart and join it.
  *
- * Nothing of the old domain goes on. The new one has an id of its own, so no node takes a message of the missing ones
- * for a part of it. If the missing nodes live after all, there are two domains of one name. The weaker gives way when
- * they meet.
+ * The new lineage has an id of its own, so no message of the old one counts in it. If the missing nodes live after all,
+ * there are two domains of one name, and one gives way when they meet (`meeting.ts`).
  *
  * The operator has to name exactly the nodes that can be heard. So no living node is left behind unnoticed, and the
  * operator counts on no node that is gone.
  */
 import { must } from '../assert.js';
 import { nameOf, type Millis, type NodeId } from '../ids.js';
-import { wake, type Membership } from './control.js';
+import { isMember, wake, type Membership } from './control.js';
 import { isQuorate } from './judging.js';
 import type { ControlMessageOf } from './messages.js';
 import { log, unicast, type Forced, type Outputs, type Sender } from './outputs.js';
@@ -29,7 +28,7 @@ import type { DomainState, NodeInfo } from './state.js';
 export function force(m: Membership, nodes: readonly string[], now: Millis, out: Outputs): void {
   if (m.estate?.state && isOutside(m)) return forceRestart(m, m.estate, m.estate.state, nodes, out);
   const why = whyNot(m, nodes);
-  if (why !== null || m.phase.kind !== 'member' || m.state === null) {
+  if (why !== null || !isMember(m)) {
     out.push({ kind: 'force-refused', why: why ?? '' });
     return;
   }
@@ -75,7 +74,7 @@ function obey(
 
 /** Why the domain cannot be forced on with these nodes, or null if it can. */
 function whyNot(m: Membership, nodes: readonly string[]): string | null {
-  if (m.phase.kind !== 'member' || m.state === null) return 'this node is in no domain';
+  if (!isMember(m)) return 'this node is in no domain';
   if (isQuorate(m)) return 'the domain goes on by itself: there is nothing to force';
   const heard = m.state.nodes.filter(({ id }) => !m.suspects.has(id)).map(({ name }) => name);
   return misnamed(nodes, heard);
@@ -121,7 +120,7 @@ function tell(state: DomainState, nodes: readonly string[], to: NodeInfo, out: O
  * this one misses.
  */
 export function keepForcing(m: Membership, now: Millis, out: Outputs): void {
-  if (m.phase.kind !== 'member' || m.state === null || m.phase.forcing === null) return;
+  if (!isMember(m) || m.phase.forcing === null) return;
   const { forcing } = m.phase;
   if (now >= forcing.until || isQuorate(m)) {
     m.phase.forcing = null;
@@ -141,7 +140,7 @@ export function keepForcing(m: Membership, now: Millis, out: Outputs): void {
 /** An operator has forced the domain on at another node. */
 export function onForce(m: Membership, from: Sender, message: ControlMessageOf<'force'>, out: Outputs): void {
   const { nodes, founder } = message;
-  if (m.phase.kind !== 'member' || m.state === null || isQuorate(m)) return;
+  if (!isMember(m) || isQuorate(m)) return;
   if (founder === m.id) {
     const why = whyNot(m, nodes);
     if (why === null) begin(m, m.state, nodes, out);

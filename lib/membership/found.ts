@@ -1,4 +1,4 @@
-/** The result of a look at other processes. */
+/** The result of a probe. */
 
 /**
  * What a probe of an address found. `somebody`: a process listens there, whichever it is. `nobody`: the machine answers

@@ -1,21 +1,14 @@
 /**
- * Judging: which nodes this node suspects, and which nodes it wants to exclude from the domain.
+ * Suspicion: whom this node suspects, whom the others report, and whether this node is in touch with a quorum.
  *
- * Suspicion is the opinion of one node, which tells the others in its heartbeats. Exclusion is a decision of the
- * domain. The proposer proposes to exclude a node in three cases:
- *
- * - The proposer suspects the node itself.
- * - Most nodes that the proposer hears suspect the node.
- * - One node has reported another for a timeout, while the proposer hears both: their link is broken. Then one of
- *   the two goes. Otherwise their groups would never agree again.
- *
- * A proposer that seems to have stopped hearing the others excludes only nodes that have surely crashed.
+ * A suspicion is the opinion of one node (`detector.ts`), which reports it in its heartbeats and may take it back. Only a
+ * configuration change excludes a node (`excluding.ts`). Without a quorum, the node's groups are wedged.
  */
 import { must } from '../assert.js';
 import { incarnationOf, type Incarnation, type Millis, type NodeId } from '../ids.js';
 import { heartbeatsToComeRound } from '../limits.js';
 import { resetBackoff } from './backoff.js';
-import { signalsOf, wake, type Membership } from './control.js';
+import { isMember, signalsOf, wake, type Membership } from './control.js';
 import { mournedFrom } from './deaths.js';
 import { connectedBy, muteFrom, noteDoubt, silentSince, suspectAt, unheardSince } from './detector.js';
 import { noteWanted, reviewExcuses } from './excuses.js';
@@ -41,8 +34,7 @@ export function isSuspected(m: Membership, id: NodeId): boolean {
  * - The node stood still for so long that the others may have gone on without it. It first has to hear a quorum again.
  */
 export function isQuorate(m: Membership): boolean {
-  if (m.phase.kind !== 'member' || m.state === null || (!m.suspicion.quorate && m.learner.behindSince !== null))
-    return false;
+  if (!isMember(m) || (!m.suspicion.quorate && m.learner.behindSince !== null)) return false;
   if (isDazed(m, m.state) || isLeftBehind(m, m.state)) return false;
   if (m.suspicion.reports.size > 0 && votersOf(m.state) > 0) return isHeardByQuorum(m, m.state);
   if (m.suspects.size === 0) return true;
@@ -91,9 +83,9 @@ function unheardOf(m: Membership, state: DomainState, since: Millis): readonly N
   return state.nodes.filter((node) => node.id !== m.id && signalsOf(m, node).heardAt <= since).map(({ id }) => id);
 }
 
-/** This process has stood still: checks whether this node may go on. */
+/** This process has been stalled: checks again whether it is in touch with a quorum. */
 export function doubtOneself(m: Membership, now: Millis, out: Outputs): void {
-  if (m.state !== null && m.phase.kind === 'member') sayWhetherQuorate(m, m.state, now, out);
+  if (isMember(m)) sayWhetherQuorate(m, m.state, now, out);
 }
 
 /** The nodes that this one misses: it cannot hear them or, if its process stood still, has not heard them since. */
@@ -133,7 +125,7 @@ export function believedProposer(m: Membership, state: DomainState): NodeInfo {
 
 /** Suspects the nodes that have been silent for too long. */
 export function judge(m: Membership, now: Millis, out: Outputs): void {
-  if (m.state === null || m.phase.kind !== 'member') return;
+  if (!isMember(m)) return;
   reviewExcuses(m, m.state, now);
   for (const node of m.state.nodes) {
     if (node.id === m.id || m.suspects.has(node.id)) continue;

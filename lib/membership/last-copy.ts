@@ -2,7 +2,7 @@
  * The last copy of a state survives.
  *
  * Invariant: the domain does not let go of the last copy of a group's state while a process that may be alive has it, and
- * another node may want it. Only a confirmed crash, ten timeouts of silence or an operator overrides that.
+ * another node may want it. A confirmed crash or an operator overrides that, and the waits in 1 and 2 are bounded.
  *
  * A copy can get lost in three ways. The rules close one each:
  *
@@ -20,7 +20,7 @@ import { incarnationOf, type DecreeNumber, type Millis, type NodeId } from '../i
 import { heartbeatsHeardFor, heartbeatsToAsk } from '../limits.js';
 import { listsBy } from '../lists.js';
 import { isDurable } from '../wire/capabilities.js';
-import { lastResort, wake, type Membership } from './control.js';
+import { isMember, lastResort, wake, type Membership } from './control.js';
 import { changedSince } from './decree-log.js';
 import { silentSince } from './detector.js';
 import { believedProposer, isSurelyGone } from './judging.js';
@@ -35,7 +35,7 @@ import { isDeserted } from './tether.js';
 
 /** J4: true if a group in which this node is the last member may soon have a successor. */
 export function mayHaveHeir(m: Membership, group: string, now: Millis): boolean {
-  if (m.phase.kind !== 'member' || m.state === null) return false;
+  if (!isMember(m)) return false;
   const { heartbeat } = m.options;
   if (m.admission.offers.size > 0 || now - m.admission.soughtAt <= heartbeatsToAsk * heartbeat) return true;
   const members = m.state.groups.get(group);

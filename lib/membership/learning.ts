@@ -1,6 +1,6 @@
 /**
- * Learning: a node moves from state to state by decrees, in order and without a gap. It learns only its first state
- * whole.
+ * The learner of Paxos. A node gets its first configuration whole, and then applies each change in order, without a gap.
+ * A change that removes the node begins its departure.
  */
 import { assert } from '../assert.js';
 import type { DecreeNumber, Millis, NodeId } from '../ids.js';
@@ -8,7 +8,7 @@ import { logChangesKept } from '../limits.js';
 import { followInAdmission, noteAdmitted } from './admitting.js';
 import { resetBackoff } from './backoff.js';
 import { createInstance } from './consensus.js';
-import { lastResort, peerOf, wake, type Membership } from './control.js';
+import { isMember, lastResort, peerOf, wake, type Membership } from './control.js';
 import { append, tail } from './decree-log.js';
 import { applyDecree, groupsTouchedBy } from './decree.js';
 import { domainTag } from './domain-ids.js';
@@ -47,7 +47,7 @@ export function enter(m: Membership, state: DomainState, decrees: readonly Decre
 
 /** Takes in the next decree. */
 export function learn(m: Membership, decree: Decree, now: Millis, out: Outputs): void {
-  assert(m.state !== null && m.phase.kind === 'member', 'only members learn decrees');
+  assert(isMember(m), 'only members learn decrees');
   const before = m.state;
   const state = applyDecree(before, decree);
   append(m.log, decree);

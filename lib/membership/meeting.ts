@@ -1,8 +1,9 @@
 /**
- * Meeting: what a node does when it hears another founding of its domain. The nodes of the one that loses give their
- * founding up and join the other (`standing.ts`). A directory with durable groups of its own is refused instead: it
- * neither replaces a running history nor loses its own. Only one whose founding continues an earlier one joins, since the
- * running domain may need its logs.
+ * Two lineages of one domain meet, as when both sides of a partition have bootstrapped one. The nodes of the lineage with
+ * the lower precedence (`standing.ts`) abandon it, and join the other as new incarnations.
+ *
+ * A node whose directory has durable groups of its own is refused instead (P10): it neither replaces a running history nor
+ * loses its own. It joins only if its lineage continues an earlier one, since the running domain may need its logs.
  */
 import type { DomainId, Millis } from '../ids.js';
 import { heartbeatsHeardFor, sightingsMax } from '../limits.js';
@@ -97,7 +98,9 @@ function isIntruding(m: Membership, state: DomainState, id: DomainId, other: Sig
   return m.state === null && (isWaiting || isRunning(m, other, now)) && isOtherHistory(m, state, id, other);
 }
 
-/** True if this node gains nothing by giving way to a domain without a quorum: that one has ended, or neither runs. */
+/**
+ * True if this node gains nothing by giving way to a domain without a quorum: that one has ended, or neither has one.
+ */
 function isBesideThePoint(m: Membership, id: DomainId, own: Standing): boolean {
   return m.ledger.ended.includes(id) || (own.isWritten && own.isComplete && !isQuorate(m));
 }

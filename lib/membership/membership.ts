@@ -1,12 +1,21 @@
 /**
- * The control plane: which nodes are in the domain.
+ * The control plane: the nodes agree on a chain of configurations, with one instance of Paxos for each change. All
+ * failure detection, all timeouts that decide something and all quorums are here.
  *
- * The domain is a chain of states. A decree makes each state from the one before, once a quorum of that state's nodes
- * has agreed on the decree. All failure detection, all timeouts and all quorums belong to the control plane, and to
- * nothing else.
+ * The caller steps it: {@link receive}, {@link heard} and {@link tick} take in what happened, and add to `out` what the
+ * caller has to do. This file only dispatches. The ideas, in reading order:
  *
- * The caller steps the control plane: {@link receive}, {@link heard} and {@link tick} take in what happened, and add to
- * `out` what the caller has to do.
+ * | idea | files |
+ * |---|---|
+ * | a configuration, and what a change does to it | `state.ts`, `decree.ts`, `roster.ts` |
+ * | the phases of an incarnation | `phase.ts`, `bootstrap.ts`, `admitting.ts` |
+ * | quorums | `quorum.ts`, `deaths.ts` |
+ * | agreeing on a change | `consensus.ts`, `proposing.ts`, `learning.ts`, `catching-up.ts` |
+ * | what goes into a change | `requesting.ts`, `batch.ts`, `excluding.ts` |
+ * | the last copy of a state survives | `last-copy.ts` |
+ * | failure detection | `detector.ts`, `judging.ts`, `heartbeat.ts`, `tether.ts`, `relaying.ts` |
+ * | going on without a quorum | `restart/`, `forcing.ts`, `outliving.ts` |
+ * | two lineages of one domain | `meeting.ts`, `standing.ts` |
  */
 import { assert, assertNever } from '../assert.js';
 import { incarnationOf, type DecreeNumber, type Millis } from '../ids.js';
@@ -43,9 +52,8 @@ import { isLarge, nodeByIncarnation } from './state.js';
 import { forgetProbes, isGone, noteDeserted, noteReach, probeDue } from './tether.js';
 
 export { domainTag } from './domain-ids.js';
-export type { Membership };
+export type { Membership, MembershipOptions };
 export type { Destination, MembershipOutput } from './outputs.js';
-export type { MembershipOptions };
 export { noteDeath } from './deaths.js';
 export { isQuorate, lackOf, missedBy } from './judging.js';
 export { controlMessage, isLasting, isWelcome } from './messages.js';

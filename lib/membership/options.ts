@@ -6,7 +6,7 @@ import type { Versions } from './protocol.js';
 import type { Votes } from './restart/votes-form.js';
 import type { Rules } from './state.js';
 
-/** What one life of a process passes to the next: see `former.ts`. */
+/** What one life of a process passes to the next: see `restart/votes.ts`. */
 export interface FormerLife extends Sequel {
   /** Null if the folder keeps them. */
   readonly votes: Votes | null;

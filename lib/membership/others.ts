@@ -1,4 +1,4 @@
-/** What the control plane of a node knows of other nodes, and of their wishes, as plain data. */
+/** What the control plane knows of other nodes and other domains, as plain data. */
 import type { DecreeNumber, Incarnation, Millis } from '../ids.js';
 import { nodesMax } from '../limits.js';
 import type { Signals } from './detector.js';

@@ -1,15 +1,15 @@
 /**
- * Outliving: a node of one machine goes on after deaths that do not count.
+ * The sole survivor: on one machine, a node goes on after deaths that do not count for its quorum.
  *
- * A death does not count at a node that stood still, since the dead may have gone on without it (`deaths.ts`). Such a
- * node must not decide anything more in its domain. But it may found the domain anew with what it has, as an operator
- * could make it (`forcing.ts`), once no other process can go on with the old one:
+ * A death does not count at a node that was stalled, since the dead may have gone on without it (`deaths.ts`). Such a
+ * node must decide nothing more in its lineage. But it has the last copy of its states (`last-copy.ts`). So it forces a new
+ * lineage, as an operator could (`forcing.ts`), once no other process can go on with the old one:
  *
- * - All nodes that it misses are confirmed dead, and none has a folder from which it could come back with more.
- * - The dead may have let others in. If those ran, this node would have heard them within a timeout. If they stood
- *   still, the machine would show their unread packets.
- * - Where the machine shows nothing, no packet may have come from such a newcomer. Otherwise this node only begins a new
- *   life, as after any exclusion.
+ * - All nodes that it misses are confirmed dead, and none has a disk from which it could come back with more.
+ * - The dead may have admitted others. If those ran, this node would have heard them within a timeout. If they were
+ *   stalled, the machine would show their unread packets.
+ * - Where the machine shows nothing, no packet may have come from such a node. Otherwise this node only restarts as a new
+ *   incarnation, as after any exclusion.
  *
  * So a write that the dead confirmed without this node is lost, but only with every process that held it.
  */

@@ -1,7 +1,7 @@
 /** What the control plane asks of its caller: messages to send, probes to make, and news for the data plane. */
 import type { Incarnation, NodeId } from '../ids.js';
 import type { ControlMessage } from './messages.js';
-import type { Decree, DomainState } from './state.js';
+import type { Decree, DomainState, Seat } from './state.js';
 
 /**
  * What the next life of a node does after an operator has ended this one: `found` founds the domain anew, `join` joins
@@ -74,12 +74,7 @@ export type MembershipOutput =
 export type Outputs = MembershipOutput[];
 
 /** Sends to one node. */
-export function unicast(
-  to: { id: NodeId; address: string },
-  message: ControlMessage,
-  out: Outputs,
-  again: boolean = false,
-): void {
+export function unicast(to: Seat, message: ControlMessage, out: Outputs, again = false): void {
   out.push({ kind: 'send', to: { kind: 'node', id: to.id, address: to.address, again }, message });
 }
 

@@ -37,7 +37,7 @@ export interface Seeking {
  * What this machine shows of other processes that have the domain open, and since when. `silence`: the machine cannot
  * tell.
  */
-export interface Sight {
+interface Sight {
   readonly found: Found;
   readonly since: Millis;
   /** True if the log already says that this node waits for such a process. */
@@ -72,7 +72,7 @@ export interface InDomain {
 }
 
 /** An operator's order to go on without a quorum, while it is being carried out. */
-export interface Forcing {
+interface Forcing {
   readonly nodes: readonly string[];
   /** The node that has to found the domain anew. */
   readonly founder: NodeInfo;
@@ -82,7 +82,7 @@ export interface Forcing {
 }
 
 /** A configuration change has removed the node. It may be the only one alive that knows, so it passes the change on. */
-export interface Departing {
+interface Departing {
   readonly kind: 'departing';
   readonly cause: 'left' | 'excluded';
   readonly why: string;
@@ -90,7 +90,7 @@ export interface Departing {
 }
 
 /** The node sends nothing any more. */
-export interface Over {
+interface Over {
   readonly kind: 'over';
   /** Set if the node has abandoned its lineage. */
   readonly sequel: Sequel | undefined;
@@ -140,7 +140,7 @@ export function becomeDeparting(m: Phased, cause: Departing['cause'], why: strin
 }
 
 /** How an incarnation ends. */
-export type LastOutput = MembershipOutput & { kind: 'left' | 'restart' | 'refused' };
+type LastOutput = MembershipOutput & { kind: 'left' | 'restart' | 'refused' };
 
 /** Ends this incarnation. */
 export function end(m: Phased, output: LastOutput, out: Outputs, sequel?: Sequel): void {

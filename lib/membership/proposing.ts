@@ -1,8 +1,8 @@
 /**
- * Proposing: which node proposes, when it tries again, and how votes become a decree.
+ * The proposer and the acceptor of Paxos (`consensus.ts`) on the network: ballots, their retries, and the decision.
  *
- * The oldest node proposes in round 0, which takes one round trip and one announcement. If the others suspect it, the
- * next node takes over with a higher round. No node installs a decree before a quorum has accepted it.
+ * The oldest node proposes in round 0, which skips phase one. If the others suspect it, the next in age takes over with a
+ * higher round. No node applies a configuration change before a quorum has accepted it (D1).
  */
 import { must } from '../assert.js';
 import type { Millis } from '../ids.js';
@@ -21,7 +21,7 @@ import {
   valueToCarry,
 } from './consensus.js';
 import type { Ballot } from './consensus.js';
-import { mayTryEveryWay, multicast, replyTo, wake, type Membership } from './control.js';
+import { isMember, mayTryEveryWay, multicast, replyTo, wake, type Membership } from './control.js';
 import { mayPropose } from './excluding.js';
 import { isQuorate } from './judging.js';
 import { joinersOf, learn } from './learning.js';
@@ -34,7 +34,7 @@ import { ageRank, nodeByIncarnation, type Decree, type DomainState } from './sta
 /** Proposes the waiting changes if it is this node's turn, or repeats a proposal that lacks answers. */
 export function propose(m: Membership, now: Millis, out: Outputs): void {
   // a lone node decides at once, and goes on with the changes that did not fit
-  while (m.phase.kind === 'member' && m.state !== null) {
+  while (isMember(m)) {
     const number = m.state.number;
     if (m.instance.proposer.kind !== 'idle') repeat(m, m.state, now, out);
     else if (now < m.backoff.quietUntil) wake(m, m.backoff.quietUntil);
@@ -73,7 +73,7 @@ function startAccept(
   countVotes(m, state, now, out);
 }
 
-/** Multicasts this node's ballot, and sets the time to repeat it. */
+/** Multicasts this node's prepare or accept, and schedules its retry. */
 function ballotSaid(m: Membership, state: DomainState, now: Millis, out: Outputs): void {
   const { proposer, number } = m.instance;
   const previous = m.log.at(-1) ?? null;
@@ -143,7 +143,7 @@ function stateToVoteIn(
   if (message.previous !== null && message.previous.number === message.number - 1) {
     onDecrees(m, [message.previous], now, out);
   }
-  if (m.phase.kind !== 'member' || m.state === null) return null;
+  if (!isMember(m)) return null;
   if (message.number <= m.state.number) correct(m, from, message.number, now, out);
   if (message.number !== m.instance.number) return null;
   return m.state.nodes[message.ballot.rank]?.incarnation === from.incarnation ? m.state : null;
@@ -157,7 +157,7 @@ export function onVote(
   now: Millis,
   out: Outputs,
 ): void {
-  if (m.phase.kind !== 'member' || m.state === null || message.number !== m.instance.number) return;
+  if (!isMember(m) || message.number !== m.instance.number) return;
   const { proposer } = m.instance;
   const node = nodeByIncarnation(m.state, from.incarnation);
   if (node === undefined) return;

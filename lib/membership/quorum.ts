@@ -25,7 +25,7 @@ import { hasFolder, succeeds, type Decree, type DomainState, type NodeInfo, type
 export type Electorate = Pick<DomainState, 'nodes' | 'roster'>;
 
 /** What a node knows of failures. */
-export interface Evidence {
+interface Evidence {
   readonly suspects: ReadonlySet<NodeId>;
   /** The nodes whose deaths are confirmed and count. */
   readonly deaths: { readonly confirmed: ReadonlySet<NodeId> };

@@ -9,6 +9,8 @@
  * dead one (`deaths.ts`). Invariant: an answer is a sign of life as of the poll that was answered, and not of the poll
  * that names it. So a slow oldest node cannot make it look new.
  *
+ * A node that needs the heartbeats of all asks for them by an *alarm*.
+ *
  * Between machines a link of two nodes may break, which only their own heartbeats show. So there nobody relays.
  */
 import type { DecreeNumber, DomainId, Incarnation, Millis } from '../ids.js';

@@ -1,16 +1,18 @@
 /**
- * Requesting: what a node wants from its domain. It may want to be in groups, to leave, or to end a view in which it
- * has sent a barrier.
+ * Requests: the changes that this node asks the proposer for. It may want to join or leave groups, to leave the domain,
+ * to release a holder, or a new view after a barrier.
  *
- * Each node keeps its own wants. It sends those that the state does not show yet to the node that it takes for the
- * proposer, again and again. So no request can get lost with a proposer, and a node need not withdraw any: a membership
- * that the node does not want is a wish to leave.
+ * The node keeps the desired memberships, and reconciles them with the configuration. It sends the difference to the
+ * presumed proposer until the configuration shows it. So no request gets lost with a proposer, and none has to be withdrawn.
+ *
+ * Invariant: `leaves` and `joins` hold exactly that difference. A new request or a configuration change reviews only the
+ * groups that it touches, so its cost does not grow with the node's other groups.
  */
 import type { DecreeNumber, Millis, ViewId } from '../ids.js';
 import { changesPerDecreeMax, crowdGroups, datagramsInVain, decreeBytesMax, groupNameBytesMax } from '../limits.js';
 import { codecOf, durableMark, isDivisible, isDurable } from '../wire/capabilities.js';
 import { utf8Length } from '../wire/utf8.js';
-import { lastResort, mayTryEveryWay, wake, type Membership } from './control.js';
+import { isMember, lastResort, mayTryEveryWay, wake, type Membership } from './control.js';
 import { changeBytes } from './forms.js';
 import { believedProposer, isSurelyGone } from './judging.js';
 import { isIndispensable, isInMemory, isNeedless, isOutdated, stopsAfter } from './last-copy.js';
@@ -85,7 +87,7 @@ export function leaveDomain(m: Membership, now: Millis, out: Outputs): void {
 
 /** Works out which changes this node wants, after a new state or a new want that touches these groups; null: all. */
 export function reconsider(m: Membership, touched: Iterable<string> | null, now: Millis, out: Outputs): void {
-  if (m.state === null || m.phase.kind !== 'member') return;
+  if (!isMember(m)) return;
   m.complete ||= m.state.groups.size > 0 || hasMinimum(m, m.state, now);
   const names =
     touched ??
@@ -127,7 +129,7 @@ function hasMinimum(m: Membership, state: DomainState, now: Millis): boolean {
 
 /** Tells the node that can propose it which changes this node wants. */
 export function request(m: Membership, now: Millis, out: Outputs): void {
-  if (m.state === null || m.phase.kind !== 'member') return;
+  if (!isMember(m)) return;
   if (!m.complete && hasMinimum(m, m.state, now)) reconsider(m, [], now, out);
   if (m.wishes.isLeaving && isIndispensable(m, m.state) && isDone(m, m.state)) leaveDomain(m, now, out);
   if (m.leavingSince !== null && leaveAlone(m, m.state, m.leavingSince, now, out)) return;
@@ -189,8 +191,8 @@ export function onGroupRefusal(
 
 /** Asks to release the holders for which no group has to wait any more. */
 export function reviewHolders(m: Membership, now: Millis, out: Outputs): void {
+  if (!isMember(m)) return;
   const { state } = m;
-  if (m.phase.kind !== 'member' || state === null) return;
   for (const holder of holdersOf(state)) {
     if (!m.wishes.releases.has(holder.id) && isNeedless(m, state, holder, now, out)) release(m, holder, now);
   }

@@ -1,6 +1,6 @@
 /**
- * Room in the list of groups. A joiner gets the whole list in one message, so a list that outgrew the message would lock
- * every joiner out. The domain refuses the member that would cause this instead.
+ * The size limit of a configuration (D22). A joiner gets the whole configuration in one message, so one that outgrew the
+ * message would lock every joiner out. The domain refuses the group member that would cause this instead.
  *
  * A new group is refused earlier than a new member of a group: it has to leave room for the members that other nodes
  * will add to it, and to all other groups.

@@ -1,13 +1,14 @@
 /**
- * The roster: what a state remembers of nodes that are not in it. It follows from the decrees, so all nodes agree on it.
+ * The roster: what a configuration remembers of nodes that are not in it. It follows from the configuration changes, so
+ * all nodes agree on it.
  *
- * - With a stated number of voters, each voter has a *seat*. A voter that goes leaves its seat vacant, and its process
- *   or folder still votes for that seat until another node takes it. So the acceptors of a decree are always the whole
- *   deployment, however far the domain has shrunk (rules Q1 to Q3).
+ * - With a stated number of voters, each voter has a *seat*. A voter that goes leaves its seat vacant, and its process or
+ *   disk still votes for that seat until another node takes it. So the acceptors are always the whole deployment, however
+ *   far the domain has shrunk (Q1 to Q3).
  * - An excluded node may live on with the states of its groups. It is a *holder* until it is back or known to be dead,
- *   and none of these groups begins from its initial state meanwhile (H1).
+ *   and none of these groups begins from its initial state meanwhile (H1, `last-copy.ts`).
  *
- * Earlier releases know no roster, so a state has none while it, or the state before it, has such a node.
+ * Earlier releases know no roster, so a configuration has none while it, or the one before it, has such a node.
  */
 import type { NodeId } from '../ids.js';
 import { nodesMax } from '../limits.js';

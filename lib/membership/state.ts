@@ -1,8 +1,8 @@
 /**
- * What the nodes of a domain agree on: its nodes by age, and the members of each group by age.
+ * The configuration, on which the nodes of a domain agree: its nodes by age, and the members of each group by age.
  *
- * All values are immutable. Decree *k* turns state *k - 1* into state *k*, the same at every node. The nodes read a
- * group's views off the decrees, so the data plane never has to agree on membership, only on the cut.
+ * All values are immutable. Change *k* turns configuration *k - 1* into configuration *k*, the same at every node. A
+ * group's views follow from the changes, so the data plane never has to agree on membership, only on the flush's cut.
  */
 import { nameOf } from '../ids.js';
 import type { DecreeNumber, DomainId, GroupId, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
@@ -104,7 +104,7 @@ export interface Rules {
   readonly timeout: Millis;
 }
 
-/** Where a node was. */
+/** A node and its address. */
 export interface Seat {
   readonly id: NodeId;
   readonly address: string;

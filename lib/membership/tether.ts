@@ -19,7 +19,7 @@
  * counts as a sign of life.
  */
 import { incarnationOf, type Millis } from '../ids.js';
-import { peerOf, wake, type Membership } from './control.js';
+import { isMember, peerOf, wake, type Membership } from './control.js';
 import { hear, roundTripOf } from './detector.js';
 import { domainTag } from './domain-ids.js';
 import type { Found } from './found.js';
@@ -54,7 +54,7 @@ const reachTimeouts = 5;
 
 /** Asks for the tethers that this node ought to have in the domain's new state. */
 export function tether(m: Membership, out: Outputs): void {
-  const to = m.phase.kind === 'member' && m.state !== null ? tethersOf(m, m.state) : [];
+  const to = isMember(m) ? tethersOf(m, m.state) : [];
   if (to.length === m.probing.tethered.length && to.every((address, i) => address === m.probing.tethered[i])) return;
   m.probing.tethered = to;
   out.push({ kind: 'tether', to });
@@ -128,7 +128,7 @@ export function lookAt(m: Membership, state: DomainState, node: NodeInfo, now: M
 
 /** Makes the probes that are due. */
 export function probeDue(m: Membership, now: Millis, out: Outputs): void {
-  if (m.phase.kind !== 'member' || m.state === null) return;
+  if (!isMember(m)) return;
   reachDue(m, m.state, now, out);
   for (const { incarnation, address } of m.state.nodes) {
     const peer = m.peers.get(incarnation);
@@ -217,7 +217,7 @@ export function isGone(m: Membership, peer: Peer, now: Millis): boolean {
  * moment.
  */
 function peersAt(m: Membership, address: string): readonly Peer[] {
-  if (m.phase.kind !== 'member' || m.state === null || ageRank(m.state, m.id) < 0) return [];
+  if (!isMember(m) || ageRank(m.state, m.id) < 0) return [];
   return m.state.nodes.flatMap((node) => {
     const peer = node.id === m.id || node.address !== address ? undefined : m.peers.get(node.incarnation);
     return peer === undefined ? [] : [peer];

@@ -1,12 +1,15 @@
-/** What nodes do with the messages of a roll call. A node that is in touch with a quorum takes no part in one. */
+/**
+ * The acceptor's and the learner's side of a recovery round: answering calls, and fetching and installing a configuration
+ * snapshot. A node that is in touch with a quorum takes no part in a round. Joiners install their snapshot here too.
+ */
 import { assertNever } from '../../assert.js';
 import type { DecreeNumber, DomainId, Millis } from '../../ids.js';
-import { answersPerHeartbeat, nodesMax } from '../../limits.js';
+import { nodesMax } from '../../limits.js';
 import { numberFor } from '../admitting.js';
 import { yieldTurn } from '../backoff.js';
-import { onDecrees, onForgotten } from '../catching-up.js';
+import { mayAnswer, onDecrees, onForgotten } from '../catching-up.js';
 import { accept, promise } from '../consensus.js';
-import { peerOf, replyTo, wake, type Membership } from '../control.js';
+import { replyTo, wake, type Membership } from '../control.js';
 import { hasJoined } from '../decree-log.js';
 import { heartbeatOf } from '../heartbeat.js';
 import { isQuorate } from '../judging.js';
@@ -142,16 +145,14 @@ function onPresent(m: Membership, message: ControlMessageOf<'present'>, now: Mil
 function onFetch(m: Membership, { domain, who, proof }: ControlMessageOf<'fetch'>, now: Millis, out: Outputs): void {
   const state = knownState(m);
   if (state?.id !== domain) return;
-  const { challenge, heartbeat } = m.options;
+  const { challenge } = m.options;
   const number = challenge === null ? proof : numberFor(m, challenge, who);
   if (number !== proof) return unicast(wayTo(who), { kind: 'prove', domain, proof: number }, out);
-  const peer = peerOf(m, who, now);
-  if (now < peer.answerFrom) return;
-  peer.answerFrom = now + heartbeat / answersPerHeartbeat;
+  if (!mayAnswer(m, who, now)) return;
   unicast(wayTo(who), { kind: 'legacy', state, decrees: knownDecrees(m), ledger: m.ledger }, out);
 }
 
-/** Takes in a state. It lets this node in if it contains the node. */
+/** Takes in a configuration snapshot: as a joiner, as a restarted node that knew less, or as a member. */
 export function takeLegacy(m: Membership, legacy: Legacy, now: Millis, out: Outputs): void {
   if (!isOutside(m)) return takeAsMember(m, legacy, now, out);
   const { state, decrees } = legacy;

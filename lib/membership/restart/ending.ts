@@ -1,8 +1,12 @@
 /**
- * When a founding has ended: its roll call cannot succeed, and no part of it can be running (rules J14 and Q5).
+ * The end of a lineage: when it has ended, and how a node abandons it.
  *
- * A process that has lost its memory never votes in the place of its earlier life, since it has forgotten what that
- * life promised. The nodes that are here found the domain anew instead, and its groups resume from the best copies.
+ * A lineage has ended if its recovery round cannot succeed and no part of it can be running (J14, Q5). A process that has
+ * lost its memory never votes for its earlier incarnation, since it has forgotten what that one promised. The nodes that
+ * are here bootstrap a new lineage instead, whose groups resume from the best copies.
+ *
+ * A node that abandons a lineage never votes in it again. That is always safe for durable groups, because a stricter rule
+ * holds for their logs from then on (P9). Groups in memory are safe because the next lineage waits for the holders (H4).
  */
 import { incarnationOf, type DomainId, type Millis } from '../../ids.js';
 import type { Membership } from '../control.js';
@@ -55,8 +59,8 @@ export function hasEnded(
 }
 
 /**
- * True if all seats before this node's have ended. Only that one node may count the seats that it saw crash.
- * Otherwise a process could make a majority with one side of a cut, restart, and make another with the other side.
+ * True if all seats before this node's have ended. Only that one node may count the seats that it saw crash. Otherwise
+ * a process could make a majority on one side of a partition, restart, and make another on the other side.
  */
 function hasCastingVote(m: Membership, state: DomainState, ended: readonly Seat[]): boolean {
   const first = votingSeatsOf(state).find((seat) => !ended.some(({ id }) => id === seat.id));

@@ -1,11 +1,13 @@
 /**
- * The estate: what a node has inherited from dead lives, and how far it is with bringing their domain back.
+ * Recovered acceptor state: the Paxos state of earlier incarnations, and the progress of the recovery round that uses it.
  *
- * A folder is one acceptor. It speaks for all lives that have held it, and for those whose votes it has taken over
- * (rule P6). A process without a folder is one too, for its own lives (J13). The acceptor itself is that of the control plane's instance, before and after the node is in the domain.
+ * One folder on disk is one acceptor. It votes for all incarnations that have held it, and for those whose votes it has
+ * taken over (P6). A process without a folder is one too, for its own incarnations (J13). The promise and the vote
+ * themselves are in the control plane's `instance`, before and after the node is in the domain.
  */
 import type { Incarnation, Millis, NodeId } from '../../ids.js';
-import type { Acceptor, Ballot, Vote } from '../consensus.js';
+import type { Acceptor, Ballot } from '../consensus.js';
+import type { Voice } from '../quorum.js';
 import type { Decree, DomainState, Profile, Rules } from '../state.js';
 
 /** What a node says of itself in a roll call. It is also an offer to join. */
@@ -13,15 +15,11 @@ export interface Caller extends Profile {
   readonly rules: Rules;
 }
 
-/** A node's answer to a roll call. */
-export interface Presence {
+/** A node's answer in a recovery round: the incarnations of the configuration for which it votes, and its votes. */
+export interface Presence extends Voice, Readonly<Acceptor> {
   readonly who: Caller;
   /** True if the node is in no domain, and wants to join this one. */
   readonly isOutside: boolean;
-  /** The lives of the state for which the node votes, its own included. */
-  readonly lives: readonly Incarnation[];
-  readonly promised: Ballot;
-  readonly accepted: Vote | null;
 }
 
 /** The part of the control plane that takes part in roll calls. */

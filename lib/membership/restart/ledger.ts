@@ -1,14 +1,19 @@
 /**
- * The ledger: who has been a member of each durable group, and up to which view. A domain's state forgets a member that
- * is gone, but that member's disk may hold the only copy of a confirmed message (rule P4).
+ * The ledger: who has been a member of each durable group, and up to which view. A configuration forgets a member that is
+ * gone, but that member's disk may hold the only copy of a confirmed message (P4).
  *
- * Every node reads its ledger off the decrees, gives it to joiners, and keeps it with its votes. A ledger forgets its
- * oldest entries first. So if it knows a member, it knows all members of later views.
+ * Every node derives its ledger from the configuration changes, gives it to joiners, and stores it with its votes. A ledger
+ * forgets its oldest entries first. So if it knows a member, it knows all members of later views.
+ *
+ * To delete a group, a node joins its *deletion marker*: a group whose name no program can give (P11). Each node that sees
+ * the marker ends its member of the group. In a configuration with the marker and without the group, the ledger replaces
+ * the group's record by a *tombstone*, which names that configuration. A log that ends before the tombstone is dead,
+ * whenever its disk turns up. The marker is a group and the tombstone a record, so all releases pass them on and store them.
  */
-import { incarnationOf, nameOf, nodeId } from '../../ids.js';
-import type { DecreeNumber, DomainId, NodeId, ViewId } from '../../ids.js';
+import { nameOf, nodeId, type DecreeNumber, type DomainId, type ViewId } from '../../ids.js';
 import { endedDomainsMax, formerMembersMax, formerMembersMin, groupsMax, ledgerEntriesMax } from '../../limits.js';
 import { isDurable } from '../../wire/capabilities.js';
+import { founderOf } from '../domain-ids.js';
 import { membershipIn, type DomainState, type GroupMember } from '../state.js';
 
 /** A member that is out of its group. */
@@ -138,7 +143,7 @@ export interface Moment {
 
 /** The moment of a state or a view. */
 export function momentOf(domain: DomainId, number: number): Moment {
-  return { founder: incarnationOf(domain as string as NodeId), number };
+  return { founder: founderOf(domain), number };
 }
 
 /** True if one moment comes before the other. No moment comes before all. */

@@ -1,11 +1,13 @@
-/** Who is present at a restart, in person or by a folder, and for whom the restart still waits. */
+/**
+ * The answers in a recovery round: what this node says, whether a caller's options fit the lineage, and who is missing.
+ */
 import { incarnationOf, nodeId, type Incarnation, type NodeId } from '../../ids.js';
 import type { Membership } from '../control.js';
 import { rulesOf } from '../options.js';
 import { isOutside } from '../phase.js';
 import { absentFrom, confirmsDeaths } from '../quorum.js';
 import { seatsOf } from '../roster.js';
-import { hasPublicKeys, type DomainState } from '../state.js';
+import { hasPublicKeys, type DomainState, type Seat } from '../state.js';
 import { timesToCompare } from '../timing.js';
 import type { Caller, Estate, Presence } from './estate.js';
 
@@ -14,8 +16,8 @@ export function callerOf(m: Membership): Caller {
   return { ...m.profile, rules: rulesOf(m) };
 }
 
-/** The way to a caller. */
-export function wayTo({ name, incarnation, address }: Caller): { id: NodeId; address: string } {
+/** The id and the address of a caller. */
+export function wayTo({ name, incarnation, address }: Caller): Seat {
   return { id: nodeId(name, incarnation), address };
 }
 

@@ -1,10 +1,10 @@
 /**
- * The roll call: how restarted nodes bring back a domain that has lost its quorum (rule P5).
+ * The recovery round: restarted nodes bring back a domain that has lost its quorum (P5).
  *
- * A node that has inherited a state calls all others. Restarted nodes answer for the dead lives of their folders, and
- * survivors for themselves. Once the answers are enough, the node proposes the next decree with both phases of Paxos,
- * in the rank of a dead life. That decree takes the dead lives out and lets the new ones in. If the node finds an
- * earlier vote, it carries that on, and calls again in the state that follows.
+ * A node that has recovered a configuration calls all others. Restarted nodes answer as acceptors for their dead
+ * incarnations, and survivors for themselves. Once a quorum answers, the node runs both phases of Paxos, with the rank of
+ * a dead incarnation in its ballot. It proposes to replace the dead incarnations by the new ones. If phase one finds an
+ * earlier vote, it proposes that value, and calls again in the configuration that follows.
  *
  * With a stated number of voters, a member without a quorum calls too, and excluded nodes answer for their seats (Q2).
  */
@@ -29,7 +29,7 @@ import { followInLedger } from './ledger.js';
 import { allPresent, callerOf, changedOptions, fits, presenceOf, restartWait, startThem, wayTo } from './presence.js';
 import { knownDecrees, knownState } from './votes.js';
 
-/** A turn of a node that has an estate. */
+/** The tick of a node that has recovered acceptor state: it advances its recovery round, and repeats its call. */
 export function callRoll(m: Membership, now: Millis, out: Outputs): void {
   const { estate } = m;
   const state = knownState(m);
@@ -55,7 +55,7 @@ function isCalling(m: Membership): boolean {
   return m.phase.kind === 'member' || isOutside(m);
 }
 
-/** The domain runs, so nobody waits for it. */
+/** The domain has a quorum, so this node drops its recovery round. */
 function rest(estate: Estate, now: Millis): void {
   estate.since = estate.tellAt = now;
   estate.overSince = null;
@@ -87,7 +87,7 @@ function call(m: Membership, estate: Estate, state: DomainState, now: Millis, ou
   estate.callAt = now + m.options.heartbeat;
 }
 
-/** Takes the next steps that the answers allow. */
+/** Runs phase one and phase two of Paxos, as far as the answers allow. */
 function advance(m: Membership, estate: Estate, state: DomainState, now: Millis, out: Outputs): void {
   const answers = () => allPresent(m, estate, state);
   if (!canRecover(state, answers()) || !fits(state, callerOf(m))) return wait(m, estate, state, now, out);

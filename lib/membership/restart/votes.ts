@@ -1,4 +1,8 @@
-/** Votes on disk: what a node writes before it speaks (rule P1), and how it takes over the votes of dead lives (P6). */
+/**
+ * Persistent acceptor state: what a node writes before it speaks (P1), and how it takes over that of dead incarnations
+ * (P6). A process without a disk keeps the same in memory, from one incarnation to the next (J13). So it bootstraps no
+ * second domain after an exclusion, and it still votes for its seat.
+ */
 import { incarnationOf, type Incarnation, type Millis } from '../../ids.js';
 import { inheritedLivesMax } from '../../limits.js';
 import { holdUntil } from '../backoff.js';
@@ -166,7 +170,7 @@ function newestOf(all: readonly Votes[]): Legacy | undefined {
     .sort((a, b) => founderOf(a.state.id) - founderOf(b.state.id) || b.state.number - a.state.number)[0];
 }
 
-/** Takes up a later state while this node is in no domain. It has not voted on the decree after that state. */
+/** Outside a domain: adopts a later configuration. This node has not voted on the change after that one. */
 export function moveOn(m: Membership, estate: Estate, { state, decrees, ledger }: Legacy, now: Millis): void {
   addUnknown(ledger, m.ledger);
   m.ledger = ledger;
