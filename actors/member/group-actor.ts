@@ -9,11 +9,9 @@
 import type { GroupItem } from '../../lib/events.js';
 import { isCurrent, isGone } from '../../lib/member/phase.js';
 import { consumeQuietly } from '../../lib/node/group-events.js';
-import { noteMessages } from '../codec/scavenging.js';
 import { type Member, tell } from '../host/host.js';
 import type { Budget } from '../host/run-loop.js';
 import { takeRequest } from '../messages/admission.js';
-import { freshen } from '../messages/payload.js';
 import type { Undelivered } from '../queues/mailbox.js';
 import { noteAccepted } from '../queues/receipts.js';
 import { forget, handOver, takeBack } from './custody.js';
@@ -36,11 +34,7 @@ export function enqueue(member: Member, items: readonly GroupItem[]): void {
     else if (item.kind === 'request') takeRequest(member, item);
     else if (item.kind === 'notice') takeNotice(member, item);
     else {
-      if (item.kind === 'deliveries') {
-        noteMessages(item.mine ? 2 * item.count : item.count);
-        freshen(item);
-        noteMessagesOfUsers(member, item);
-      }
+      if (item.kind === 'deliveries') noteMessagesOfUsers(member, item);
       // noted at once, because the limit of the queue depends on it, even while the actor is busy
       if (item.kind === 'progress') noteAccepted(member.outbox, item.accepted);
       else if (item.kind === 'failed') noteAccepted(member.outbox, item.first - 1 + item.maybeDelivered);
