@@ -1,6 +1,5 @@
 /** What code on top of groups needs from its node: clocks, timers, the codec, the log, and word of the end. */
 import type { Ref } from 'nact';
-import { hasStalled } from '../lib/membership/detector.js';
 import { isOnlyDelayed } from '../lib/membership/outliving.js';
 import { leadOf, restoreLead } from '../lib/group/clock.js';
 import type { Group } from '../lib/state/group.js';
@@ -48,6 +47,11 @@ export interface Environment {
   readonly after: (millis: number, run: () => void) => () => void;
   /** Calls `run` when the event loop has had a turn, like `setImmediate`. */
   readonly soon: (run: () => void) => void;
+  /**
+   * Calls `run` once, just before the node next sends, and outside of any member's function. What `run` multicasts
+   * leaves without a further wait. Use it to put all the small changes of one turn into one message.
+   */
+  readonly beforeSend: (run: () => void) => void;
   /** Writes a warning to the node's log. Warnings of one `kind` are limited to one a second. */
   readonly warn: (kind: string, message: string) => void;
   /** The same for an error. */
@@ -60,8 +64,8 @@ export interface Environment {
    */
   readonly isOnlyDelayed: () => boolean;
   /**
-   * A number that changes with each standstill of this process, such as a long computation. The others may have excluded
-   * it meanwhile, and it learns that only a little later.
+   * When the last standstill of this process ended, by `now()`; 0 if it had none. A long computation is one. The others
+   * may have excluded the process meanwhile, and it learns that only a little later.
    */
   readonly standstill: () => number;
   /**
@@ -117,6 +121,7 @@ function create(host: Host, ref: Ref<never>): Environment {
     restoreLead: (group, lead) => withGroup(host, group, (_, found) => restoreLead(found, lead)),
     after: (millis, run) => after(host, millis, run),
     soon: (run) => host.runtime.scheduler.defer(run),
+    beforeSend: (run) => host.loop.beforeSend(() => callLogged(host, 'beforeSend', run)),
     warn: (kind, message) => host.notes.note('warn', kind, message, {}),
     error: (kind, message) => host.notes.note('error', kind, message, {}),
     isCutOff: () => host.domain.value !== undefined && host.life.core?.quorate === false,
@@ -131,11 +136,9 @@ function create(host: Host, ref: Ref<never>): Environment {
   };
 }
 
-function standstillOf({ life, runtime }: Host): number {
-  const detector = life.core?.membership.detector;
-  if (!detector) return 0;
-  const now = runtime.now();
-  return hasStalled(detector, now) ? now : (detector.resumedAt ?? 0);
+function standstillOf(host: Host): number {
+  followClock(host);
+  return host.stall.wall;
 }
 
 /** Calls `f` with this node's part of a group, if it has one. The core's wall clock is up to date then. */
@@ -153,16 +156,20 @@ function after({ runtime }: Host, millis: number, run: () => void): () => void {
   return () => runtime.cancel(timer);
 }
 
-function onStop({ log }: Host, line: readonly NactParent[], run: () => void): () => void {
+function onStop(host: Host, line: readonly NactParent[], run: () => void): () => void {
   const cancel = () => line.forEach((actor) => stopListenersOf(actor).delete(listener));
   const listener = () => {
     cancel();
-    try {
-      run();
-    } catch (error) {
-      log.error(`a function that was given to onStop threw: ${String(error)}`);
-    }
+    callLogged(host, 'onStop', run);
   };
   for (const actor of line) stopListenersOf(actor).add(listener);
   return cancel;
+}
+
+function callLogged({ log }: Host, owner: string, run: () => void): void {
+  try {
+    run();
+  } catch (error) {
+    log.error(`a function that was given to ${owner} threw: ${String(error)}`);
+  }
 }

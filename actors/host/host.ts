@@ -116,6 +116,8 @@ export interface Host {
   /** Events for the core that it has not seen yet. */
   inbox: NodeEvent[];
   readonly loop: RunLoop<Member>;
+  /** When the last stall of this process was noticed, by the monotonic clock and by the wall clock: see clock.ts. */
+  stall: { readonly at: number; readonly wall: number };
   /** The buffers of packets to all nodes that the transport has taken but not sent at once. It may still read them. */
   readonly beingSent: WeakSet<ArrayBufferLike>;
   readonly ticker: Ticker;

@@ -3,7 +3,7 @@
  * right, or down on a narrow screen, as in older drawings.
  */
 import { shortened } from '../../../lib/ids.js';
-import { type Canvas, line, round } from './canvas.js';
+import { along, type Canvas, line, round } from './canvas.js';
 import { type Attributes, svg } from './dom.js';
 import { beganAt, type History, type Multicast, nameOf } from './history.js';
 import { type Arrows, type Diagram, type Found, layOut, type Lane, type Point, processesIn } from './layout.js';
@@ -46,16 +46,15 @@ export type Choose = (multicast: Multicast | null) => void;
 
 /** The diagram in the page. */
 export class DiagramView {
-  readonly #element: HTMLElement;
-  readonly #choose: Choose;
   readonly #colours = new Map<string, number>();
   #diagram: Diagram | null = null;
   #drawn: ReadonlySet<string> = new Set();
   #picture: Picture | null = null;
 
-  constructor(element: HTMLElement, choose: Choose) {
-    this.#element = element;
-    this.#choose = choose;
+  constructor(
+    private readonly element: HTMLElement,
+    private readonly choose: Choose,
+  ) {
     element.addEventListener('mousedown', (event) => this.#press(event));
     element.addEventListener('keydown', (event) => this.#key(event));
   }
@@ -63,7 +62,7 @@ export class DiagramView {
   /** Draws the diagram, and returns its layout. */
   show(picture: Picture): Diagram {
     this.#picture = picture;
-    const width = Math.max(280, this.#element.clientWidth);
+    const width = Math.max(280, this.element.clientWidth);
     const { history, found, chosen, ...shown } = picture;
     const canvas = canvasFor(width, processesIn(history, picture).map(nameOf));
     const { length, breadth } = canvas;
@@ -71,7 +70,7 @@ export class DiagramView {
     const diagram = layOut(history, { ...shown, length, breadth, room }, this.#colours, found);
     this.#diagram = diagram;
     this.#drawn = new Set(diagram.arrows.map(({ multicast }) => multicast.id));
-    this.#element.replaceChildren(paint(diagram, canvas, chosen));
+    this.element.replaceChildren(paint(diagram, canvas, chosen));
     return diagram;
   }
 
@@ -83,10 +82,10 @@ export class DiagramView {
     if (event.button !== 0) return;
     // the pressed element is replaced too, and would take the focus with it
     event.preventDefault();
-    this.#element.focus({ preventScroll: true });
+    this.element.focus({ preventScroll: true });
     const target = event.target instanceof Element ? event.target.closest<SVGElement>('[data-id]') : null;
     const id = target?.dataset['id'];
-    this.#choose(this.#diagram?.arrows.find(({ multicast }) => multicast.id === id)?.multicast ?? null);
+    this.choose(this.#diagram?.arrows.find(({ multicast }) => multicast.id === id)?.multicast ?? null);
   }
 
   #key(event: KeyboardEvent): void {
@@ -94,7 +93,7 @@ export class DiagramView {
     const next = this.#next(event.key);
     if (next === undefined) return;
     event.preventDefault();
-    this.#choose(next);
+    this.choose(next);
   }
 
   /** The multicast that a key chooses; undefined if the key has another meaning. */
@@ -210,33 +209,15 @@ function paintNames({ lanes }: Diagram, { isDown, isSlanted, breadth, place }: C
 }
 
 function paintLane(lane: Lane, canvas: Canvas): SVGElement[] {
-  const { place } = canvas;
-  const { v, name, index, from, to, member, end } = lane;
+  const { v, name, index, member, end } = lane;
   const drawn: SVGElement[] = [
-    svg('path', {
-      class: 'life',
-      d: line(canvas, [
-        { u: from, v },
-        { u: to, v },
-      ]),
-    }),
-    ...member.map((span) =>
-      svg('path', {
-        class: `member ${colour(index)}`,
-        d: line(canvas, [
-          { u: span.from, v },
-          { u: span.to, v },
-        ]),
-      }),
-    ),
+    svg('path', { class: 'life', d: along(canvas, v, lane) }),
+    ...member.map((span) => svg('path', { class: `member ${colour(index)}`, d: along(canvas, v, span) })),
   ];
-  if (end !== null) drawn.push(paintEnd(place({ u: end.u, v }), `${name} ${end.how}`));
-  return drawn;
-}
-
-function paintEnd({ x, y }: { x: number; y: number }, title: string): SVGElement {
+  if (end === null) return drawn;
+  const { x, y } = canvas.place({ u: end.u, v });
   const d = `M${round(x - 5)} ${round(y - 5)}l10 10m0 -10l-10 10`;
-  return svg('path', { class: 'end', d }, svg('title', {}, title));
+  return [...drawn, svg('path', { class: 'end', d }, svg('title', {}, `${name} ${end.how}`))];
 }
 
 function shorten(text: string, most: number): string {

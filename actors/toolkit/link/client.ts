@@ -1,6 +1,7 @@
 /**
- * The link of a process that holds no state. It sends its batches as requests, and the oldest replica writes back.
- * The process is a member of a group without messages, whose status says when the process is cut off.
+ * The link of a process that holds no replica. It sends its batches as requests from outside the group, and the oldest
+ * replica sends the results back. The process also joins a group without messages, only to learn from that group's status
+ * when it is cut off.
  */
 import { type Ref, spawnStateless, stop } from 'nact';
 import {
@@ -26,8 +27,10 @@ const patienceMillis = 10_000;
 const pauseMillis = 500;
 /** Notes are confirmed with the next batch, or after this time, in milliseconds. */
 const confirmMillis = 20;
+/** The most that is sent and has no result yet. A client has no member, and so no other flow control. */
+const sentBytesMax = 16 * 1024 * 1024;
 
-/** See the top of this file. */
+/** A link that reaches the state machine in other processes. */
 export class ClientLink<M extends Machine> extends Link<M> {
   protected readonly member: GroupRef<never>;
   readonly #target: GroupRef<Message>;
@@ -62,11 +65,15 @@ export class ClientLink<M extends Machine> extends Link<M> {
     );
     this.follow();
     const watching = domain(system).views.subscribe(({ number }) => this.#takeDomain(number));
-    this.listeners.add({ mended: () => this.#confirmSoon(), failed: () => this.over && watching.unsubscribe() });
+    this.listeners.add({ confirmed: () => this.#confirmSoon(), ended: () => watching.unsubscribe() });
   }
 
   override get lead(): number {
     return this.#lead > skewMillisMax ? this.#lead : 0;
+  }
+
+  protected override get hasRoom(): boolean {
+    return super.hasRoom && this.calls.sentBytes < sentBytesMax;
   }
 
   override leave(): Promise<void> {
@@ -156,7 +163,7 @@ export class ClientLink<M extends Machine> extends Link<M> {
     this.env.after(confirmMillis, () => {
       this.#isConfirming = false;
       this.attempt(
-        () => this.isCurrent && this.sendOps([]),
+        () => this.isCurrent && this.calls.send([]),
         () => this.#confirmSoon(),
       );
     });
