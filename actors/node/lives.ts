@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../lib/ids.js';
 import { isLeaving } from '../../lib/member/phase.js';
-import type { Forced } from '../../lib/membership/control.js';
+import type { Forced } from '../../lib/membership/outputs.js';
 import { formerNodeOf } from '../../lib/node/node.js';
 import type { Host, Member } from '../host/host.js';
 import { textOf } from '../host/logging.js';

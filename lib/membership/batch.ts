@@ -1,31 +1,29 @@
 /**
- * What the proposer proposes when it is free to choose: every change that is waiting, in one decree.
+ * The value that the proposer proposes when Paxos leaves it free to choose: one batch of all pending joins, leaves,
+ * exclusions and group changes. It leaves out what would cost the domain its quorum (`quorum.ts`) or the last copy of a
+ * state (`last-copy.ts`).
  */
-import type { Millis, NodeId } from '../ids.js';
-import { domainTag, wake } from './control.js';
-import type { Membership } from './control.js';
-import type { Offer } from './others.js';
-import { changedSince, covers } from './decree-log.js';
-import { applyChange, draftOf } from './decree.js';
-import { sparingHeirs } from './heirs.js';
-import { sparingHolders } from './holders.js';
-import { exclusions, isSilentForGood, isSurelyGone } from './judging.js';
-import {
-  changesPerDecreeMax,
-  decreeBytesMax,
-  heartbeatsHeardFor,
-  joinsCountedFor,
-  joinsPerSecondMax,
-} from '../limits.js';
-import { changeBytes } from './messages.js';
-import { isHeardByAll } from './probation.js';
-import { electorateOf, isQuorum, keepsQuorum, keepsWeight, votingIn } from './quorum.js';
-import { releaseOf } from './roster.js';
-import { hasPublicKeys } from './state.js';
-import type { Change, Decree, DomainState, NodeInfo } from './state.js';
-import { inTurns, requestedChanges } from './requested.js';
-import { mayMix } from './timing.js';
+import type { DecreeNumber, Millis, NodeId } from '../ids.js';
+import { changesPerDecreeMax, decreeBytesMax, heartbeatsHeardFor } from '../limits.js';
 import { listsBy } from '../lists.js';
+import { ripeJoins } from './admitting.js';
+import { reasonOf } from './authorizing.js';
+import { wake, type Membership } from './control.js';
+import { covers } from './decree-log.js';
+import { applyChange, draftOf } from './decree.js';
+import { domainTag } from './domain-ids.js';
+import { exclusions } from './excluding.js';
+import { changeBytes } from './forms.js';
+import { isSurelyGone } from './judging.js';
+import { inLeavingTurn, isOutdated, sparingHeirs, sparingHolders, sparingLastMembers } from './last-copy.js';
+import type { ControlMessageOf } from './messages.js';
+import type { DecreeRequest } from './others.js';
+import { unicast, type Outputs, type Sender } from './outputs.js';
+import { canGoOn, confirmsDeaths, keepsQuorum, keepsWeight, roomForJoiners } from './quorum.js';
+import { fitting, wishesOf } from './requesting.js';
+import { whyNoRoom, withinRoom } from './room.js';
+import { holdersOf, releaseOf } from './roster.js';
+import { membershipIn, nodeByIncarnation, type Change, type Decree, type DomainState, type NodeInfo } from './state.js';
 
 /** The proposer waits for the requests of so many newcomers. */
 const manyNewcomers = 4;
@@ -34,14 +32,14 @@ const manyNewcomers = 4;
 export function gather(m: Membership, state: DomainState, now: Millis): Decree | null {
   const requests = requestedChanges(m, state);
   const leaves = bearable(m, state, requests);
-  const joiners = joins(m, state, now);
+  const joiners = ripeJoins(m, state, now);
   const others = inTurns(
     sparingHeirs(
       state,
       requests.filter((change) => change.kind !== 'leave'),
     ),
   );
-  const gone = sparing(m, state, requests, sparingHolders(m, state, exclusions(m, state, now), now), now);
+  const gone = sparingLastMembers(m, state, sparingHolders(m, state, exclusions(m, state, now), now), requests, now);
   if (requests.length + joiners.length + gone.length === 0) return null;
   if (leaves.length + gone.length === 0 && awaitsNewcomers(m, state, now)) return null;
   // Leavers can wait, and the proposer itself longest. If the nodes that stay are too few to go on without the excluded
@@ -54,11 +52,16 @@ export function gather(m: Membership, state: DomainState, now: Millis): Decree |
     [],
   ];
   for (const departures of attempts) {
-    const room = roomBesides(m, state, departures, now);
+    const going = new Set(departures.map(({ node }) => node));
+    const room = roomForJoiners(
+      state,
+      (id) => !going.has(id),
+      (node) => isHeardInside(m, state, node, now),
+    );
     const crashed = departures.filter((change) => change.kind === 'exclude' && isSurelyGone(m, change.node));
     const releases = crashed.map(({ node }) => releaseOf(node));
-    const decree = compose(state, [...departures, ...releases, ...joiners.slice(0, room), ...others]);
-    const isAllowed = keepsQuorum(state, decree) && keepsWeight(state, decree);
+    const { decree, nodes } = compose(state, [...departures, ...releases, ...joiners.slice(0, room), ...others]);
+    const isAllowed = keepsQuorum(state, decree) && keepsWeight(state, nodes);
     if (isAllowed && leavesVoters(m, state, decree) && leavesTheLiving(m, state, decree, now)) {
       return decree.changes.length > 0 ? decree : null;
     }
@@ -71,7 +74,7 @@ export function gather(m: Membership, state: DomainState, now: Millis): Decree |
  * come, and one decree can serve them all. Where deaths are confirmed, a decree would wait for their votes anyway (D14).
  */
 function awaitsNewcomers(m: Membership, state: DomainState, now: Millis): boolean {
-  if (state.rules.quorum !== 'verified-deaths' || state.nodes.at(-manyNewcomers)?.joined !== state.number) return false;
+  if (!confirmsDeaths(state) || state.nodes.at(-manyNewcomers)?.joined !== state.number) return false;
   const { heartbeat } = m.options;
   const until = (m.peers.get(state.nodes.at(-1)?.incarnation ?? 0)?.watchedAt ?? -Infinity) + 2 * heartbeat;
   // a request follows the first sign of life, but this node may read it a moment later
@@ -81,19 +84,6 @@ function awaitsNewcomers(m: Membership, state: DomainState, now: Millis): boolea
   if (now >= until || state.nodes.every((node) => node.joined < state.number || hasSpoken(node))) return false;
   wake(m, now + heartbeat / 10);
   return true;
-}
-
-/**
- * How many newcomers a decree may let in. The nodes that are heard in the domain have to stay a quorum of it: newcomers
- * may be gone before they are in, and then nobody could exclude them. So each node that is heard in the domain makes
- * room for another newcomer.
- */
-function roomBesides(m: Membership, state: DomainState, departures: readonly Change[], now: Millis): number {
-  const gone = new Set(departures.map((change) => 'node' in change && change.node));
-  const stay = votingIn(state).filter(({ id }) => !gone.has(id));
-  const heard = stay.filter((node) => isHeardInside(m, state, node, now));
-  const isOldestHeard = heard.length > 0 && heard[0] === stay[0];
-  return Math.max(0, 2 * heard.length - stay.length - (isOldestHeard ? 0 : 1));
 }
 
 /** True if this node has just heard the given one, and that one has shown that it knows that it is in the domain. */
@@ -124,48 +114,10 @@ function leavesVoters(m: Membership, state: DomainState, decree: Decree): boolea
   const stay = stayersOf(state, decree);
   if (stay.length === state.nodes.length) return true;
   const voters = new Set(stay.filter((node) => isInside(m, state, node)).map(({ id }) => id));
-  return isQuorum(electorateOf(state, stay), (id) => voters.has(id));
+  return canGoOn(state, stay, (id) => voters.has(id));
 }
 
-/**
- * The exclusions, without silent nodes that would be the last of a group beside the members that leave it. Such a node
- * may only be slow, and it has the state that would be gone with the leavers. So the leavers wait for it, for as long
- * as a node waits for another.
- */
-function sparing(
-  m: Membership,
-  state: DomainState,
-  requests: readonly Change[],
-  gone: readonly (Change & { kind: 'exclude' })[],
-  now: Millis,
-): readonly (Change & { kind: 'exclude' })[] {
-  if (gone.every(({ node }) => isSurelyGone(m, node))) return gone;
-  const isGone = (id: NodeId) => gone.some(({ node }) => node === id);
-  const leavers = new Set(requests.flatMap((change) => (change.kind === 'leave' ? [change.node] : [])));
-  const byGroup = listsBy(
-    requests.filter((change) => change.kind === 'group-leave'),
-    ({ group }) => group,
-  );
-  const leaves = (id: NodeId, group: string) =>
-    leavers.has(id) ||
-    (id === m.id && (m.isLeaving || m.wishes.leaves.has(group))) ||
-    byGroup.get(group)?.some(({ node }) => node === id);
-  const isAnybodyLeaving = m.isLeaving || leavers.size > 0;
-  const last = new Set<NodeId>();
-  for (const { name, members } of state.groups.values()) {
-    const staying = members.filter(({ node }) => !leaves(node, name));
-    if (!isAnybodyLeaving && staying.length === members.length) continue;
-    if (staying.every(({ node }) => isGone(node))) {
-      for (const { node } of staying) last.add(node);
-    }
-  }
-  return gone.filter(({ node }) => !last.has(node) || isSurelyGone(m, node) || isSilentForGood(m, node, now));
-}
-
-/**
- * The requests to leave the domain, as many as it can grant before the rest weighs too little. The proposer's own comes
- * last.
- */
+/** The requests to leave the domain, as many as keep the minimum weight. The proposer's own comes last. */
 function bearable(
   m: Membership,
   state: DomainState,
@@ -175,7 +127,7 @@ function bearable(
   if (state.rules.minimumWeight === 0) return leaves;
   const chosen: (Change & { kind: 'leave' })[] = [];
   for (const leave of [...leaves.filter(({ node }) => node !== m.id), ...leaves.filter(({ node }) => node === m.id)]) {
-    if (keepsWeight(state, compose(state, [...chosen, leave]))) chosen.push(leave);
+    if (keepsWeight(state, compose(state, [...chosen, leave]).nodes)) chosen.push(leave);
   }
   return chosen;
 }
@@ -194,11 +146,11 @@ function leavesTheLiving(m: Membership, state: DomainState, decree: Decree, now:
   const heard = new Set(
     stay.filter((node) => (m.peers.get(node.incarnation)?.heardAt ?? now) >= recently).map(({ id }) => id),
   );
-  return isQuorum(electorateOf(state, stay), (id) => heard.has(id));
+  return canGoOn(state, stay, (id) => heard.has(id));
 }
 
-/** The changes that have an effect, within the limits of a decree. */
-function compose(state: DomainState, changes: readonly Change[]): Decree {
+/** The changes that have an effect, within the limits of a decree, and the nodes after them. */
+function compose(state: DomainState, changes: readonly Change[]): { decree: Decree; nodes: readonly NodeInfo[] } {
   const draft = draftOf(state);
   const chosen: Change[] = [];
   let bytes = 0;
@@ -207,69 +159,112 @@ function compose(state: DomainState, changes: readonly Change[]): Decree {
     if (chosen.length >= changesPerDecreeMax || bytes > decreeBytesMax) break;
     if (applyChange(draft, change)) chosen.push(change);
   }
-  return { number: draft.number, changes: chosen };
+  return { decree: { number: draft.number, changes: chosen }, nodes: draft.nodes };
+}
+
+/** Requests of which nothing counts any more. The proposer need not compare them with the log again. */
+const lapsed = new WeakSet<DecreeRequest>();
+
+/** The changes that the nodes want, by the nodes' age. */
+function requestedChanges(m: Membership, state: DomainState): readonly Change[] {
+  const wanted = state.nodes.flatMap(({ id }) => {
+    if (id === m.id) return inLeavingTurn(m, state, id, wishesOf(m));
+    const request = m.requests.get(id);
+    if (request === undefined || lapsed.has(request)) return [];
+    const changes = request.at >= state.number ? request.changes : stillMeant(m, state, id, request);
+    if (changes.length === 0) lapsed.add(request);
+    return inLeavingTurn(m, state, id, changes, request.changes);
+  });
+  return withinRoom(m, state, wanted);
 }
 
 /**
- * The joins for the next decree. The proposer waits a moment after the first offer, so that nodes that are started
- * together join together. It also waits a moment after the last nodes that were let in: once it hears these, more can
- * follow by one decree.
+ * The changes of a request that still count. A change lapses if a later decree has settled the same matter: then the
+ * request came late, or twice.
  */
-function joins(m: Membership, state: DomainState, now: Millis): readonly Change[] {
-  const moment = m.options.heartbeat / 10;
-  let ripeAt = Infinity;
-  for (const [incarnation, offer] of m.offers) {
-    if (now - offer.lastAt > m.options.timeout) m.offers.delete(incarnation);
-    else if (mayJoin(m, state, offer, now)) ripeAt = Math.min(ripeAt, offer.firstAt + moment);
+function stillMeant(m: Membership, state: DomainState, id: NodeId, { at, changes }: DecreeRequest): readonly Change[] {
+  if (!covers(m.log, at, state.number)) return [];
+  const settled = settledSince(m, id, at);
+  return changes.filter((wish) => {
+    if (wish.kind === 'group-leave' && isOutdated(state.groups.get(wish.group), at)) return false;
+    if (wish.kind === 'exclude') return holdersOf(state).some((holder) => holder.id === wish.node);
+    return !isMove(wish) || !settled.has(wish.group);
+  });
+}
+
+/** The groups that a node has joined or left by the decrees after this number. */
+function settledSince({ log }: Membership, id: NodeId, at: DecreeNumber): ReadonlySet<string> {
+  const groups = new Set<string>();
+  for (const { changes } of log.slice(at + 1 - (log[0]?.number ?? 0))) {
+    for (const change of changes) if (isMove(change) && change.node === id) groups.add(change.group);
   }
-  const youngest = m.peers.get(state.nodes.at(-1)?.incarnation ?? 0);
-  if (ripeAt < Infinity && youngest !== undefined) ripeAt = Math.max(ripeAt, youngest.watchedAt + moment);
-  if (ripeAt > now) {
-    wake(m, ripeAt);
-    return [];
+  return groups;
+}
+
+function isMove(change: Change): change is Change & { kind: 'group-join' | 'group-leave' } {
+  return change.kind === 'group-join' || change.kind === 'group-leave';
+}
+
+/**
+ * Orders changes of groups that are too many for one decree. The nodes take turns, so that none waits for another's
+ * thousands. A node's turn brings all changes of its next group, so that the group has one new view and not one for
+ * each member.
+ */
+function inTurns(changes: readonly Change[]): readonly Change[] {
+  if (fitting(changes).length === changes.length) return changes;
+  const ofGroups = changes.filter((change) => 'group' in change);
+  const byGroup = listsBy(ofGroups, ({ group }) => group);
+  const queues = new Set(listsBy(ofGroups.toReversed(), ({ node }) => node).values());
+  const ordered: Change[] = [];
+  while (queues.size > 0) {
+    for (const queue of queues) {
+      let next = queue.pop();
+      while (next && !byGroup.has(next.group)) next = queue.pop();
+      if (next === undefined) queues.delete(queue);
+      else {
+        ordered.push(...(byGroup.get(next.group) ?? []));
+        byGroup.delete(next.group);
+      }
+    }
   }
-  const room = roomForJoins(m, now);
-  return [...m.offers.values()]
-    .filter((offer) => mayJoin(m, state, offer, now))
-    .slice(0, room)
-    .filter((_, i, all) => mayMix(state, all.slice(0, i + 1)))
-    .map(({ name, incarnation, address, weight, process, metadata, publicKey, version }) => {
-      return { kind: 'join', name, incarnation, address, weight, process, metadata, publicKey, version };
-    });
+  return ordered;
 }
 
-/** How many nodes may join now. If none may, this node looks again when some may. */
-function roomForJoins(m: Membership, now: Millis): number {
-  const { since, count } = m.joins;
-  if (now - since >= joinsCountedFor) return joinsPerSecondMax;
-  if (count >= joinsPerSecondMax && m.offers.size > 0) wake(m, since + joinsCountedFor);
-  return Math.max(0, joinsPerSecondMax - count);
-}
-
-function mayJoin(m: Membership, state: DomainState, offer: Offer, now: Millis): boolean {
-  // another proposer may have refused this node for its keys, while this proposer still holds the offer
-  if (hasPublicKeys(state) !== (offer.publicKey !== '') || !isRenewed(m, offer, now)) return false;
-  return isNew(m, state, offer) && isHeardByAll(m, state, offer, now);
-}
-
-/**
- * True if a node still wants to join, which it says again and again. A process that stood still may read offers that
- * are long out of date. So after a standstill only the next offer counts.
- */
-function isRenewed({ options, detector }: Membership, { lastAt }: Offer, now: Millis): boolean {
-  const { heartbeat } = options;
-  return now - lastAt <= heartbeatsHeardFor * heartbeat && lastAt >= detector.awakeSince + heartbeat / 4;
-}
-
-/**
- * True if this incarnation has certainly not been in the domain before. No identity is ever used twice: the second life
- * would not know what the first one has promised.
- */
-export function isNew(
+/** Keeps the latest request of each node. A node may ask only for itself, and for the release of holders. */
+export function takeRequest(
   m: Membership,
-  state: DomainState,
-  { seen, incarnation }: Pick<Offer, 'seen' | 'incarnation'>,
-): boolean {
-  const joined = (change: Change) => change.kind === 'join' && change.incarnation === incarnation;
-  return covers(m.log, seen, state.number) && !changedSince(m.log, seen, joined);
+  from: Sender,
+  message: ControlMessageOf<'request'>,
+  now: Millis,
+  out: Outputs,
+): void {
+  const node = m.state === null ? undefined : nodeByIncarnation(m.state, from.incarnation);
+  if (node === undefined || !message.changes.every((change) => concernsOnly(m, change, node.id))) return;
+  // no node of this protocol asks for more at a time than one decree takes
+  if (fitting(message.changes).length < message.changes.length) return;
+  const before = m.requests.get(node.id);
+  if (before !== undefined && before.at > message.at) return;
+  const changes = message.changes.filter((change) => isAllowed(m, node, change, out));
+  const isLeaving = changes.some(({ kind }) => kind === 'leave');
+  m.requests.set(node.id, { at: message.at, changes, leavingSince: isLeaving ? (before?.leavingSince ?? now) : null });
+}
+
+/** True if a node may have the change that it asks for. If not, tells the node so. */
+function isAllowed(m: Membership, node: NodeInfo, change: Change, out: Outputs): boolean {
+  if (change.kind !== 'group-join' || m.state === null) return true;
+  const { id, name, address, metadata } = node;
+  const { group, settings } = change;
+  const isIn = membershipIn(m.state.groups.get(group), id) !== undefined;
+  const denial =
+    m.options.authorize({ kind: 'group', id, name, address, metadata, group }) ??
+    (isIn ? null : whyNoRoom(m, m.state, group, settings));
+  if (denial === null) return true;
+  const refusal = { kind: 'group-refusal', domain: m.state.id, group, why: reasonOf(denial) } as const;
+  unicast(node, refusal, out);
+  return false;
+}
+
+function concernsOnly({ state }: Membership, change: Change, id: NodeId): boolean {
+  if (change.kind === 'exclude') return holdersOf(state).some((holder) => holder.id === change.node);
+  return change.kind !== 'join' && change.node === id;
 }

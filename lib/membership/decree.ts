@@ -1,17 +1,18 @@
 /**
- * What a decree does to the domain. The functions are pure and deterministic: nodes that apply the same decrees to the
- * same state hold the same states, and so read the same views off them.
+ * Applying a configuration change. The functions are pure, so nodes that apply the same changes hold the same
+ * configurations, and derive the same views.
  *
- * A change that is impossible has no effect, such as the join of a node that is in, or the leave of a node that is out.
- * The proposer may have heard of such a change twice.
+ * A single change that is impossible has no effect, such as the join of a node that is in, or the leave of a node that is
+ * out. The proposer may have got the same request twice.
  */
-import { incarnationOf, nodeId } from '../ids.js';
-import type { DecreeNumber, NodeId, ViewId } from '../ids.js';
 import { assert, assertNever } from '../assert.js';
+import { nodeId, type DecreeNumber, type NodeId, type ViewId } from '../ids.js';
 import { creationsPerDecreeMax, groupIdsPerDecree, groupsMax, joinsPerDecreeMax, nodesMax } from '../limits.js';
+import { sharingLists } from '../lists.js';
+import { founderOf } from './domain-ids.js';
 import { versionAfter } from './protocol.js';
 import { asHolder, holdersOf, keepsRoster, rosterAfter } from './roster.js';
-import { sameSettings } from './state.js';
+import { profileOf, sameSettings } from './state.js';
 import type {
   Change,
   Decree,
@@ -23,11 +24,10 @@ import type {
   LeaveCause,
   NodeInfo,
 } from './state.js';
-import { sharingLists } from '../lists.js';
 
 const shared = sharingLists<GroupMember>((a, b) => a.node === b.node && a.joined === b.joined);
 
-/** A state on its way to the next. The functions here apply changes to it one by one. */
+/** The next configuration, while single changes are applied to it. */
 export interface Draft {
   readonly number: DecreeNumber;
   readonly domain: DomainState['id'];
@@ -97,22 +97,11 @@ export function applyChange(draft: Draft, change: Change): boolean {
  * the offer.
  */
 function admit(draft: Draft, change: Change & { kind: 'join' }): boolean {
-  const { name, incarnation, address, weight, process, metadata, publicKey, version } = change;
+  const { name, incarnation, address, version } = change;
   if (draft.nodes.length >= nodesMax || draft.joins >= joinsPerDecreeMax || version < draft.version) return false;
   const taken = (node: NodeInfo) => node.name === name || node.address === address || node.incarnation === incarnation;
   if (draft.nodes.some(taken)) return false;
-  draft.nodes.push({
-    id: nodeId(name, incarnation),
-    name,
-    incarnation,
-    address,
-    weight,
-    process,
-    metadata,
-    publicKey,
-    version,
-    joined: draft.number,
-  });
+  draft.nodes.push({ id: nodeId(name, incarnation), ...profileOf(change), joined: draft.number });
   draft.joins += 1;
   return true;
 }
@@ -126,7 +115,7 @@ function exclude(draft: Draft, id: NodeId): boolean {
     draft.holders = holders.filter((holder) => holder.id !== id);
     return draft.holders.length < holders.length;
   }
-  const end = { founder: incarnationOf(draft.domain as string as NodeId), last: draft.number - 1 };
+  const end = { founder: founderOf(draft.domain), last: draft.number - 1 };
   draft.holders = [...holders, ...asHolder(node, draft.groups, end)];
   return remove(draft, id);
 }

@@ -1,41 +1,40 @@
 /**
- * Going on without a quorum, because an operator says so.
+ * Forced reconfiguration: an operator makes a minority go on (D12).
  *
- * A domain that loses its majority at once waits: no node that is left can tell what the missing ones know and have
- * decided. An operator who knows that they are gone may name the nodes that are to go on. The oldest of these founds
- * the domain anew, with the states that it has. The others start anew and join it.
+ * A domain that loses its majority at once blocks, as no survivor can tell what the missing nodes have decided. An
+ * operator who knows that they are gone names the nodes that are to go on. The oldest of these bootstraps a new lineage
+ * with the states that it has. The others restart and join it.
  *
- * Nothing of the old domain goes on. The new one has an id of its own, so no node takes a message of the missing ones
- * for a part of it. If the missing nodes live after all, there are two domains of one name. The weaker gives way when
- * they meet.
+ * The new lineage has an id of its own, so no message of the old one counts in it. If the missing nodes live after all,
+ * there are two domains of one name, and one gives way when they meet (`meeting.ts`).
  *
  * The operator has to name exactly the nodes that can be heard. So no living node is left behind unnoticed, and the
  * operator counts on no node that is gone.
  */
-import type { Millis, NodeId } from '../ids.js';
-import { nameOf } from '../ids.js';
 import { must } from '../assert.js';
-import { log, unicast, wake } from './control.js';
-import type { Forced, Membership, Outputs, Sender } from './control.js';
+import { nameOf, type Millis, type NodeId } from '../ids.js';
+import { isMember, wake, type Membership } from './control.js';
 import { isQuorate } from './judging.js';
 import type { ControlMessageOf } from './messages.js';
-import type { DomainState, NodeInfo } from './state.js';
+import { log, unicast, type Forced, type Outputs, type Sender } from './outputs.js';
+import { isOutside } from './phase.js';
+import { absentFrom } from './quorum.js';
+import { giveUp, holdersAtEnd } from './restart/ending.js';
 import type { Estate } from './restart/estate.js';
-import { giveUp, holdersAtEnd } from './restart/giving-up.js';
-import { absentFrom, allPresent } from './restart/presence.js';
-import { isOutside } from './restart/votes.js';
+import { allPresent } from './restart/presence.js';
+import type { DomainState, NodeInfo } from './state.js';
 
 /** An operator says that these nodes, by name, go on by themselves. */
 export function force(m: Membership, nodes: readonly string[], now: Millis, out: Outputs): void {
   if (m.estate?.state && isOutside(m)) return forceRestart(m, m.estate, m.estate.state, nodes, out);
   const why = whyNot(m, nodes);
-  if (why !== null || m.state === null) {
+  if (why !== null || !isMember(m)) {
     out.push({ kind: 'force-refused', why: why ?? '' });
     return;
   }
   const founder = oldestOf(m.state, nodes);
   log(out, 'error', 'an operator forces the domain on', { number: m.state.number, nodes: nodes.join(' ') });
-  m.forcing = { nodes, founder, at: now, until: now + 5 * m.options.timeout };
+  m.phase.forcing = { nodes, founder, at: now, until: now + 5 * m.options.timeout };
   if (founder.id === m.id) begin(m, m.state, nodes, out);
   else wake(m, now);
 }
@@ -69,13 +68,13 @@ function obey(
 ): void {
   const why = `an operator has forced ${nodes.join(', ')} on, without ${missing.join(', ')}`;
   log(out, 'error', why, { founding: state.id, number: state.number });
-  m.sequel = { holders: holdersAtEnd(state).filter(({ id }) => nodes.includes(nameOf(id))), founds: false };
-  giveUp(m, state, { why, isFinal: true, forced }, out);
+  const sequel = { holders: holdersAtEnd(state).filter(({ id }) => nodes.includes(nameOf(id))), founds: false };
+  giveUp(m, state, { why, isFinal: true, forced, sequel }, out);
 }
 
 /** Why the domain cannot be forced on with these nodes, or null if it can. */
 function whyNot(m: Membership, nodes: readonly string[]): string | null {
-  if (m.phase.kind !== 'member' || m.state === null) return 'this node is in no domain';
+  if (!isMember(m)) return 'this node is in no domain';
   if (isQuorate(m)) return 'the domain goes on by itself: there is nothing to force';
   const heard = m.state.nodes.filter(({ id }) => !m.suspects.has(id)).map(({ name }) => name);
   return misnamed(nodes, heard);
@@ -103,7 +102,7 @@ function oldestOf(state: DomainState, nodes: readonly string[]): NodeInfo {
  * domain, which is stronger.
  */
 function begin(m: Membership, state: DomainState, nodes: readonly string[], out: Outputs): void {
-  for (const node of state.nodes) if (node.id !== m.id && nodes.includes(node.name)) tell(m, state, nodes, node, out);
+  for (const node of state.nodes) if (node.id !== m.id && nodes.includes(node.name)) tell(state, nodes, node, out);
   obey(m, state, nodes, missingOf(state, nodes), 'found', out);
 }
 
@@ -111,7 +110,7 @@ function missingOf(state: DomainState, nodes: readonly string[]): NodeId[] {
   return state.nodes.filter(({ name }) => !nodes.includes(name)).map(({ id }) => id);
 }
 
-function tell(m: Membership, state: DomainState, nodes: readonly string[], to: NodeInfo, out: Outputs): void {
+function tell(state: DomainState, nodes: readonly string[], to: NodeInfo, out: Outputs): void {
   const founder = oldestOf(state, nodes).id;
   unicast(to, { kind: 'force', domain: state.id, number: state.number, nodes, founder }, out);
 }
@@ -121,10 +120,10 @@ function tell(m: Membership, state: DomainState, nodes: readonly string[], to: N
  * this one misses.
  */
 export function keepForcing(m: Membership, now: Millis, out: Outputs): void {
-  const { forcing, state } = m;
-  if (forcing === null || state === null || m.phase.kind !== 'member') return;
+  if (!isMember(m) || m.phase.forcing === null) return;
+  const { forcing } = m.phase;
   if (now >= forcing.until || isQuorate(m)) {
-    m.forcing = null;
+    m.phase.forcing = null;
     const why = isQuorate(m)
       ? 'a quorum can be heard again'
       : `${nameOf(forcing.founder.id)}, the oldest of them, does not do it: force it on there, its log says why`;
@@ -132,7 +131,7 @@ export function keepForcing(m: Membership, now: Millis, out: Outputs): void {
     return;
   }
   if (now >= forcing.at) {
-    tell(m, state, forcing.nodes, forcing.founder, out);
+    tell(m.state, forcing.nodes, forcing.founder, out);
     forcing.at = now + m.options.heartbeat;
   }
   wake(m, Math.min(forcing.at, forcing.until));
@@ -141,7 +140,7 @@ export function keepForcing(m: Membership, now: Millis, out: Outputs): void {
 /** An operator has forced the domain on at another node. */
 export function onForce(m: Membership, from: Sender, message: ControlMessageOf<'force'>, out: Outputs): void {
   const { nodes, founder } = message;
-  if (m.phase.kind !== 'member' || m.state === null || isQuorate(m)) return;
+  if (!isMember(m) || isQuorate(m)) return;
   if (founder === m.id) {
     const why = whyNot(m, nodes);
     if (why === null) begin(m, m.state, nodes, out);

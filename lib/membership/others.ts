@@ -1,7 +1,8 @@
-/** What the control plane of a node knows of other nodes, and of their wishes, as plain data. */
+/** What the control plane knows of other nodes and other domains, as plain data. */
 import type { DecreeNumber, Incarnation, Millis } from '../ids.js';
+import { nodesMax } from '../limits.js';
 import type { Signals } from './detector.js';
-import type { Change, NodeInfo } from './state.js';
+import type { Change, Profile, Seat } from './state.js';
 
 /** What this node knows of another one, inside the domain or outside. */
 export interface Peer extends Signals {
@@ -29,6 +30,8 @@ export interface Peer extends Signals {
   brokeAt: Millis | null;
   /** When the node last reported its suspects. */
   reportedAt: Millis;
+  /** The nodes outside the domain that the node heard, by its last heartbeat. */
+  strangers: readonly Incarnation[];
   /** How many probes of the node's address are still to be made, since its tether broke or another node reported it. */
   probes: number;
   /** When the next of these probes is due. */
@@ -51,51 +54,8 @@ export interface Poll {
   readonly at: Millis;
 }
 
-/** This node's part in relaying signs of life. */
-export interface Relay {
-  /** The first of the relayed states that this node has been in since it was in another; null in another. */
-  since: DecreeNumber | null;
-  /** True once no node that watches this one can be in a state before `since`. */
-  isKnown: boolean;
-  /** Another node may expect heartbeats until this time. */
-  wantedUntil: Millis;
-  /** Until when this node stays silent although it has voted for the oldest node's departure; null if it has not. */
-  succeededBy: Millis | null;
-  /** When this node's next alarm is due; Infinity while it needs no heartbeats. */
-  alarmAt: Millis;
-  /** When this node's next answer is due. */
-  answerAt: Millis;
-  /** The time of the latest sign of life that polls have given of this node. */
-  namedAt: Millis;
-  /** The polls in a row that should have named this node, and the latest round whose answers the last poll named. */
-  unnamed: number;
-  latestNamed: number;
-  /** At the oldest node: its last polls, when the next is due, and the last poll that each node has answered since. */
-  readonly polls: Poll[];
-  pollAt: Millis;
-  readonly answers: Map<Incarnation, number>;
-}
-
-/** A node that has taken no part in relaying yet. */
-export function createRelay(now: Millis): Relay {
-  return {
-    since: null,
-    isKnown: false,
-    wantedUntil: -Infinity,
-    succeededBy: null,
-    alarmAt: Infinity,
-    answerAt: now,
-    namedAt: -Infinity,
-    unnamed: 0,
-    latestNamed: -1,
-    polls: [],
-    pollAt: now,
-    answers: new Map(),
-  };
-}
-
 /** A node that wants to join. */
-export interface Offer extends Omit<NodeInfo, 'id' | 'joined'> {
+export interface Offer extends Profile {
   readonly seen: DecreeNumber;
   /** The nodes of the domain that the joiner hears. */
   hears: ReadonlySet<Incarnation>;
@@ -111,6 +71,28 @@ export interface DecreeRequest {
   readonly leavingSince: Millis | null;
 }
 
+/** Another domain of the same name, of which this node has heard. */
+export interface Sighting {
+  size: number;
+  number: DecreeNumber;
+  /** The domain's proposer, once a node has named it. */
+  contact: Seat | null;
+  heardAt: Millis;
+  /** When one of its nodes last said that it is in touch with a quorum, and in which state. */
+  runningAt: Millis;
+  runningIn: DecreeNumber;
+  /** Null if its nodes do not say. */
+  standing: Standing | null;
+  /** True if the domain has lasted for a while. Null if its nodes do not say. */
+  isSeasoned: boolean | null;
+  /** True if the domain has durable groups. */
+  isKeeping: boolean;
+  /** Since when that domain is stronger than this node's own, moved on by long silences; null if it is not. */
+  strongerSince: Millis | null;
+  /** When that domain last showed that it is stronger; -Infinity if it never has. */
+  strongerAt: Millis;
+}
+
 /** What counts when domains meet, in this order. At a tie the older domain wins. */
 export interface Standing {
   /** True if the domain has confirmed writes. */
@@ -121,4 +103,19 @@ export interface Standing {
   readonly isComplete: boolean;
   /** The number of its nodes; 0 if too many of them have ended for it to go on. */
   readonly nodes: number;
+}
+
+/** A standing as a number that orders standings. */
+export function scoreOf({ isWritten, isMajority, isComplete, nodes }: Standing): number {
+  return (4 * Number(isWritten) + 2 * Number(isMajority) + Number(isComplete)) * (nodesMax + 1) + nodes;
+}
+
+/** The highest score. */
+export const scoreMax = 8 * (nodesMax + 1) - 1;
+
+/** The standing that has this score. */
+export function standingWith(score: number): Standing {
+  const flags = Math.floor(score / (nodesMax + 1));
+  const nodes = score % (nodesMax + 1);
+  return { isWritten: (flags & 4) > 0, isMajority: (flags & 2) > 0, isComplete: (flags & 1) > 0, nodes };
 }

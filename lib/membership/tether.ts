@@ -18,14 +18,15 @@
  * This node may read the last packets of a dead one after the probe. So for a timeout no packet from the dead node
  * counts as a sign of life.
  */
-import type { Found } from './found.js';
-import type { Millis } from '../ids.js';
-import { peerOf, wake } from './control.js';
-import type { Membership, Outputs } from './control.js';
-import type { Peer } from './others.js';
+import { incarnationOf, type Millis } from '../ids.js';
+import { isMember, peerOf, wake, type Membership } from './control.js';
 import { hear, roundTripOf } from './detector.js';
-import { ageRank } from './state.js';
-import type { DomainState, NodeInfo } from './state.js';
+import { domainTag } from './domain-ids.js';
+import type { Found } from './found.js';
+import type { Peer } from './others.js';
+import type { Outputs } from './outputs.js';
+import { confirmsDeaths } from './quorum.js';
+import { ageRank, type DomainState, type NodeInfo, type Seat } from './state.js';
 
 /** In a domain of up to this many nodes, each node is tethered to all others. */
 const meshMax = 16;
@@ -53,9 +54,9 @@ const reachTimeouts = 5;
 
 /** Asks for the tethers that this node ought to have in the domain's new state. */
 export function tether(m: Membership, out: Outputs): void {
-  const to = m.phase.kind === 'member' && m.state !== null ? tethersOf(m, m.state) : [];
-  if (to.length === m.tethered.length && to.every((address, i) => address === m.tethered[i])) return;
-  m.tethered = to;
+  const to = isMember(m) ? tethersOf(m, m.state) : [];
+  if (to.length === m.probing.tethered.length && to.every((address, i) => address === m.probing.tethered[i])) return;
+  m.probing.tethered = to;
   out.push({ kind: 'tether', to });
 }
 
@@ -87,7 +88,7 @@ export function tetherBroke(m: Membership, address: string, now: Millis): void {
  * that finds its crash tells all others.
  */
 function isLeftToOthers({ id, state }: Membership, address: string): boolean {
-  if (state === null || state.nodes.length <= meshMax || state.rules.quorum === 'majority') return false;
+  if (state === null || state.nodes.length <= meshMax || !confirmsDeaths(state)) return false;
   const own = ageRank(state, id);
   const distance = Math.abs(own - state.nodes.findIndex((node) => node.address === address));
   return own >= heads && Math.min(distance, state.nodes.length - distance) > neighbours;
@@ -99,7 +100,7 @@ function isLeftToOthers({ id, state }: Membership, address: string): boolean {
  * does it show its sender's state, so it counts for nothing where deaths are confirmed (D15).
  */
 export function noteArriving(m: Membership, address: string, now: Millis): void {
-  if (m.state?.rules.quorum === 'verified-deaths') return;
+  if (confirmsDeaths(m.state)) return;
   noteStreaming(m, address, now);
   for (const peer of peersAt(m, address)) {
     if (peer.claimedAt === null && roundTripOf(m.detector, peer) > 0) hear(m.detector, peer, now, false);
@@ -118,7 +119,7 @@ export function noteStreaming(m: Membership, address: string, now: Millis): void
 export function lookAt(m: Membership, state: DomainState, node: NodeInfo, now: Millis): void {
   const peer = peerOf(m, node, now);
   if (peer.probes > 0 || peer.goneAt !== null) return;
-  const isTakeover = ageRank(state, node.id) < heads && state.rules.quorum === 'majority';
+  const isTakeover = ageRank(state, node.id) < heads && !confirmsDeaths(state);
   const isNeeded = state.nodes.length <= meshMax || ageRank(state, m.id) < heads || isTakeover;
   peer.probes = 1;
   peer.probeAt = isNeeded ? now : now + m.options.heartbeat;
@@ -127,7 +128,7 @@ export function lookAt(m: Membership, state: DomainState, node: NodeInfo, now: M
 
 /** Makes the probes that are due. */
 export function probeDue(m: Membership, now: Millis, out: Outputs): void {
-  if (m.phase.kind !== 'member' || m.state === null) return;
+  if (!isMember(m)) return;
   reachDue(m, m.state, now, out);
   for (const { incarnation, address } of m.state.nodes) {
     const peer = m.peers.get(incarnation);
@@ -147,12 +148,12 @@ export function probeDue(m: Membership, now: Millis, out: Outputs): void {
  * since the system can tell them of a crash. For the same reason, probes of and by the oldest wait there until the
  * groups have had time for their new views.
  */
-function firstReachAt({ options, movedAt }: Membership, own: number, other: number, { watchedAt }: Peer): Millis {
+function firstReachAt({ options, learner }: Membership, own: number, other: number, { watchedAt }: Peer): Millis {
   const distance = Math.abs(own - other);
   const isHead = Math.min(own, other) < heads;
   if (distance <= neighbours) return -Infinity;
   if (options.quorum === 'majority') return isHead ? -Infinity : watchedAt + distance * options.timeout;
-  return isHead ? movedAt + options.heartbeat : Infinity;
+  return isHead ? learner.movedAt + options.heartbeat : Infinity;
 }
 
 /** Probes nodes of which this one does not know whether it can connect to them. */
@@ -216,9 +217,58 @@ export function isGone(m: Membership, peer: Peer, now: Millis): boolean {
  * moment.
  */
 function peersAt(m: Membership, address: string): readonly Peer[] {
-  if (m.phase.kind !== 'member' || m.state === null || ageRank(m.state, m.id) < 0) return [];
+  if (!isMember(m) || ageRank(m.state, m.id) < 0) return [];
   return m.state.nodes.flatMap((node) => {
     const peer = node.id === m.id || node.address !== address ? undefined : m.peers.get(node.incarnation);
     return peer === undefined ? [] : [peer];
   });
+}
+
+/** The answer of a probe counts for so many timeouts. The next probe follows after one. */
+const timeoutsKnown = 3;
+
+/**
+ * J14: true if the seat's machine has lately answered that nobody listens at its address. Silence never shows that a node
+ * has ended. Probes the address when that is due. `isCountedOut`: others have all seats, so it is enough that a broker
+ * knows no such subscriber.
+ */
+export function isDeserted(
+  m: Membership,
+  { id, address }: Seat,
+  now: Millis,
+  out: Outputs,
+  isCountedOut = false,
+): boolean {
+  // some living nodes can never be connected to (E4)
+  const peer = m.peers.get(incarnationOf(id));
+  if (address === m.options.address || (peer?.reached === false && peer.heardAt > -Infinity)) return false;
+  const { timeout } = m.options;
+  const probe = m.probing.probes.get(address) ?? { dueAt: now, desertedAt: -Infinity };
+  m.probing.probes.set(address, probe);
+  if (now >= probe.dueAt) {
+    probe.dueAt = now + timeout;
+    out.push({ kind: 'probe', to: address, isKnown: !isCountedOut });
+  }
+  return now - probe.desertedAt <= timeoutsKnown * timeout;
+}
+
+/** Takes in the result of a probe. */
+export function noteDeserted(m: Membership, address: string, found: Found, now: Millis): void {
+  const probe = m.probing.probes.get(address);
+  if (probe) probe.desertedAt = found === 'nobody' ? now : -Infinity;
+}
+
+/** Forgets the addresses that nobody has asked about for a while. */
+export function forgetProbes(m: Membership, now: Millis): void {
+  for (const [address, { dueAt }] of m.probing.probes)
+    if (now - dueAt > m.options.timeout) m.probing.probes.delete(address);
+}
+
+/** True if another life has the seat's address, and is no node of this founding. */
+export function isReplaced(m: Membership, state: DomainState, { id, address }: Seat, now: Millis): boolean {
+  if (address === m.options.address) return id !== m.id;
+  const tag = domainTag(state.id);
+  const last = m.peers.get(incarnationOf(id))?.heardAt ?? -Infinity;
+  const since = Math.max(last, now - m.options.timeout);
+  return [...m.peers.values()].some((peer) => peer.address === address && peer.tag !== tag && peer.heardAt > since);
 }

@@ -22,16 +22,17 @@ import {
   noteWritten,
 } from '../membership/membership.js';
 import type { Decree, DomainState, LeaveCause } from '../membership/state.js';
-import { weightOf } from '../membership/quorum.js';
-import { hasFolder } from '../membership/restart/marks.js';
+import { weightOf, isVoter, votersOf } from '../membership/quorum.js';
+import { hasFolder } from '../membership/state.js';
 import type { Group } from '../state/group.js';
 import { type Node, log, trace } from '../state/node.js';
 import { addBesides, addSection, byMulticast, overStream, sectionBytesMax, speak, toNode } from '../links/outbox.js';
 import { Writer } from '../wire/bytes.js';
 import { Section } from '../wire/packet.js';
-import { isDivisible, isSide } from '../membership/side-marks.js';
+import { isDivisible } from '../wire/capabilities.js';
+import { isSide } from '../membership/domain-ids.js';
 import { groupsTouchedBy } from '../membership/decree.js';
-import { isVolatile, isVoter, votersOf } from '../membership/roster.js';
+import { isVolatile } from '../membership/roster.js';
 import { holdSends } from './resuming-sends.js';
 import { keepCopy, judgeCopies } from './former.js';
 
@@ -197,7 +198,7 @@ function followState(node: Node, state: DomainState, decree: Decree | null): voi
   // first the groups that change, so that each flush knows how many begin with it
   for (const group of groups) if (state.groups.get(group.name)?.view !== group.current?.view.id) node.dirty.add(group);
   for (const group of groups) {
-    const after = node.membership.wanted.get(group.name)?.after ?? 0;
+    const after = node.membership.wishes.wanted.get(group.name)?.after ?? 0;
     followDecree(node, group, state.groups.get(group.name), decree, nodes, after);
     if (group.id !== 0) node.groupsById.set(group.id, group);
   }

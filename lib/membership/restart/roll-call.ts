@@ -1,45 +1,35 @@
 /**
- * The roll call: how restarted nodes bring back a domain that has lost its quorum (rule P5).
+ * The recovery round: restarted nodes bring back a domain that has lost its quorum (P5).
  *
- * A node that has inherited a state calls all others. Restarted nodes answer for the dead lives of their folders, and
- * survivors for themselves. Once the answers are enough, the node proposes the next decree with both phases of Paxos,
- * in the rank of a dead life. That decree takes the dead lives out and lets the new ones in. If the node finds an
- * earlier vote, it carries that on, and calls again in the state that follows.
+ * A node that has recovered a configuration calls all others. Restarted nodes answer as acceptors for their dead
+ * incarnations, and survivors for themselves. Once a quorum answers, the node runs both phases of Paxos, with the rank of
+ * a dead incarnation in its ballot. It proposes to replace the dead incarnations by the new ones. If phase one finds an
+ * earlier vote, it proposes that value, and calls again in the configuration that follows.
  *
  * With a stated number of voters, a member without a quorum calls too, and excluded nodes answer for their seats (Q2).
  */
 import { incarnationOf, type Millis } from '../../ids.js';
 import { heartbeatsHeardFor, restartToldEvery, timeoutsToHearNeighbour } from '../../limits.js';
+import { holdUntil } from '../backoff.js';
 import { accept, compareBallots, nextBallot, promise, valueToCarry, type Ballot } from '../consensus.js';
-import { end, jittered, log, multicast, unicast, wake, type Membership, type Outputs } from '../control.js';
+import { jittered, multicast, wake, type Membership } from '../control.js';
+import { hasJoined, tail } from '../decree-log.js';
 import { applyChange, applyDecree, draftOf } from '../decree.js';
-import { changedSince, tail } from '../decree-log.js';
 import { isQuorate } from '../judging.js';
 import { isRunning } from '../meeting.js';
-import { canGoOn, keepsWeight } from '../quorum.js';
-import { holdersOf, releaseOf, seatsOf, votersOf } from '../roster.js';
+import { log, unicast, type Outputs } from '../outputs.js';
+import { end, isOutside } from '../phase.js';
+import { absentFrom, canGoOn, canRecover, keepsWeight, votersOf } from '../quorum.js';
+import { holdersOf, releaseOf, seatsOf } from '../roster.js';
 import { nodeOf, type Change, type Decree, type DomainState, type Seat } from '../state.js';
-import { hasEnded, isForming } from './ending.js';
-import type { Estate, Presence } from './estate.js';
-import { endFounding, giveWay } from './giving-up.js';
+import { takeLegacy } from './answering.js';
+import { endFounding, giveWay, hasEnded, isForming } from './ending.js';
+import { dropRound, type Estate, type Presence } from './estate.js';
 import { followInLedger } from './ledger.js';
-import { takeLegacy } from './legacy.js';
-import { traitsOf } from './marks.js';
-import {
-  absentFrom,
-  allPresent,
-  areEnough,
-  callerOf,
-  changedOptions,
-  fits,
-  presenceOf,
-  restartWait,
-  startThem,
-  wayTo,
-} from './presence.js';
-import { isOutside, knownDecrees, knownState } from './votes.js';
+import { allPresent, callerOf, changedOptions, fits, presenceOf, restartWait, startThem, wayTo } from './presence.js';
+import { knownDecrees, knownState } from './votes.js';
 
-/** A turn of a node that has an estate. */
+/** The tick of a node that has recovered acceptor state: it advances its recovery round, and repeats its call. */
 export function callRoll(m: Membership, now: Millis, out: Outputs): void {
   const { estate } = m;
   const state = knownState(m);
@@ -52,8 +42,8 @@ export function callRoll(m: Membership, now: Millis, out: Outputs): void {
   if (isOutside(m) && nodeOf(state, m.id))
     return takeLegacy(m, { state, decrees: estate.decrees, ledger: m.ledger }, now, out);
   for (const [id, { at }] of estate.present) if (now - at > m.options.timeout) estate.present.delete(id);
-  if (now >= m.quietUntil) advance(m, estate, state, now, out);
-  else wake(m, m.quietUntil);
+  if (now >= m.backoff.quietUntil) advance(m, estate, state, now, out);
+  else wake(m, m.backoff.quietUntil);
   if (knownState(m) !== state || !isCalling(m)) return;
   const own = m.sightings.get(state.id);
   if (own && !estate.isOnDisk && isRunning(m, own, now)) return rest(estate, now);
@@ -65,16 +55,17 @@ function isCalling(m: Membership): boolean {
   return m.phase.kind === 'member' || isOutside(m);
 }
 
-/** The domain runs, so nobody waits for it. */
+/** The domain has a quorum, so this node drops its recovery round. */
 function rest(estate: Estate, now: Millis): void {
   estate.since = estate.tellAt = now;
-  estate.attempt = estate.overSince = null;
-  if (estate.present.size > 0) estate.present.clear();
+  estate.overSince = null;
+  dropRound(estate);
 }
 
 /** A member votes only for itself. If it lacks a quorum and holds the votes of dead nodes, its next life uses them. */
 function stepOutToCall(m: Membership, estate: Estate, now: Millis, out: Outputs): void {
-  const holdsVotes = !m.quorate && m.state?.nodes.some(({ incarnation }) => estate.lives.includes(incarnation));
+  const holdsVotes =
+    !m.suspicion.quorate && m.state?.nodes.some(({ incarnation }) => estate.lives.includes(incarnation));
   if (!holdsVotes || m.phase.kind !== 'member') estate.callAt = now + m.options.timeout;
   else if (now >= estate.callAt) end(m, { kind: 'restart', why: 'it holds the votes that its domain lacks' }, out);
 }
@@ -82,7 +73,7 @@ function stepOutToCall(m: Membership, estate: Estate, now: Millis, out: Outputs)
 /** Ends a node whose directory belongs to a running domain that it cannot hear. It must not found a second one. */
 function refuseUnheardNeighbour(m: Membership, { heldElsewhereSince }: Estate, now: Millis, out: Outputs): void {
   if (heldElsewhereSince === null || m.phase.kind !== 'seeking' || m.phase.sight.found === 'somebody') return;
-  if (now - Math.max(heldElsewhereSince, m.domainHeardAt) < timeoutsToHearNeighbour * m.options.timeout) return;
+  if (now - Math.max(heldElsewhereSince, m.phase.domainHeardAt) < timeoutsToHearNeighbour * m.options.timeout) return;
   const why =
     'its directory is in use by a process that it cannot hear: give both the same transport and key, or a directory each';
   end(m, { kind: 'refused', why }, out);
@@ -96,17 +87,17 @@ function call(m: Membership, estate: Estate, state: DomainState, now: Millis, ou
   estate.callAt = now + m.options.heartbeat;
 }
 
-/** Takes the next steps that the answers allow. */
+/** Runs phase one and phase two of Paxos, as far as the answers allow. */
 function advance(m: Membership, estate: Estate, state: DomainState, now: Millis, out: Outputs): void {
   const answers = () => allPresent(m, estate, state);
-  if (!areEnough(state, answers()) || !fits(state, callerOf(m))) return wait(m, estate, state, now, out);
+  if (!canRecover(state, answers()) || !fits(state, callerOf(m))) return wait(m, estate, state, now, out);
   const ballot = estate.attempt?.ballot ?? prepare(m, estate, state, now);
   if (ballot === null) return;
   if (answers().some(({ promised }) => compareBallots(promised, ballot) > 0)) return pause(m, estate, now);
   let decree = estate.attempt?.decree ?? null;
   if (decree === null) {
     const promises = answers().filter(({ promised }) => compareBallots(promised, ballot) === 0);
-    if (!areEnough(state, promises)) return;
+    if (!canRecover(state, promises)) return;
     const carried = valueToCarry(new Map(promises.map(({ who, accepted }) => [wayTo(who).id, accepted])));
     if (carried === null && hasFallenSilent(m, state, promises, now)) return;
     decree = carried ?? replacing(m, estate, state, now);
@@ -116,7 +107,7 @@ function advance(m: Membership, estate: Estate, state: DomainState, now: Millis,
     estate.callAt = now;
   }
   const votes = answers().filter(({ accepted }) => accepted !== null && compareBallots(accepted.ballot, ballot) === 0);
-  if (areEnough(state, votes)) announce(m, estate, state, decree, now, out);
+  if (canRecover(state, votes)) announce(m, estate, state, decree, now, out);
 }
 
 /** Begins a ballot in the rank of a dead life. Null if this node has no life in the state. */
@@ -139,7 +130,7 @@ function prepare(m: Membership, estate: Estate, state: DomainState, now: Millis)
 /** Gives the ballot up, and leaves another proposer the time to finish. */
 function pause(m: Membership, estate: Estate, now: Millis): void {
   estate.attempt = null;
-  m.quietUntil = now + jittered(m, 2 * m.options.heartbeat);
+  holdUntil(m, now + jittered(m, 2 * m.options.heartbeat));
 }
 
 /** The decree that keeps the survivors, and replaces all other nodes by the restarted ones. Null if those are too few. */
@@ -156,8 +147,7 @@ function replacing(m: Membership, estate: Estate, state: DomainState, now: Milli
     cause: 'failed',
     dead: dead.has(incarnationOf(id)),
   }));
-  const wasIn = ({ who }: Presence) =>
-    changedSince([...knownDecrees(m)], 0, (change) => change.kind === 'join' && change.incarnation === who.incarnation);
+  const wasIn = ({ who }: Presence) => hasJoined(knownDecrees(m), 0, who.incarnation);
   const joins = answers
     .filter((answer) => answer.isOutside && fits(state, answer.who) && !wasIn(answer))
     .filter(({ who }) => (estate.present.get(wayTo(who).id)?.at ?? now) >= lately)
@@ -166,7 +156,7 @@ function replacing(m: Membership, estate: Estate, state: DomainState, now: Milli
   const releases = releasesBy(state, answers, excluded);
   const changes = [...exclusions, ...releases, ...joins].filter((one) => applyChange(draft, one));
   const decree = { number: draft.number, changes };
-  return changes.length > 0 && canGoOn(state, draft.nodes) && keepsWeight(state, decree) ? decree : null;
+  return changes.length > 0 && canGoOn(state, draft.nodes) && keepsWeight(state, draft.nodes) ? decree : null;
 }
 
 /** Releases the holders whose folders other processes have taken over (H2). */
@@ -179,7 +169,7 @@ function releasesBy(state: DomainState, answers: readonly Presence[], excluded: 
 
 /** True if the process that answers has been in the domain itself, and so may have states in memory. */
 function isLiving({ who, lives }: Presence): boolean {
-  return lives.includes(who.incarnation) || traitsOf(who)?.isReturning === true;
+  return lives.includes(who.incarnation) || who.capabilities.isReturning;
 }
 
 function isHeard(m: Membership, { id }: Seat, now: Millis, within = m.options.timeout): boolean {
@@ -208,7 +198,7 @@ function wait(m: Membership, estate: Estate, state: DomainState, now: Millis, ou
   const answers = allPresent(m, estate, state);
   // only a node that holds a life of the state can propose
   const mayPropose = ({ who, lives }: Presence): boolean => lives.length > 0 && fits(state, who);
-  const isHopeless = !areEnough(state, answers) || !answers.some(mayPropose);
+  const isHopeless = !canRecover(state, answers) || !answers.some(mayPropose);
   estate.overSince = isHopeless && hasEnded(m, state, answers, now, out) ? (estate.overSince ?? now) : null;
   if (estate.overSince !== null) return foundAnew(m, estate.overSince, state, answers, now, out);
   estate.isWaiting = true;
