@@ -1,6 +1,6 @@
 /**
- * Packs the small multicasts of a burst into one event for the core, a train: see lib/multicasts/train.ts. That halves the
- * sender's processor time for messages of 100 bytes. Receivers cannot tell.
+ * Packs the small multicasts of a burst into one event for the core, a train: see lib/multicasts/train.ts. Without trains,
+ * four members deliver a quarter to two fifths fewer messages of 100 bytes a second. Receivers cannot tell.
  *
  * Invariant: a train grows only while its leader is the last event in the inbox. So the core gets all events in their
  * order, and never sees a train change.
