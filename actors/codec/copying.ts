@@ -1,11 +1,12 @@
 /**
- * Copies values that two owners might otherwise change: an initial state belongs to the user who wrote it, who may use
- * it for two actors; and a message that observers see may be part of the state.
+ * Deep copies of values that two owners might otherwise change. A user may pass one initial state to two actors, and a
+ * message that a subscriber sees may also be part of the state.
  *
  * Everything that a message can contain is copied. Shared and circular references stay as they are within the copy.
- * Other values, such as instances of classes, are not copied.
+ * Unlike `structuredClone`, this keeps Buffers as Buffers, and leaves refs and other instances of classes as they are.
  */
 import { types } from 'node:util';
+import { isPlain } from './wire-format.js';
 
 /** A copy of a value. */
 export function copyOfValue<T>(value: T): T {
@@ -57,11 +58,6 @@ function shellOf(value: object): object | undefined {
 /** True for the typed arrays of JavaScript itself, and false for subclasses. */
 function isOwn(prototype: unknown): boolean {
   return Object.getPrototypeOf(prototype) === Object.getPrototypeOf(Uint8Array.prototype);
-}
-
-function isPlain(value: object): boolean {
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === Object.prototype || prototype === null;
 }
 
 function copyFields(value: object, copy: object, made: Map<object, object>): void {

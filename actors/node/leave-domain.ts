@@ -55,7 +55,7 @@ export function endHost(host: Host, error: Error | undefined): void {
   if (host.phase === 'left' || host.phase === 'refused') return;
   announceStop(host.system);
   host.phase = error ? 'refused' : 'left';
-  host.runtime.cancel(host.timer);
+  host.ticker.cancel();
   const why = (error ?? host.diskFailure)?.message ?? 'the node left its domain';
   for (const member of [...host.successors.values(), ...host.members.values()]) {
     finish(member, error ?? new NotAMember(member.group, why));
@@ -65,7 +65,6 @@ export function endHost(host: Host, error: Error | undefined): void {
   endRequests(host.life.requests, why, host.transport !== undefined);
   host.life.core = undefined;
   host.life.rekeying?.close();
-  host.life.shortcut?.close();
   host.inbox = [];
   host.life.trace?.close();
   endForcing(host, new CannotForce(why));

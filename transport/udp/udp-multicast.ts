@@ -13,7 +13,6 @@
 import type { Socket } from 'node:dgram';
 import type { Server } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { knownAddressesMax } from '../../lib/limits.js';
 import { formatAddress, parseAddress, type Endpoint } from '../addresses.js';
 import { codeOf, failedTo } from '../errors.js';
 import type { Keyring } from '../keyring.js';
@@ -22,7 +21,6 @@ import { refuseExposure } from '../sealing/exposure.js';
 import { sealedBytes } from '../sealing/frame.js';
 import { sealBytes, sealOf } from '../sealing/seal.js';
 import { SealedDatagrams } from '../sealing/sealed-datagrams.js';
-import { allowShortcut } from '../threads/shortcut.js';
 import type { Transport, TransportFactory, TransportHandlers } from '../transport.js';
 import { receive } from './datagrams-in.js';
 import { type DatagramsOut, sendOver } from './datagrams-out.js';
@@ -33,8 +31,8 @@ import { Streams } from './streams.js';
 import { bufferBytesWanted, checkRoute, closeSocket, openGroup, openPair, setBuffer } from './udp-sockets.js';
 
 /**
- * Under a key nobody believes a node before it has answered. Opening waits for so long, in milliseconds, so that this is done when the
- * core says its first word, and the word is not lost. A busy node may take longer; then the core says it again.
+ * With a key, peers drop a node's datagrams until it has answered their challenge. Opening waits so many milliseconds for
+ * that, so that the core's first packet is not lost. If a busy peer takes longer, the core retransmits.
  */
 const introductionMillis = 20;
 
@@ -55,7 +53,7 @@ const introductionMillis = 20;
  * ```
  */
 export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactory {
-  return allowShortcut(async (domain, handlers, keyring, insecure = false): Promise<Transport> => {
+  return async (domain, handlers, keyring, insecure = false): Promise<Transport> => {
     const place = multicastPlaceOf(options, domain);
     const { on, multicast, ttl, unicastPort } = place;
     const where = `UDP multicast ${formatAddress(multicast.host, multicast.port)} on ${on.address} (${on.name})`;
@@ -79,7 +77,7 @@ export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactor
       await closeSocket(group);
       throw error;
     }
-  });
+  };
 }
 
 interface Opened {
@@ -102,7 +100,6 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
   const own: Endpoint = { host: on.address, port, family: on.family };
   const address = formatAddress(own.host, port);
   const reporter = createReporter((error) => handlers.error(error));
-  const endpointOf = createEndpoints(on.family);
   let isClosing = false;
   let closed: Promise<void> | undefined;
 
@@ -156,7 +153,6 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
     handlers,
     reporter,
     localAddress: own.host,
-    peersAreWhereTheySay: true,
   });
   sealed?.greet();
   unicast.on('message', incoming.unicast);
@@ -202,7 +198,7 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
         return;
       }
       const endpoint = endpointOf(to);
-      if (endpoint !== null) out.send(bytes, endpoint);
+      if (endpoint?.family === on.family) out.send(bytes, endpoint);
       else reporter.report('unicast-address', `unicast to '${to}': not an IPv${on.family} address with a port`);
     },
     stream: (to, bytes) => streams.write(to, bytes),
@@ -246,21 +242,11 @@ function wrapping(
   return hasChecksums ? (bytes) => [bytes, sealOf(bytes)] : undefined;
 }
 
-/** Finds the endpoint of an address, parsed once; null if the address is none or of the other family. */
-function createEndpoints(family: 4 | 6): (address: string) => Endpoint | null {
-  const endpoints = new Map<string, Endpoint | null>();
-  return (address) => {
-    const known = endpoints.get(address);
-    if (known !== undefined) return known;
-    if (endpoints.size >= knownAddressesMax) endpoints.clear();
-    let endpoint: Endpoint | null = null;
-    try {
-      endpoint = parseAddress(address);
-      if (endpoint.family !== family) endpoint = null;
-    } catch {
-      // an address may have come over the network: no reason to fail
-    }
-    endpoints.set(address, endpoint);
-    return endpoint;
-  };
+/** The endpoint of an address; null if the text is no address. It may have come over the network, so that is no error. */
+function endpointOf(address: string): Endpoint | null {
+  try {
+    return parseAddress(address);
+  } catch {
+    return null;
+  }
 }
