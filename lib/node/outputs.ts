@@ -206,16 +206,15 @@ function followState(node: Node, state: DomainState, decree: Decree | null): voi
 
 function traceDomain(node: Node, before: DomainState | null, state: DomainState, decree: Decree | null): void {
   if (!node.options.trace) return;
-  // the first state comes as a whole, with the decree that made it
-  const last = decree ?? node.membership.log.at(-1);
+  // the first state comes as a whole, and the log may already hold later decrees than the one that made it
+  const changes = (decree ?? node.membership.log.find(({ number }) => number === state.number))?.changes ?? [];
   const left = new Map<NodeId, LeaveCause>();
-  for (const change of last?.number === state.number ? last.changes : []) {
+  for (const change of changes) {
     if (change.kind !== 'leave' && change.kind !== 'exclude') continue;
     const isGone = before === null || before.nodes.some(({ id }) => id === change.node);
     if (isGone && !left.has(change.node)) left.set(change.node, change.kind === 'leave' ? 'left' : change.cause);
   }
   const { rules } = state;
-  const changes = last?.number === state.number ? last.changes : [];
   // a later exclusion of the same node only releases it as a holder
   const exclusions = changes.filter((change) => change.kind === 'exclude');
   const dead = [...left.keys()].filter((id) => exclusions.find((change) => change.node === id)?.dead);

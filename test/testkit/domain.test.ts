@@ -356,3 +356,13 @@ test('convergence waits until a barrier is delivered, not only until all have re
     domain.stop();
   }
 });
+
+for (const name of ['a', 'x']) {
+  test(`node ${name} resumes the directory of a crashed node a, and its trace names the dead`, async (t) => {
+    const domain = await testDomain({ nodes: 1, machine: () => 'one', groups: { directory: 'data' }, spawn });
+    domain.crash('a');
+    await domain.join(name);
+    await t.notThrowsAsync(domain.expectConverged());
+    domain.stop();
+  });
+}
