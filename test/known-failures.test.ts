@@ -1,12 +1,12 @@
 /**
  * The runs that are known to fail, each with its reason. Each is replayed, and has to fail exactly as recorded. If one
  * passes, either its cause is mended, or its seed now plays something else: find out which. Then remove the record and
- * its paragraph in docs/guarantees.md, or record a seed that shows the cause again.
+ * its sentence in the manual, or record a seed that shows the cause again.
  *
  * One more cause has no seed here. A disk that an operator has given up can resume alone, and the nodes that were forced
  * on then stop rather than follow it. `npm run sim -- --durable` reports that, rarely, as "stops again and again" after
  * "its old logs are there at the next restart". The node on that disk cannot know that it was given up.
- * test/durable/copies.test.ts plays this situation, and docs/disk.md gives the remedy.
+ * test/durable/copies.test.ts plays this situation, and docs/operating.md gives the remedy.
  */
 import test from 'ava';
 import { playCourse, readCourse } from './explorer/deployment/course.js';

@@ -33,6 +33,7 @@ const aroundGuides: Readonly<Record<string, string>> = {
   'inspector.md': around,
   'metrics.md': 'declare const system: Ref<unknown>;',
   'moving.md': '',
+  'quorum.md': '',
   'refs.md': `
     type Desk = Ref<{ readonly order: string; readonly replyTo: Ref<number> }>;
     declare const system: Ref<unknown>;
