@@ -1,8 +1,9 @@
 /**
- * The contents of the objects in a state: records them, compares them with later contents, and restores them. See
- * custody.ts.
+ * Shallow copies of the objects in a state. The mutation guard (custody.ts) records them before a reader runs, compares
+ * them afterwards, and rebuilds the state from them if the reader has changed it.
  */
 import { types } from 'node:util';
+import { isPlain } from './wire-format.js';
 
 /** The contents of an object: the keys of a plain object or a Map, and the values of any. */
 export interface Contents {
@@ -26,11 +27,6 @@ export function sizeOf(value: object): number {
   if (Array.isArray(value)) return value.length;
   if (value instanceof Map || value instanceof Set) return value.size;
   return ArrayBuffer.isView(value) ? value.byteLength / 64 : 0;
-}
-
-function isPlain(value: object): value is Record<string, unknown> {
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === Object.prototype || prototype === null;
 }
 
 /** Undefined for values that are not examined, such as refs. */

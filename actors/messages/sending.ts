@@ -1,5 +1,6 @@
 /**
- * Hands the multicasts of this node's members to the core. Refuses those that cannot be sent with an error that the caller sees.
+ * Checks, encodes and numbers the multicasts of this node's members, and puts them into the core's inbox. If a multicast
+ * cannot be sent, the caller gets an error, and the multicast has used no number.
  */
 import type { Ask, NodeEvent, RequestId } from '../../lib/events.js';
 import { isJoined, isSending } from '../../lib/member/phase.js';
@@ -8,9 +9,8 @@ import { wedgedFor } from '../../lib/looking/inspect.js';
 import { isOnlyDelayed } from '../../lib/membership/outliving.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, NotEncodable, OrderTooWeak } from '../types/errors.js';
 import { guardOf } from '../host/calls.js';
-import type { Host, Member } from '../host/host.js';
+import { type Host, type Member, tell } from '../host/host.js';
 import { internal, kindStructure } from '../codec/internal.js';
-import { discard } from '../codec/pool.js';
 import { encodePayload } from './payload.js';
 import { Leader, couple, coupleBytes, leaderIn, mayFollow } from './trains.js';
 import { classOf, closeAll, createOutbox, nextNumber, queuedBytes, type Outbox } from '../queues/receipts.js';
@@ -18,7 +18,6 @@ import { contextIfFits } from '../codec/trace-context.js';
 import { definition, takeWanted, type StructureTable } from '../codec/structures.js';
 import { isBytes } from '../codec/values.js';
 import { Queue } from '../../lib/queue.js';
-import { wakeToSend } from '../host/waking.js';
 
 const orders: readonly Order[] = ['fifo', 'causal', 'total', 'barrier'];
 
@@ -192,8 +191,6 @@ function handPlain(member: Member, payload: Uint8Array, order: Order, uniform: b
   const leader = isSending(member) ? leaderIn(host.inbox, group, order, uniform) : undefined;
   if (leader && mayFollow(leader, number, payload.length)) {
     outbox.waiting.addFollower(number, couple(leader, payload), kind);
-    // a user's codec may keep the bytes that it has returned
-    if (member.membership.structures) discard(payload);
   } else {
     post(member, new Leader(group, number, payload, order, uniform, member.isDurable));
     outbox.waiting.add(number, payload, kind);
@@ -229,9 +226,8 @@ function takeNumber(member: Member, length: number, kind: number): number {
 
 /** Puts a multicast into the core's inbox. While the member is not in its group, the multicast waits. */
 function post(member: Member, event: NodeEvent): void {
-  if (!isSending(member)) return void member.held.push(event);
-  member.host.inbox.push(event);
-  wakeToSend(member.host);
+  if (isSending(member)) tell(member.host, event);
+  else member.held.push(event);
 }
 
 function full({ outbox, group }: Member): GroupFull {
