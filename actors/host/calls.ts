@@ -16,7 +16,9 @@ interface Call {
 
 const calls = new AsyncLocalStorage<Call | undefined>();
 let callsOpen = 0;
-let isLastAsynchronous = false;
+/** The storage stays on for so many turns after an asynchronous call, since the next one is likely to come. */
+const turnsKept = 100;
+let turnsLeft = 0;
 
 /**
  * After this many calls without a promise, the library takes a function for synchronous. Its text does not show it: `(state, message) =>
@@ -52,7 +54,7 @@ function callWatched<A, B, C>(member: Member, f: (a: A, b: B, ctx: C) => unknown
   const close = () => {
     open.open = false;
     callsOpen -= 1;
-    isLastAsynchronous = member.asynchronous;
+    if (member.asynchronous) turnsLeft = turnsKept;
   };
   let result: unknown;
   try {
@@ -95,7 +97,8 @@ export function callTrusted<A, B, C>(member: Member, f: (a: A, b: B, ctx: C) => 
  * take about three times as long. Each switch is slow too, so the run loop calls this only once a turn.
  */
 export function releaseStorage(): void {
-  if (callsOpen === 0 && !isLastAsynchronous) calls.disable();
+  if (turnsLeft > 0) turnsLeft -= 1;
+  else if (callsOpen === 0) calls.disable();
 }
 
 /** Runs `f` outside of any function's call, so that it may await everything. */

@@ -16,10 +16,20 @@ import { Queue } from '../../lib/queue.js';
 export interface Scheduler {
   /** The clock that budgets are measured by, in milliseconds. */
   clock(): number;
-  /** Calls `run` when the running callback has returned, like `process.nextTick`. */
+  /** Calls `run` before the event loop goes on: see {@link afterCallback}. */
   inline(run: () => void): void;
   /** Calls `run` when the event loop has had a round, like `setImmediate`. */
   defer(run: () => void): void;
+}
+
+const resolved = Promise.resolve();
+
+/**
+ * Calls `run` when the running callback has returned, and the promise handlers that it has set off. So their multicasts
+ * share a frame, and code that subscribes after an `await` misses no event.
+ */
+export function afterCallback(run: () => void): void {
+  void resolved.then(() => process.nextTick(run));
 }
 
 /** The longest time for which the library works without a pause. It is short against the times of the failure detector. */
@@ -92,11 +102,6 @@ export class RunLoop<Task> {
     return this.#isIdle;
   }
 
-  /** True if the next turn has something to do. */
-  get hasWork(): boolean {
-    return this.#hasInput || this.#flushes.length > 0 || this.hasBacklog;
-  }
-
   /** True if a member waits for its share of a turn. */
   get hasBacklog(): boolean {
     return this.#runnable.length > 0;
@@ -125,7 +130,7 @@ export class RunLoop<Task> {
 
   /** Called once for each {@link Stages.requestPoll}. */
   poll(): void {
-    if (this.hasWork) this.scheduler.inline(this.#polledTurn);
+    if (this.#hasInput || this.#flushes.length > 0 || this.hasBacklog) this.scheduler.inline(this.#polledTurn);
     else this.#isIdle = true;
   }
 

@@ -10,7 +10,7 @@ import type { FileSystem } from '../disk/file-system.js';
 import { systemFiles } from '../disk/system-files.js';
 import { createIncarnations } from './incarnations.js';
 import { isDead, ownProcess } from './process-identity.js';
-import type { Scheduler } from './run-loop.js';
+import { afterCallback, type Scheduler } from './run-loop.js';
 
 /** A timer; opaque. */
 export type Timer = object;
@@ -53,7 +53,7 @@ export function systemRuntime(): Runtime {
   return {
     scheduler: {
       clock: () => performance.now(),
-      inline: (run) => process.nextTick(run),
+      inline: afterCallback,
       defer: (run) => void setImmediate(run),
     },
     now: () => performance.now(),

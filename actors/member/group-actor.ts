@@ -74,6 +74,7 @@ export function enqueueOver(member: Member, status: 'left' | 'excluded', why: Er
 function schedule(member: Member): void {
   if (member.batch !== 'none' || member.mailbox.isEmpty) return;
   member.batch = 'runnable';
+  if (member.actor.shutdownPeriod !== undefined) member.actor.clearTimeout();
   member.host.loop.enqueue(member);
 }
 
@@ -81,7 +82,6 @@ function schedule(member: Member): void {
 export function runBatch(member: Member, budget: Budget): void {
   if (isGone(member)) return;
   member.batch = 'running';
-  if (member.actor.shutdownPeriod !== undefined) member.actor.clearTimeout();
   if (member.custody) {
     takeBack(member);
     forget(member);

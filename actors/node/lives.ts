@@ -93,15 +93,18 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   host.loop.wake();
 }
 
+/** What a member has left behind that a subscriber has spawned while the former life ended. */
+const nothingUnsent: Undelivered = { forced: false, isDisplaced: false, unsent: [], uncertain: [], dispatched: [] };
+
 /**
  * Gives the member an outbox for the new life. `node` is the id of the former life, and `unsent` what the member has left
  * there. Unless it waits for a predecessor, the member joins its group again.
  */
-function beginAgain(member: Member, node: NodeId, unsent: Undelivered | undefined): void {
+function beginAgain(member: Member, node: NodeId, unsent = nothingUnsent): void {
   const { host, group, merging, outbox: former } = member;
   member.outbox = outboxOf(host, group, member.isDurable);
   member.held = carryOver(member, former, node);
-  if (!unsent) return;
+  if (host.members.get(group) !== member) return;
   merging?.outboxes.push(former);
   enqueueReborn(member, unsent);
   advance(member, { kind: 'reincarnate', hasToMerge: merging !== undefined });

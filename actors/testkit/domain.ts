@@ -498,15 +498,14 @@ function activityOf(nodes: Iterable<Living<unknown>>): Activity {
 
 /** True if an actor of the node works or has messages to process. */
 function isBusy(host: Host): boolean {
-  if (host.phase === 'opening' || host.loop.hasWork) return true;
+  if (host.phase === 'opening' || !host.loop.isIdle) return true;
   for (const { batch } of host.members.values()) if (batch === 'running') return true;
-  return hasBusyActor(host.system, host.actor);
+  return hasBusyActor(host.system);
 }
 
 /** This runs for each node after each event, so it copies nothing. */
-function hasBusyActor({ children }: NactParent, except?: NactActor): boolean {
+function hasBusyActor({ children }: NactParent): boolean {
   for (const actor of children.values()) {
-    if (actor === except) continue;
     if ((actor as { busy?: boolean }).busy === true || (actor.children.size > 0 && hasBusyActor(actor))) return true;
   }
   return false;

@@ -4,7 +4,6 @@
  * Time is that of the simulated network. A paused process receives nothing, and its timers do not fire. When it
  * continues, the overdue timers fire first, and then it receives what its sockets hold, as in an event loop.
  */
-import { nextTick } from 'node:process';
 import type { Found, NodeEvent } from '../../lib/events.js';
 import type { Transport, TransportFactory, TransportHandlers } from '../../transport/transport.js';
 import { schedule } from '../../transport/simulation/agenda.js';
@@ -20,6 +19,7 @@ import {
 } from '../../transport/simulation/medium.js';
 import { integer, type Random } from '../../transport/simulation/random.js';
 import type { FileSystem } from '../disk/file-system.js';
+import { afterCallback } from '../host/run-loop.js';
 import type { Runtime, Timer } from '../host/runtime.js';
 
 /** A process with all its mutable state. */
@@ -182,7 +182,7 @@ export function runtimeOf(
 ): Runtime {
   const { life } = process;
   const inline = (run: () => void): void =>
-    nextTick(() => (process.paused ? process.overdue.push(() => inline(run)) : run()));
+    afterCallback(() => (process.paused ? process.overdue.push(() => inline(run)) : run()));
   const runtime: Runtime = {
     isVirtual: true,
     scheduler: { clock, inline, defer: (run) => void runtime.after(0, run) },

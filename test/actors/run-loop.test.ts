@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../actors/host/registry.js';
 import { Budget } from '../../actors/host/run-loop.js';
-import { memoryHub, multicast, read, spawnReplicated, deliveries } from '../../actors/index.js';
+import { explain, memoryHub, multicast, read, spawnReplicated, deliveries } from '../../actors/index.js';
 import { nextTick } from '../../lib/sides/node.js';
 import { append, patient, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
@@ -106,4 +106,27 @@ test.serial('what an asynchronous function sends is not delivered as a part of i
   const seen = new Promise((resolve) => deliveries(ref).subscribe(() => resolve(read(orders, (count) => count))));
   multicast(orders, 1);
   t.is(await seen, 1);
+});
+
+test.serial('code that subscribes to a new member after an await misses none of its views', async (t) => {
+  const { node } = await idleMember(t);
+  const spawnLater = () => Promise.resolve(spawnReplicated(node, append, 'late', { initialState: [] }));
+  const firstView = new Promise((resolve) =>
+    setImmediate(() => void spawnLater().then((ref) => resolve(explain(ref).view))),
+  );
+  t.is(await firstView, null);
+});
+
+test.serial('shutdownAfter does not end a member whose message waits behind those of other groups', async (t) => {
+  const { node, host } = await idleMember(t);
+  const block = (): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1100);
+  const busy = spawnReplicated(node, (count: number) => (block(), count + 1), 'busy', { initialState: 0 });
+  await viewOf(busy, 1);
+  const ref = spawnReplicated(node, append, 'brief', { initialState: [], shutdownAfter: 1000 });
+  await viewOf(ref, 1);
+  await eventually(() => host.loop.isIdle, 'the node is idle');
+  multicast(busy, 0);
+  await multicast(ref, 1).delivered;
+  t.deepEqual(await read(ref, (list) => list), [1]);
+  t.notThrows(() => multicast(ref, 2));
 });

@@ -2,7 +2,16 @@
 import test from 'ava';
 import { dispatch } from 'nact';
 import { memberOf } from '../../actors/host/registry.js';
-import { type GroupRef, leave, read, spawnMember, spawnReplicated, status } from '../../actors/index.js';
+import {
+  events,
+  type GroupRef,
+  leave,
+  multicast,
+  read,
+  spawnMember,
+  spawnReplicated,
+  status,
+} from '../../actors/index.js';
 import { beginRejoin } from '../../actors/member/lifecycle.js';
 import { testDomain } from '../../actors/testkit/index.js';
 
@@ -101,4 +110,45 @@ test('the seed cuts turns short, and no simulated time passes while a member wor
   t.true(cuts.length > 16);
   t.deepEqual(await cutsOf(1), cuts);
   t.notDeepEqual(await cutsOf(2), cuts);
+});
+
+test("idle rounds of the event loop between a test's steps do not change the run of a seed", async (t) => {
+  const traceOf = async (pause: () => Promise<unknown>): Promise<string> => {
+    const domain = await testDomain({ seed: 7, spawn: counter });
+    for (let round = 0; round < 5; round++) {
+      const receipts = domain.nodes.map(({ actors }) => multicast(actors, round));
+      await domain.until(receipts[0]!.delivered);
+      await pause();
+    }
+    domain.stop();
+    return JSON.stringify(domain.trace);
+  };
+  t.is(await traceOf(() => new Promise(setImmediate)), await traceOf(() => Promise.resolve()));
+});
+
+test('a member that a subscriber spawns while its node is excluded joins with the next incarnation', async (t) => {
+  let release = (): void => undefined;
+  const blocked = new Promise<void>((resolve) => (release = resolve));
+  const slowAtC = (name: string) => async (sum: number, n: number) => (name === 'c' && (await blocked), sum + n);
+  const domain = await testDomain({
+    spawn: (system, name) => spawnReplicated(system, slowAtC(name), 'g', { initialState: 0 }),
+  });
+  const { system, actors } = domain.node('c');
+  let late: GroupRef<number, number> | undefined;
+  // the actor is blocked, so it tells of the stable multicast only at the end of the incarnation
+  events(actors).subscribe(({ kind }) => {
+    if (kind === 'stable') late ??= spawnReplicated(system, add, 'late', { initialState: 3 });
+  });
+  dispatch(domain.node('a').actors, 1);
+  await domain.advance(100);
+  dispatch(actors, 2);
+  await domain.advance(500);
+  domain.pause('c');
+  await domain.advance(5000);
+  t.is(late, undefined);
+  domain.resume('c');
+  await domain.until(() => late !== undefined);
+  release();
+  t.is(await domain.until(read(late!, (sum) => sum)), 3);
+  domain.stop();
 });
