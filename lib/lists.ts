@@ -48,25 +48,6 @@ export function grown<T>(items: readonly T[], item: T): readonly T[] {
   return items;
 }
 
-/** Longer lists are few, and are not shared. */
-const sharedLengthMax = 16;
-
-/**
- * Makes a function that gives back a list to keep for long: the last one of that length, if that is equal. Thousands of
- * groups that change together then share their lists. Nobody may change such a list.
- */
-export function sharingLists<T>(isSame: (a: T, b: T) => boolean = Object.is): (items: readonly T[]) => readonly T[] {
-  const byLength = new Array<readonly T[] | undefined>(sharedLengthMax + 1).fill(undefined);
-  return (items) => {
-    const { length } = items;
-    if (length === 0 || length > sharedLengthMax) return trimmed(items);
-    const last = byLength[length];
-    let same = 0;
-    while (last && same < length && isSame(last[same] as T, items[same] as T)) same++;
-    return last && same === length ? last : (byLength[length] = items.slice());
-  };
-}
-
 /** Makes an entry the newest of a map, and drops the oldest if the map then has more than `sizeMax`. */
 export function setRecent<K, V>(map: Map<K, V>, key: K, value: V, sizeMax: number): void {
   map.delete(key);

@@ -8,7 +8,6 @@
 import { assert, assertNever } from '../assert.js';
 import { nodeId, type DecreeNumber, type NodeId, type ViewId } from '../ids.js';
 import { creationsPerDecreeMax, groupIdsPerDecree, groupsMax, joinsPerDecreeMax, nodesMax } from '../limits.js';
-import { sharingLists } from '../lists.js';
 import { founderOf } from './domain-ids.js';
 import { versionAfter } from './protocol.js';
 import { asHolder, holdersOf, keepsRoster, rosterAfter } from './roster.js';
@@ -24,8 +23,6 @@ import type {
   LeaveCause,
   NodeInfo,
 } from './state.js';
-
-const shared = sharingLists<GroupMember>((a, b) => a.node === b.node && a.joined === b.joined);
 
 /** The next configuration, while single changes are applied to it. */
 export interface Draft {
@@ -143,11 +140,11 @@ function enter(draft: Draft, name: string, id: NodeId, settings: GroupSettings):
     if (draft.creations >= creationsPerDecreeMax || draft.groups.size >= groupsMax) return false;
     const groupId = draft.number * groupIdsPerDecree + draft.creations;
     draft.creations += 1;
-    draft.groups.set(name, { id: groupId, name, settings, view: viewOf(draft), members: shared([member]) });
+    draft.groups.set(name, { id: groupId, name, settings, view: viewOf(draft), members: [member] });
     return true;
   }
   if (!sameSettings(group.settings, settings) || group.members.some(({ node }) => node === id)) return false;
-  draft.groups.set(name, { ...group, view: viewOf(draft), members: shared(group.members.concat(member)) });
+  draft.groups.set(name, { ...group, view: viewOf(draft), members: group.members.concat(member) });
   return true;
 }
 
@@ -158,7 +155,7 @@ function enter(draft: Draft, name: string, id: NodeId, settings: GroupSettings):
 function withdraw(draft: Draft, name: string, id: NodeId): boolean {
   const group = draft.groups.get(name);
   if (group === undefined || !group.members.some(({ node }) => node === id)) return false;
-  const members = shared(group.members.filter(({ node }) => node !== id));
+  const members = group.members.filter(({ node }) => node !== id);
   if (members.length === 0) draft.groups.delete(name);
   else draft.groups.set(name, { ...group, view: viewOf(draft), members });
   return true;
