@@ -1,24 +1,34 @@
 /**
- * What `npm test` runs: the build, the static checks and the tests. With `--core` it is what `npm run test:core` runs:
- * the build, the import rules, and the tests that start no other program.
+ * What `npm test` runs: the build, then the static checks beside ava with the first tier of tests.
  *
  * Each check and each test counts as one. The counts go to dist/check.json, and the last line printed is `N passed, N
  * failed`. Every check runs even if another has failed, except after a failed build: nothing can be said about a tree
  * that does not build.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
-import { bundle } from './bundle.mjs';
-import { lanes, longerLived, shortLived } from './lanes.mjs';
+import { inPrivateNetwork } from './network.mjs';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const folders = ['lib', 'transport', 'actors', 'examples', 'bench', 'test'];
 const resultFile = 'dist/check.json';
-process.chdir(root);
+
+const script = (name) => ['npm', 'run', '--silent', name];
+
+/** Each has a name and a command. `isShown` prints its output even if it passes. */
+const staticChecks = [
+  ['lint', script('lint')],
+  ['format', script('format:check')],
+  ['import rules', script('imports')],
+  ['API reference without warnings', [...script('docs'), '--', '--emit', 'none']],
+  ['API as in its report', script('surface')],
+  ['nothing unused', script('unused')],
+  ['no install scripts and no known vulnerabilities', ['node', '.ci/dependencies.mjs'], { isShown: true }],
+  ['the package, installed into an empty project', ['node', '.ci/installed.mjs'], { isShown: true }],
+];
 
 let passed = 0;
 let failed = 0;
@@ -36,14 +46,12 @@ function count(ok, name) {
   }
 }
 
-/** Starts a tool of node_modules/.bin, or Node.js; the promise holds its exit code (null: killed by a signal). */
-function tool(name, args, stdio, env = process.env, prefix = []) {
-  const program = name === 'node' ? process.execPath : path.join('node_modules', '.bin', name);
-  const [command, ...rest] = [...prefix, program, ...args];
-  const child = spawn(command, rest, { stdio, env });
+/** Starts a command; the promise holds its exit code (null: killed by a signal). */
+function start([command, ...args], stderr, env = process.env) {
+  const child = spawn(command, args, { stdio: ['ignore', 'pipe', stderr], env });
   const done = new Promise((resolve) => {
     child.on('error', (error) => {
-      console.error(`${name}: ${error.message}`);
+      console.error(`${command}: ${error.message}`);
       resolve(1);
     });
     child.on('close', resolve);
@@ -51,15 +59,12 @@ function tool(name, args, stdio, env = process.env, prefix = []) {
   return { child, done };
 }
 
-/**
- * Runs one check and holds its output back, so that two checks can run beside each other. It prints the output
- * afterwards if the check has failed or if `isShown` is set. `prefix` goes before the command.
- */
-async function check(name, command, args, { isShown = false, prefix = yielding } = {}) {
+/** Runs one check. Holds its output back until the end, so that it does not mix with ava's. */
+async function check(name, command, { isShown = false } = {}) {
   const from = performance.now();
-  const { child, done } = tool(command, args, ['ignore', 'pipe', 'pipe'], process.env, prefix);
+  const { child, done } = start(command, 'pipe');
   const output = [];
-  for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => output.push(chunk));
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => output.push(chunk));
   const ok = (await done) === 0;
   console.log(`${ok ? '✔' : '✘'} ${name} (${((performance.now() - from) / 1000).toFixed(1)} s)`);
   if (!ok || isShown) process.stdout.write(Buffer.concat(output));
@@ -68,9 +73,8 @@ async function check(name, command, args, { isShown = false, prefix = yielding }
   return ok;
 }
 
-/** Runs checks one after the other. */
-async function checks(list) {
-  for (const each of list) await check(...each);
+async function checkStatically() {
+  for (const each of staticChecks) await check(...each);
 }
 
 /** Removes the output of sources that were renamed or deleted. Otherwise ava would go on running it. */
@@ -85,20 +89,19 @@ function removeOrphans() {
 }
 
 /**
- * Runs a lane of tests with ava's usual output and counts from that. (Its TAP output would be easier to read for a
- * program. But ava 7.0 crashes in it when a test times out or calls process.exit, and takes the rest of the run along.)
+ * Runs ava with its usual output and counts from that. (Its TAP output would be easier to read for a program. But ava
+ * 7.0 crashes in it when a test times out or calls process.exit, and takes the rest of the run along.)
  *
  * The exit code decides whether all is well. If it is, the count is that of ava's own summary, otherwise that of the
  * lines that ava has marked.
  */
-async function ava(lane, more, prefix = []) {
-  const colour = process.stdout.isTTY ? ['--color'] : [];
-  const args = [...colour, '--config', lane];
+async function ava() {
+  const command = ['node_modules/.bin/ava', ...(process.stdout.isTTY ? ['--color'] : [])];
   // with TERM=linux ava would use other marks than those that this function looks for
-  const env = { ...process.env, ...more, TERM: process.env.TERM === 'linux' ? 'xterm' : process.env.TERM };
+  const env = { ...process.env, TERM: process.env.TERM === 'linux' ? 'xterm' : process.env.TERM };
   // no test reaches another machine, and Node.js would read all these certificates at each start
   delete env.NODE_EXTRA_CA_CERTS;
-  const { child, done } = tool('ava', args, ['ignore', 'pipe', 'inherit'], env, [...prefix, ...network]);
+  const { child, done } = start(inPrivateNetwork(command), 'inherit', env);
   let marked = 0;
   let summary = 0;
   const wrong = [];
@@ -127,75 +130,12 @@ async function ava(lane, more, prefix = []) {
   for (const title of wrong) count(false, title);
 }
 
-/** The command that runs another in a network of its own, so that nothing that tests send leaves this machine. */
-const privateNetwork = '.ci/private-network';
-const network = spawnSync(privateNetwork, ['true']).status === 0 ? [privateNetwork] : [];
-
-/** The command that makes another yield the processor to the tests in real time. */
-const yielding = spawnSync('nice', ['true']).status === 0 ? ['nice', '-n', '10'] : [];
-
-/** The arguments with which Node.js runs a tool of node_modules/.bin for a few seconds. */
-const briefly = (name, ...args) => [...shortLived, `node_modules/.bin/${name}`, ...args];
-
-const lint = ['lint', 'node', ['.ci/lint.mjs']];
-const format = ['format', 'node', ['.ci/format.mjs']];
-const importRules = ['import rules', 'node', briefly('depcruise', '--config', '.dependency-cruiser.cjs', ...folders)];
-const dependencies = [
-  'no install scripts and no known vulnerabilities',
-  'node',
-  ['.ci/dependencies.mjs'],
-  { isShown: true },
-];
-const others = [
-  ['API reference without warnings', 'node', briefly('typedoc', '--emit', 'none')],
-  ['API as in its report', 'node', [...shortLived, '.ci/api.mjs']],
-  ['nothing unused', 'node', briefly('knip')],
-];
-/** This check runs the demo in real time, so it must not yield. */
-const installed = [
-  'the package: its types for every resolver, its fields, installed into an empty project',
-  'node',
-  ['.ci/installed.mjs'],
-  { isShown: true, prefix: [] },
-];
-
-/** The variables by which the processes of the tests start from bundles. */
-async function shortcuts() {
-  return { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} ${await bundle()}` };
-}
-
-/** The variables that give V8's flags to the processes of the tests in real time. */
-const v8Flags = { TEST_V8_FLAGS: shortLived.join(' '), TEST_FILE_V8_FLAGS: longerLived.join(' ') };
-
-async function checkCore() {
-  const { computing, realTime } = lanes(true);
-  const env = await shortcuts();
-  // fewer random runs than in `npm test`
-  await Promise.all([
-    checks([importRules]),
-    ava(computing, { SEEDS: '20' }, yielding),
-    ava(realTime, { ...env, ...v8Flags }),
-  ]);
-}
-
-async function checkAll() {
-  const { computing, realTime, trials } = lanes(false);
-  const env = await shortcuts();
-  const beside = [checks([lint, format, importRules, ...others, dependencies]), ava(computing, {}, yielding)];
-  // the trials compare measured figures with limits, so only work that yields runs beside them
-  await ava(trials, env);
-  await Promise.all([ava(realTime, { ...env, ...v8Flags }), check(...installed), ...beside]);
-}
-
 mkdirSync('dist', { recursive: true });
 rmSync(resultFile, { force: true });
 removeOrphans();
 
-const isBuilt =
-  (await check('build', 'tsc', ['-b'], { prefix: [] })) &&
-  (await check('build for Jest', 'node', ['.ci/commonjs.mjs'], { prefix: [] }));
-if (isBuilt) {
-  await (process.argv.includes('--core') ? checkCore() : checkAll());
+if (await check('build', script('build'))) {
+  await Promise.all([checkStatically(), ava()]);
   if (tests === 0) count(false, 'no test has passed');
 }
 

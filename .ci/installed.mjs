@@ -15,7 +15,6 @@ import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, wr
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { shortLived } from './lanes.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const project = mkdtempSync(path.join(tmpdir(), 'nact-groups-installed-'));
@@ -113,7 +112,7 @@ function check() {
   if (dead.length > 0) throw new Error(`not in the package (see 'files' of package.json):\n${dead.join('\n')}`);
   const file = path.join(project, packed.filename);
   must('publint', bin('publint'), [file, '--strict']);
-  must('arethetypeswrong', process.execPath, [...shortLived, bin('attw'), file, '--profile', 'strict']);
+  must('arethetypeswrong', process.execPath, [bin('attw'), file, '--profile', 'strict']);
   write('package.json', JSON.stringify({ name: 'installed', private: true }));
   const types = `@types/node@${devDependencies['@types/node']}`;
   const wanted = [`./${packed.filename}`, `nact@${devDependencies.nact}`, `rxjs@${devDependencies.rxjs}`, types];
@@ -155,7 +154,7 @@ function check() {
       path.join(folder, 'tsconfig.json'),
       JSON.stringify({ compilerOptions: { ...compilerOptions, skipLibCheck: true } }),
     );
-    must(`TypeScript, ${moduleResolution}`, process.execPath, [...shortLived, tsc, '-p', folder]);
+    must(`TypeScript, ${moduleResolution}`, process.execPath, [tsc, '-p', folder]);
   }
   if (process.argv.includes('--sources')) checkSources();
   report(packed);

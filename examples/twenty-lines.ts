@@ -2,7 +2,7 @@
  * A replicated actor in twenty lines. Start it in several terminals: each has the same stock. Kill any of them, and the
  * others go on.
  */
-/* eslint @typescript-eslint/no-unnecessary-type-assertion: off */
+/* oxlint-disable typescript/no-unnecessary-type-assertion */
 import { start, dispatch } from 'nact';
 import { groups, leaveDomain, spawnReplicated, read, views } from 'nact-groups';
 

@@ -65,7 +65,14 @@ export interface ViewInfo {
  * ```
  */
 export type GroupStatus =
-  'joining' | 'transferring' | 'active' | 'changing' | 'wedged' | 'excluded' | 'left' | 'disconnected';
+  | 'joining'
+  | 'transferring'
+  | 'active'
+  | 'changing'
+  | 'wedged'
+  | 'excluded'
+  | 'left'
+  | 'disconnected';
 
 /**
  * Names a request for ever: the node that asked, and a number. The number counts up from 1 over all requests that the

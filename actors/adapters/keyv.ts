@@ -100,7 +100,8 @@ export class KeyvStore extends EventEmitter {
   async get<Value>(key: string): Promise<Value | undefined> {
     const inMap = this.#keyOf(key);
     return (this.#mayReadLocally() ? this.#localEntry(inMap) : await this.#map.fetch(inMap))?.value as
-      Value | undefined;
+      | Value
+      | undefined;
   }
 
   /** The values of several keys. */

@@ -88,7 +88,10 @@ export type Key = Uint8Array | string;
  * ```
  */
 export type KeyOption =
-  Key | readonly Key[] | { readonly file: string } | (() => Key | readonly Key[] | Promise<Key | readonly Key[]>);
+  | Key
+  | readonly Key[]
+  | { readonly file: string }
+  | (() => Key | readonly Key[] | Promise<Key | readonly Key[]>);
 
 /**
  * A node as it describes itself to `authorize`.

@@ -323,7 +323,8 @@ export interface ReplicatedProps<State, Msg> extends CommonProps<State, Msg> {
 export interface MemberProps<State, Msg> extends CommonProps<State, Msg> {
   /** Handles a message to this member alone. Returns the new state, or nothing to keep the state. */
   readonly onDirect?:
-    ((state: State, msg: unknown, ctx: Context<Msg>) => State | void | Promise<State | void>) | undefined;
+    | ((state: State, msg: unknown, ctx: Context<Msg>) => State | void | Promise<State | void>)
+    | undefined;
 }
 
 /**

@@ -383,7 +383,11 @@ export type OutwardMessage = Exclude<Spoken<typeof lasting> | Spoken<typeof entr
 export type InwardMessage = Spoken<typeof inward> | ControlMessageOf<'offer'>;
 /** A message from one control plane to another, or to all. */
 export type ControlMessage =
-  Spoken<typeof lasting> | Spoken<typeof entry> | Spoken<typeof inward> | RestartMessage | RelayedMessage;
+  | Spoken<typeof lasting>
+  | Spoken<typeof entry>
+  | Spoken<typeof inward>
+  | RestartMessage
+  | RelayedMessage;
 
 /** A message of a roll call. */
 export type RestartMessage = Spoken<typeof restart>;

@@ -88,7 +88,10 @@ const kindsOfOneMachine: ReadonlySet<FaultKind> = new Set([
 export const cutKinds = ['moving cut', 'contact for a moment', 'restart inside a cut', 'boot inside a cut'] as const;
 
 export type FaultKind =
-  (typeof faultKinds)[number] | (typeof otherFaultKinds)[number] | (typeof cutKinds)[number] | 'crash of all but one';
+  | (typeof faultKinds)[number]
+  | (typeof otherFaultKinds)[number]
+  | (typeof cutKinds)[number]
+  | 'crash of all but one';
 
 /** What processes are called, in the order in which they come. */
 export const nameList = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i'];

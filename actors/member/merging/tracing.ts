@@ -4,7 +4,8 @@ import { type Member, recordMerging } from '../../host/host.js';
 
 /** What a member does with a carried state. */
 type Deed = { readonly c: string } & (
-  { readonly e: 'carry' | 'contained' | 'adopt' } | { readonly e: 'merge'; readonly m: readonly string[] }
+  | { readonly e: 'carry' | 'contained' | 'adopt' }
+  | { readonly e: 'merge'; readonly m: readonly string[] }
 );
 
 /** Traces a deed at a position of a view, before it takes effect. */

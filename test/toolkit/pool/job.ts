@@ -57,5 +57,5 @@ const acts = {
 /** What a job can do. */
 export type Act = keyof typeof acts;
 
-// eslint-disable-next-line no-restricted-syntax -- a pool runs the default export
+// eslint-disable-next-line import/no-default-export -- a pool runs the default export
 export default ([act, value]: [Act, unknown], job: PoolContext): unknown => acts[act](job, value);
