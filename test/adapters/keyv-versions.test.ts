@@ -9,7 +9,7 @@ import { sharedMap } from '../../actors/toolkit/index.js';
 import { cuttable, system } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
-/** `npm run releases` installs other versions as `keyv`. */
+/** `npm run verify -- releases` installs other versions as `keyv`. */
 const manifest = readFileSync(new URL('../../../node_modules/keyv/package.json', import.meta.url), 'utf8');
 const installed = parseInt((JSON.parse(manifest) as { version: string }).version);
 const classes = new Map([[6, Keyv6 as unknown as typeof Keyv]]).set(installed, Keyv);

@@ -1,4 +1,4 @@
-/** One short course of the black box. `npm run chaos` plays the others. */
+/** One short course of the black box. `npm run verify -- chaos` plays the others. */
 import test from 'ava';
 import { stageOf } from '../harness/stage.js';
 import { cutAndKill } from './black-box/courses.js';

@@ -1,5 +1,5 @@
 /**
- * `npm run chaos -- [--only NAME]... [--minutes M] [--short] [--times N] [--seed S] [--no-voters] [--write] [--json]`: what goes wrong with real processes on
+ * `npm run verify -- chaos [--only NAME]... [--minutes M] [--short] [--times N] [--seed S] [--no-voters] [--write] [--json]`: what goes wrong with real processes on
  * real networks, and what comes of it, as a table, or as one JSON object; `--write` puts a summary into docs/verification.md.
  *
  * The scenarios `history-*` treat the library as a black box: see `black-box/run.ts`. `--seed` gives their first seed, and
@@ -26,7 +26,7 @@ const page = path.join(root, 'docs/verification.md');
 const minutesDefault = 60;
 const played = 0.85;
 
-const usage = `npm run chaos -- [--only NAME]... [--minutes M] [--short] [--times N] [--seed S] [--no-voters] [--write] [--json]
+const usage = `npm run verify -- chaos [--only NAME]... [--minutes M] [--short] [--times N] [--seed S] [--no-voters] [--write] [--json]
 ${[...scenarios, ...courses].map(({ name, did }) => `  ${name.padEnd(24)}${did}`).join('\n')}`;
 
 function tableOf(rows: readonly Row[]): string {

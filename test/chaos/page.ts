@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import type { Tally } from './black-box/series.js';
 import { inMB, inWords, type Row } from './play.js';
 
-const [begin, finish] = ['<!-- the table, by npm run chaos -- --write -->', '<!-- end of the table -->'];
+const [begin, finish] = ['<!-- the table, by npm run verify -- chaos --write -->', '<!-- end of the table -->'];
 const shown = new Map([
   ['kill', 'one of five processes is killed'],
   ['all-but-one', 'all but one of four processes on a machine are killed at once'],

@@ -1,4 +1,4 @@
-/** `npm run sim -- --cuts`: plays seeds of groups that go on at both sides of a cut. */
+/** `npm run verify -- cuts`: plays seeds of groups that go on at both sides of a cut. */
 import { playSeeds } from '../harness/seeds.js';
 import { play, storyOf } from './run.js';
 

@@ -1,10 +1,10 @@
-/** A short form of `npm run sim -- --cuts`. */
+/** A short form of `npm run verify -- cuts`. */
 import test from 'ava';
 import { check } from '../../lib/trace/check.js';
 import { play, storyOf } from './run.js';
 
 for (const seed of [14, 6020]) {
-  test.serial(`npm run sim -- --cuts --seed ${seed}`, async (t) => {
+  test.serial(`npm run verify -- cuts --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed);
     t.is(violation, undefined);
     t.true(world.counts.has("records 'merge'"));

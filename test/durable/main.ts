@@ -1,4 +1,4 @@
-/** `npm run sim -- --durable`: plays seeds of durable domains, and ends with what went on in them. */
+/** `npm run verify -- durable`: plays seeds of durable domains, and ends with what went on in them. */
 import { playSeeds } from '../harness/seeds.js';
 import { play, storyOf } from './run.js';
 

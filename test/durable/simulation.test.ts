@@ -1,11 +1,11 @@
-/** A short form of `npm run sim -- --durable`, and a test of its oracle. */
+/** A short form of `npm run verify -- durable`, and a test of its oracle. */
 import test from 'ava';
 import { Oracle } from './oracle.js';
 import { play, storyOf } from './run.js';
 
 // the last two have two foundings that continue the same one, and a given-up disk that founds first
 for (const seed of [1, 2, 930140, 930068]) {
-  test.serial(`npm run sim -- --durable --seed ${seed}`, async (t) => {
+  test.serial(`npm run verify -- durable --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed);
     t.is(violation, undefined);
     const { antecedents } = world.cluster.domain.check();

@@ -1,5 +1,5 @@
 /**
- * `npm run explore -- [options]`: looks at every order of events in a small world (see docs/verification.md), and prints how many
+ * `npm run verify -- explore [options]`: looks at every order of events in a small world (see docs/verification.md), and prints how many
  * states there were. What must not be ends it: the way there is printed as a scenario, which is played to see that it shows it.
  * Exit status 0 only if the search came to its end and found nothing.
  *
@@ -14,7 +14,7 @@ import { type Task, planOptions, readTask } from './plan.js';
 import { showsIt, writeScenario } from './scenario.js';
 import { type Counterexample, type Found, explore } from './search.js';
 
-const usage = `npm run explore -- [options]
+const usage = `npm run verify -- explore [options]
   --nodes N            processes in the domain, up to 5, default 3
   --members N          of them in the group, default 2
   --joins N            others that join it, default 1

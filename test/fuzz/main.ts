@@ -1,5 +1,5 @@
 /**
- * `npm run fuzz`: every parser with its good inputs damaged in each byte and bit, then for a bounded time, guided by coverage. An input that breaks one is printed with the command that gives
+ * `npm run verify -- fuzz`: every parser with its good inputs damaged in each byte and bit, then for a bounded time, guided by coverage. An input that breaks one is printed with the command that gives
  * it to that parser again.
  *
  * Exit status: 0 if nothing broke, 1 if something did, 2 for a command line that makes no sense.
@@ -15,7 +15,7 @@ const secondsDefault = 60;
 /** Bytes of what is kept for one target. */
 const corpusBytesMax = 24 * 1024;
 
-const usage = `npm run fuzz -- [options]
+const usage = `npm run verify -- fuzz [options]
   --only TARGET...   of ${targets.map(({ name }) => name).join(', ')}
   --seconds N        for each target, default ${secondsDefault}
   --seed S           default: another each time
@@ -28,7 +28,7 @@ function show({ name }: Target, failure: Failure): void {
   const why = failure.error instanceof Error ? (failure.error.stack ?? failure.error.message) : String(failure.error);
   const input = Buffer.from(failure.input).toString('base64');
   failures.push({ name, why, input });
-  say(`${name}: ${why}\nnpm run fuzz -- --only ${name} --input ${input}`);
+  say(`${name}: ${why}\nnpm run verify -- fuzz --only ${name} --input ${input}`);
 }
 
 function smallest(inputs: readonly Uint8Array[]): Uint8Array[] {

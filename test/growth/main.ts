@@ -1,5 +1,5 @@
 /**
- * `npm run growth`: how packets, bytes and steps grow with the number of members, groups and nodes, counted in the simulator.
+ * `npm run verify -- growth`: how packets, bytes and steps grow with the number of members, groups and nodes, counted in the simulator.
  *
  * Exit status: 0, 2 for a command line that makes no sense.
  */
@@ -11,7 +11,7 @@ import { countGroups } from './groups.js';
 import { measure } from './measure.js';
 import { countNodes } from './nodes.js';
 
-const usage = `npm run growth -- [options]
+const usage = `npm run verify -- growth [options]
   --quick                up to 32 members, 1,000 groups and 100 nodes only; without it, minutes and 3 GB
 ${jsonHelp}
   --help`;

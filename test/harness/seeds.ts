@@ -2,16 +2,16 @@
 import { openProgress } from '../../actors/tools/progress.js';
 import { readCommandLine, understood, wholeNumber } from './command-line.js';
 
-/** Plays the seeds that `npm run sim -- --FLAG` asks for, and sets the exit code. */
+/** Plays the seeds that `npm run verify -- METHOD` asks for, and sets the exit code. */
 export async function playSeeds<World extends { readonly counts: ReadonlyMap<string, number> }>(
-  flag: 'durable' | 'cuts',
+  method: 'durable' | 'cuts',
   play: (
     seed: number,
     hasVoters: boolean,
   ) => Promise<{ readonly world: World; readonly violation: string | undefined }>,
   storyOf: (world: World) => string[],
 ): Promise<void> {
-  const { values, first, seeds } = readOptions(flag);
+  const { values, first, seeds } = readOptions(method);
   const progress = openProgress(seeds);
   const counts = new Map<string, number>();
   const broken: number[] = [];
@@ -21,7 +21,7 @@ export async function playSeeds<World extends { readonly counts: ReadonlyMap<str
     if (values.verbose) progress.say(storyOf(world).join('\n'), process.stdout);
     if (violation !== undefined) {
       broken.push(seed);
-      const replay = `npm run sim -- --${flag}${values.voters ? ' --voters' : ''} --seed ${seed} --verbose`;
+      const replay = `npm run verify -- ${method}${values.voters ? ' --voters' : ''} --seed ${seed} --verbose`;
       progress.say(`seed ${seed} violates: ${violation}\nreplay: ${replay}`, process.stdout);
     }
     progress.to(seed - first + 1, `${broken.length} with violations`);
@@ -32,8 +32,8 @@ export async function playSeeds<World extends { readonly counts: ReadonlyMap<str
   process.exitCode = broken.length === 0 ? 0 : 1;
 }
 
-function readOptions(flag: string) {
-  const usage = `npm run sim -- --${flag} [options]
+function readOptions(method: string) {
+  const usage = `npm run verify -- ${method} [options]
   --seeds N          how many seeds, default 200 (1 with --seed)
   --seed S           the first seed, default 1
   --verbose          prints the faults, the log and the views of each seed
@@ -42,8 +42,6 @@ function readOptions(flag: string) {
   --help`;
 
   const { values } = readCommandLine(usage, {
-    durable: { type: 'boolean' },
-    cuts: { type: 'boolean' },
     seeds: { type: 'string' },
     seed: { type: 'string' },
     verbose: { type: 'boolean', default: false },

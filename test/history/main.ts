@@ -1,4 +1,4 @@
-/** `npm run sim -- --history`: plays deployments on several machines under faults, and checks that each has one history. */
+/** `npm run verify -- history`: plays deployments on several machines under faults, and checks that each has one history. */
 import { openProgress } from '../../actors/tools/progress.js';
 import { readCommandLine, understood, wholeNumber } from '../harness/command-line.js';
 import { faults } from './faults.js';
@@ -6,7 +6,7 @@ import { type Choices, describe } from './plan.js';
 import { play } from './run.js';
 import { firstOfEach, timelineOf, titleOf } from './timeline.js';
 
-const usage = `npm run sim -- --history [options]
+const usage = `npm run verify -- history [options]
   --setup voters|minimum  states the number of voters (the default), or only sets minimumNodes
   --seeds N               how many seeds, default 200 (1 with --seed)
   --seed S                the first seed, default 1
@@ -21,7 +21,6 @@ const usage = `npm run sim -- --history [options]
   --help`;
 
 const { values } = readCommandLine(usage, {
-  history: { type: 'boolean' },
   setup: { type: 'string', default: 'voters' },
   seeds: { type: 'string' },
   seed: { type: 'string' },
@@ -57,7 +56,7 @@ function replayOf(seed: number): string {
     values[name] === undefined ? [] : `--${name} ${values[name]}`,
   );
   const excuse = values['excuse-amnesia'] ? ' --excuse-amnesia' : '';
-  return `replay: npm run sim -- --history ${fixed.join(' ')}${excuse} --seed ${seed}   (--verbose adds the full logs)`;
+  return `replay: npm run verify -- history ${fixed.join(' ')}${excuse} --seed ${seed}   (--verbose adds the full logs)`;
 }
 
 const { choices, first, seeds, timelines } = understood(usage, () => ({

@@ -1,4 +1,4 @@
-/** The short form of `npm run sim -- --history`, and two courses that chance finds only now and then. */
+/** The short form of `npm run verify -- history`, and two courses that chance finds only now and then. */
 import test, { type ExecutionContext } from 'ava';
 import { only } from './facts.js';
 import type { Choices } from './plan.js';

@@ -1,6 +1,6 @@
 /**
- * `npm run reproduce -- [--seeds N] [--seed S] [--json]`: plays seeds of the simulator twice, on this Node.js and on the newest one
- * with long-term support that the registry offers as a package, and compares the traces: the same seed, the same trace.
+ * `npm run verify -- reproduce` plays seeds of the simulator on this Node.js and on the newest LTS release that the registry
+ * offers as a package. Both processes must write the same trace for each seed.
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -16,10 +16,10 @@ const binaries = `node-${process.platform}-${process.arch}`;
 /** A download, an unpacking or a short program. */
 const patience = 120_000;
 
-const usage = `npm run reproduce -- [options]
+const usage = `npm run verify -- reproduce [options]
   --seeds N   how many seeds, default 100
   --seed S    the first seed, default 1
-  --json      one JSON object for each pair of versions
+  --json      one JSON object
   --help`;
 
 async function output(command: string, args: readonly string[], cwd?: string): Promise<string> {
@@ -61,7 +61,10 @@ async function compare(programs: readonly string[], first: number, count: number
   for (let i = 0; i < count; i += 1) {
     const lines = await Promise.all(runs.map(async (run) => (await run.next()).value as string | undefined));
     if (lines[0]?.startsWith(`${first + i} `) && new Set(lines).size === 1) same += 1;
-    else console.error(`differs: ${lines.map((line) => line ?? 'nothing').join(', ')}`);
+    else {
+      console.error(`differs: ${lines.map((line) => line ?? 'nothing').join(', ')}`);
+      console.error(`replay: npm run verify -- reproduce --seed ${first + i} --seeds 1`);
+    }
   }
   return same;
 }
@@ -76,18 +79,13 @@ const folder = mkdtempSync(path.join(tmpdir(), 'nact-groups-node-'));
 try {
   const other = await newestLts(folder);
   const version = (await output(other, ['--version'])).trim();
-  for (const [name, program] of [
-    [process.version, process.execPath],
-    [version, other],
-  ] as const) {
-    const same = await compare([process.execPath, program], first, count);
-    console.log(
-      values.json
-        ? JSON.stringify({ versions: [process.version, name], first, seeds: count, same })
-        : `${process.version} and ${name}: ${same} of ${count} seeds give the same trace`,
-    );
-    if (same !== count) process.exitCode = 1;
-  }
+  const same = await compare([process.execPath, other], first, count);
+  console.log(
+    values.json
+      ? JSON.stringify({ versions: [process.version, version], first, seeds: count, same })
+      : `${process.version} and ${version}: ${same} of ${count} seeds give the same trace`,
+  );
+  if (same !== count) process.exitCode = 1;
 } finally {
   rmSync(folder, { recursive: true });
 }

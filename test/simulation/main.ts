@@ -1,5 +1,5 @@
 /**
- * `npm run sim`: plays many seeds on all workers, shows how it goes, and ends with what went on in them. A violation is
+ * `npm run verify -- sim`: plays many seeds on all workers, shows how it goes, and ends with what went on in them. A violation is
  * printed with its seed and the command that plays it again; that one seed then writes the same trace, byte for byte.
  */
 import { closeSync, openSync, writeSync } from 'node:fs';
@@ -12,19 +12,16 @@ import { type RunResult, type Violation, run } from './run.js';
 import { summarize } from './statistics.js';
 import type { Asked, Played } from './play.js';
 
-const usage = `npm run sim -- [options]
+const usage = `npm run verify -- sim [options]
   --seeds N          how many seeds, default 200 (1 with --seed)
   --seed S           the first seed, default 1
   --workers N        threads, default 2
   --trace FILE       with one seed: writes its trace there
   --verbose          with one seed: prints the trace as it stands
-  --twice            plays each seed twice: it has to give the same trace, byte for byte
+  --twice N          plays the first N seeds twice: each has to give the same trace, byte for byte
   --voters           nodes of this release with stated voters, and cuts that move, open or hide a start
   --stop             ends at the first violation
   --json             prints one JSON object at the end and nothing else
-  --durable          plays whole nodes with disks instead; it has a --help of its own
-  --cuts             the same for groups that go on at both sides of a cut
-  --history          the same for the promise that a domain has one history
   --help`;
 
 interface Options {
@@ -33,7 +30,7 @@ interface Options {
   readonly workers: number;
   readonly trace: string | undefined;
   readonly verbose: boolean;
-  readonly twice: boolean;
+  readonly twice: number;
   readonly voters: boolean;
   readonly stop: boolean;
   readonly json: boolean;
@@ -46,7 +43,7 @@ function readOptions(): Options {
     workers: { type: 'string', default: '2' },
     trace: { type: 'string' },
     verbose: { type: 'boolean', default: false },
-    twice: { type: 'boolean', default: false },
+    twice: { type: 'string' },
     voters: { type: 'boolean', default: false },
     stop: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
@@ -57,7 +54,7 @@ function readOptions(): Options {
     workers: wholeNumber('workers', values.workers),
     trace: values.trace,
     verbose: values.verbose,
-    twice: values.twice,
+    twice: values.twice === undefined ? 0 : wholeNumber('twice', values.twice),
     voters: values.voters,
     stop: values.stop,
     json: values.json,
@@ -100,8 +97,9 @@ async function playAll(options: Options, onPlayed: (played: Played) => boolean):
     new Promise((resolve, reject) => {
       const worker = new Worker(new URL('./worker.js', import.meta.url));
       const give = (): void => {
+        const twice = next < options.seed + options.twice;
         if (stopped || next >= end) void worker.terminate().then(() => resolve());
-        else worker.postMessage({ seed: next++, twice: options.twice, voters: options.voters } satisfies Asked);
+        else worker.postMessage({ seed: next++, twice, voters: options.voters } satisfies Asked);
       };
       worker.on('message', (played: Played) => {
         if (!stopped && !onPlayed(played)) stopped = true;
@@ -120,8 +118,10 @@ function showProgress(progress: Progress, done: number, all: number, violations:
   if (!process.stderr.isTTY && (done % 100 === 0 || done === all)) progress.say(`${done} of ${all} seeds, ${note}`);
 }
 
-function replayOf(seed: number, { voters }: Options): string {
-  return `npm run sim -- ${voters ? '--voters ' : ''}--seed ${seed} --trace seed-${seed}.jsonl`;
+function replayOf({ seed, violations }: RunResult, { voters }: Options): string {
+  const differs = violations.some(({ property }) => property === 'SAME-TRACE');
+  const how = differs ? '--twice 1' : `--trace seed-${seed}.jsonl`;
+  return `npm run verify -- sim ${voters ? '--voters ' : ''}--seed ${seed} ${how}`;
 }
 
 async function playMany(options: Options): Promise<boolean> {
@@ -141,7 +141,7 @@ async function playMany(options: Options): Promise<boolean> {
     failed += 1;
     if (progress && failed <= 10) {
       const lines = [`\nseed ${result.seed} violates:`, ...describe(result.violations)];
-      progress.say([...lines, `replay: ${replayOf(result.seed, options)}`].join('\n'), process.stdout);
+      progress.say([...lines, `replay: ${replayOf(result, options)}`].join('\n'), process.stdout);
     }
     return !options.stop;
   });
@@ -165,10 +165,7 @@ async function playMany(options: Options): Promise<boolean> {
 
 async function main(): Promise<boolean> {
   const options = readOptions();
-  return options.seeds === 1 && !options.json && !options.twice ? playOne(options) : await playMany(options);
+  return options.seeds === 1 && !options.json && options.twice === 0 ? playOne(options) : await playMany(options);
 }
 
-if (process.argv.includes('--durable')) await import('../durable/main.js');
-else if (process.argv.includes('--cuts')) await import('../cuts/main.js');
-else if (process.argv.includes('--history')) await import('../history/main.js');
-else process.exitCode = (await main()) ? 0 : 1;
+process.exitCode = (await main()) ? 0 : 1;

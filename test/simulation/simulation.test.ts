@@ -10,30 +10,31 @@ import { play } from './play.js';
 
 const seeds = (from: number, count: number): number[] => Array.from({ length: count }, (_, index) => from + index);
 
-/** More or fewer with SEEDS=n. */
-const count = Number(process.env['SEEDS'] ?? 150);
+/** simulation.long.ts sets SEEDS. */
+const count = Number(process.env['SEEDS'] ?? 20);
 /** From so many seeds on, enough has to go on in them. */
 const tellingCount = 150;
 
-test(`${count} seeds hold all properties, and enough goes on in them`, (t) => {
+test(`${count} seeds hold all properties${count >= tellingCount ? ', and enough goes on in them' : ''}`, (t) => {
   const results = seeds(1, count).map((seed) => run(seed, libraryCore, libraryChecker).result);
   for (const { seed, violations } of results) {
     const text = violations.map(({ property, detail }) => `${property}: ${detail}`).join('\n');
-    t.is(text, '', `npm run sim -- --seed ${seed}`);
+    t.is(text, '', `npm run verify -- sim --seed ${seed}`);
   }
   if (count >= tellingCount) t.deepEqual(summarize(results).complaints, []);
 });
 
 test('seeds with stated voters hold all properties, under cuts that move, open or hide a start', (t) => {
   const results = seeds(1, Math.min(12, count)).map((seed) => run(seed, libraryCore, libraryChecker, true).result);
-  for (const { seed, violations } of results) t.deepEqual(violations, [], `npm run sim -- --voters --seed ${seed}`);
+  for (const { seed, violations } of results)
+    t.deepEqual(violations, [], `npm run verify -- sim --voters --seed ${seed}`);
   if (results.length < 12) return;
   const missing = cutKinds.filter((kind) => results.every(({ byKind }) => !(kind in byKind)));
   t.deepEqual(missing, []);
 });
 
 test('a seed gives the same trace, byte for byte, each time', (t) => {
-  for (const seed of seeds(1001, Math.min(20, count)))
+  for (const seed of seeds(1001, Math.ceil(count / 7.5)))
     t.deepEqual(play({ seed, twice: true }).result.violations, [], `seed ${seed}`);
 });
 

@@ -8,10 +8,10 @@ const seeds = 40;
 test(`${seeds} fresh programs: all converge, and nothing that was acknowledged or dispatched is lost`, async (t) => {
   t.timeout(120_000);
   const first = Math.floor(Math.random() * 1e9);
-  t.log(`npm run programs -- --seed ${first} --seeds ${seeds}`);
+  t.log(`npm run verify -- programs --seed ${first} --seeds ${seeds}`);
   for (let seed = first; seed < first + seeds; seed += 1) {
     const failure = await tryProgram(programOf(seed));
-    t.is(failure && describe(failure), undefined, `npm run programs -- --seed ${seed}`);
+    t.is(failure && describe(failure), undefined, `npm run verify -- programs --seed ${seed}`);
   }
 });
 
@@ -20,7 +20,7 @@ test(`${seeds / 4} fresh programs with voters and cuts: the same`, async (t) => 
   const first = Math.floor(Math.random() * 1e9);
   for (let seed = first; seed < first + seeds / 4; seed += 1) {
     const failure = await tryProgram(programOf(seed, true));
-    t.is(failure && describe(failure), undefined, `npm run programs -- --voters --seed ${seed}`);
+    t.is(failure && describe(failure), undefined, `npm run verify -- programs --voters --seed ${seed}`);
   }
 });
 

@@ -1,4 +1,4 @@
-/** All tools at once in the test kit. `npm run tools` is the long form. */
+/** All tools at once in the test kit. `npm run verify -- toolkit` is the long form. */
 import test from 'ava';
 import { checkers, violationsIn } from './faults/checkers.js';
 import type { Fact } from './faults/facts.js';

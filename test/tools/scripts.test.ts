@@ -1,25 +1,16 @@
-/** Every `npm run` of a program lists its options, and names an option that it does not know. */
-import { spawnSync } from 'node:child_process';
+/** A method that `npm run verify` offers is also in `npm run nightly` and in the manual. */
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import test from 'ava';
+import { root } from '../harness/stage.js';
 
-const root = fileURLToPath(new URL('../../..', import.meta.url));
-const { scripts } = JSON.parse(readFileSync(`${root}/package.json`, 'utf8')) as { scripts: Record<string, string> };
+const node = (...args: readonly string[]) => execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' });
+const namesIn = (text: string, pattern: RegExp) => [...new Set(text.match(pattern))].sort();
 
-for (const [name, script] of Object.entries(scripts)) {
-  const main = /node (dist\/(?:test\/\w+|bench)\/main\.js)$/.exec(script)?.[1];
-  if (main === undefined) continue;
-  test(`npm run ${name}`, (t) => {
-    const run = (...args: string[]) => spawnSync(process.execPath, [main, ...args], { cwd: root, encoding: 'utf8' });
-    const help = run('--help');
-    t.is(help.status, 0, help.stderr);
-    t.regex(help.stdout, /\[options\]|\[--json\]/);
-    if (name !== 'bench') t.regex(help.stdout, /--json/);
-    const { status, stdout, stderr } = run('--dance');
-    t.true(status === 1 || status === 2, `status ${String(status)}`);
-    t.is(stdout, '');
-    t.regex(stderr, /^Unknown option '--dance'/);
-    t.notRegex(stderr, /\n +at /, 'no stack');
-  });
-}
+test('a night and the manual have every method', (t) => {
+  const methods = namesIn(node('.ci/verify.mjs', '--help'), /(?<=^ {2})\w+/gm);
+  t.true(methods.includes('sim'));
+  t.deepEqual(namesIn(node('.ci/nightly.mjs', '--list'), /(?<=^npm run verify -- )\w+/gm), methods);
+  const [table = ''] = readFileSync(`${root}/docs/verification.md`, 'utf8').split('\n## ');
+  t.deepEqual(namesIn(table, /(?<=^\| `)\w+/gm), methods);
+});

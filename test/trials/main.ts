@@ -1,5 +1,5 @@
 /**
- * The acceptance trials' entry: `npm run trials -- [--only NAME]... [--long|--short] [--json]`.
+ * The acceptance trials' entry: `npm run verify -- trials [--only NAME]... [--long|--short] [--json]`.
  *
  * Exit status: 0 if every bar is met, 1 if one is missed or a trial did not come to its end, 2 for a command line that
  * makes no sense. Traces and logs are kept, and their folder named, only if something went wrong.
@@ -39,7 +39,7 @@ const trials: readonly Trial[] = [
 /** No trial takes longer. */
 const trialMillisMax = 20 * 60 * 1000;
 
-const usage = `npm run trials -- [--only NAME]... [--long|--short] [--json]
+const usage = `npm run verify -- trials [--only NAME]... [--long|--short] [--json]
 ${trials.map(({ name, shows }) => `  ${name.padEnd(12)}${shows}`).join('\n')}`;
 
 async function runTrial(trial: Trial, length: Length, say: (line: string) => void): Promise<Figure[]> {

@@ -1,5 +1,5 @@
 /**
- * `npm run releases -- [--only PACKAGE]`: runs the tests of each adapter against the newest release of its package and
+ * `npm run verify -- releases [--only PACKAGE]`: runs the tests of each adapter against the newest release of its package and
  * the one before. packages.ts lists them.
  *
  * Each release is installed beside a copy of `dist`. All other packages there are links to this project's.
@@ -21,7 +21,7 @@ import { openStage, root } from '../../harness/stage.js';
 import { packages, type Tried } from './packages.js';
 import { lastTwo } from './versions.js';
 
-const usage = `npm run releases -- [options]
+const usage = `npm run verify -- releases [options]
   --only PACKAGE   one of ${packages.map(({ name }) => name).join(', ')}
   --help`;
 

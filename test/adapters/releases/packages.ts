@@ -1,4 +1,4 @@
-/** The packages whose releases `npm run releases` tries. A new adapter adds a row here. */
+/** The packages whose releases `npm run verify -- releases` tries. A new adapter adds a row here. */
 
 /** A package, and the tests of its adapter. */
 export interface Tried {

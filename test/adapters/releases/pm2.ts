@@ -1,4 +1,4 @@
-/** `pm2 reload` with PM2's default settings. Only `npm run releases` installs PM2, and runs this file. */
+/** `pm2 reload` with PM2's default settings. Only `npm run verify -- releases` installs PM2, and runs this file. */
 import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { promisify } from 'node:util';

@@ -1,4 +1,4 @@
-/** Plays a course with one seed after the other, for `npm run chaos`. */
+/** Plays a course with one seed after the other, for `npm run verify -- chaos`. */
 import { openStage } from '../../harness/stage.js';
 import { monotonic } from '../../harness/waiting.js';
 import type { Length } from '../play.js';
@@ -49,7 +49,7 @@ export async function playSeeds(
     for (const each of excused) tell(`    excused, since a majority had lost its memory: ${each}`);
     if (!isWell) {
       tell(`    facts and logs: ${stage.folder}`);
-      tell(`    npm run chaos -- --only ${name} --seed ${seed} --times 1${hasVoters ? '' : ' --no-voters'}`);
+      tell(`    npm run verify -- chaos --only ${name} --seed ${seed} --times 1${hasVoters ? '' : ' --no-voters'}`);
     }
     stage.clear(!isWell);
     tally.writes += writes;

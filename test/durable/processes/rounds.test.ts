@@ -1,4 +1,4 @@
-/** A few rounds of restarts on real disks. `npm run trials -- --only restarts` plays hundreds. */
+/** A few rounds of restarts on real disks. `npm run verify -- trials --only restarts` plays hundreds. */
 import test from 'ava';
 import { stageOf } from '../../harness/stage.js';
 import { playSeries } from './rounds.js';

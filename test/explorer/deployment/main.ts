@@ -1,5 +1,5 @@
 /**
- * `npm run explore -- --deployment [options]`: looks at every course of faults in a small deployment, from its cold boot
+ * `npm run verify -- explore --deployment [options]`: looks at every course of faults in a small deployment, from its cold boot
  * (see docs/verification.md). Exit status 0 only if the search came to its end and found nothing.
  */
 import { readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
@@ -10,7 +10,7 @@ import { sketch } from './summary.js';
 import type { Step } from './trial.js';
 import { type Setup, watching } from './world.js';
 
-const usage = `npm run explore -- --deployment [options]
+const usage = `npm run verify -- explore --deployment [options]
   --machines N         2 to 5, all of them voters, default 3
   --minimum-nodes N    the nodes have this option instead of voters
   --no-marks           with it: they behave as those of release 0.2.0

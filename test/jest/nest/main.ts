@@ -10,7 +10,7 @@ import { readCommandLine } from '../../harness/command-line.js';
 import { root } from '../../harness/stage.js';
 import { sources, traded } from './sources.js';
 
-const usage = `node dist/test/jest/nest/main.js [NODE...]
+const usage = `npm run verify -- nest [NODE...]
   NODE    the path of a Node.js; default: versions 20 and 22, which micromamba takes from conda-forge
   --help`;
 

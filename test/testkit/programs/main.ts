@@ -1,5 +1,5 @@
 /**
- * `npm run programs` plays random programs over the public API, one for each seed. It shrinks a program that fails, and
+ * `npm run verify -- programs` plays random programs over the public API, one for each seed. It shrinks a program that fails, and
  * prints it with the command that plays it again.
  */
 import { openProgress } from '../../../actors/tools/progress.js';
@@ -7,7 +7,7 @@ import { readCommandLine, understood, wholeNumber } from '../../harness/command-
 import type { Program } from './program.js';
 import { describe, programOf, shrink, tryProgram } from './shrink.js';
 
-const usage = `npm run programs -- [options]
+const usage = `npm run verify -- programs [options]
   --seeds N          how many seeds, default 200 (1 with --seed)
   --seed S           the first seed, default 1
   --program JSON     plays this program, as it was printed, and shows the nodes' log

@@ -27,7 +27,7 @@ export async function tryProgram(program: Program): Promise<Failure | undefined>
 /** The problems, and the command that plays the program again. */
 export function describe({ program, problems }: Failure): string {
   const lines = problems.map(({ property, detail }) => `  ${property}: ${detail.replaceAll('\n', '\n    ')}`);
-  return [...lines, `replay: npm run programs -- --program '${JSON.stringify(program)}'`].join('\n');
+  return [...lines, `replay: npm run verify -- programs --program '${JSON.stringify(program)}'`].join('\n');
 }
 
 /** The smallest program found in this many tries that violates the same property. */
