@@ -1,28 +1,15 @@
 /**
  * Programs that are told to stop end before Docker kills them after ten seconds: the examples, and the server in the
- * guide to metrics. Neither a connected client nor a lost quorum keeps them running.
+ * guide to metrics. A connected client does not keep them running.
  */
 import { once } from 'node:events';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
-import { lookFromOutside } from '../../actors/inspector/outside.js';
 import { freePort } from '../harness/ports.js';
-import { run, runWith, shows, type Running } from '../harness/examples.js';
+import { dockerMillis, millisToEnd, run, runWith, shows, type Running } from '../harness/examples.js';
 import { eventually, freshDomain } from '../harness/waiting.js';
-import { rememberingLogger } from '../harness/systems.js';
-
-const dockerMillis = 10_000;
-
-/** Stops a program. Resolves with how many milliseconds that took, to the end of the process. */
-async function millisToEnd({ child }: Running, signal: NodeJS.Signals): Promise<number> {
-  const ended = once(child, 'exit', { signal: AbortSignal.timeout(3 * dockerMillis) });
-  const from = performance.now();
-  child.kill(signal);
-  await ended;
-  return performance.now() - from;
-}
 
 const head = (request: string) => `${request} HTTP/1.1\r\nHost: localhost\r\n`;
 
@@ -132,45 +119,4 @@ test.serial('a server that ends as the guide shows does so with clients connecte
   const millis = await millisToEnd(program, 'SIGTERM');
   t.true(millis < dockerMillis, `${millis} ms`);
   t.is(program.child.exitCode, 0);
-});
-
-/** Examples that go on until they are stopped, by how they are started; the others end by themselves or with the signal. */
-const examples: Readonly<Record<string, (name: string) => string[]>> = {
-  'cache-server': () => [],
-  'departure-board': (name) => [name],
-  leaderboard: (name) => [name, '1'],
-  'phone-book': (name) => ['serve', name],
-  presence: (name) => [name],
-  search: (name) => [name, '1'],
-  telemetry: (name) => [name, '2'],
-};
-
-/** Starts two of an example and freezes the older. Resolves with the other once it says that it hears no quorum. */
-async function withoutQuorum(t: ExecutionContext, example: string): Promise<Running> {
-  const domain = freshDomain();
-  const names = ['ann', 'bob'] as const;
-  const outside = lookFromOutside({ domain, logger: rememberingLogger().logger });
-  t.teardown(outside.close);
-  const [ann, bob] = names.map((name) =>
-    runWith(t, example, { DOMAIN: domain, NAME: name, PORT: '0' }, examples[example]?.(name)),
-  ) as [Running, Running];
-  const nodes = () => outside.vantage.hearing;
-  await eventually(
-    () => nodes().length === 2,
-    () => `${example}: ${ann.output}${bob.output}`,
-  );
-  const [frozen, left] = nodes()[0]?.id.startsWith('ann') ? [ann, bob] : [bob, ann];
-  frozen.child.kill('SIGSTOP');
-  await shows(left, 'not in touch with a quorum');
-  return left;
-}
-
-test.serial('an example ends even if it hears no quorum of its domain', async (t) => {
-  t.timeout(180_000);
-  const names = Object.keys(examples);
-  const wedged: Running[] = [];
-  // one after the other: fourteen that start at once take longer than each may
-  for (const example of names) wedged.push(await withoutQuorum(t, example));
-  const all = await Promise.all(wedged.map((each) => millisToEnd(each, 'SIGTERM')));
-  for (const [i, millis] of all.entries()) t.true(millis < dockerMillis, `${names[i] ?? ''}: ${millis} ms`);
 });

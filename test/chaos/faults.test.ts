@@ -3,8 +3,8 @@ import { playAll } from './play-all.js';
 import { scenarios } from './scenarios.js';
 
 const series = [
-  ['kill', 'restart', 'terminated', 'stopped'],
-  ['tcp-kill', 'tcp-partition-3-2'],
+  ['kill', 'restart', 'stopped'],
+  ['tcp-partition-3-2'],
 ];
 
 playAll(

@@ -1,5 +1,6 @@
 /** Examples as processes of their own. */
 import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
 import { stageOf } from './stage.js';
@@ -41,3 +42,15 @@ export const shows = (running: Running, text: string | RegExp) =>
     () => (typeof text === 'string' ? running.output.includes(text) : text.test(running.output)),
     () => `${String(text)} in:\n${running.output}`,
   );
+
+/** Docker kills a program so long after it has told it to stop. */
+export const dockerMillis = 10_000;
+
+/** Stops a program. Resolves with how many milliseconds that took, to the end of the process. */
+export async function millisToEnd({ child }: Running, signal: NodeJS.Signals): Promise<number> {
+  const ended = once(child, 'exit', { signal: AbortSignal.timeout(3 * dockerMillis) });
+  const from = performance.now();
+  child.kill(signal);
+  await ended;
+  return performance.now() - from;
+}

@@ -2,8 +2,8 @@
 import test from 'ava';
 import { randomRun } from './random.js';
 
-/** More with SEEDS=n; a failure names its seed. */
-const seeds = Number(process.env['SEEDS'] ?? 200);
+/** random.long.ts sets SEEDS; a failure names its seed. */
+const seeds = Number(process.env['SEEDS'] ?? 50);
 
 test('nodes agree whatever happens, and end up in one domain', (t) => {
   let decrees = 0;

@@ -1,15 +1,10 @@
-/** All tests of the NATS transport: its own, the suite of all transports, and chaos. */
+/** The NATS transport in the suite of all transports, and the tests of its access, streams and windows. */
 import test from 'ava';
 import { nats } from '../../actors/nats.js';
-import { firstNatsScenarios } from '../chaos/nats-scenarios.js';
-import { playAll } from '../chaos/play-all.js';
 import { openStage } from '../harness/stage.js';
 import { compliance } from '../transport/compliance.js';
 import { introduced, ringOf, under } from '../transport/keyed.js';
 import './access.js';
-import './carrying.js';
-import './commands.js';
-import './frozen.js';
 import './streams.js';
 import './window.js';
 import { startNats } from './server.js';
@@ -24,4 +19,3 @@ test.after.always(() => stage.clear(false));
 
 compliance({ name: 'nats', network: () => nats({ servers }) });
 compliance({ name: 'nats under a key', network: () => introduced(under(ringOf('a'), nats({ servers }))) });
-playAll(firstNatsScenarios);

@@ -1,5 +1,5 @@
 /**
- * A machine with name servers of its own, for `names.test.ts`, which starts this in network and mount namespaces that nobody else is in. Says what
+ * A machine with name servers of its own, for `names.long.ts`, which starts this in network and mount namespaces that nobody else is in. Says what
  * became of each look-up, as one object in JSON.
  */
 import { lookup } from 'node:dns/promises';
