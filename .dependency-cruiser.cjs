@@ -45,7 +45,7 @@ module.exports = {
       '.',
     ]),
     ...upwards('lib', [
-      ...['wire', 'membership', 'keying', 'trace', 'links', 'multicasts'],
+      ...['member', 'wire', 'membership', 'keying', 'trace', 'links', 'multicasts'],
       ...['state', 'letters', 'requests', 'durable', 'group', 'looking', 'node', 'sides'],
     ]),
     {
@@ -69,18 +69,7 @@ module.exports = {
       }),
       comment: "the NATS transport may also use NATS's client",
     },
-    ...upwards('transport', [
-      '.',
-      'sealing',
-      'threads',
-      'simulation',
-      'connections',
-      'udp',
-      'finding',
-      'mesh',
-      'tcp',
-      'nats',
-    ]),
+    ...upwards('transport', ['.', 'sealing', 'simulation', 'connections', 'udp', 'finding', 'mesh', 'tcp', 'nats']),
     {
       name: 'transport-kinds-apart',
       comment: 'UDP multicast and the simulated network stand alone: what others need too lies in a room below them',

@@ -1,34 +1,22 @@
 /**
  * The nact actor that runs the core. Sockets, timers and members put events into the host's inbox. In each turn of the
- * event loop, one nact message makes the actor step the core with all these events and carry out the effects, in order.
- * An idle actor does not wait for that message: see host/waking.ts.
- *
- * After a process was stopped or stalled, its timers are overdue before it has read the packets that are queued. It
- * would suspect nodes that it has only not read yet. So after an overdue tick the core suspects nobody until a turn has
- * brought no more datagrams. Everything else that a tick does goes on, because a node that reads a lot must still be
- * heard.
+ * run loop, the actor steps the core with all these events and carries out the effects, in order. So it sends packets,
+ * and feeds the members' mailboxes.
  */
 import { gauge } from '../../lib/looking/inspect.js';
 import { nextTick, ready, step } from '../../lib/sides/node.js';
 import type { Node } from '../../lib/state/node.js';
-import { maybeCollect } from '../codec/scavenging.js';
+import { apart, releaseStorage } from '../host/calls.js';
 import { followClock } from '../host/clock.js';
-import { type Host, wake } from '../host/host.js';
+import type { Host, Member } from '../host/host.js';
+import { RunLoop } from '../host/run-loop.js';
+import type { Runtime } from '../host/runtime.js';
 import type { TraceWriter } from '../host/trace-writer.js';
-import { drainFed } from '../member/group-actor.js';
+import { runBatch } from '../member/group-actor.js';
 import { perform } from './effects.js';
 import { consentDeadline } from './ending.js';
 import { restartAfterBug, conclude } from './lives.js';
-import { noteTurn, noteUnhurried, postpone } from '../host/waking.js';
-import { takeInbox } from './staggering.js';
 
-/** A tick that is late by more than this shows that the process has stalled. In milliseconds. */
-const overdueMillis = 50;
-/**
- * After this time the core may suspect nodes again, even if datagrams keep coming. By then the node has read what the
- * sockets' buffers held. In milliseconds.
- */
-const behindMillisMax = 250;
 /**
  * The actor carries out effects after this many packets, not only at the end of a turn. So acknowledgements leave while
  * it reads more, and the senders' windows never run empty.
@@ -37,24 +25,40 @@ const packetsPerBatch = 8;
 /** How often a traced node records the size of its buffers, in milliseconds. */
 const gaugeMillis = 1000;
 
-/** Takes one turn: steps the core with all events since the last one. */
-export function turn(host: Host, isHurried: boolean): void {
-  const now = host.runtime.now();
-  const { core } = host.life;
-  if (!isHurried) noteUnhurried(host);
-  // a tick judges silence, so it belongs behind the event loop's look at the sockets (E6)
-  else if (core && now >= nextTick(core)) return postpone(host);
-  work(host, now);
-  maybeCollect();
-  noteTurn(host, now);
+/** The run loop of a node. It polls by a nact message to the transport actor, which also takes the blame for its errors. */
+export function createLoop(runtime: Runtime, hostOf: () => Host): RunLoop<Member> {
+  return new RunLoop(runtime.scheduler, {
+    requestPoll: () => hostOf().actor?.dispatch(pollMessage),
+    guard: (turn) => guard(hostOf(), turn),
+    mustPoll() {
+      const { core } = hostOf().life;
+      // a tick judges silence, so it belongs behind the event loop's look at the sockets (E6)
+      return core !== undefined && runtime.now() >= nextTick(core);
+    },
+    step: () => stepCore(hostOf(), runtime.now()),
+    apply: runBatch,
+  });
 }
 
-function work(host: Host, now: number): void {
-  host.woken = false;
+const pollMessage = { type: 'poll' } as const;
+
+/** Runs a turn outside of the call and the span of whoever has woken the loop. */
+function guard({ tracing, actor }: Host, turn: () => void): void {
+  try {
+    apart(tracing ? () => tracing.apart(turn) : turn);
+  } catch (error) {
+    actor?.handleFault(undefined, undefined, error);
+  }
+  releaseStorage();
+}
+
+/** Steps the core with all events since the last turn. */
+function stepCore(host: Host, now: number): void {
   const { core } = host.life;
   if (!core) return;
   try {
-    const events = takeInbox(host);
+    const events = host.inbox;
+    host.inbox = [];
     host.life.posted = 0;
     followClock(host);
     let packets = 0;
@@ -69,7 +73,7 @@ function work(host: Host, now: number): void {
     // if the array has grown old, it would keep the payloads alive until a major collection
     events.length = 0;
     const due = nextTick(core);
-    const behind = isBehind(host, due, now);
+    const behind = host.ticker.isBehind(due, now, packets > 0);
     if (now >= due) step(core, { kind: 'tick', behind }, now);
     const effects = ready(core, now);
     if (host.life.trace && now - host.gaugedAt >= gaugeMillis) traceGauge(host, core, host.life.trace, now);
@@ -80,52 +84,13 @@ function work(host: Host, now: number): void {
     }
   } catch (error) {
     restartAfterBug(host, error);
-  } finally {
-    drainFed(host, now);
   }
-  if (host.life.core) armTimer(host, Math.min(nextTick(host.life.core), consentDeadline(host)), now);
+  if (host.life.core) host.ticker.arm(Math.min(nextTick(host.life.core), consentDeadline(host)), now);
 }
 
 /** Records the size of the buffers in the trace. The record is written with the next batch. */
 function traceGauge(host: Host, core: Node, trace: TraceWriter, now: number): void {
   host.gaugedAt = now;
   const rss = process.memoryUsage.rss();
-  trace.record({ e: 'gauge', ...gauge(core), rss, lagMs: Math.round(host.lag * 1000) / 1000 });
-}
-
-/**
- * True if packets from before a stall may still be queued: from an overdue tick on, until a turn has brought no
- * datagrams.
- */
-function isBehind(host: Host, due: number, now: number): boolean {
-  const taken = host.datagramsTaken;
-  host.datagramsTaken = 0;
-  if (host.behindSince === undefined) {
-    if (now < due) return false;
-    host.lag = now - due;
-    if (host.lag <= overdueMillis) return false;
-    host.behindSince = now;
-  } else if (taken === 0 || now - host.behindSince > behindMillisMax) {
-    host.behindSince = undefined;
-    return false;
-  }
-  // asks for another turn, after the event loop has read the sockets
-  wake(host);
-  return true;
-}
-
-/**
- * Wakes the actor at `due`. Keeps a timer that is set for an earlier time, because one needless turn costs less than a
- * new timer in each turn. A timer whose time had come at `now` has no more to do.
- */
-function armTimer(host: Host, due: number, now: number): void {
-  if (host.timerDue <= due + 0.5 && host.timerDue > now) return;
-  host.runtime.cancel(host.timer);
-  host.timer = undefined;
-  host.timerDue = due;
-  if (due === Infinity) return;
-  host.timer = host.runtime.after(Math.max(0, Math.ceil(due - host.runtime.now())), () => {
-    host.timerDue = Infinity;
-    wake(host);
-  });
+  trace.record({ e: 'gauge', ...gauge(core), rss, lagMs: Math.round(host.ticker.lag * 1000) / 1000 });
 }
