@@ -103,7 +103,7 @@ export const methods = {
     what: 'puts maps, locks, jobs and limits under faults, simulated or with --real processes',
     program: 'dist/test/toolkit/faults/main.js',
     steps: (night) => [
-      ...batches(night, { count: 100, size: 20 }),
+      ...batches(night, { count: 100, size: 5 }),
       // fewer faults would leave out some kinds
       alone(`--real ${Math.max(12, scaled(24, night))}`),
     ],
