@@ -2,10 +2,7 @@
 import { playAll } from './play-all.js';
 import { scenarios } from './scenarios.js';
 
-const series = [
-  ['kill', 'restart', 'stopped'],
-  ['tcp-partition-3-2'],
-];
+const series = [['kill', 'restart', 'stopped'], ['tcp-partition-3-2']];
 
 playAll(
   scenarios.filter(({ name }) => series.flat().includes(name)),

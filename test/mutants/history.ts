@@ -3,7 +3,7 @@ import type { Mutant } from './list.js';
 
 const foundBy = 'history/rules';
 
-/** `npm run mutants -- history/` tries them. */
+/** `npm run verify -- mutants history/` tries them. */
 export const historyMutants: readonly Mutant[] = [
   {
     name: 'groups form before a majority of the voters is there',

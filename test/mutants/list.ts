@@ -27,7 +27,7 @@ export interface Mutant {
 }
 
 /** Deaths are confirmed in few seeds only. */
-const byExplorer = 'the explorer finds it: `npm run explore -- --mutants`';
+const byExplorer = 'the explorer finds it: `npm run verify -- explore --mutants`';
 
 const admission: readonly Mutant[] = [
   {
@@ -486,7 +486,7 @@ const flush: readonly Mutant[] = [
     const to = must(flush.cut.cut[rank], 'cut');`,
     survives:
       'a flush has to be overtaken by another between a fetch and its answer, which few seeds do; ' +
-      'the scenario void-fetch is that: `npm run mutants -- --scenarios`',
+      'the scenario void-fetch is that: `npm run verify -- mutants --scenarios`',
   },
   {
     name: 'have-all is said without having all',

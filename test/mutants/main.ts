@@ -1,5 +1,5 @@
 /**
- * `npm run mutants`: proves that the simulator can find bugs. Each mutant is the compiled core with one safety idea taken
+ * `npm run verify -- mutants`: proves that the simulator can find bugs. Each mutant is the compiled core with one safety idea taken
  * out; it must be found, by a violation or by something that never comes about, within a bounded number of seeds that
  * pass without it. A mutant whose changed line never ran proves nothing and counts as not found.
  *
@@ -53,7 +53,7 @@ const shareMin = 0.95;
 const patience = 15 * 60_000;
 const parallel = 2;
 
-const usage = `npm run mutants -- [options] [WORDS]
+const usage = `npm run verify -- mutants [options] [WORDS]
   WORDS          only the mutants whose names, files or tests contain one of them
   --seeds N      a mutant is not found if it passes so many, default ${seedsMax}
   --verbose      what each of them violates

@@ -1,4 +1,4 @@
-/** The mutants are still changes of this core: `npm run mutants` takes minutes, that it has something to do is seen at once. */
+/** The mutants are still changes of this core: `npm run verify -- mutants` takes minutes, that it has something to do is seen at once. */
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { locate } from './build.js';

@@ -1,7 +1,7 @@
 /** Mutants of the tools. Each breaks a promise that test/toolkit/faults/checkers.ts names. */
 import type { Mutant } from './list.js';
 
-/** `npm run mutants -- toolkit` tries them. */
+/** `npm run verify -- mutants toolkit` tries them. */
 export const toolMutants: readonly Mutant[] = [
   {
     name: 'a fence is only the time',
