@@ -183,7 +183,7 @@ module.exports = {
       comment: 'an example imports the package by its name, not by a path',
       severity: 'error',
       from: { path: '^examples/' },
-      to: { path: '^(dist/)?actors/', dependencyTypes: ['local'] },
+      to: { path: '^(dist/)?actors/', dependencyTypes: ['local'], dependencyTypesNot: ['aliased'] },
     },
     {
       name: 'actors-do-not-use-their-tools',

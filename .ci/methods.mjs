@@ -5,6 +5,7 @@
  * - `what`: its line in the help.
  * - `program`: the script that Node.js runs, with its fixed arguments.
  * - `needsRegistry`: it installs packages. All other methods run in a private network.
+ * - `hasNoOptions`: its program takes none, not even `--help`.
  * - `steps`: its part of a night. The argument has the night's first `seed`, and the `share` of a whole night.
  */
 import { readdirSync } from 'node:fs';
@@ -156,6 +157,7 @@ export const methods = {
   package: {
     what: 'installs the package from its file, its repository and its folder, and prints its size',
     program: '.ci/installed.mjs --tree --sources',
+    hasNoOptions: true,
     needsRegistry: true,
     steps: () => [alone()],
   },

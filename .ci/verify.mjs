@@ -13,6 +13,9 @@ if (name === '--help') console.log(usage);
 else if (!Object.hasOwn(methods, name)) {
   console.error(`${name} is no method\n${usage}`);
   process.exitCode = 2;
+} else if (methods[name].hasNoOptions && args.length > 0) {
+  console.log(`npm run verify -- ${name} ${methods[name].what}. It has no options.`);
+  process.exitCode = args.includes('--help') ? 0 : 2;
 } else {
   const [command, ...rest] = commandOf(name, args);
   const child = spawn(command, rest, { cwd: fileURLToPath(new URL('..', import.meta.url)), stdio: 'inherit' });

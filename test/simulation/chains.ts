@@ -92,7 +92,7 @@ export function canLeave({ weighing }: Chains, { m }: Pick<DomainRecord, 'm'>, a
 export function isHeavy(weighing: Weighing | null, ids: Iterable<string>): boolean {
   if (weighing === null) return true;
   let sum = 0;
-  for (const id of ids) sum += weighing.weights[nameOf(id as NodeId)] ?? 1;
+  for (const id of ids) sum += weighing.weights[nameOf(id)] ?? 1;
   return sum > weighing.minimum;
 }
 
