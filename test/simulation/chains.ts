@@ -13,7 +13,6 @@
  * there are no groups.
  */
 import { nameOf } from '../../lib/ids.js';
-import type { NodeId } from '../../lib/ids.js';
 
 /** One state of a domain. */
 export interface DomainRecord {
