@@ -1,14 +1,13 @@
 /**
  * Deletes a group. The node that an operator has asked joins a pseudo-group, the deletion marker. Every node that sees
- * the marker ends its members of the group and removes their logs. See `lib/membership/restart/tombstones.ts`.
+ * the marker ends its members of the group and removes their logs. See `lib/membership/restart/ledger.ts`.
  */
 import { nameOf } from '../../lib/ids.js';
 import { groupNameBytesMax } from '../../lib/limits.js';
 import { isLeaving } from '../../lib/member/phase.js';
-import { traitsOf } from '../../lib/membership/restart/marks.js';
-import { buriedBy, deathMarkOf, isBefore, markedBy, momentOf } from '../../lib/membership/restart/tombstones.js';
+import { buriedBy, deathMarkOf, isBefore, markedBy, momentOf } from '../../lib/membership/restart/ledger.js';
 import { holdersOf } from '../../lib/membership/roster.js';
-import { isDivisible } from '../../lib/membership/side-marks.js';
+import { isDivisible } from '../../lib/wire/capabilities.js';
 import { type DomainState, type GroupSettings, membershipIn } from '../../lib/membership/state.js';
 import { type Host, tell } from '../host/host.js';
 import { deletionOf, sweepLogs } from '../member/durable/dead-logs.js';
@@ -67,7 +66,7 @@ function checkedState(host: Host, group: string, isUnderWay: boolean): DomainSta
   if (!state || !core?.quorate)
     throw refusal('the domain has no quorum; bring its nodes back, or run nact-groups force');
   const settings = state.groups.get(group)?.settings;
-  const older = state.nodes.filter((node) => traitsOf(node) === null);
+  const older = state.nodes.filter((node) => !node.capabilities.keepsRoster);
   if (older.length > 0) throw outdated(older);
   const why = whyHeld(state, group);
   if (why !== undefined) throw refusal(why);

@@ -6,7 +6,7 @@ import { printState } from './disk-state.js';
 import { lastVotes, newestLog, setAsideIn, survey, type Survey, type WholeLog } from './disk-survey.js';
 import { printEvent } from './output.js';
 import { columns, paintFor, printable } from './terminal.js';
-import { hasFolder } from '../../lib/membership/restart/marks.js';
+import { hasFolder } from '../../lib/membership/state.js';
 
 /** The command's options. */
 export interface DiskOptions {

@@ -22,7 +22,7 @@ import { openWindow } from './window.js';
 import { type View, rankIn } from '../state/view.js';
 import { openKeeping } from '../durable/confirming.js';
 import { infoOf } from '../durable/records.js';
-import { isSide } from '../membership/side-marks.js';
+import { isSide } from '../membership/domain-ids.js';
 import { continueTime, resumeTime } from './clock.js';
 import { none, trimmed } from '../lists.js';
 

@@ -11,14 +11,13 @@ import type { Group, ViewState } from '../state/group.js';
 import { nakTriesOverDatagrams, waitsNotedEvery, waitsNotedMax } from '../limits.js';
 import { listsBy } from '../lists.js';
 import { missedBy } from '../membership/membership.js';
-import { weightOf } from '../membership/quorum.js';
+import { weightOf, votersLacking } from '../membership/quorum.js';
 import type { DomainState } from '../membership/state.js';
 import { type Node, log } from '../state/node.js';
 import { onAllDisks } from '../durable/confirming.js';
 import { diskWait } from '../durable/resuming.js';
 import { restartWait } from '../membership/restart/presence.js';
-import { votersLacking } from '../membership/requesting.js';
-import { hasWishes } from '../membership/wishes.js';
+import { hasWishes } from '../membership/requesting.js';
 
 /**
  * One thing for which this node waits, and the nodes on which that depends. Nodes for which it has waited equally long

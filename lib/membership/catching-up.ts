@@ -1,27 +1,26 @@
 /**
- * Catching up: no node stays behind. Every packet shows the number of its sender's state. A node that sees a lower
- * number than its own sends the missing decrees; a node that sees a higher one requests them. Both first wait a moment,
- * for decrees that are on their way.
+ * Catching up. Every packet header has the number of its sender's configuration. A node that sees a lower number than its
+ * own pushes the missing changes; one that sees a higher number pulls them. Both first wait a moment, for changes that are
+ * in flight.
  *
- * A newcomer may know the decree that let it in before the older nodes do, if the proposer died after telling the
- * newcomer alone. Then the newcomer brings them the decree in the same way. So does a node that reads of its own
- * exclusion.
+ * A joiner may know the change that admitted it before the older nodes do, if the proposer died after telling it alone.
+ * Then the joiner pushes the change to them. So does a node that learns of its own exclusion.
  */
 import type { DecreeNumber, Millis } from '../ids.js';
-import { end, jittered, lastResort, log, peerOf, replyTo, unicast, wake, domainTag } from './control.js';
-import type { Membership, Outputs, Sender } from './control.js';
-import type { Peer } from './others.js';
+import { answersPerHeartbeat, datagramsInVain } from '../limits.js';
+import { isMember, jittered, lastResort, peerOf, replyTo, wake, type Membership } from './control.js';
 import { decreesAfter, tail } from './decree-log.js';
+import { domainTag } from './domain-ids.js';
 import { believedProposer } from './judging.js';
 import { learn } from './learning.js';
-import { answersPerHeartbeat, datagramsInVain } from '../limits.js';
 import type { ControlMessageOf } from './messages.js';
+import type { Peer } from './others.js';
 import { isOldExclusion } from './outliving.js';
-import { nodeByIncarnation, isLarge } from './state.js';
-import type { Decree, DomainState } from './state.js';
-import { isBlank } from './restart/ledger.js';
-import { laterMark } from './restart/marks.js';
+import { log, unicast, type Outputs, type Sender } from './outputs.js';
+import { endOrLeave } from './phase.js';
 import { draw } from './random.js';
+import { isBlank } from './restart/ledger.js';
+import { isLarge, nodeByIncarnation, type Decree, type DomainState } from './state.js';
 
 const pushersInLargeDomain = 3;
 
@@ -38,7 +37,7 @@ export function noteNumber(
   if (shown.tag !== 0 && shown.tag !== peer.tag) {
     peer.tag = shown.tag;
     // a newcomer that is heard in the domain makes room for another
-    if (m.offers.size > 0) wake(m, now);
+    if (m.admission.offers.size > 0) wake(m, now);
   }
   if (shown.number > peer.number) {
     peer.number = shown.number;
@@ -81,10 +80,10 @@ function isTurnToPush(m: Membership, state: DomainState): boolean {
 }
 
 function askSoon(m: Membership, from: Sender, now: Millis): void {
-  m.behindSince ??= now;
-  if (m.ask === null) m.ask = { to: from.incarnation, at: now + jittered(m, m.options.heartbeat / 8) };
-  else m.ask.to = from.incarnation;
-  wake(m, m.ask.at);
+  m.learner.behindSince ??= now;
+  if (m.learner.ask === null) m.learner.ask = { to: from.incarnation, at: now + jittered(m, m.options.heartbeat / 8) };
+  else m.learner.ask.to = from.incarnation;
+  wake(m, m.learner.ask.at);
 }
 
 /** Sends missing decrees to the nodes that are behind, and requests those that this node lacks. */
@@ -104,24 +103,24 @@ export function catchUp(m: Membership, now: Millis, out: Outputs): void {
 }
 
 function askWhenDue(m: Membership, state: DomainState, now: Millis, out: Outputs): void {
-  if (m.ask === null || m.phase.kind !== 'member') return;
-  const peer = m.peers.get(m.ask.to);
+  if (m.learner.ask === null || m.phase.kind !== 'member') return;
+  const peer = m.peers.get(m.learner.ask.to);
   // a dead node cannot send its decrees; a quorum has to find out whether another node has them
   if (peer === undefined || peer.number <= state.number || peer.heardAt < now - m.options.timeout) {
-    m.ask = null;
-    m.behindSince = null;
+    m.learner.ask = null;
+    m.learner.behindSince = null;
     return;
   }
-  if (m.behindSince !== null && now - m.behindSince >= lastResort(m)) {
+  if (m.learner.behindSince !== null && now - m.learner.behindSince >= lastResort(m)) {
     giveUp(m, state, 'nobody has the decrees that this node lacks', out);
     return;
   }
-  if (now >= m.ask.at) {
-    m.ask.at = now + m.options.heartbeat;
-    const to = replyTo(m, { incarnation: m.ask.to, address: peer.address });
+  if (now >= m.learner.ask.at) {
+    m.learner.ask.at = now + m.options.heartbeat;
+    const to = replyTo(m, { incarnation: m.learner.ask.to, address: peer.address });
     unicast(to, { kind: 'ask', domain: state.id, after: state.number }, out);
   }
-  wake(m, m.ask.at);
+  wake(m, m.learner.ask.at);
 }
 
 /** Sends one node the decrees or the state that it lacks. */
@@ -133,22 +132,12 @@ function supply(m: Membership, state: DomainState, to: Sender, peer: Peer, out: 
   else answer(m, state, to, peer.number, out, isAgain);
 }
 
-/**
- * Answers a request for decrees, but not so often that requests cause a flood of answers. An honest node asks again
- * later.
- */
-function answerInTime(
-  m: Membership,
-  state: DomainState,
-  to: Sender,
-  after: DecreeNumber,
-  now: Millis,
-  out: Outputs,
-): void {
+/** True if a node may have a large answer now. Its requests are small, and must not cause a flood. It asks again later. */
+export function mayAnswer(m: Membership, to: Sender, now: Millis): boolean {
   const peer = peerOf(m, to, now);
-  if (now < peer.answerFrom) return;
+  if (now < peer.answerFrom) return false;
   peer.answerFrom = now + m.options.heartbeat / answersPerHeartbeat;
-  answer(m, state, to, after, out);
+  return true;
 }
 
 /** Sends the decrees after a number, or says that this node has forgotten them. */
@@ -158,7 +147,7 @@ function answer(
   to: Sender,
   after: DecreeNumber,
   out: Outputs,
-  isAgain: boolean = false,
+  isAgain = false,
 ): void {
   // the decree that the other has already shows it whether a copy of a directory has taken the domain another way
   const withLast = m.ledger.rolls.size > 0 ? decreesAfter(m.log, after - 1) : [];
@@ -171,28 +160,28 @@ function answer(
 /** The state for a node that was just let in, with the decrees that led to it, and the ledger if the node can read it. */
 export function welcomeOf(m: Membership, state: DomainState, to: Sender): ControlMessageOf<'welcome' | 'legacy'> {
   const { ledger } = m;
-  const isLater = nodeByIncarnation(state, to.incarnation)?.metadata.endsWith(laterMark);
+  const isLater = nodeByIncarnation(state, to.incarnation)?.capabilities.keepsLedger;
   if (isLater && !isBlank(ledger)) return { kind: 'legacy', state, decrees: tail(m.log), ledger };
   return { kind: 'welcome', state, decrees: tail(m.log) };
 }
 
 /** A node requests decrees. */
 export function onAsk(m: Membership, from: Sender, message: ControlMessageOf<'ask'>, now: Millis, out: Outputs): void {
-  if (m.state !== null && message.after < m.state.number) answerInTime(m, m.state, from, message.after, now, out);
+  if (m.state !== null && message.after < m.state.number && mayAnswer(m, from, now))
+    answer(m, m.state, from, message.after, out);
 }
 
-/** A proposer wants a vote on a decree that this node knows to be decided. Tells the proposer at once. */
+/** A proposer sends a ballot for a change that is decided already. Sends it the decision at once. */
 export function correct(m: Membership, from: Sender, wanted: DecreeNumber, now: Millis, out: Outputs): void {
   if (m.state === null || peerOf(m, from, now).number >= m.state.number) return;
-  answerInTime(m, m.state, from, wanted - 1, now, out);
+  if (mayAnswer(m, from, now)) answer(m, m.state, from, wanted - 1, out);
 }
 
 /** Takes in those of the decided decrees that come next. */
 export function onDecrees(m: Membership, decrees: readonly Decree[], now: Millis, out: Outputs): void {
   for (const decree of decrees) {
     if (isOldExclusion(m, decree, now)) return;
-    if (m.phase.kind === 'member' && m.state !== null && decree.number === m.state.number + 1)
-      learn(m, decree, now, out);
+    if (isMember(m) && decree.number === m.state.number + 1) learn(m, decree, now, out);
   }
 }
 
@@ -202,7 +191,7 @@ export function onDecrees(m: Membership, decrees: readonly Decree[], now: Millis
  * decrees.
  */
 export function onForgotten(m: Membership, message: ControlMessageOf<'forgotten'>, out: Outputs): void {
-  if (m.state === null || m.phase.kind !== 'member' || message.number <= m.state.number) return;
+  if (!isMember(m) || message.number <= m.state.number) return;
   if (message.member === 'out') giveUp(m, m.state, 'excluded, so long ago that the decree is forgotten', out);
 }
 
@@ -210,5 +199,5 @@ export function onForgotten(m: Membership, message: ControlMessageOf<'forgotten'
 function giveUp(m: Membership, state: DomainState, why: string, out: Outputs): void {
   log(out, 'warn', why, { founding: state.id, number: state.number });
   out.push({ kind: 'excluded', why, state });
-  end(m, m.leavingSince === null ? { kind: 'restart', why } : { kind: 'left' }, out);
+  endOrLeave(m, { kind: 'restart', why }, out);
 }

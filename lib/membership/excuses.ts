@@ -1,30 +1,30 @@
 /**
- * Excuses (E13): which nodes of a relayed state need each other's heartbeats.
+ * Heartbeat exemptions (E13): where the oldest node relays signs of life, which nodes still need each other's heartbeats.
  *
- * The oldest node and each other one always watch each other. Any other two *excuse* each other's silence for as long as
- * they hear the oldest. An excuse does not run out: heartbeats would make a busy machine busier, until nothing could
- * renew it. It ends for one of three reasons:
+ * The oldest node and each other one always watch each other. Any other two exempt each other for as long as they hear the
+ * oldest. An exemption does not expire: heartbeats would make a busy machine busier, until nothing could renew it. It ends
+ * for one of three reasons:
  *
- * - A report or an alarm names the excused node. That node has stood still then, and sends heartbeats when it goes on.
+ * - A report or an alarm names the exempt node. That node has been stalled then, and sends heartbeats when it resumes.
  * - This node suspects the oldest. It sends *alarms*, to which all respond with heartbeats. Their silence counts only
  *   after a timeout, within which they have heard an alarm.
- * - A decree ends relaying, or takes the oldest away. A node that has voted for it sends heartbeats until it learns it.
- *   The decree needs that vote (D14).
+ * - A configuration change ends relaying, or removes the oldest. A node that has voted for the change sends heartbeats until
+ *   it learns it. The change needs that vote (D14).
  *
  * Invariant: once the silence of a running node counts at another, it sends that one a packet each heartbeat. Confirmed
  * deaths rest on that (`deaths.ts`).
  */
 import type { Millis, NodeId } from '../ids.js';
 import { pollsUnnamedMax } from '../limits.js';
-import { type Membership, wake } from './control.js';
-import { keepsLedger } from './restart/marks.js';
-import { type DomainState, nodeOf } from './state.js';
+import { wake, type Membership } from './control.js';
+import { confirmsDeaths } from './quorum.js';
+import { keepsLedger, nodeOf, type DomainState } from './state.js';
 
 /** Follows a new state. It is *relayed* if it has many nodes, all of one machine, and none of release 0.1.0. */
 export function followInExcuses({ id, options, relay }: Membership, state: DomainState): void {
-  const { nodes, rules, number } = state;
+  const { nodes, number } = state;
   relay.succeededBy = null;
-  if (nodes.length <= options.relayAbove || rules.quorum !== 'verified-deaths' || !nodes.every(keepsLedger)) {
+  if (nodes.length <= options.relayAbove || !confirmsDeaths(state) || !nodes.every(keepsLedger)) {
     relay.since = null;
   } else if (relay.since === null) {
     relay.since = number;
@@ -83,7 +83,7 @@ export function reviewExcuses(m: Membership, { nodes }: DomainState, now: Millis
   }
 }
 
-function isReported({ suspects, reports }: Membership, id: NodeId): boolean {
+function isReported({ suspects, suspicion: { reports } }: Membership, id: NodeId): boolean {
   if (reports.size > 0) for (const report of reports.values()) if (report.has(id)) return true;
   return suspects.has(id);
 }

@@ -1,6 +1,6 @@
 /**
- * Room in the list of groups. A joiner gets the whole list in one message, so a list that outgrew the message would lock
- * every joiner out. The domain refuses the member that would cause this instead.
+ * The size limit of a configuration (D22). A joiner gets the whole configuration in one message, so one that outgrew the
+ * message would lock every joiner out. The domain refuses the group member that would cause this instead.
  *
  * A new group is refused earlier than a new member of a group: it has to leave room for the members that other nodes
  * will add to it, and to all other groups.
@@ -8,11 +8,11 @@
 import { nameOf } from '../ids.js';
 import { groupMembersPlanned, stateBytesMax, stateSpareBytes } from '../limits.js';
 import { varintBytes } from '../wire/bytes.js';
+import { isDurable } from '../wire/capabilities.js';
 import { utf8Length } from '../wire/utf8.js';
 import type { Membership } from './control.js';
 import { messageBytes } from './messages.js';
 import { createLedger } from './restart/ledger.js';
-import { isDurable } from './restart/marks.js';
 import { holdersOf } from './roster.js';
 import type { Change, DomainState, GroupSettings } from './state.js';
 

@@ -1,15 +1,16 @@
 /**
- * What the nodes of a domain agree on: its nodes by age, and the members of each group by age.
+ * The configuration, on which the nodes of a domain agree: its nodes by age, and the members of each group by age.
  *
- * All values are immutable. Decree *k* turns state *k - 1* into state *k*, the same at every node. The nodes read a
- * group's views off the decrees, so the data plane never has to agree on membership, only on the cut.
+ * All values are immutable. Change *k* turns configuration *k - 1* into configuration *k*, the same at every node. A
+ * group's views follow from the changes, so the data plane never has to agree on membership, only on the flush's cut.
  */
+import { nameOf } from '../ids.js';
 import type { DecreeNumber, DomainId, GroupId, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
 import { smallDomainMax } from '../limits.js';
+import type { Capabilities } from '../wire/capabilities.js';
 
-/** A node as the domain knows it. `address` is where its transport takes unicast datagrams and streams. */
-export interface NodeInfo {
-  readonly id: NodeId;
+/** What a node says of itself when it joins. `address` is where its transport takes unicast datagrams and streams. */
+export interface Profile {
   readonly name: string;
   readonly incarnation: Incarnation;
   readonly address: string;
@@ -19,6 +20,7 @@ export interface NodeInfo {
   readonly process: string;
   /** What the node says of itself, for `authorize`. */
   readonly metadata: string;
+  readonly capabilities: Capabilities;
   /**
    * The key by which the node agrees on secrets with the others, base64url; '' if it does not: see
    * `transport/sealing/key-agreement.ts`.
@@ -26,6 +28,11 @@ export interface NodeInfo {
   readonly publicKey: string;
   /** The newest version of the protocol that the node can speak. */
   readonly version: number;
+}
+
+/** A node of the domain. */
+export interface NodeInfo extends Profile {
+  readonly id: NodeId;
   /** The decree that let it in. */
   readonly joined: DecreeNumber;
 }
@@ -97,7 +104,7 @@ export interface Rules {
   readonly timeout: Millis;
 }
 
-/** Where a node was. */
+/** A node and its address. */
 export interface Seat {
   readonly id: NodeId;
   readonly address: string;
@@ -149,17 +156,7 @@ export type LeaveCause = 'left' | 'failed' | 'excluded';
 
 /** One change that a decree makes. */
 export type Change =
-  | {
-      readonly kind: 'join';
-      readonly name: string;
-      readonly incarnation: Incarnation;
-      readonly address: string;
-      readonly weight: number;
-      readonly process: string;
-      readonly metadata: string;
-      readonly publicKey: string;
-      readonly version: number;
-    }
+  | (Profile & { readonly kind: 'join' })
   | { readonly kind: 'leave'; readonly node: NodeId }
   /**
    * `failed`: nobody hears the node. `excluded`: the node lives but cannot stay, because it and another one do not hear
@@ -176,6 +173,9 @@ export type Change =
   | { readonly kind: 'group-leave'; readonly group: string; readonly node: NodeId }
   /** A new view of the same members has to follow this one, because the member has sent a barrier in it. */
   | { readonly kind: 'group-barrier'; readonly group: string; readonly node: NodeId; readonly view: ViewId };
+
+/** A change that excludes a node. */
+export type Exclusion = Change & { readonly kind: 'exclude' };
 
 /** One agreed change of the domain. */
 export interface Decree {
@@ -227,4 +227,25 @@ export function hasPublicKeys({ nodes }: DomainState): boolean {
 /** True if the node is a member of any group. */
 export function isInGroup({ groups }: DomainState, id: NodeId): boolean {
   return [...groups.values()].some((group) => membershipIn(group, id) !== undefined);
+}
+
+/** The profile in a larger record, without the other fields. */
+export function profileOf(node: Profile): Profile {
+  const { name, incarnation, address, weight, process, metadata, capabilities, publicKey, version } = node;
+  return { name, incarnation, address, weight, process, metadata, capabilities, publicKey, version };
+}
+
+/** True if the node keeps its votes on disk. */
+export function hasFolder({ capabilities }: Profile): boolean {
+  return capabilities.hasFolder;
+}
+
+/** True if the node runs a later release than 0.1.0. */
+export function keepsLedger({ capabilities }: Profile): boolean {
+  return capabilities.keepsLedger;
+}
+
+/** True if a node has the name or the address of an earlier one. That one has ended, or lives on as this node. */
+export function succeeds(node: Pick<NodeInfo, 'name' | 'address'>, { id, address }: Seat): boolean {
+  return node.name === nameOf(id) || node.address === address;
 }

@@ -1,15 +1,15 @@
 /** When a node parts from its domain, looks for a side, or ends its side. */
 import type { Millis } from '../ids.js';
 import { isQuorate } from '../membership/membership.js';
-import { keepsLedger } from '../membership/restart/marks.js';
-import { isDivisible } from '../membership/side-marks.js';
+import { keepsLedger } from '../membership/state.js';
+import { isDivisible } from '../wire/capabilities.js';
 import type { DomainState } from '../membership/state.js';
 import type { Side } from '../state/cut.js';
 import type { Node } from '../state/node.js';
 import { beginClosing, continueClosing, endSide, sendHome } from './closing.js';
 import { divisibleGroups } from './moving.js';
 import { mayPart, part, repeatParting, seekSide } from './parting.js';
-import { discoveryOf } from '../membership/founding.js';
+import { discoveryOf } from '../membership/bootstrap.js';
 
 /** A node lacks its quorum for so many heartbeats before it parts: by then it misses all nodes of the other side. */
 const heartbeatsToPart = 3;

@@ -7,7 +7,7 @@ import { activityOf } from '../../actors/inspector/rates.js';
 import type { Vantage } from '../../actors/inspector/vantage.js';
 import { createSampling, isSampled, maybeShow, reviewSampling } from '../../actors/inspector/sampling.js';
 import { matrixOf } from '../../lib/looking/inspect.js';
-import { laterMark } from '../../lib/membership/restart/marks.js';
+import { laterMark } from '../../lib/wire/capabilities.js';
 import type { DomainState } from '../../lib/membership/state.js';
 import { actorOf, at, grouped, isQuiet, join, multicast, run, runUntil } from '../lib/network.js';
 

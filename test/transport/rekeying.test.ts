@@ -9,7 +9,7 @@ import { incarnationOf, nodeId } from '../../lib/ids.js';
 import { beginEpoch, createGroupKeys, open as openSealed, seal, type GroupKeys } from '../../lib/keying/group-keys.js';
 import { formerKeyMillis, sealedBlocksMax, streamBacklogBytesMax } from '../../lib/limits.js';
 import type { DomainState, NodeInfo } from '../../lib/membership/state.js';
-import { cleared, Reader } from '../../lib/wire/bytes.js';
+import { Reader } from '../../lib/wire/bytes.js';
 import { Section, sectionHeaderBytes, tagOf } from '../../lib/wire/packet.js';
 import { takeApart } from '../../lib/wire/parts.js';
 import { blocksOf } from '../../transport/sealing/encryption.js';
@@ -17,6 +17,7 @@ import { cipherOf } from '../../transport/sealing/group-key.js';
 import { KeyPair } from '../../transport/sealing/key-agreement.js';
 import { Rekeying, type Clock } from '../../transport/sealing/rekeying.js';
 import { open, packet } from '../lib/packets.js';
+import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 import { Thief } from './thief.js';
 
 type Heard = readonly { readonly kind: number; readonly text: string }[];
@@ -128,7 +129,7 @@ class Bench {
     this.nodes.set(name, node);
     const { publicKey } = keyPair;
     const own = { weight: 1, process: '', metadata: '', publicKey, version: 1, joined: this.#number };
-    return { id: self, name, incarnation, address: node.address, ...own };
+    return { id: self, name, incarnation, address: node.address, capabilities: capabilitiesOf(''), ...own };
   }
 
   /** A packet as the core of a node would make it. */
@@ -505,10 +506,7 @@ test('a sender without a key limits what it holds back: it drops datagrams and r
 
 test('a node accepts a former key only for a while, and uses no nonce twice', (t) => {
   const [a, b] = [new KeyPair(), new KeyPair()];
-  const [ofA, ofB] = [a, b].map((pair) => createGroupKeys(cipherOf(pair), sealedBlocksMax, cleared)) as [
-    GroupKeys,
-    GroupKeys,
-  ];
+  const [ofA, ofB] = [a, b].map((pair) => createGroupKeys(cipherOf(pair), sealedBlocksMax)) as [GroupKeys, GroupKeys];
   const head = Buffer.from('head');
   const nothing = new Uint8Array(0);
   const keys = [1, 2].map((epoch) => new Uint8Array(32).fill(epoch)) as [Uint8Array, Uint8Array];

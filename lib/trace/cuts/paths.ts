@@ -4,7 +4,7 @@
  * The components form a tree (X1). The run of a component has the records along the path that leads to it. A member
  * that takes another branch ends there, as if it had crashed.
  */
-import { isSide } from '../../membership/side-marks.js';
+import { isSide } from '../../membership/domain-ids.js';
 import type { Traced } from '../format.js';
 import { domainGroup, type Of } from '../history.js';
 
