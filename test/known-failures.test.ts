@@ -4,7 +4,7 @@
  * its sentence in the manual, or record a seed that shows the cause again.
  *
  * One more cause has no seed here. A disk that an operator has given up can resume alone, and the nodes that were forced
- * on then stop rather than follow it. `npm run sim -- --durable` reports that, rarely, as "stops again and again" after
+ * on then stop rather than follow it. `npm run verify -- durable` reports that, rarely, as "stops again and again" after
  * "its old logs are there at the next restart". The node on that disk cannot know that it was given up.
  * test/durable/copies.test.ts plays this situation, and docs/operating.md gives the remedy.
  */
@@ -25,7 +25,7 @@ interface Failing {
 
 function seed(number: number, outcome: RegExp): Failing {
   const replay = () => run(number, libraryCore, libraryChecker).result.violations;
-  return { command: `npm run sim -- --seed ${number}`, outcome, replay };
+  return { command: `npm run verify -- sim --seed ${number}`, outcome, replay };
 }
 
 function course(text: string, outcome: RegExp): Failing {
@@ -34,7 +34,7 @@ function course(text: string, outcome: RegExp): Failing {
     const { violation } = playCourse(setup, readCourse(text, setup));
     return violation === null ? [] : [violation];
   };
-  return { command: `npm run explore -- --deployment --course '${text}'`, outcome, replay };
+  return { command: `npm run verify -- explore --deployment --course '${text}'`, outcome, replay };
 }
 
 const waitsForDeadJoiner = /^LIVE-VIEW: .*: it was never there/;

@@ -33,7 +33,7 @@
  *   awake, so p came to no new one. That is a contradiction.
  * - The same holds with p and q exchanged.
  *
- * `quorum: 'majority'` needs no such assumption. `npm run explore -- --verified-deaths` tries the rules in every order
+ * `quorum: 'majority'` needs no such assumption. `npm run verify -- explore --verified-deaths` tries the rules in every order
  * of events. `outliving.ts` says what becomes of a node at which deaths do not count.
  */
 import type { Millis, NodeId } from '../ids.js';
