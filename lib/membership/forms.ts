@@ -17,7 +17,7 @@ import {
   publicKeyBytesMax,
   weightMax,
 } from '../limits.js';
-import { Malformed, Reader, varintBytes, Writer } from '../wire/bytes.js';
+import { Malformed, varintBytes, Writer, type Reader } from '../wire/bytes.js';
 import { withCapabilities } from '../wire/capabilities.js';
 import { bool, list, oneOf, recurring, struct, text, uint, union, type Codec, type Of } from '../wire/schema.js';
 import { utf8Length } from '../wire/utf8.js';

@@ -12,7 +12,7 @@ import {
   nodesMax,
   reasonBytesMax,
 } from '../limits.js';
-import { Reader } from '../wire/bytes.js';
+import type { Reader } from '../wire/bytes.js';
 import { withCapabilities } from '../wire/capabilities.js';
 import { blob, bool, list, nullable, oneOf, struct, text, uint, union, type Codec, type Of } from '../wire/schema.js';
 import { bytesOf, forms } from './forms.js';

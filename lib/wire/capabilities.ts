@@ -78,7 +78,7 @@ export function withCapabilities<T extends { readonly metadata: string }>(
   form: Codec<T>,
 ): Codec<T & { readonly capabilities: Capabilities }> {
   return {
-    write: form.write,
+    write: (w, value) => form.write(w, value),
     read: (r) => {
       const value = form.read(r);
       return { ...value, capabilities: capabilitiesOf(value.metadata) };
