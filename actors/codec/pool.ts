@@ -1,5 +1,5 @@
 /**
- * Byte arrays that share their memory with others: small copies come from Node's buffer pool, and a delivered message
+ * Byte arrays that share their memory with others: small copies come from a common slab, and a delivered message
  * may be a part of its frame. Shared memory cannot be transferred to another thread, as that would take the rest along.
  *
  * A copy of each delivered message would take 1.6 times the processor time (`npm run bench -- rates --sizes 100,1k`).
@@ -9,16 +9,33 @@
 import { Buffer } from 'node:buffer';
 import { markAsUntransferable } from 'node:worker_threads';
 
+/** Copies of up to half of this share a slab. Node's own pool would do, but finding an array in it doubles their cost. */
+const slabBytes = 8 * 1024;
+/** Up to this length a loop copies more quickly than a native call. */
+const shortBytes = 64;
+
+let slab: ArrayBufferLike = new ArrayBuffer(0);
+let used = slabBytes;
+
 /** Memory for so many bytes. It is not filled with zeros. */
 function pooled(length: number): Uint8Array {
-  const { buffer, byteOffset } = Buffer.allocUnsafe(length);
-  return new Uint8Array(buffer, byteOffset, length);
+  if (length > slabBytes / 2) return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
+  if (used + length >= slabBytes) {
+    slab = Buffer.allocUnsafeSlow(slabBytes).buffer;
+    markAsUntransferable(slab);
+    used = 0;
+  }
+  const bytes = new Uint8Array(slab, used, length);
+  // users may lay a view of wider numbers over their bytes
+  used += (length + 7) & ~7;
+  return bytes;
 }
 
 /** A copy of the bytes from `start` to `end`. */
 export function copyOf(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Array {
   const copy = pooled(end - start);
-  copy.set(bytes.subarray(start, end));
+  if (end - start > shortBytes) copy.set(bytes.subarray(start, end));
+  else for (let i = start; i < end; i++) copy[i - start] = bytes[i] as number;
   return copy;
 }
 

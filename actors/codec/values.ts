@@ -15,6 +15,7 @@
 import { decode, decodeRecord } from './decoder.js';
 import { encode } from './encoder.js';
 import { NotDecodable } from '../types/errors.js';
+import { notFlat, readFlat, readFlatRecord } from './flat.js';
 import { copyOf, withFirst } from './pool.js';
 import { structureOf, type StructureTable } from './structures.js';
 import { Marker, noRefs, type RefCodec } from './wire-format.js';
@@ -67,13 +68,18 @@ export function decodeWith(
 ): unknown {
   const first = start < end ? bytes[start] : undefined;
   if (first === Marker.raw) return copyOf(bytes, start + 1, end);
-  if (first !== Marker.record && first !== Marker.records) return decode(bytes, refs, undefined, start, end);
+  if (first !== Marker.record && first !== Marker.records) {
+    const flat = readFlat(bytes, start, end, refs.bytesOnly === true);
+    return flat === notFlat ? decode(bytes, refs, undefined, start, end) : flat;
+  }
   const cursor = { bytes, at: start + 1, end };
   const epoch = readVarint(cursor);
   if (epoch !== table.epoch) throw new NotDecodable(`structures of view ${epoch}, not of ${table.epoch}`);
   if (first === Marker.records) return decode(bytes, refs, table.reader, cursor.at, end);
   const id = readVarint(cursor);
-  return decodeRecord(bytes, refs, table.reader, cursor.at, end, id);
+  const keys = table.reader.structures[id];
+  const flat = keys ? readFlatRecord(bytes, cursor.at, end, refs.bytesOnly === true, keys) : notFlat;
+  return flat === notFlat ? decodeRecord(bytes, refs, table.reader, cursor.at, end, id) : flat;
 }
 
 function readVarint(cursor: { readonly bytes: Uint8Array; at: number; readonly end: number }): number {

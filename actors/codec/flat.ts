@@ -1,0 +1,133 @@
+/**
+ * Reads flat values where they lie: numbers, ASCII text, bytes and constants, alone or in one list or record.
+ *
+ * Most messages are short and flat. For them the copy and the scan that cbor-x needs cost more than the decoding.
+ * Without this file a group carries a third fewer small objects (`npm run bench -- rates --values objects`).
+ *
+ * Invariant: a value from here equals that of decoder.ts. Whatever is not flat, and whatever is malformed, gives
+ * {@link notFlat}, and decoder.ts decides.
+ */
+import { Buffer } from 'node:buffer';
+
+/** The result for bytes that this file does not read. */
+export const notFlat = Symbol('not flat');
+
+/** Longer values are not tried. */
+const flatBytesMax = 4096;
+/** Up to this length a text is made of its codes, which costs less than a native call. */
+const shortText = 24;
+/** Longer texts are checked faster by a native call. */
+const textMax = 256;
+
+const codesByLength = Array.from({ length: shortText + 1 }, (_, length) => Array.from({ length }, () => 0));
+const double = new DataView(new ArrayBuffer(8));
+const constants = [false, true, null, undefined];
+
+let bytes: Uint8Array = new Uint8Array(0);
+/** Where {@link bytes} lie. Their getters are slow, so a frame's are asked once, and only if needed. */
+let memory: ArrayBufferLike | undefined;
+let offset = 0;
+let at = 0;
+let end = 0;
+let hasBuffers = true;
+let isFlat = true;
+
+/** The value from `start` to `stop`, or {@link notFlat}. With `bytesOnly`, a Buffer becomes a Uint8Array. */
+export function readFlat(source: Uint8Array, start: number, stop: number, bytesOnly: boolean): unknown {
+  if (!begin(source, start, stop, bytesOnly)) return notFlat;
+  const first = bytes[at] as number;
+  if (first < 0x80 || first > 0x98) return finish(item());
+  const length = argumentOf(bytes[at++] as number);
+  if (!isFlat || length > end - at) return notFlat;
+  const list = new Array<unknown>(length);
+  for (let i = 0; i < length; i++) list[i] = item();
+  return finish(list);
+}
+
+/** As {@link readFlat}, for the values of a record with these keys. */
+export function readFlatRecord(
+  source: Uint8Array,
+  start: number,
+  stop: number,
+  bytesOnly: boolean,
+  keys: readonly string[],
+): unknown {
+  if (!begin(source, start, stop, bytesOnly)) return notFlat;
+  // no structure has the key `__proto__`
+  const record: Record<string, unknown> = {};
+  for (let i = 0; i < keys.length && isFlat; i++) record[keys[i] as string] = item();
+  return finish(record);
+}
+
+function begin(source: Uint8Array, start: number, stop: number, bytesOnly: boolean): boolean {
+  if (stop <= start || stop - start > flatBytesMax) return false;
+  if (source !== bytes) {
+    bytes = source;
+    memory = undefined;
+  }
+  at = start;
+  end = stop;
+  hasBuffers = !bytesOnly;
+  return (isFlat = true);
+}
+
+function finish(value: unknown): unknown {
+  return isFlat && at === end ? value : notFlat;
+}
+
+/** Ends the attempt. All further items are missing. */
+function giveUp(): 0 {
+  isFlat = false;
+  at = end;
+  return 0;
+}
+
+function item(): unknown {
+  if (at >= end) return giveUp();
+  const first = bytes[at++] as number;
+  if (first < 0x20) return argumentOf(first);
+  if (first < 0x40) return -1 - argumentOf(first);
+  if (first < 0x60) return byteString(argumentOf(first), first === 0x5a && hasBuffers);
+  if (first < 0x80) return text(argumentOf(first));
+  if (first >= 0xf4 && first <= 0xf7) return constants[first - 0xf4];
+  if (first !== 0xfb || end - at < 8) return giveUp();
+  for (let i = 0; i < 8; i++) double.setUint8(i, bytes[at++] as number);
+  return double.getFloat64(0);
+}
+
+/** The number or length in a head of up to five bytes. */
+function argumentOf(first: number): number {
+  const info = first & 31;
+  if (info < 24) return info;
+  const width = 1 << (info - 24);
+  if (info > 26 || width > end - at) return giveUp();
+  let argument = 0;
+  for (let i = 0; i < width; i++) argument = argument * 256 + (bytes[at++] as number);
+  return argument;
+}
+
+function byteString(length: number, isBuffer: boolean): unknown {
+  if (length > end - at) return giveUp();
+  const copy = isBuffer ? Buffer.allocUnsafeSlow(length) : new Uint8Array(length);
+  copy.set(new Uint8Array(memoryOfBytes(), offset + at, length));
+  at += length;
+  return copy;
+}
+
+function text(length: number): unknown {
+  if (length > textMax || length > end - at) return giveUp();
+  const from = at;
+  at += length;
+  let all = 0;
+  const codes = length <= shortText ? codesByLength[length] : undefined;
+  if (codes) for (let i = 0; i < length; i++) all |= codes[i] = bytes[from + i] as number;
+  else for (let i = 0; i < length; i++) all |= bytes[from + i] as number;
+  if (all >= 0x80) return giveUp();
+  return codes ? String.fromCharCode(...codes) : Buffer.from(memoryOfBytes(), offset + from, length).toString('latin1');
+}
+
+function memoryOfBytes(): ArrayBufferLike {
+  if (memory) return memory;
+  offset = bytes.byteOffset;
+  return (memory = bytes.buffer);
+}

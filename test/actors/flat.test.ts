@@ -1,0 +1,80 @@
+/** The reader of flat values gives what the general decoder gives, or leaves the bytes to it. */
+import { isDeepStrictEqual } from 'node:util';
+import test from 'ava';
+import fc from 'fast-check';
+import { createReader, decode, decodeRecord } from '../../actors/codec/decoder.js';
+import { encode } from '../../actors/codec/encoder.js';
+import { notFlat, readFlat, readFlatRecord } from '../../actors/codec/flat.js';
+import { noRefs } from '../../actors/codec/wire-format.js';
+
+const scalars = fc.oneof(
+  fc.string({ unit: 'binary-ascii', maxLength: 256, size: 'medium' }),
+  fc.double(),
+  fc.integer({ min: -(2 ** 32), max: 2 ** 32 }),
+  fc.constantFrom(true, false, null, undefined),
+  fc.uint8Array({ maxLength: 300, size: 'medium' }),
+  fc.uint8Array({ maxLength: 300, size: 'medium' }).map((bytes) => Buffer.from(bytes)),
+);
+const flatValues = fc.oneof(scalars, fc.array(scalars, { maxLength: 10 }));
+const anyValues = fc.oneof(flatValues, fc.array(fc.oneof(flatValues, fc.string({ unit: 'grapheme' }), fc.bigInt())));
+const changes = fc.array(fc.tuple(fc.nat(40), fc.nat(255)), { maxLength: 2 });
+
+/** The bytes between others, in a Buffer that does not begin with its memory. */
+function framed(bytes: Uint8Array): [frame: Uint8Array, start: number, end: number] {
+  const other = Buffer.alloc(9, 1);
+  return [Buffer.concat([other, bytes, other]).subarray(2), 7, 7 + bytes.length];
+}
+
+function damaged(bytes: Uint8Array, edits: readonly (readonly [number, number])[], cut: number): Uint8Array {
+  const copy = bytes.slice(0, Math.max(0, bytes.length - cut));
+  for (const [place, byte] of edits) copy[place % copy.length] = byte;
+  return copy;
+}
+
+test('flat values are read in their frame, and share no memory with it', (t) => {
+  const isRead = fc.property(flatValues, (value) => {
+    const [frame, start, end] = framed(encode(value, noRefs));
+    const read = readFlat(frame, start, end, false);
+    frame.fill(0);
+    const ownsMemory = [read]
+      .flat()
+      .every((one) => !(one instanceof Uint8Array) || one.buffer.byteLength === one.length);
+    return ownsMemory && isDeepStrictEqual(read, value);
+  });
+  t.notThrows(() => fc.assert(isRead, { numRuns: 2000, examples: [[Array.from({ length: 255 }, (_, i) => i)]] }));
+});
+
+test('any bytes give the value of the general decoder, or are left to it', (t) => {
+  const agrees = fc.property(anyValues, changes, fc.nat(2), fc.boolean(), (value, edits, cut, bytesOnly) => {
+    const bytes = damaged(encode(value, noRefs), edits, cut);
+    const read = readFlat(...framed(bytes), bytesOnly);
+    return read === notFlat || isDeepStrictEqual(read, decode(bytes, { ...noRefs, bytesOnly }));
+  });
+  t.notThrows(() => fc.assert(agrees, { numRuns: 5000 }));
+});
+
+test('records of a frequent structure give the value of the general decoder', (t) => {
+  let reads = 0;
+  const agrees = fc.property(fc.tuple(scalars, scalars), changes, fc.nat(1), (pair, edits, cut) => {
+    const keys = ['type', 'constructor'];
+    const bytes = damaged(encode(pair, noRefs).subarray(1), edits, cut);
+    const read = Array.from({ length: 20 }, () => readFlatRecord(...framed(bytes), false, keys)).at(-1);
+    if (read === notFlat) return edits.length > 0 || cut > 0;
+    reads += 1;
+    return isDeepStrictEqual(read, decodeRecord(bytes, noRefs, createReader([keys]), 0, bytes.length, 0));
+  });
+  t.notThrows(() => fc.assert(agrees, { numRuns: 500 }));
+  t.true(reads > 20);
+});
+
+test('each first byte, alone or in a list, gives the value of the general decoder or is left to it', (t) => {
+  const items = Array.from({ length: 256 }, (_, first) =>
+    [0, 1, 2, 4, 8].flatMap((length) => [0, 1, 0xff].map((fill) => [first, ...Buffer.alloc(length, fill)])),
+  ).flat();
+  const wrong = [...items, ...items.map((item) => [0x81, ...item])].filter((codes) => {
+    const bytes = Uint8Array.from(codes);
+    const read = readFlat(...framed(bytes), false);
+    return read !== notFlat && !isDeepStrictEqual(read, decode(bytes, noRefs));
+  });
+  t.deepEqual(wrong, []);
+});
