@@ -38,7 +38,8 @@ export function privateNetwork(): Network {
 /** Starts a process that runs the compiled file `url`. Its only argument is the assignment, as JSON. */
 export function startProcess(url: URL, assignment: unknown, execArgv: readonly string[] = []): ChildProcess {
   const child = fork(fileURLToPath(url), [JSON.stringify(assignment)], {
-    execArgv: [...execArgv],
+    // the flags of V8 with which the user has started the benchmark
+    execArgv: [...process.execArgv.filter((flag) => /space-size|heap-growing/.test(flag)), ...execArgv],
     // sends large arrays of numbers as bytes
     serialization: 'advanced',
   });
