@@ -15,19 +15,19 @@ const only = (name, from, paths, { builtins }) => ({
 });
 
 /**
- * The rooms of a folder, from the bottom up: a file imports from its own room and from those below it. Files that lie in the
- * folder itself belong to the room '.'.
+ * The layers of a folder, from the bottom up: a file imports from its own layer and from those below it. Files that lie in the
+ * folder itself belong to the layer '.'.
  */
-const upwards = (folder, rooms) =>
-  rooms.slice(0, -1).map((room, i) => ({
+const upwards = (folder, layers) =>
+  layers.slice(0, -1).map((layer, i) => ({
     name: `${folder}-one-way`,
-    comment: `the rooms of ${folder}, from the bottom up: ${rooms.join(', ')}`,
+    comment: `the layers of ${folder}, from the bottom up: ${layers.join(', ')}`,
     severity: 'error',
-    from: { path: within(folder, room) },
-    to: { path: rooms.slice(i + 1).map((above) => within(folder, above)) },
+    from: { path: within(folder, layer) },
+    to: { path: layers.slice(i + 1).map((above) => within(folder, above)) },
   }));
 
-const within = (folder, room) => (room === '.' ? `^${folder}/[^/]+$` : `^${folder}/${room}/`);
+const within = (folder, layer) => (layer === '.' ? `^${folder}/[^/]+$` : `^${folder}/${layer}/`);
 
 module.exports = {
   forbidden: [
@@ -46,12 +46,12 @@ module.exports = {
     ]),
     ...upwards('lib', [
       ...['member', 'wire', 'membership', 'keying', 'trace', 'links', 'multicasts'],
-      ...['state', 'letters', 'requests', 'durable', 'group', 'looking', 'node', 'sides'],
+      ...['state', 'p2p', 'requests', 'durable', 'group', 'inspection', 'node', 'partitions'],
     ]),
     {
-      name: 'lib-words-below-rooms',
+      name: 'lib-words-below-layers',
       comment:
-        'what every room of lib uses imports none of them; events.ts, what goes in and out of a node, speaks of all',
+        'what every layer of lib uses imports none of them; events.ts, what goes in and out of a node, speaks of all',
       severity: 'error',
       from: { path: '^lib/[^/]+$', pathNot: '^lib/events' },
       to: { path: '^lib/[^/]+/' },
@@ -69,10 +69,20 @@ module.exports = {
       }),
       comment: "the NATS transport may also use NATS's client",
     },
-    ...upwards('transport', ['.', 'sealing', 'simulation', 'connections', 'udp', 'finding', 'mesh', 'tcp', 'nats']),
+    ...upwards('transport', [
+      '.',
+      'encryption',
+      'simulation',
+      'connections',
+      'udp',
+      'discovery',
+      'mesh',
+      'tcp',
+      'nats',
+    ]),
     {
       name: 'transport-kinds-apart',
-      comment: 'UDP multicast and the simulated network stand alone: what others need too lies in a room below them',
+      comment: 'UDP multicast and the simulated network stand alone: what others need too lies in a layer below them',
       severity: 'error',
       from: { path: '^transport/([^/]+)/' },
       to: { path: '^transport/(udp|simulation)/', pathNot: '^transport/$1/' },
@@ -80,7 +90,7 @@ module.exports = {
     {
       ...only(
         'actors',
-        { path: '^actors/', pathNot: '^actors/(tools|toolkit|inspector/page|telemetry|adapters)/' },
+        { path: '^actors/', pathNot: '^actors/(cli|toolkit|inspector/page|telemetry|adapters)/' },
         ['^actors/', '^lib/', '^transport/', packages('nact', 'rxjs', 'winston', 'cbor-x')],
         { builtins: true },
       ),
@@ -153,7 +163,7 @@ module.exports = {
     {
       ...only(
         'actors-tools',
-        { path: '^actors/tools/' },
+        { path: '^actors/cli/' },
         [
           '^actors/',
           '^lib/',
@@ -189,8 +199,8 @@ module.exports = {
       name: 'actors-do-not-use-their-tools',
       comment: 'the command line is a user of the library, not a part of it',
       severity: 'error',
-      from: { path: '^actors/', pathNot: '^actors/tools/' },
-      to: { path: '^actors/tools/' },
+      from: { path: '^actors/', pathNot: '^actors/cli/' },
+      to: { path: '^actors/cli/' },
     },
     {
       name: 'nodes-do-not-use-the-test-kit',

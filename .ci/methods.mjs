@@ -86,7 +86,7 @@ export const methods = {
   },
   cuts: {
     what: 'simulates groups that go on at both sides of a partition',
-    program: 'dist/test/cuts/main.js',
+    program: 'dist/test/partitions/main.js',
     steps: (night) => [
       ...batches(night, { count: 1000, size: 250 }),
       ...batches(night, { count: 1000, size: 250 }, '--voters'),

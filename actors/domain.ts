@@ -2,8 +2,8 @@
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import { filter, map, type Observable } from 'rxjs';
-import { statistics } from '../lib/looking/inspect.js';
-import type { DomainState } from '../lib/membership/state.js';
+import { statistics } from '../lib/inspection/inspect.js';
+import type { Config } from '../lib/membership/configuration.js';
 import { claimsFrom } from './host/claims.js';
 import type { Host } from './host/host.js';
 import { hostOf } from './host/registry.js';
@@ -84,7 +84,7 @@ export interface Domain {
   readonly name: string;
   /** This node's id: its name and incarnation. */
   readonly self: string;
-  /** The agreed states of the domain, starting with the current one. */
+  /** The agreed configurations of the domain, starting with the current one. */
   readonly views: Observable<DomainView>;
   /** The groups that the domain has at the moment of the call. */
   readonly groups: readonly DomainGroup[];
@@ -94,8 +94,8 @@ export interface Domain {
    *
    * Call this at one node only. Name exactly the nodes that this node can hear, itself included. Call it only if you
    * are certain that all other nodes are gone: docs/guarantees.md says what you give up. The oldest of the named nodes
-   * founds the domain anew with the states that it has, and the others join it as new incarnations. The log reports the
-   * call as an error.
+   * bootstraps the domain anew with the states that it has, and the others join it as new incarnations. The log reports
+   * the call as an error.
    *
    * Resolves when this node is in the domain that goes on. Rejects with {@link CannotForce}, whose message says which
    * nodes to name, and also if nothing has happened after 20 times `detector.timeout`.
@@ -150,10 +150,10 @@ export function domain(system: Ref<never>): Domain {
   return {
     name: host.options.domain,
     get self() {
-      return host.life.id;
+      return host.incarnation.id;
     },
     views: host.domain.pipe(
-      filter((state) => state !== undefined),
+      filter((config) => config !== undefined),
       map(domainView),
     ),
     get groups() {
@@ -166,11 +166,11 @@ export function domain(system: Ref<never>): Domain {
   };
 }
 
-function domainView(state: DomainState): DomainView {
+function domainView(config: Config): DomainView {
   return {
-    number: state.number,
-    version: state.version,
-    nodes: state.nodes.map(({ name, id, address, metadata }) => ({
+    number: config.number,
+    version: config.version,
+    nodes: config.nodes.map(({ name, id, address, metadata }) => ({
       ...{ name, id, address },
       metadata: claimsFrom(metadata)?.metadata ?? {},
     })),
@@ -188,7 +188,7 @@ function groupsOf(host: Host): DomainGroup[] {
 
 /** Counters of a node, see {@link Domain.statistics}. */
 export function statisticsOf(host: Host): Record<string, number> {
-  const { core } = host.life;
+  const { core } = host.incarnation;
   const { deadLetters } = host;
   const queries = host.queries.size;
   let mailbox = 0;
@@ -200,7 +200,7 @@ export function statisticsOf(host: Host): Record<string, number> {
   return {
     ...(core ? statistics(core) : {}),
     ...host.transport?.statistics(),
-    ...host.life.rekeying?.statistics(),
+    ...host.incarnation.rekeying?.statistics(),
     packetsToThreads: 0,
     packetsOffNetwork: 0,
     mailbox,

@@ -1,6 +1,6 @@
 /** What code on top of groups needs from its node: clocks, timers, the codec, the log, and word of the end. */
 import type { Ref } from 'nact';
-import { isOnlyDelayed } from '../lib/membership/outliving.js';
+import { isOnlyDelayed } from '../lib/membership/sole-survivor.js';
 import { leadOf, restoreLead } from '../lib/group/clock.js';
 import type { Group } from '../lib/state/group.js';
 import { coreOf, type Node } from '../lib/state/node.js';
@@ -59,12 +59,12 @@ export interface Environment {
   /** True if this node is in a domain of which it hears no quorum. */
   readonly isCutOff: () => boolean;
   /**
-   * True if all nodes are on this machine, and at worst a process that stands still, or did so just now, holds this one up.
+   * True if all nodes are on this machine, and at worst a process that stalls, or did so just now, holds this one up.
    * Such a wait ends by itself, so calls should wait instead of failing.
    */
   readonly isOnlyDelayed: () => boolean;
   /**
-   * When the last standstill of this process ended, by `now()`; 0 if it had none. A long computation is one. The others
+   * When the last stall of this process ended, by `now()`; 0 if it had none. A long computation is one. The others
    * may have excluded the process meanwhile, and it learns that only a little later.
    */
   readonly standstill: () => number;
@@ -124,9 +124,10 @@ function create(host: Host, ref: Ref<never>): Environment {
     beforeSend: (run) => host.loop.beforeSend(() => callLogged(host, 'beforeSend', run)),
     warn: (kind, message) => host.notes.note('warn', kind, message, {}),
     error: (kind, message) => host.notes.note('error', kind, message, {}),
-    isCutOff: () => host.domain.value !== undefined && host.life.core?.quorate === false,
-    isOnlyDelayed: () => host.life.core !== undefined && isOnlyDelayed(host.life.core.membership, host.runtime.now()),
-    standstill: () => standstillOf(host),
+    isCutOff: () => host.domain.value !== undefined && host.incarnation.core?.quorate === false,
+    isOnlyDelayed: () =>
+      host.incarnation.core !== undefined && isOnlyDelayed(host.incarnation.core.membership, host.runtime.now()),
+    standstill: () => stallOf(host),
     isMixed,
     isStopped: () =>
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),
@@ -136,7 +137,7 @@ function create(host: Host, ref: Ref<never>): Environment {
   };
 }
 
-function standstillOf(host: Host): number {
+function stallOf(host: Host): number {
   followClock(host);
   return host.stall.wall;
 }
@@ -144,7 +145,7 @@ function standstillOf(host: Host): number {
 /** Calls `f` with this node's part of a group, if it has one. The core's wall clock is up to date then. */
 function withGroup<T>(host: Host, name: string, f: (core: Node, group: Group) => T): T | undefined {
   followClock(host);
-  const core = host.life.core && coreOf(host.life.core, name);
+  const core = host.incarnation.core && coreOf(host.incarnation.core, name);
   const group = core?.groups.get(name);
   return core && group && f(core, group);
 }

@@ -2,15 +2,15 @@
  * Functions that users call with the ref of a member: to send to its group, read its state, leave, and see why it
  * waits.
  */
-import { explain as explainCore } from '../lib/looking/explain.js';
-import { wedgedFor } from '../lib/looking/inspect.js';
+import { explain as explainCore } from '../lib/inspection/explain.js';
+import { wedgedFor } from '../lib/inspection/inspect.js';
 import { endOf, hasState, isGone, isLeaving, isSending } from '../lib/member/phase.js';
 import { guard, isRepeating } from './host/calls.js';
-import { type Member, tell, type Waiter } from './host/host.js';
+import { type LocalMember, tell, type Waiter } from './host/host.js';
 import { checkKeys } from './host/options.js';
 import { memberOf } from './host/registry.js';
 import { summaryOf } from './host/summaries.js';
-import { lend } from './member/custody.js';
+import { lend } from './member/mutation-guard.js';
 import { beginFlush } from './member/flushes.js';
 import { beginLeave } from './member/lifecycle.js';
 import { answerReads } from './member/reads.js';
@@ -139,9 +139,9 @@ export function read<State, Result>(
   });
 }
 
-function readContext({ host, group, stream, membership }: Member): ReadContext {
+function readContext({ host, group, stream, membership }: LocalMember): ReadContext {
   const { position } = membership;
-  const { core } = host.life;
+  const { core } = host.incarnation;
   const wedged = core !== undefined && wedgedFor(core, group) !== null;
   return { wedged, status: stream.status, position, view: stream.view ?? null };
 }
@@ -203,7 +203,7 @@ export function leave(ref: GroupRef<never>): Promise<void> {
 export function explain(ref: GroupRef<never>): Explanation {
   const member = memberOf(ref);
   const { outbox, stream, host } = member;
-  const core = isGone(member) ? undefined : host.life.core && coreOf(host.life.core, member.group);
+  const core = isGone(member) ? undefined : host.incarnation.core && coreOf(host.incarnation.core, member.group);
   const queued = outbox.last - outbox.accepted;
   const unstable = outbox.accepted - outbox.stable;
   // the core already counts these as stable; the member's actor has not been told yet
@@ -211,7 +211,7 @@ export function explain(ref: GroupRef<never>): Explanation {
   const mailbox = member.mailbox.length;
   const waiting: string[] = [];
   if (host.phase === 'opening') waiting.push('the transport is not open yet');
-  const obstacle = host.life.rekeying?.obstacle ?? null;
+  const obstacle = host.incarnation.rekeying?.obstacle ?? null;
   if (obstacle !== null) waiting.push(obstacle);
   for (const { what, who, millis } of core ? explainCore(core, member.group) : []) {
     const seconds = Math.floor(millis / 1000);

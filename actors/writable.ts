@@ -4,7 +4,7 @@ import type { Ref } from 'nact';
 import { isLeaving, isSending, isSettled } from '../lib/member/phase.js';
 import { isHeavy } from '../lib/membership/quorum.js';
 import { coreOf } from '../lib/state/node.js';
-import type { Host, Member } from './host/host.js';
+import type { Host, LocalMember } from './host/host.js';
 import { hostOf, memberBehind } from './host/registry.js';
 import { InvalidOption } from './types/errors.js';
 
@@ -13,7 +13,7 @@ import { InvalidOption } from './types/errors.js';
  *
  * It is false while the node starts, waits for more nodes, is wedged, rejoins or leaves, and after it has stopped. For a
  * system it is also false while one of its replicated members has no state yet or cannot write. For the ref of a member
- * it speaks of that member alone, which may go on at both sides of a cut. Any other ref stands for its system.
+ * it speaks of that member alone, which may go on at both sides of a partition. Any other ref stands for its system.
  *
  * A node learns of a failure only after the detector's timeout, so true is no promise that the next write succeeds.
  *
@@ -31,23 +31,23 @@ export function isWritable(ref: Ref<never>): boolean {
   const member = memberBehind(ref);
   if (member) return isRunning(member.host) && canWrite(member);
   const host = hostOf(ref);
-  const core = host.life.core;
+  const core = host.incarnation.core;
   if (!isRunning(host) || !core?.domain || !core.quorate) return false;
   const { phase, complete } = core.membership;
   if (phase.kind !== 'member' || !complete || !isHeavy(core.domain, core.domain.nodes)) return false;
-  const counts = (each: Member) => each.settings.kind === 'replicated' && !isLeaving(each);
+  const counts = (each: LocalMember) => each.settings.kind === 'replicated' && !isLeaving(each);
   return [...host.members.values(), ...host.successors.values()].every((each) => !counts(each) || canWrite(each));
 }
 
 /** False also if the process has just resumed from so long a stall that the others may have gone on without it. */
-function isRunning({ phase, life: { core }, runtime, options }: Host): boolean {
+function isRunning({ phase, incarnation: { core }, runtime, options }: Host): boolean {
   if (phase !== 'running' || core?.leavingDomain !== 'no') return false;
   return core.domain?.nodes.length === 1 || runtime.now() - core.membership.detector.awakeAt <= options.timeout;
 }
 
-function canWrite(member: Member): boolean {
+function canWrite(member: LocalMember): boolean {
   const { host, group, outbox, queueLengthMax } = member;
-  const { core } = host.life;
+  const { core } = host.incarnation;
   const status = core && coreOf(core, group).groups.get(group)?.status;
   if (!isSending(member) || !isSettled(member) || (status !== 'active' && status !== 'changing')) return false;
   return outbox.last - outbox.accepted < queueLengthMax;

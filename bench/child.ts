@@ -56,7 +56,7 @@ export async function serve(open: (assignment: Assignment) => Promise<Load>): Pr
   try {
     const assignment = assignmentOf<Assignment>();
     const load = await open(assignment);
-    (parentPort ?? process).on('message', (command: Command) => void obey(load, command).catch(fail));
+    (parentPort ?? process).on('message', (command: Command) => void carryOutOrder(load, command).catch(fail));
     answer({ kind: 'ready', description: load.description });
     await load.full;
     answer({ kind: 'full' });
@@ -68,7 +68,7 @@ export async function serve(open: (assignment: Assignment) => Promise<Load>): Pr
 /** The traffic before the trial began. */
 let sentBefore: Traffic;
 
-async function obey(load: Load, command: Command): Promise<void> {
+async function carryOutOrder(load: Load, command: Command): Promise<void> {
   switch (command.kind) {
     case 'run':
       sentBefore = load.sent();

@@ -5,7 +5,7 @@
  */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { domainKey, keyBytes, Keyring } from '../transport/keyring.js';
-import { SealedDatagrams } from '../transport/sealing/sealed-datagrams.js';
+import { EncryptedDatagrams } from '../transport/encryption/encrypted-datagrams.js';
 import { median } from './statistics.js';
 
 /** Receivers of each datagram, as in the other bars. */
@@ -54,7 +54,7 @@ function ourWay(bytes: Uint8Array): () => void {
   const keyring = new Keyring([domainKey(randomBytes(keyBytes))]);
   const all = Array.from({ length: receivers + 1 }, (_, i) => {
     const said: Buffer[] = [];
-    const datagrams = new SealedDatagrams({
+    const datagrams = new EncryptedDatagrams({
       keyring,
       domain: 'bench',
       own: { host: '127.0.0.1', port: i + 1, family: 4 },
@@ -63,7 +63,7 @@ function ourWay(bytes: Uint8Array): () => void {
     return { said, datagrams };
   });
   const [sender, ...others] = all as [(typeof all)[number], ...typeof all];
-  sender.datagrams.greet();
+  sender.datagrams.sendHandshake();
   for (let left = true; left;) {
     left = false;
     for (const each of all) {
@@ -77,7 +77,7 @@ function ourWay(bytes: Uint8Array): () => void {
   return () => {
     for (let i = 0; i < batch; i++) {
       let end = 0;
-      for (const piece of sender.datagrams.sealMulticast(bytes)) {
+      for (const piece of sender.datagrams.encryptMulticast(bytes)) {
         frame.set(piece, end);
         end += piece.length;
       }

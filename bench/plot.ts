@@ -32,8 +32,8 @@ const lineHeight = 20;
 const sizeNameWidth = 46;
 const markRadius = 4;
 /** Letters that fit in a title line and in a legend. Longer names are cut. */
-const lettersMax = 120;
-const nameLettersMax = 30;
+const charsMax = 120;
+const nameCharsMax = 30;
 
 interface Axis {
   readonly at: (value: number) => number;
@@ -49,7 +49,7 @@ export function plotOf(series: readonly Series[], title: readonly string[]): str
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" role="img" aria-label="Times raw multicast over bytes of a message">`,
     style(),
-    ...title.slice(0, 2).map((line, i) => text(plot.left, 20 + 16 * i, 'small', 'start', line.slice(0, lettersMax))),
+    ...title.slice(0, 2).map((line, i) => text(plot.left, 20 + 16 * i, 'small', 'start', line.slice(0, charsMax))),
     ...grid(x, y),
     text((plot.left + plot.right) / 2, plot.bottom + 58, '', 'middle', 'bytes of a message'),
     `<text transform="translate(18 ${(plot.top + plot.bottom) / 2}) rotate(-90)" text-anchor="middle">times raw multicast</text>`,
@@ -120,7 +120,7 @@ function lineOf({ name, points }: Series, index: number, x: Axis, y: Axis): stri
 
 function legendOf({ name }: Series, index: number): string {
   const [left, at] = [plot.right + 24, plot.top + 10 + lineHeight * index];
-  const shown = name.length > nameLettersMax ? `${name.slice(0, nameLettersMax - 1)}…` : name;
+  const shown = name.length > nameCharsMax ? `${name.slice(0, nameCharsMax - 1)}…` : name;
   return (
     `<g class="${classOf(index)}"><path${dashOf(index)} d="M${left} ${at}h26"/>` +
     `<circle cx="${left + 13}" cy="${at}" r="${markRadius}"/></g>${text(left + 34, at + 4, '', 'start', shown)}`

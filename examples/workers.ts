@@ -7,7 +7,7 @@
  * Counts the primes below a number, and prints how many each member has found.
  */
 import { fork } from 'node:child_process';
-import { setImmediate as breathe } from 'node:timers/promises';
+import { setImmediate as yieldIfDue } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parentPort, Worker } from 'node:worker_threads';
 import { start } from 'nact';
@@ -39,7 +39,7 @@ if (isWorker) {
       let primes = 0;
       for (let from = 1000 * ctx.rank; from < below; from += 1000 * ctx.view.members.length) {
         for (let n = from; n < Math.min(from + 1000, below); n++) if (isPrime(n)) primes += 1;
-        await breathe(); // lets the node send heartbeats, or the others would take it for dead
+        await yieldIfDue(); // lets the node send heartbeats, or the others would take it for dead
       }
       ctx.reply(primes);
       return jobs + 1;

@@ -4,7 +4,7 @@
  * `step(node, event, now)` is deterministic. The bytes of a received datagram belong to the core from then on. The
  * bytes of an effect belong to whoever carries it out.
  */
-import type { Errand } from './looking/errands.js';
+import type { AdminRpc } from './inspection/admin-rpc.js';
 import type { Found } from './membership/found.js';
 import type {
   DomainId,
@@ -19,16 +19,16 @@ import type {
   Incarnation,
 } from './ids.js';
 import type { Forced } from './membership/outputs.js';
-import type { DomainState, GroupSettings, LeaveCause, Order } from './membership/state.js';
-import type { Train } from './multicasts/train.js';
+import type { Config, GroupSettings, LeaveCause, Order } from './membership/configuration.js';
+import type { MulticastBatch } from './multicasts/batch.js';
 import type { TraceRecord } from './trace/format.js';
-import type { Copy, DurableInstall, History } from './wire/durable-messages.js';
+import type { StateCopy, DurableInstall, HistoryId } from './wire/durable-messages.js';
 
 /** A member as users see it. */
 export interface MemberInfo {
   readonly id: NodeId;
   readonly name: string;
-  /** The decree by which it joined the group. */
+  /** The configuration change by which it joined the group. */
   readonly joined: number;
 }
 
@@ -37,7 +37,7 @@ export interface ViewInfo {
   readonly id: ViewId;
   readonly group: string;
   readonly groupId: GroupId;
-  /** The founding of the domain to which `id` and `groupId` belong. */
+  /** The lineage of the domain to which `id` and `groupId` belong. */
   readonly domain: DomainId;
   /** Oldest first. */
   readonly members: readonly MemberInfo[];
@@ -76,7 +76,7 @@ export type GroupStatus =
 
 /**
  * Names a request for ever: the node that asked, and a number. The number counts up from 1 over all requests that the
- * node makes in its life.
+ * node makes in its incarnation.
  */
 export interface RequestId {
   readonly client: NodeId;
@@ -128,13 +128,13 @@ export interface ServedRequests {
 
 /** A log of a durable group in this node's folder. */
 export interface FoundLog {
-  /** The life to which the log belongs. */
-  readonly life: Incarnation;
+  /** The incarnation to which the log belongs. */
+  readonly incarnation: Incarnation;
   readonly isDamaged: boolean;
-  /** The founding of the domain in which that life was; null if the damage hides it. */
+  /** The lineage of the domain in which that incarnation was; null if the damage hides it. */
   readonly domain: DomainId | null;
   /** Null if the log holds no state. */
-  readonly copy: Omit<Copy, 'hasTravelled'> | null;
+  readonly copy: Omit<StateCopy, 'hasTravelled'> | null;
   readonly served: readonly ServedRequests[];
 }
 
@@ -146,18 +146,18 @@ export type Notice = 'disk-stalls' | 'disk-works' | 'relief';
 
 /** What only the member of a durable group gets. */
 export type DurableItem =
-  /** Look at the group's logs, and begin one for this life. A `logs` event is the answer. */
+  /** Look at the group's logs, and begin one for this incarnation. A `logs` event is the answer. */
   | { readonly kind: 'survey'; readonly domain: DomainId; readonly isFirst: boolean }
-  /** The last item of a membership in a divisible group. The actor keeps its state for a merge, and joins anew. */
-  | { readonly kind: 'homecoming'; readonly why: string }
-  /** The logs of these lives are damaged, and no other log has their state. */
-  | { readonly kind: 'irreplaceable'; readonly lives: readonly Incarnation[] }
+  /** The last item of a membership in a partitionable group. The actor keeps its state for a merge, and joins anew. */
+  | { readonly kind: 'heal'; readonly why: string }
+  /** The logs of these incarnations are damaged, and no other log has their state. */
+  | { readonly kind: 'irreplaceable'; readonly incarnations: readonly Incarnation[] }
   /** In place of `found`: the group goes on from the end of this log of the member. */
-  | { readonly kind: 'resume'; readonly copy: Copy }
+  | { readonly kind: 'resume'; readonly copy: StateCopy }
   /** Comes before the first chunk of a state: the group's history and position, and the requests that the state contains. */
   | {
       readonly kind: 'incoming';
-      readonly history: History;
+      readonly history: HistoryId;
       readonly position: Position;
       readonly served: readonly ServedRequests[];
     }
@@ -183,13 +183,14 @@ export type GroupItem =
   /** A message from one member to this one. */
   | { readonly kind: 'direct'; readonly from: MemberInfo; readonly payload: Uint8Array }
   /**
-   * This member founds the group: its initial state becomes the state of the group. `loud`: other members had a state,
-   * which is lost with them. `resumes`: the state from the node's earlier life becomes that of the group instead.
+   * This member bootstraps the group: its initial state becomes the state of the group. `loud`: other members had a
+   * state, which is lost with them. `resumes`: the state from the node's earlier incarnation becomes that of the group
+   * instead.
    */
   | { readonly kind: 'found'; readonly loud: boolean; readonly resumes?: true }
   /**
-   * The node's life ends, and this member has received these multicasts without delivering them. Some may be confirmed.
-   * The actor applies them only if the group resumes from its state.
+   * The node's incarnation ends, and this member has received these multicasts without delivering them. Some may be
+   * confirmed. The actor applies them only if the group resumes from its state.
    */
   | { readonly kind: 'rest'; readonly deliveries: readonly Deliveries[] }
   /** A chunk of the state that replaces this member's own. The transfer starts over with a chunk that is `first`. */
@@ -351,7 +352,7 @@ export type NodeEvent =
       /** This member passes on the request of another node. Such a multicast is total and uniform. */
       readonly request?: RequestId;
       /** Further multicasts, which take the next numbers. Not with a barrier, a question or a request. */
-      readonly train?: Train | undefined;
+      readonly batch?: MulticastBatch | undefined;
     }
   /**
    * This node asks a group, of which it need not be a member. `number` counts up from 1, together with the requests of
@@ -402,8 +403,9 @@ export type NodeEvent =
       readonly last: boolean;
     }
   /**
-   * The node has a folder, and has taken over these votes of dead lives. `others` are the votes of living processes in
-   * the same directory. The first such event comes before all others, and none comes once the node is in its domain.
+   * The node has a folder, and has taken over these votes of dead incarnations. `others` are the votes of living
+   * processes in the same directory. The first such event comes before all others, and none comes once the node is in
+   * its domain.
    */
   | {
       readonly kind: 'inherited';
@@ -477,9 +479,9 @@ export type Effect =
   /** Bytes from the program that runs another node of the domain. */
   | { readonly kind: 'remote'; readonly from: NodeId; readonly payload: Uint8Array }
   /** A message of an operator to this node, or of another node to an operator within this one. */
-  | { readonly kind: 'errand'; readonly source: Incarnation; readonly from: string; readonly errand: Errand }
-  /** The domain's state as of a decree. */
-  | { readonly kind: 'domain'; readonly state: DomainState }
+  | { readonly kind: 'admin-rpc'; readonly source: Incarnation; readonly from: string; readonly adminRpc: AdminRpc }
+  /** The domain's configuration as of a configuration change. */
+  | { readonly kind: 'domain'; readonly config: Config }
   /** The node has joined the domain, was refused for good, or has left of its own accord (`left`). */
   | { readonly kind: 'joined' }
   | { readonly kind: 'refused'; readonly why: string }
@@ -496,10 +498,10 @@ export type Effect =
   /** A `force` has failed. The domain goes on or waits as before. */
   | { readonly kind: 'force-refused'; readonly why: string }
   /**
-   * This life is over: the node was excluded, or its domain dissolved into another. Start the node again with a new
-   * incarnation.
+   * This incarnation is over: the node was excluded, or its domain dissolved into another. Start the node again with a
+   * new incarnation.
    *
-   * `forced`: an operator has ended this life. Members then keep their states for the next one. If it is `found`, start
-   * the node with the option `founds`.
+   * `forced`: an operator has ended this incarnation. Members then keep their states for the next one. If it is
+   * `found`, start the node with the option `bootstraps`.
    */
   | { readonly kind: 'restart'; readonly why: string; readonly forced?: Forced; readonly isDisplaced?: true };

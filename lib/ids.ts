@@ -1,23 +1,23 @@
 /**
- * The types that name things everywhere else: who (nodes, incarnations, ranks), which state (decrees, views), which
- * multicast (seqnos), when (milliseconds).
+ * The types that name things everywhere else: who (nodes, incarnations, ranks), which configuration (configuration
+ * changes, views), which multicast (seqnos), when (milliseconds).
  *
  * Numbers carry a flavor. A plain number fits, but a number of another flavor does not, so nobody can pass a rank for a
  * seqno.
  */
 type Flavor<T, F extends string> = T & { readonly __flavor?: F };
 
-/** One life of a node, `name#incarnation`. No id is used twice: a process that restarts is another node. */
+/** One incarnation of a node, `name#incarnation`. No id is used twice: a process that restarts is another node. */
 export type NodeId = string & { readonly __brand: 'NodeId' };
 /** The number in a node id, unique in the domain and for ever. It is a positive safe integer, which the runner hands in. */
 export type Incarnation = Flavor<number, 'Incarnation'>;
-/** Number of a domain state; decree *k* turns state *k - 1* into *k*. */
-export type DecreeNumber = Flavor<number, 'DecreeNumber'>;
-/** A view's id: the number of the decree that made it. Ids of one group grow and may skip. */
+/** Number of a domain configuration; configuration change *k* turns configuration *k - 1* into *k*. */
+export type ConfigNumber = Flavor<number, 'DecreeNumber'>;
+/** A view's id: the number of the configuration change that made it. Ids of one group grow and may skip. */
 export type ViewId = Flavor<number, 'ViewId'>;
-/** Names one founding of a domain: the founder's node id. */
+/** Names a lineage, the chain of configurations that one bootstrap begins: the id of the node that began it. */
 export type DomainId = string & { readonly __brand: 'DomainId' };
-/** A group's number in its domain: the number of the decree that created it and a count within it. Never reused. */
+/** A group's number in its domain: the number of the configuration change that created it and a count within it. Never reused. */
 export type GroupId = Flavor<number, 'GroupId'>;
 /** Index of a member in its view, oldest first. */
 export type Rank = Flavor<number, 'Rank'>;
@@ -51,9 +51,9 @@ export function incarnationOf(id: NodeId): Incarnation {
  * Shortens a name to at most this many letters by cutting its middle, because names that an orchestrator gives differ
  * only at their ends.
  */
-export function shortened(name: string, lettersMax: number): string {
-  const letters = [...name];
-  if (letters.length <= lettersMax) return name;
-  const tail = lettersMax >> 1;
-  return [...letters.slice(0, lettersMax - 1 - tail), '…', ...letters.slice(letters.length - tail)].join('');
+export function shortened(name: string, charsMax: number): string {
+  const chars = [...name];
+  if (chars.length <= charsMax) return name;
+  const tail = charsMax >> 1;
+  return [...chars.slice(0, charsMax - 1 - tail), '…', ...chars.slice(chars.length - tail)].join('');
 }

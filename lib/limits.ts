@@ -17,8 +17,8 @@
 export const ackDelay = 4;
 /** A receiver acknowledges after this long even if more keeps coming. */
 export const ackDelayMax = 20;
-/** After a member has asked for rows, the members of a durable group tell all of each sync for this long. */
-export const rowsAskedFor = 100;
+/** After a member has asked for ack vectors, the members of a durable group tell all of each sync for this long. */
+export const ackVectorsAskedFor = 100;
 /** A receiver acknowledges at once when it has taken in this share of a sender's window, so that the window never empties. */
 export const ackShare = 1 / 2;
 /**
@@ -53,14 +53,14 @@ export const flushRepeatEveryWay = 8 * flushRepeat;
 export const crowdGroups = 32;
 /** The time that busy nodes need to answer for {@link crowdGroups} groups. */
 export const crowdMillis = 16;
-/** Rows that the members of a large view send together in a heartbeat. */
-export const rowsPerHeartbeat = 64;
-/** Floors that a sequencer sends in the pause between two rows of a member, unless a sender needs one at once. */
-export const floorsPerRowPause = 4;
-/** After so many answers to the sequencer that have not raised the floor, a member sends its rows to all for a while. */
+/** Ack vectors that the members of a large view send together in a heartbeat. */
+export const ackVectorsPerHeartbeat = 64;
+/** Stable watermarks that a sequencer sends in the pause between two ack vectors of a member, unless a sender needs one at once. */
+export const watermarksPerAckVectorPause = 4;
+/** After so many answers to the sequencer that have not raised the stable watermark, a member sends its ack vectors to all for a while. */
 export const answersInVainMax = 2;
-/** It then sends so many rows to all, and each further time so many times more. */
-export const rowsToAllFactor = 16;
+/** It then sends so many ack vectors to all, and each further time so many times more. */
+export const ackVectorsToAllFactor = 16;
 /** The longest time between two repetitions of a flush message. */
 export const flushRepeatMax = 400;
 /** After this many unanswered requests for a gap, requests and answers go by other ways in turn. */
@@ -121,13 +121,13 @@ export const multicastBytesMax = 64 * 1024 * 1024;
  * member alike.
  */
 export const fragmentsBytesMax = multicastBytesMax + 64 * 1024;
-/** Members of one view: a row of the matrix fits a small datagram. */
+/** Members of one view: an ack vector of the matrix fits a small datagram. */
 export const membersMax = 1024;
 /** Bytes of deliveries that a joiner holds while it waits for its state. Above this the senders wait for it. */
 export const heldBytesMax = 64 * 1024 * 1024;
 /** Bytes of one chunk of state, or of one message from member to member: well below what a stream message may have. */
 export const linkMessageBytesMax = 1024 * 1024 - 4096;
-/** Chunks of state that may wait for a joiner's actor: enough to keep it busy, and little next to a state. */
+/** Chunks of state that may wait for a joiner's actor: enough to keep it busy, and little next to a configuration. */
 export const stateChunksMax = 16;
 /** A joiner tells its donor each time that its actor has taken in this many chunks. */
 export const stateChunksTold = 4;
@@ -145,17 +145,20 @@ export const linkRepeat = 1000;
 export const linkRepeatOfDatagrams = 400;
 /** Bytes that a link may have under way in datagrams. */
 export const linkDatagramsBytesMax = 128 * 1024;
-/** Letters larger than this are cut into pieces, since a message of a stream has a largest size. */
+/** Point-to-point messages larger than this are cut into pieces, since a message of a stream has a largest size. */
 export const pieceBytesMax = 256 * 1024;
 /**
- * Bytes of letters to one node that wait for the link, or for this node's own multicasts before them. Further letters
- * are refused.
+ * Bytes of point-to-point messages to one node that wait for the link, or for this node's own multicasts before them.
+ * Further messages are refused.
  */
-export const lettersHeldBytesMax = 64 * 1024 * 1024;
-/** Bytes of letters from one node that wait for what they follow. Further letters are not acknowledged, so they come again. */
-export const lettersEarlyBytesMax = 16 * 1024 * 1024;
-/** Each letter that waits, and each piece of one, counts this much more, so that empty letters are bounded too. */
-export const letterOverheadBytes = 256;
+export const p2pHeldBytesMax = 64 * 1024 * 1024;
+/**
+ * Bytes of point-to-point messages from one node that wait for what they follow. Further messages are not acknowledged,
+ * so they come again.
+ */
+export const p2pEarlyBytesMax = 16 * 1024 * 1024;
+/** Each point-to-point message that waits, and each piece of one, counts this much more, so that empty messages are bounded too. */
+export const p2pOverheadBytes = 256;
 /** A client sends a request that was refused for now to a member again after this long. */
 export const askAgainDelay = 50;
 /**
@@ -197,9 +200,9 @@ export const overtakingShare = 1 / 10;
 export const answerRoundTrips = 1.25;
 /** Spans of one stream that have gaps: those of four round trips. Later gaps wait. */
 export const spansMax = 4 * looksPerRoundTrip;
-/** A connection stands still for up to this many round trips if a segment is lost, and then its repetition. */
+/** A connection stalls for up to this many round trips if a segment is lost, and then its repetition. */
 export const stallRoundTrips = 4;
-/** A new connection needs up to this many round trips for its greetings and, starting slowly, for a chunk of state. */
+/** A new connection needs up to this many round trips for its handshakes and, starting slowly, for a chunk of state. */
 export const linkRoundTrips = 10;
 /** A heartbeat may wait behind state for this many round trips: at 1 % loss, TCP may carry only 15 KB in each. */
 export const queueRoundTrips = 50;
@@ -210,7 +213,7 @@ export const queueRoundTrips = 50;
 /** Nodes of a domain. Between machines every node hears the heartbeats of every other, so more nodes would spend their time on that. */
 export const nodesMax = 1024;
 
-/** The largest stated number of voters. Each votes on every decree, and its vacant seat is part of the state. */
+/** The largest stated number of voters. Each votes on every configuration change, and its vacant seat is part of the state. */
 export const votersMax = 255;
 /** Above this many nodes a domain is large. Its nodes then put off what each would otherwise do at once for all others. */
 export const smallDomainMax = 16;
@@ -224,16 +227,16 @@ export const heartbeatsToConfirm = 3;
 export const clockSkewMax = 1000;
 /** Groups of a domain. */
 export const groupsMax = 65_536;
-/** Bytes of a state that a joiner can get: one message of a stream, less room for the decrees that come with it. */
+/** Bytes of a configuration that a joiner can get: one message of a stream, less room for the configuration changes that come with it. */
 export const stateBytesMax = 960 * 1024;
 /** Of these bytes, groups leave so many to the entries of nodes that join. */
 export const stateSpareBytes = 16 * 1024;
-/** A new group must leave room in that state for so many members of every group. */
+/** A new group must leave room in that configuration for so many members of every group. */
 export const groupMembersPlanned = 5;
 /** Groups that a node has left, and of which it still remembers something. */
 export const groupsLeftMax = 256;
-/** Joins in one decree: each joiner is sent the whole state at once. */
-export const joinsPerDecreeMax = 256;
+/** Joins in one configuration change: each joiner is sent the whole configuration at once. */
+export const joinsPerProposalMax = 256;
 /**
  * Joins within {@link joinsCountedFor}. Each join makes a new view of every group that the node enters. A thousand
  * nodes that start together are in after four seconds.
@@ -246,36 +249,39 @@ export const heartbeatsHeardFor = 3;
 /** A node that has come into the domain asks for its groups within this many heartbeats: a program may load something first. */
 export const heartbeatsToAsk = 5;
 /** The last member of a group stays for this many heartbeats, to hear of nodes that are just starting. */
-export const heartbeatsToHearOfHeirs = 5;
+export const heartbeatsToHearOfSuccessors = 5;
 /** When the last member of a group leaves, it waits this many timeouts for nodes that may want its state. */
 export const timeoutsToHandOver = 2;
-/** A process that stood still for long waits this many heartbeats for word that the others have gone on without it. */
+/** A process that stalled for long waits this many heartbeats for word that the others have gone on without it. */
 export const heartbeatsToComeRound = 2;
-/** Groups that one decree may create. The id of a group is the decree's number times {@link groupIdsPerDecree}, plus a count. */
-export const creationsPerDecreeMax = 1000;
-/** Group ids set aside for each decree. */
-export const groupIdsPerDecree = 4096;
-/** Changes in one decree. */
-export const changesPerDecreeMax = 2048;
-/** Bytes of the changes in one decree: a proposal and the decree before it fit one datagram of 60,000 bytes. */
-export const decreeBytesMax = 16_384;
-/** Decrees that a node keeps for nodes that are behind. */
-export const logLengthMax = 1024;
-/** Beyond so many changes in these decrees, a node keeps only those that another node may still need. */
-export const logChangesKept = 1024;
-/** Decrees in one answer to a node that is behind; it asks again for more. */
-export const decreesPerMessageMax = 256;
 /**
- * Answers that one node gets within a heartbeat when it asks for decrees. With more than this it asks for more than it
- * can take in, and its questions are small.
+ * Groups that one configuration change may create. The id of a group is the change's number times
+ * {@link groupIdsPerConfig}, plus a count.
+ */
+export const creationsPerProposalMax = 1000;
+/** Group ids set aside for each configuration change. */
+export const groupIdsPerConfig = 4096;
+/** Changes in one configuration change. */
+export const changesPerProposalMax = 2048;
+/** Bytes of the changes in one configuration change: a proposal and the configuration change before it fit one datagram of 60,000 bytes. */
+export const configChangeBytesMax = 16_384;
+/** Configuration changes that a node keeps for nodes that are behind. */
+export const logLengthMax = 1024;
+/** Beyond so many changes in these configuration changes, a node keeps only those that another node may still need. */
+export const logChangesKept = 1024;
+/** Configuration changes in one answer to a node that is behind; it asks again for more. */
+export const configChangesPerMessageMax = 256;
+/**
+ * Answers that one node gets within a heartbeat when it asks for configuration changes. With more than this it asks for
+ * more than it can take in, and its questions are small.
  */
 export const answersPerHeartbeat = 16;
-/** Bytes of the decrees in one message, and of a state that is sent to all: both together fit one datagram as well. */
+/** Bytes of the configuration changes in one message, and of a state that is sent to all: both together fit one datagram as well. */
 export const messageBytesMax = 24_576;
 /** Incarnations that a node remembers: those of the domain, those that were in it, and those that look for one. */
 export const peersMax = 4096;
 /** Other domains of the same name that a node watches at a time. */
-export const sightingsMax = 16;
+export const discoveredDomainsMax = 16;
 /** The largest lag that a node tells the others, in milliseconds: no detector is so patient. */
 export const lagMax = 3_600_000;
 /** Bytes of a node's name. */
@@ -295,11 +301,11 @@ export const groupNameBytesMax = 256;
 /** Bytes of an explanation. */
 export const reasonBytesMax = 512;
 /**
- * Onlookers that a node remembers: more than people look at one domain. The node forgets the one that was silent
+ * Observers that a node remembers: more than people look at one domain. The node forgets the one that was silent
  * longest, and asks it anew who it is.
  */
-export const onlookersMax = 64;
-/** The least time between two answers to one onlooker, in milliseconds. */
+export const observersMax = 64;
+/** The least time between two answers to one observer, in milliseconds. */
 export const showEvery = 200;
 /** How often a node notes what it waits for, in milliseconds: people read the waiting time in seconds. */
 export const waitsNotedEvery = 1000;
@@ -315,15 +321,15 @@ export const backlogToldAfter = 10_000;
 /** A node that is not in after it has offered itself to a domain for this long logs so, in milliseconds. */
 export const joiningToldAfter = 5000;
 /**
- * What one node shows an onlooker at most: members that wait for something, things that each of them waits for, and
+ * What one node shows an observer at most: members that wait for something, things that each of them waits for, and
  * nodes that went lately.
  */
 export const membersShownMax = 256;
 export const waitsShownMax = 16;
 export const departuresShownMax = 64;
-/** The most bytes of summaries of states that a node shows to an onlooker. */
+/** The most bytes of summaries of states that a node shows to an observer. */
 export const summariesBytesMax = 32 * 1024;
-/** How often an onlooker asks, and how long it relies on what a node has shown, in milliseconds. */
+/** How often an observer asks, and how long it relies on what a node has shown, in milliseconds. */
 export const lookEvery = 500;
 export const shownKeptFor = 3000;
 /**
@@ -346,7 +352,7 @@ export const datagramsInVain = 3;
  * A connection is closed if its peer has not said within this time, in milliseconds, who it is. The time is enough for
  * some round trips, with packets lost.
  */
-export const greetingMillisMax = 5000;
+export const handshakeMillisMax = 5000;
 /**
  * Connections whose peers have not yet said who they are. The oldest makes room for a new one, so that idle connections
  * keep nobody out.
@@ -388,36 +394,36 @@ export const knownAddressesMax = 4096;
 /** Bytes in an encrypted record of a stream: as many as are read at once. Larger records would be decrypted no faster. */
 export const recordBytesMax = 64 * 1024;
 /**
- * What one key of AES-GCM may seal, in blocks of 16 bytes, each message counted as one more: 256 GiB, or three thousand
- * million small messages. An observer who compares the ciphertexts with noise then sees a difference with a probability
- * of at most 2^-61 (blocks^2 / 2^129: draft-irtf-cfrg-aead-limits, 5.1.1).
+ * What one key of AES-GCM may encrypt, in blocks of 16 bytes, each message counted as one more: 256 GiB, or three
+ * thousand million small messages. An observer who compares the ciphertexts with noise then sees a difference with a
+ * probability of at most 2^-61 (blocks^2 / 2^129: draft-irtf-cfrg-aead-limits, 5.1.1).
  */
-export const sealedBlocksMax = 2 ** 34;
+export const encryptedBlocksMax = 2 ** 34;
 /**
  * Counters of a sender that a receiver remembers under a key. If a path reorders datagrams by more than this, the late
  * ones are lost.
  */
 export const replayWindowBits = 1024;
 /**
- * Greetings under a key that a node answers within a second. Each takes half a millisecond of X25519, so together they
+ * Handshakes under a key that a node answers within a second. Each takes half a millisecond of X25519, so together they
  * take an eighth of a core at most.
  */
-export const greetingsPerSecondMax = 256;
+export const handshakesPerSecondMax = 256;
 /**
- * Greetings under a key that a node answers at once after a pause of four seconds: as many as the largest domain has
+ * Handshakes under a key that a node answers at once after a pause of four seconds: as many as the largest domain has
  * nodes, which all connect to a node that comes.
  */
-export const greetingsAtOnceMax = 4 * greetingsPerSecondMax;
+export const handshakesAtOnceMax = 4 * handshakesPerSecondMax;
 /**
- * One address may have the total number of greetings divided by this: a quarter is enough for hundreds of nodes on one
+ * One address may have the total number of handshakes divided by this: a quarter is enough for hundreds of nodes on one
  * machine.
  */
-export const greetingShares = 4;
+export const handshakeShares = 4;
 /**
- * Addresses whose shares of the greetings are counted. The oldest is forgotten to make room. That gives nobody more,
- * since the limits on all greetings together still hold.
+ * Addresses whose shares of the handshakes are counted. The oldest is forgotten to make room. That gives nobody more,
+ * since the limits on all handshakes together still hold.
  */
-export const greetingAddressesMax = 256;
+export const handshakeAddressesMax = 256;
 /**
  * Incarnations that a node remembers as proven: one for each node of the largest domain, and as many again that have
  * just gone.
@@ -532,10 +538,10 @@ export const formerMembersMax = 256;
 export const formerMembersMin = 4;
 /** Former members of all durable groups together, so that a ledger fits into one message. */
 export const ledgerEntriesMax = 8192;
-/** Earlier foundings of a domain that a ledger remembers. */
+/** Earlier lineages of a domain that a ledger remembers. */
 export const endedDomainsMax = 64;
-/** Dead lives for which a folder votes, besides those of its state: a later state may still have them. */
-export const inheritedLivesMax = 256;
+/** Dead incarnations for which a folder votes, besides those of its configuration: a later configuration may still have them. */
+export const inheritedIncarnationsMax = 256;
 /** Logs of one group of which a member tells its coordinator. */
 export const logsShownMax = 1024;
 /** A node that waits for the folders of others says so in the log this often, in milliseconds. */
@@ -547,14 +553,14 @@ export const timeoutsToHearNeighbour = 8;
 /** A node that waits looks this often for folders of processes that have died, in milliseconds. */
 export const inheritEvery = 300;
 
-/** Foundings of which a node remembers that it has parted from them. No packet of an older one is still under way. */
-export const partingsMax = 256;
+/** Lineages of which a node remembers that it has split off from them. No packet of an older one is still under way. */
+export const splitsMax = 256;
 
-/** Bytes of the states that a member brings back from a side. Every member holds them in memory during the merge. */
+/** Bytes of the states that a member brings back from a component. Every member holds them in memory during the merge. */
 export const carriedBytesMax = 512 * 1024 * 1024;
 
-/** Senders and sides that a divisible group remembers as parts of its state. */
+/** Senders and components that a partitionable group remembers as parts of its state. */
 export const ancestorsMax = 4096;
 
-/** Lost members that the view of a divisible group names, the latest ones. */
+/** Lost members that the view of a partitionable group names, the latest ones. */
 export const missingMax = 128;

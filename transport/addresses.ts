@@ -8,7 +8,7 @@ import { networkInterfaces } from 'node:os';
 import { messageOf, TransportError } from './errors.js';
 
 /** A numeric address and a port. */
-export interface Endpoint {
+export interface HostPort {
   readonly host: string;
   readonly port: number;
   readonly family: 4 | 6;
@@ -51,7 +51,7 @@ export function parseHostPort(text: string, portMin = 1): { readonly host: strin
 }
 
 /** Takes a numeric "host:port" apart. Throws a {@link TransportError} for a name: names are looked up before packets are sent. */
-export function parseAddress(text: string, portMin = 1): Endpoint {
+export function parseAddress(text: string, portMin = 1): HostPort {
   const { host, port } = parseHostPort(text, portMin);
   const family = isIP(host);
   if (family !== 4 && family !== 6) {
@@ -83,7 +83,7 @@ export function addressBytes(host: string): Uint8Array {
 }
 
 /** The endpoint with an address of 16 bytes, as {@link addressBytes} writes it. */
-export function endpointAt(address: Uint8Array, port: number): Endpoint {
+export function endpointAt(address: Uint8Array, port: number): HostPort {
   const bytes = Buffer.from(address.buffer, address.byteOffset, address.byteLength);
   if (bytes.readUInt32BE(8) === 0xffff && bytes.readUInt32BE(0) === 0 && bytes.readUInt32BE(4) === 0) {
     return { host: bytes.subarray(12).join('.'), port, family: 4 };
@@ -93,7 +93,7 @@ export function endpointAt(address: Uint8Array, port: number): Endpoint {
 }
 
 /** The one text of a numeric address. A peer is known by this text. */
-export function canonicalAddress({ host, port, family }: Endpoint): string {
+export function canonicalAddress({ host, port, family }: HostPort): string {
   return formatAddress(family === 6 ? shortIPv6(host) : host, port);
 }
 
@@ -147,7 +147,7 @@ const multicastRemedy =
   "choose one from 239.192.0.0 to 239.195.255.255, for IPv6 one from ff18::/16, or leave it out to have it derived from the domain's name";
 
 /** The endpoint of a multicast address that a user gave. Throws a {@link TransportError} if the address is none. */
-export function multicastEndpoint(address: string, port: number): Endpoint {
+export function multicastEndpoint(address: string, port: number): HostPort {
   const family = isIP(address);
   const host = family === 6 && !address.includes('%') ? shortIPv6(address) : address;
   const first = family === 4 ? Number(host.split('.')[0]) : parseInt(host, 16);

@@ -1,13 +1,13 @@
 /**
- * The keys of a domain. Whoever has one of them is in: it can read everything, and speak as any node. A node seals what it sends with one key, and
- * accepts the others too. So a domain can change its key without a pause: install the new key everywhere, use it everywhere, remove
- * the old key everywhere.
+ * The keys of a domain. Whoever has one of them is in: it can read everything, and speak as any node. A node encrypts what it sends with one key,
+ * and accepts the others too. So a domain can change its key without a pause: install the new key everywhere, use it everywhere, remove the old
+ * key everywhere.
  *
- * These keys seal nothing themselves. For each purpose and context another key is derived (RFC 5869, HKDF-Expand with SHA-256; the domain's
- * key is random, so it needs no extraction first), so that what was sealed for one use is never taken for another.
+ * These keys encrypt nothing themselves. For each purpose and context another key is derived (RFC 5869, HKDF-Expand with SHA-256; the
+ * domain's key is random, so it needs no extraction first), so that what was encrypted for one use is never taken for another.
  */
 import { createHmac, createSecretKey, type KeyObject } from 'node:crypto';
-import { sealedBlocksMax } from '../lib/limits.js';
+import { encryptedBlocksMax } from '../lib/limits.js';
 
 /** Bytes of a domain's key: those of AES-256. */
 export const keyBytes = 32;
@@ -61,16 +61,16 @@ function expand(secret: KeyObject, purpose: string, context: Uint8Array): Buffer
 export class Keyring {
   #keys: readonly DomainKey[];
   readonly #watchers = new Set<() => void>();
-  /** How many blocks of 16 bytes a key that is derived from these may seal, before the next one is derived. */
+  /** How many blocks of 16 bytes a key that is derived from these may encrypt, before the next one is derived. */
   readonly blocksMax: number;
 
   /** The first is used. Throws a RangeError for none or more than {@link keysMax}. `blocksMax`: less than the default is for tests. */
-  constructor(keys: readonly DomainKey[], blocksMax = sealedBlocksMax) {
+  constructor(keys: readonly DomainKey[], blocksMax = encryptedBlocksMax) {
     this.#keys = checked(keys);
     this.blocksMax = blocksMax;
   }
 
-  /** The key that seals what is sent. */
+  /** The key that encrypts what is sent. */
   get used(): DomainKey {
     return this.#keys[0] as DomainKey;
   }

@@ -127,7 +127,7 @@ interface Endpoint {
   /** The streams that it writes to and that are open, by address. */
   readonly streams: Map<string, StreamState>;
   /** Addresses to which it keeps streams although it writes nothing. */
-  tethers: readonly string[];
+  livenessConnections: readonly string[];
   /** Addresses whose stream messages have arrived since it was last told of a break. */
   readonly heard: Set<string>;
   closed: boolean;
@@ -174,7 +174,7 @@ export function memory(hub: MemoryHub): TransportFactory {
       reporter: createReporter((error) => handlers.error(error)),
       bytesUnderWay: 0,
       streams: new Map(),
-      tethers: [],
+      livenessConnections: [],
       heard: new Set(),
       closed: false,
     };
@@ -208,10 +208,10 @@ function transportOf(hub: MemoryHub, own: Endpoint): Transport {
       if (!own.closed) writeStream(hub, own, to, bytes);
     },
     tether(to) {
-      own.tethers = to;
+      own.livenessConnections = to;
     },
     probe: (to) => new Promise((resolve) => hub.later(() => resolve(hub.endpoints.has(to) ? 'somebody' : 'nobody'))),
-    // all nodes are in this process, which cannot stand still while it looks
+    // all nodes are in this process, which cannot stall while it looks
     look: () => 'nobody',
     streamBacklog: (to) => own.streams.get(to)?.backlog ?? 0,
     // a multicast reaches them wherever they are
@@ -299,10 +299,10 @@ function obstacle(from: Endpoint, to: Endpoint | undefined, stream: StreamState,
 }
 
 /** Ends the streams between an endpoint and an address. Tells the endpoint once, if there were any. */
-function breakStreams(endpoint: Endpoint, to: string, why: string, wasUp: boolean, tethered = false): void {
+function breakStreams(endpoint: Endpoint, to: string, why: string, wasUp: boolean, livenessAddresses = false): void {
   const wrote = endpoint.streams.delete(to);
   const heard = endpoint.heard.delete(to);
-  if ((wrote || heard || tethered) && !endpoint.closed) endpoint.handlers.streamDown(to, why, wasUp);
+  if ((wrote || heard || livenessAddresses) && !endpoint.closed) endpoint.handlers.streamDown(to, why, wasUp);
 }
 
 /** Delivers what was written before, then tells the others. */
@@ -319,12 +319,12 @@ async function close(hub: MemoryHub, own: Endpoint): Promise<void> {
     step();
   });
   hub.endpoints.delete(own.address);
-  const tethered = [...hub.endpoints.values()].filter(
-    (other) => own.tethers.includes(other.address) || other.tethers.includes(own.address),
+  const livenessAddresses = [...hub.endpoints.values()].filter(
+    (other) => own.livenessConnections.includes(other.address) || other.livenessConnections.includes(own.address),
   );
   hub.later(() => {
     for (const other of hub.endpoints.values()) {
-      breakStreams(other, own.address, 'closed by the peer', true, tethered.includes(other));
+      breakStreams(other, own.address, 'closed by the peer', true, livenessAddresses.includes(other));
     }
   });
 }

@@ -94,7 +94,7 @@ export interface Transport {
    */
   probe(to: string, isKnown?: boolean): Promise<Found>;
   /**
-   * Tells at once whether there are nodes that have not read what was sent to all so far. `somebody`: there are, so they stand still; `nobody`:
+   * Tells at once whether there are nodes that have not read what was sent to all so far. `somebody`: there are, so they stall; `nobody`:
    * there are none; `silence`: the transport cannot tell, as one without this method never can.
    */
   look?(): Found;

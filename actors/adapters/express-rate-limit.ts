@@ -13,7 +13,7 @@ import {
   type WaitOptions,
 } from '../toolkit/index.js';
 import { FormerCounts, skewMillis } from './limiters/former.js';
-import { digestOfText, limiterOptionNames, type Origin, originOf, textOf, Unnamed } from './limiters/names.js';
+import { digestOfText, limiterOptionNames, type CallSite, originOf, textOf, Unnamed } from './limiters/names.js';
 import { checkOptions, type Lease, openOn } from './node.js';
 
 /**
@@ -54,7 +54,7 @@ export class RateLimitStore {
   /** Tells express-rate-limit which stores of this process count together. */
   readonly prefix: string;
   /** Set if the store has no name. */
-  readonly #unnamed: { readonly all: Unnamed; readonly origin: Origin } | undefined;
+  readonly #unnamed: { readonly all: Unnamed; readonly origin: CallSite } | undefined;
   /** Its limit only joins the group. The counts are opened at their first use, when their name and their window are known. */
   readonly #lease: Lease<RateLimit>;
   #options: RateLimitOptions & { readonly window: number };

@@ -6,7 +6,14 @@
 import type { Ref } from 'nact';
 import type { GroupsOptions } from '../index.js';
 import { rateLimit, type RateLimitOptions, type WaitOptions } from '../toolkit/index.js';
-import { Limiter, shortened, type Source, type LimiterCounts, type Terms, textOfTerms } from './limiters/fastify.js';
+import {
+  Limiter,
+  shortened,
+  type LimiterSource,
+  type LimiterCounts,
+  type LimiterTerms,
+  textOfTerms,
+} from './limiters/fastify.js';
 import { limiterOptionNames, originOf, Unnamed } from './limiters/names.js';
 import { checkOptions, openOn } from './node.js';
 
@@ -72,7 +79,7 @@ export function rateLimitStore(
   // the plugin compares the count with its `max`, which may differ for each request
   const ofLimit = { ...rest, limit: Infinity };
   const { opened: opener, system, release } = openOn(where, (node) => rateLimit(node, name, ofLimit));
-  const source: Source = {
+  const source: LimiterSource = {
     system,
     // the calls of the closed opener fail with the reason
     open: (full, window) => (opener.status.state === 'left' ? opener : rateLimit(system, full, { ...ofLimit, window })),
@@ -83,7 +90,7 @@ export function rateLimitStore(
   const origin = originOf(rateLimitStore);
   const prefix = `fastify-rate-limit ${shortened(name)}`;
   return class extends Limiter {
-    constructor(terms: Terms) {
+    constructor(terms: LimiterTerms) {
       const amongSeveral = registered.add(`${prefix}: ${textOfTerms(terms)}`, origin);
       super(source, terms, () => (registered.size === 1 ? prefix : amongSeveral()));
     }

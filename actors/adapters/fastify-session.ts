@@ -38,7 +38,7 @@ export interface FastifySessionStoreOptions extends Omit<SharedMapOptions<string
 const metadataKey = '__fastifySessionMetadata';
 const originKey = '__nactGroupsOrigin';
 
-interface Marked extends Session {
+interface LoadedSession extends Session {
   readonly [metadataKey]?: { readonly generation?: string };
   [originKey]?: unknown;
 }
@@ -47,7 +47,7 @@ interface Marked extends Session {
  * Marks a session as read from the store. Before 11.2, @fastify/session calls `set` for new and stored sessions alike,
  * and keeps nothing of what `get` gave it but the properties. JSON leaves the mark out.
  */
-class Origin {
+class SessionOrigin {
   readonly #id: string;
 
   constructor(id: string) {
@@ -103,25 +103,25 @@ export class FastifySessionStore {
 
   /** Reads a session; null if there is none. */
   get<Data>(id: string, done: (error: unknown, session?: Data | null) => void): void {
-    const mark = (session: Marked | null) => {
+    const mark = (session: LoadedSession | null) => {
       // the entry outlasts its cookie by a moment. The plugin would try to regenerate it then, and fail the request
       if (!session || (timeLeft(session) ?? Infinity) <= 0) return null;
-      if (!session[metadataKey]) session[originKey] = new Origin(id);
+      if (!session[metadataKey]) session[originKey] = new SessionOrigin(id);
       return session as Data;
     };
-    settle(done, this.#sessions.get<Marked>(id).then(mark));
+    settle(done, this.#sessions.get<LoadedSession>(id).then(mark));
   }
 
   /** Writes a session, which ends with its cookie. It does nothing if the session was read and has ended since. */
   set(id: string, session: object, done?: (error?: unknown) => void): void {
-    const origin = (session as Marked | undefined)?.[originKey];
-    if (origin instanceof Origin && origin.is(id)) this.#sessions.noteStored(id, session);
+    const origin = (session as LoadedSession | undefined)?.[originKey];
+    if (origin instanceof SessionOrigin && origin.is(id)) this.#sessions.noteStored(id, session);
     settle(done, this.#sessions.save(id, session));
   }
 
   /** Writes a session if the stored one has this generation. Otherwise it fails with the code `ENOENT`. */
   compareAndSet(id: string, generation: string, session: object, done?: (error?: unknown) => void): void {
-    const fits = (json: string) => ((JSON.parse(json) as Marked)[metadataKey]?.generation ?? id) === generation;
+    const fits = (json: string) => ((JSON.parse(json) as LoadedSession)[metadataKey]?.generation ?? id) === generation;
     const check = (isWritten: boolean) => {
       if (!isWritten) throw Object.assign(new Error('the session has ended or was regenerated'), { code: 'ENOENT' });
     };

@@ -13,7 +13,7 @@ import { Server } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
 
 /** The function by which `listen` asks the primary. Node.js does not document it, and has no other hook for this. */
-interface Asking {
+interface QueryServer {
   _getServer?: (server: unknown, ...rest: unknown[]) => void;
 }
 
@@ -69,7 +69,7 @@ function whenReady(listen: () => void): void {
   });
 }
 
-const asking = cluster as Asking;
+const asking = cluster as QueryServer;
 const ask = asking._getServer?.bind(cluster);
 // the sockets of a node never wait here, since they are `exclusive`
 if (cluster.isWorker && ask) {

@@ -16,14 +16,14 @@ export interface Lease<T> {
   readonly release: () => Promise<void>;
 }
 
-interface Shared {
+interface SharedNode {
   readonly system: Ref<never>;
   readonly options: GroupsOptions;
   readonly leases: Set<object>;
 }
 
 /** The nodes that adapters have started, by domain. */
-const nodes = new Map<string, Shared>();
+const nodes = new Map<string, SharedNode>();
 
 /**
  * Opens something on the node that the first argument of an adapter names. The servers of a cluster's worker wait until
@@ -80,7 +80,7 @@ function isRef(where: object): where is Ref<never> {
   return 'path' in where && 'system' in where;
 }
 
-function sharedNode(options: GroupsOptions): Shared {
+function sharedNode(options: GroupsOptions): SharedNode {
   const { domain } = options;
   const misplaced = mapOptionNames.find((key) => Object.hasOwn(options, key));
   if (misplaced !== undefined) {

@@ -19,14 +19,14 @@ import { Tag, arrayTagsKnown, longBytes, recordTag, type RefCodec } from './wire
 const cbor = ownInstance();
 
 /** Reads values that may contain records. */
-export interface Reader {
+export interface ValueReader {
   /** The keys of the records, by number. The caller may add more. */
   readonly structures: string[][];
   readonly decoder: Cbor.Decoder;
 }
 
 /** A reader for records with these keys. After some records of a kind cbor-x compiles code for it. */
-export function createReader(structures: string[][]): Reader {
+export function createReader(structures: string[][]): ValueReader {
   // only items that were written as records become records
   const options = { structures, useRecords: false, mapsAsObjects: true, copyBuffers: true };
   return { structures, decoder: new cbor.Decoder(options) };
@@ -57,7 +57,7 @@ const scratch = new Uint8Array(4096);
 export function decode(
   bytes: Uint8Array,
   refCodec: RefCodec,
-  reader: Reader = inline,
+  reader: ValueReader = inline,
   start = 0,
   end = bytes.length,
 ): unknown {
@@ -74,7 +74,7 @@ export function decode(
 export function decodeRecord(
   bytes: Uint8Array,
   refCodec: RefCodec,
-  reader: Reader,
+  reader: ValueReader,
   start: number,
   end: number,
   id: number,
@@ -93,7 +93,7 @@ export function decodeRecord(
   return read(whole, length, refCodec, reader);
 }
 
-function read(bytes: Uint8Array, length: number, refCodec: RefCodec, reader: Reader): unknown {
+function read(bytes: Uint8Array, length: number, refCodec: RefCodec, reader: ValueReader): unknown {
   const buffers = scan(bytes, length, reader.structures);
   const refsBefore = refs;
   refs = refCodec;

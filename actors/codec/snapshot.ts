@@ -12,7 +12,7 @@ import { unsendable } from './unsendable.js';
 import type { RefCodec } from './wire-format.js';
 
 /** Longest reason for a missing state, in letters. */
-const refusalLettersMax = 1000;
+const refusalCharsMax = 1000;
 
 /** The donor cannot give the state, and says why. */
 export class StateRefused extends Error {
@@ -24,25 +24,25 @@ export interface SnapshotEncoder {
   /**
    * The next chunk, or a promise of it if it waits for the user's iterable. Must not be called after the last chunk.
    */
-  next(): Snapshot | Promise<Snapshot>;
+  next(): SnapshotChunk | Promise<SnapshotChunk>;
   /** Says that no more chunks are needed, so that a user's iterable can close its resources. */
   cancel(): void;
 }
 
 /** An encoder that never waits. */
 export interface StateEncoder extends SnapshotEncoder {
-  next(): Snapshot;
+  next(): SnapshotChunk;
 }
 
 /** A chunk of a snapshot. */
-export interface Snapshot {
+export interface SnapshotChunk {
   readonly chunk: Uint8Array;
   readonly last: boolean;
 }
 
 /** The last chunk of a snapshot that could not be finished. Its decoder throws {@link StateRefused}. */
-export function refusalOf(why: string): Snapshot {
-  const text = Buffer.from(why.slice(0, refusalLettersMax));
+export function refusalOf(why: string): SnapshotChunk {
+  const text = Buffer.from(why.slice(0, refusalCharsMax));
   const chunk = Buffer.alloc(headBytes + text.length);
   chunk.writeUInt32LE(refusalMark, 0);
   text.copy(chunk, headBytes);
@@ -52,7 +52,7 @@ export function refusalOf(why: string): Snapshot {
 function throwIfRefused(chunk: Uint8Array): void {
   const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
   if (bytes.length < headBytes || bytes.readUInt32LE(0) !== refusalMark) return;
-  throw new StateRefused(bytes.toString('utf8', headBytes).slice(0, refusalLettersMax));
+  throw new StateRefused(bytes.toString('utf8', headBytes).slice(0, refusalCharsMax));
 }
 
 /** Encodes the result of a user's `snapshot`. `next` throws {@link NotEncodable}. */
@@ -68,10 +68,10 @@ function writerOf(content: number, refs: RefCodec): SnapshotWriter {
   return writer;
 }
 
-type Source = Iterator<unknown> | AsyncIterator<unknown>;
+type SnapshotSource = Iterator<unknown> | AsyncIterator<unknown>;
 
 /** The iterator of a value, unless the value can be sent as it is. */
-function contentOf(value: unknown): Source | undefined {
+function contentOf(value: unknown): SnapshotSource | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
   if (Symbol.asyncIterator in value) return (value as AsyncIterable<unknown>)[Symbol.asyncIterator]();
   if (!(Symbol.iterator in value) || Array.isArray(value) || ArrayBuffer.isView(value)) return undefined;
@@ -92,7 +92,7 @@ export function stateEncoder(state: unknown, refs: RefCodec): StateEncoder {
   };
 }
 
-function iterableEncoder(source: Source, refs: RefCodec): SnapshotEncoder {
+function iterableEncoder(source: SnapshotSource, refs: RefCodec): SnapshotEncoder {
   const writer = writerOf(Content.iterable, refs);
   /** Writes a value that takes more than one chunk. */
   let writing: Iterator<void> | undefined;
@@ -106,14 +106,14 @@ function iterableEncoder(source: Source, refs: RefCodec): SnapshotEncoder {
   }
 
   /** Writes a value, if there is one. Returns a chunk if one is full. */
-  function take(result: IteratorResult<unknown> | undefined): Snapshot | undefined {
+  function take(result: IteratorResult<unknown> | undefined): SnapshotChunk | undefined {
     if (result?.done) return { chunk: writer.take(), last: true };
     if (result) ({ value } = result);
     const whole = located(value, 'a value of the snapshot', refs, write);
     return whole && !writer.full ? undefined : { chunk: writer.take(), last: false };
   }
 
-  async function later(pending: Promise<IteratorResult<unknown>>): Promise<Snapshot> {
+  async function later(pending: Promise<IteratorResult<unknown>>): Promise<SnapshotChunk> {
     for (;;) {
       const chunk = take(await pending);
       if (chunk) return chunk;

@@ -9,12 +9,12 @@
  * from a dead sender could have another meaning for the survivors. A member uses a number only in causal and total
  * multicasts, and only after it has delivered the definition. So every member delivers the definition first.
  *
- * A joiner gets the table before the state. A group that is founded anew has a new table, and messages that were queued
- * with the old table must not be read with the new one. So a table is named after the view in which it began, and
- * messages name their table.
+ * A joiner gets the table before the state. A group that is bootstrapped anew has a new table, and messages that were
+ * queued with the old table must not be read with the new one. So a table is named after the view in which it began,
+ * and messages name their table.
  */
 import { structureCharactersMax, structureKeysMax, structuresCharactersMax, structuresMax } from '../../lib/limits.js';
-import { createReader, decode, type Reader } from './decoder.js';
+import { createReader, decode, type ValueReader } from './decoder.js';
 import { encode } from './encoder.js';
 import { NotDecodable } from '../types/errors.js';
 import { KeyTrie } from './key-trie.js';
@@ -34,8 +34,8 @@ export interface StructureTable {
   /** The id of the view in which the table began. 0 means that there is none yet, and nothing is sent with it. */
   epoch: number;
   /** True if the table begins with the next view. */
-  founding: boolean;
-  reader: Reader;
+  isBootstrapping: boolean;
+  reader: ValueReader;
   /** The numbers of the structures; undefined while there are none. */
   ids: KeyTrie<number> | undefined;
   characters: number;
@@ -52,7 +52,7 @@ const noStructures = createReader([]);
 export function createTable(): StructureTable {
   return {
     epoch: 0,
-    founding: false,
+    isBootstrapping: false,
     reader: noStructures,
     ids: undefined,
     characters: 0,
@@ -137,16 +137,16 @@ function append(table: StructureTable, keys: readonly string[]): void {
   table.counts?.delete(keys.join('\0'));
 }
 
-/** Notes that the group is founded: its table begins with the next view. */
+/** Notes that the group is bootstrapped: its table begins with the next view. */
 export function foundTable(table: StructureTable): void {
   clearTable(table);
-  table.founding = true;
+  table.isBootstrapping = true;
 }
 
 /** Notes that a view is installed. */
 export function openTable(table: StructureTable, view: number): void {
-  if (!table.founding) return;
-  table.founding = false;
+  if (!table.isBootstrapping) return;
+  table.isBootstrapping = false;
   table.epoch = view;
 }
 

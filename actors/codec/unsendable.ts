@@ -11,21 +11,21 @@ const views: ReadonlySet<unknown> = new Set([
 ]);
 const bare: ReadonlySet<unknown> = new Set([DataView.prototype, ArrayBuffer.prototype, Date.prototype]);
 
-interface Walk {
+interface ValueWalk {
   readonly refs: RefCodec;
   items: number;
 }
 
 /** The error for a value that was refused. */
 export function unsendable(value: unknown, path: string, refs: RefCodec): NotEncodable {
-  const walk: Walk = { refs, items: 0 };
+  const walk: ValueWalk = { refs, items: 0 };
   const found = find(value, path, [], walk);
   if (found) return found;
   if (walk.items > itemsMax) return new NotEncodable(path, `it has more than ${itemsMax} items`);
   return new NotEncodable(path, 'it changes while it is encoded');
 }
 
-function find(value: unknown, path: string, above: readonly unknown[], walk: Walk): NotEncodable | undefined {
+function find(value: unknown, path: string, above: readonly unknown[], walk: ValueWalk): NotEncodable | undefined {
   walk.items++;
   if (typeof value === 'function') return new NotEncodable(path, 'it is a function');
   if (typeof value === 'symbol') return new NotEncodable(path, 'it is a symbol');
@@ -83,7 +83,7 @@ function findInArray(
   value: readonly unknown[],
   path: string,
   inside: readonly unknown[],
-  walk: Walk,
+  walk: ValueWalk,
 ): NotEncodable | undefined {
   for (let i = 0; i < value.length; i++) {
     if (!(i in value)) return new NotEncodable(`${path}[${i}]`, 'it is a hole in an array');
@@ -99,7 +99,7 @@ function findInPlain(
   value: Readonly<Record<string, unknown>>,
   path: string,
   inside: readonly unknown[],
-  walk: Walk,
+  walk: ValueWalk,
 ): NotEncodable | undefined {
   for (const key of Object.getOwnPropertyNames(value)) {
     const name = keyed(path, key);

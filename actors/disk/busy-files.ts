@@ -4,7 +4,7 @@
  */
 import { codeOf } from './failures.js';
 
-/** Longer than a scanner usually keeps a file. The process stands still meanwhile, but the failure would stop its node. */
+/** Longer than a scanner usually keeps a file. The process stalls meanwhile, but the failure would stop its node. */
 const patienceMillis = 2000;
 const pauseMillisMax = 50;
 

@@ -13,7 +13,7 @@ import { basename, dirname, join } from 'node:path';
 import { DiskFailed } from '../types/disk-failed.js';
 import { pause } from './busy-files.js';
 import { ifPossible } from './failures.js';
-import { knock } from './knocking.js';
+import { connectSync } from './connect-sync.js';
 import { isOnLocalDisk, unknownHolder } from './writers.js';
 
 /** The system cuts off the address of a socket after so many bytes. */
@@ -23,7 +23,7 @@ const backOffMillisMax = 20;
 const listenTriesMax = 3;
 
 /** The directory of a lock, and the prefix of its claims' names. */
-interface Site {
+interface LockSite {
   readonly path: string;
   readonly prefix: string;
   /** The kernel's boot id. */
@@ -36,7 +36,7 @@ interface Site {
 export function claim(lockPath: string): (() => void) | undefined {
   const path = dirname(lockPath);
   const fd = fs.openSync(path, fs.constants.O_RDONLY | fs.constants.O_DIRECTORY);
-  const site: Site = {
+  const site: LockSite = {
     path,
     prefix: `${basename(lockPath)}.`,
     boot: ifPossible(() => fs.readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').slice(0, 8)) ?? randomHex(4),
@@ -56,7 +56,7 @@ export function claim(lockPath: string): (() => void) | undefined {
   };
 }
 
-function contend(site: Site): (() => void) | undefined {
+function contend(site: LockSite): (() => void) | undefined {
   while (!claimsAt(site).some((name) => isAlive(site, name))) {
     const { name, close } = listen(site);
     let hasWon = false;
@@ -76,13 +76,13 @@ function contend(site: Site): (() => void) | undefined {
   return undefined;
 }
 
-function claimsAt({ path, prefix }: Site): string[] {
+function claimsAt({ path, prefix }: LockSite): string[] {
   return fs.readdirSync(path).filter((name) => name.startsWith(prefix) && name.endsWith('.sock'));
 }
 
-function isAlive(site: Site, name: string): boolean {
+function isAlive(site: LockSite, name: string): boolean {
   const path = join(site.path, name);
-  const answer = knock(site.addressOf(name));
+  const answer = connectSync(site.addressOf(name));
   // EAGAIN: the backlog of a stopped process is full. ECONNRESET: it was closing its socket just then.
   if (['', 'EAGAIN', 'ECONNRESET'].includes(answer)) return true;
   if (!fs.existsSync(path)) return false;
@@ -92,7 +92,7 @@ function isAlive(site: Site, name: string): boolean {
   throw unknownHolder(path, 'it may run on another machine that shares this file system');
 }
 
-function listen(site: Site): { readonly name: string; readonly close: () => void } {
+function listen(site: LockSite): { readonly name: string; readonly close: () => void } {
   for (let tries = 0; tries < listenTriesMax; tries += 1) {
     const name = `${site.prefix}${site.boot}-${randomHex(6)}.sock`;
     const server = createServer((socket) => socket.destroy()).on('error', () => undefined);

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { DiskFailed } from '../types/disk-failed.js';
 import { codeOf, failure, guarded, ifPossible } from './failures.js';
 import { bytesAt, withFile, type FileSystem } from './file-system.js';
-import { checkDomain, decodeHead, headBytesMax, type Head } from './format.js';
+import { checkDomain, decodeHead, headBytesMax, type FileHead } from './format.js';
 import { folderLock, isData, isEscaped, isVotes, standInOf } from './names.js';
 
 /** A node's folder and the names in it. */
@@ -50,7 +50,7 @@ function startOf(files: FileSystem, path: string): Buffer {
 }
 
 /** The header of a file; undefined if it is damaged or the file has gone. Throws if it has a newer format. */
-export function headOf(files: FileSystem, path: string): Head | undefined {
+export function headOf(files: FileSystem, path: string): FileHead | undefined {
   return unlessGone(path, () => decodeHead(path, startOf(files, path)));
 }
 

@@ -8,10 +8,15 @@ import { logFile } from './log-file.js';
 import type { Home } from './log-writer.js';
 import { escapeName, folderLock, isEscaped, parseLogName } from './names.js';
 import type { Discarding, LogFile } from './store.js';
-import type { Heir } from './taking-over.js';
+import type { Successor } from './taking-over.js';
 
 /** See `Folder.discardLogs`. */
-export async function discardLogs(home: Home, heir: Heir, domain: string, discarding: Discarding): Promise<string[]> {
+export async function discardLogs(
+  home: Home,
+  successor: Successor,
+  domain: string,
+  discarding: Discarding,
+): Promise<string[]> {
   const { files } = home;
   const groups = new Map<string | undefined, string>(discarding.groups.map((group) => [escapeName(group), group]));
   const isFree = (path: string): boolean => path === home.path || !files.seemsLocked(join(path, folderLock));
@@ -19,12 +24,12 @@ export async function discardLogs(home: Home, heir: Heir, domain: string, discar
   if (discarding.withAside) removeAside(home, groups);
   for (const { path: folder, names } of nodeFolders(files, dirname(home.path), isFree)) {
     for (const name of names) {
-      const { escaped, life = 0 } = parseLogName(name) ?? {};
+      const { escaped, incarnation = 0 } = parseLogName(name) ?? {};
       const group = groups.get(escaped);
       if (group === undefined) continue;
-      const at = (path: string): LogFile => logFile(home, path, { domain, group, life });
+      const at = (path: string): LogFile => logFile(home, path, { domain, group, incarnation });
       const fate = await discarding.fateOf(group, at(join(folder, name)));
-      const path = fate === 'keep' ? undefined : bringHome(home, heir, folder, name);
+      const path = fate === 'keep' ? undefined : bringHome(home, successor, folder, name);
       if (path === undefined) continue;
       if (fate === 'remove') await at(path).remove();
       else setAside.push(await at(path).setAside());
@@ -34,11 +39,11 @@ export async function discardLogs(home: Home, heir: Heir, domain: string, discar
 }
 
 /** Moves a log here, under the lock of the folder that has it. Undefined if another node has taken it meanwhile. */
-function bringHome(home: Home, heir: Heir, folder: string, name: string): string | undefined {
+function bringHome(home: Home, successor: Successor, folder: string, name: string): string | undefined {
   let path = folder === home.path ? join(folder, name) : undefined;
   if (path !== undefined) return path;
   home.checkHeld();
-  heir.take({
+  successor.take({
     wants: (from, each) => from === folder && each === name,
     rename: (_, n) => basename((path = join(home.path, name.replace(/(-\d+)?\.log$/, `-${n + 1}.log`)))),
   });

@@ -27,7 +27,7 @@ export interface FileSystem {
   rename(from: string, to: string, spare?: () => string): void;
   remove(path: string): void;
   /** Takes an advisory lock, and creates its file. Blocks at most `patience` milliseconds; undefined if it stays held. */
-  lock(path: string, patience?: number): Lock | undefined;
+  lock(path: string, patience?: number): FileLock | undefined;
   /** A cheap test of a lock: true if somebody holds it, false if only `lock` can tell. */
   seemsLocked(path: string): boolean;
   sleep(millis: number): Promise<void>;
@@ -56,7 +56,7 @@ export interface OpenFile {
 }
 
 /** An advisory lock, which the kernel releases when its process dies. */
-export interface Lock {
+export interface FileLock {
   /** False if somebody has removed or replaced the lock's file. */
   isInPlace(): boolean;
   /** Gives up the lock, and removes its file if asked. Never throws. */

@@ -4,14 +4,14 @@ import { DiskFailed } from '../types/disk-failed.js';
 import { checkDirectory, nodeFolders, votesIn } from './directory.js';
 import { discardLogs } from './discarding.js';
 import { codeOf, failure, guarded, ifPossible, vanished } from './failures.js';
-import type { FileSystem, Lock } from './file-system.js';
+import type { FileSystem, FileLock } from './file-system.js';
 import { checkDomain } from './format.js';
 import { logFile } from './log-file.js';
-import { Writer, type Home } from './log-writer.js';
+import { LogFileWriter, type Home } from './log-writer.js';
 import { directoryLock, escapeName, folderLock, freePath, isVotes, logName, parseLogName, votesName } from './names.js';
 import type { Discarding, Folder, InheritedVotes, LogFile, LogWriter } from './store.js';
-import { Heir, releaseFolder, removeDrafts } from './taking-over.js';
-import { createVotes, readVotes, replaceVotes, secureVotes, type FoundVotes, type Votes } from './votes.js';
+import { Successor, releaseFolder, removeDrafts } from './taking-over.js';
+import { createVotes, readVotes, replaceVotes, secureVotes, type FoundVotes, type VotesFile } from './votes.js';
 
 /** How long a node waits for its folder: for a killed process to end, and for another node to finish taking over. */
 const patienceMillis = { ending: 1000, takingOver: 5000 };
@@ -65,7 +65,7 @@ function syncPath(files: FileSystem, folder: string): void {
   }
 }
 
-async function lockFolder(files: FileSystem, path: string): Promise<Lock> {
+async function lockFolder(files: FileSystem, path: string): Promise<FileLock> {
   for (let waited = 0; ; waited += pollMillis) {
     const isTakingOver = files.exists(join(dirname(path), directoryLock));
     const isLast = waited >= (isTakingOver ? patienceMillis.takingOver : patienceMillis.ending);
@@ -88,9 +88,9 @@ async function lockFolder(files: FileSystem, path: string): Promise<Lock> {
 
 class OpenFolder implements Folder, Home {
   readonly writers = new Set<LogWriter>();
-  readonly #heir: Heir;
+  readonly #successor: Successor;
   /** The file that takes this node's votes. */
-  #own: Votes | undefined;
+  #own: VotesFile | undefined;
   /** The paths of the votes in this folder that the node knows. */
   readonly #known = new Set<string>();
   #votesFailure: DiskFailed | undefined;
@@ -100,9 +100,9 @@ class OpenFolder implements Folder, Home {
     readonly files: FileSystem,
     readonly path: string,
     private readonly domain: string,
-    private readonly lock: Lock,
+    private readonly lock: FileLock,
   ) {
-    this.#heir = new Heir(files, path);
+    this.#successor = new Successor(files, path);
   }
 
   /** Removes the last process's temporary files, and preallocates the file of votes. */
@@ -123,7 +123,7 @@ class OpenFolder implements Folder, Home {
     return votesIn([{ path: this.path, names: this.files.list(this.path) }]);
   }
 
-  #createVotes(): Votes {
+  #createVotes(): VotesFile {
     return createVotes(this.files, freePath(this.files, this.path, votesName), this.domain);
   }
 
@@ -151,7 +151,7 @@ class OpenFolder implements Folder, Home {
 
   inheritVotes(): InheritedVotes {
     return this.#changeVotes(() => {
-      this.#heir.take({
+      this.#successor.take({
         wants: (folder, name) => isVotes(name) && isWhole(this.#read(join(folder, name))),
         rename: (_, n) => votesName(n),
       });
@@ -202,33 +202,33 @@ class OpenFolder implements Folder, Home {
   }
 
   inheritLogs(groups: readonly string[], along: () => readonly string[] = () => []): (readonly LogFile[])[] {
-    const lifeOf = (name: string): number => parseLogName(name)?.life ?? 0;
+    const incarnationOf = (name: string): number => parseLogName(name)?.incarnation ?? 0;
     this.checkHeld();
     let wanted: ReadonlyMap<string | undefined, string> | undefined;
     const groupOf = (name: string): string | undefined =>
       (wanted ??= new Map([...groups, ...along()].map((each) => [escapeName(each), each]))).get(
         parseLogName(name)?.escaped,
       );
-    this.#heir.take({
+    this.#successor.take({
       wants: (_, name) => groupOf(name) !== undefined,
-      rename: (name, n) => logName(groupOf(name) as string, lifeOf(name), n),
+      rename: (name, n) => logName(groupOf(name) as string, incarnationOf(name), n),
     });
     const names = new Map<string | undefined, string[]>(groups.map((group) => [escapeName(group), []]));
     for (const name of guarded(this.path, () => this.files.list(this.path)))
       names.get(parseLogName(name)?.escaped)?.push(name);
     return groups.map((group) =>
       (names.get(escapeName(group)) ?? []).map((name) =>
-        logFile(this, join(this.path, name), { domain: this.domain, group, life: lifeOf(name) }),
+        logFile(this, join(this.path, name), { domain: this.domain, group, incarnation: incarnationOf(name) }),
       ),
     );
   }
 
   discardLogs(discarding: Discarding): Promise<readonly string[]> {
-    return discardLogs(this, this.#heir, this.domain, discarding);
+    return discardLogs(this, this.#successor, this.domain, discarding);
   }
 
-  createLog(group: string, life: number): LogWriter {
-    return new Writer(this, { domain: this.domain, group, life });
+  createLog(group: string, incarnation: number): LogWriter {
+    return new LogFileWriter(this, { domain: this.domain, group, incarnation });
   }
 
   close(): Promise<void> {

@@ -2,7 +2,7 @@
  * The on-disk encoding of file headers, checksummed records and a log's synced offset. docs/disk-format.md describes
  * it.
  */
-import { crc32 } from '../../transport/sealing/crc32.js';
+import { crc32 } from '../../transport/encryption/crc32.js';
 import { DiskFailed } from '../types/disk-failed.js';
 
 const magic = Buffer.from('nactdisk');
@@ -15,15 +15,15 @@ const kinds = { votes: 1, log: 2 };
 /** No head is longer. */
 export const headBytesMax = 3072;
 /** Where a log keeps the two copies of its synced offset, each in a sector of its own. */
-export const markOffsets = [3072, 3584] as const;
+export const syncedOffsetSlots = [3072, 3584] as const;
 /** The offset of a log's first record. */
 export const recordsOffset = 4096;
 /** The checksum and the length before each record. */
 export const frameBytes = 8;
-const markBytes = frameBytes + 24;
+const syncedOffsetBytes = frameBytes + 24;
 
 /** A file's header. */
-export interface Head {
+export interface FileHead {
   /** The oldest format that can say what the file holds. So an earlier release opens all files that it understands. */
   readonly format: number;
   readonly kind: 'votes' | 'log';
@@ -35,7 +35,7 @@ export interface Head {
 }
 
 /** The bytes of a head. */
-export function encodeHead({ format, kind, salt, domain, group }: Head): Buffer {
+export function encodeHead({ format, kind, salt, domain, group }: FileHead): Buffer {
   const bytes = Buffer.concat([Buffer.alloc(field.domain), Buffer.from(domain), Buffer.from(group)]);
   if (bytes.length > headBytesMax) throw new RangeError('the names of the domain and the group are too long');
   bytes.set(magic);
@@ -49,7 +49,7 @@ export function encodeHead({ format, kind, salt, domain, group }: Head): Buffer 
 }
 
 /** The head at the start of the bytes; undefined if it is damaged. Throws if it has a newer format. */
-export function decodeHead(path: string, bytes: Buffer): (Head & { readonly length: number }) | undefined {
+export function decodeHead(path: string, bytes: Buffer): (FileHead & { readonly length: number }) | undefined {
   if (bytes.length < field.kind || !magic.equals(bytes.subarray(0, magic.length))) return undefined;
   const length = bytes.readUInt16LE(field.length);
   if (length < field.kind || length > bytes.length) return undefined;
@@ -77,7 +77,7 @@ export function isSameName(a: string, b: string): boolean {
 }
 
 /** Throws if the file belongs to another domain. */
-export function checkDomain(path: string, head: Head, domain: string): void {
+export function checkDomain(path: string, head: FileHead, domain: string): void {
   if (isSameName(head.domain, domain)) return;
   const why = `it belongs to the domain '${head.domain}', not to '${domain}'`;
   throw new DiskFailed(path, `${why}; give each domain a directory of its own`);
@@ -93,7 +93,7 @@ function checksumOf(bytes: Buffer, at: number, length: number, seed: number): nu
 }
 
 /** Writes the length and CRC of the record at `at`. `length` includes the frame, so zeros are never a record. */
-export function seal(bytes: Buffer, at: number, length: number, seed: number): void {
+export function encrypt(bytes: Buffer, at: number, length: number, seed: number): void {
   bytes.writeUInt32LE(length, at + 4);
   bytes.writeUInt32LE(checksumOf(bytes, at, length, seed), at);
 }
@@ -104,17 +104,17 @@ export function lengthAt(bytes: Buffer, at: number): number {
 }
 
 /** True if a whole record with the right checksum begins at `at`. */
-export function isSealed(bytes: Buffer, at: number, seed: number): boolean {
+export function isEncrypted(bytes: Buffer, at: number, seed: number): boolean {
   const length = lengthAt(bytes, at);
   if (length < frameBytes || at + length > bytes.length) return false;
   return checksumOf(bytes, at, length, seed) === bytes.readUInt32LE(at);
 }
 
 /** The offset up to which a log was fsynced, and the incarnations that own it. */
-export interface Mark {
+export interface SyncedOffset {
   readonly synced: number;
-  /** The life in the file's name, and the life that writes. They differ while a log passes to a new life. */
-  readonly lives: readonly [number, number];
+  /** The incarnation in the file's name, and the incarnation that writes. They differ while a log passes to a new incarnation. */
+  readonly incarnations: readonly [number, number];
 }
 
 function writeLong(bytes: Buffer, value: number, at: number): void {
@@ -122,19 +122,20 @@ function writeLong(bytes: Buffer, value: number, at: number): void {
   bytes.writeUInt32LE(Math.floor(value / 2 ** 32), at + 4);
 }
 
-/** The bytes of the mark at this offset. */
-export function encodeMark({ synced, lives }: Mark, salt: number, offset: number): Buffer {
-  const bytes = Buffer.allocUnsafe(markBytes);
+/** The bytes of the synced offset at this offset. */
+export function encodeSyncedOffset({ synced, incarnations }: SyncedOffset, salt: number, offset: number): Buffer {
+  const bytes = Buffer.allocUnsafe(syncedOffsetBytes);
   writeLong(bytes, synced, frameBytes);
-  writeLong(bytes, lives[0], frameBytes + 8);
-  writeLong(bytes, lives[1], frameBytes + 16);
-  seal(bytes, 0, markBytes, seedOf(salt, offset));
+  writeLong(bytes, incarnations[0], frameBytes + 8);
+  writeLong(bytes, incarnations[1], frameBytes + 16);
+  encrypt(bytes, 0, syncedOffsetBytes, seedOf(salt, offset));
   return bytes;
 }
 
-/** The mark at this offset of a log's first bytes; undefined if it is damaged. */
-export function decodeMark(bytes: Buffer, salt: number, offset: number): Mark | undefined {
-  if (lengthAt(bytes, offset) !== markBytes || !isSealed(bytes, offset, seedOf(salt, offset))) return undefined;
+/** The synced offset at this offset of a log's first bytes; undefined if it is damaged. */
+export function decodeSyncedOffset(bytes: Buffer, salt: number, offset: number): SyncedOffset | undefined {
+  if (lengthAt(bytes, offset) !== syncedOffsetBytes || !isEncrypted(bytes, offset, seedOf(salt, offset)))
+    return undefined;
   const number = (i: number): number => Number(bytes.readBigUInt64LE(offset + frameBytes + 8 * i));
-  return { synced: number(0), lives: [number(1), number(2)] };
+  return { synced: number(0), incarnations: [number(1), number(2)] };
 }

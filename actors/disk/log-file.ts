@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { failure, ifPossible } from './failures.js';
 import { readLog, type LogExtent, type LogIdentity } from './log-reader.js';
-import { Writer, type Home } from './log-writer.js';
+import { LogFileWriter, type Home } from './log-writer.js';
 import { freePath } from './names.js';
 import type { LogFile } from './store.js';
 
@@ -24,13 +24,17 @@ export function logFile(home: Home, path: string, identity: LogIdentity): LogFil
 
   return {
     path,
-    life: identity.life,
+    incarnation: identity.incarnation,
     async *read() {
       extent = yield* readLog(files, path, identity);
     },
-    continueAs(life) {
+    continueAs(incarnation) {
       if (!extent) throw new Error(`the log '${path}' must be read to its end before it goes on`);
-      return new Writer(home, { ...identity, life }, { ...extent, path, life: identity.life });
+      return new LogFileWriter(
+        home,
+        { ...identity, incarnation },
+        { ...extent, path, incarnation: identity.incarnation },
+      );
     },
     remove() {
       // while the file is open, unlink returns without freeing its blocks, which is slow

@@ -7,15 +7,15 @@ import { bytesAt, type FileSystem, type OpenFile } from './file-system.js';
 import {
   checkDomain,
   decodeHead,
-  decodeMark,
+  decodeSyncedOffset,
   frameBytes,
   isSameName,
-  isSealed,
+  isEncrypted,
   lengthAt,
-  markOffsets,
+  syncedOffsetSlots,
   recordsOffset,
   seedOf,
-  type Head,
+  type FileHead,
 } from './format.js';
 
 const batchBytes = 1024 * 1024;
@@ -26,11 +26,11 @@ const tailBytes = 8 * 1024;
 export interface LogIdentity {
   readonly domain: string;
   readonly group: string;
-  readonly life: number;
+  readonly incarnation: number;
 }
 
 /** What the bytes before a log's records say. */
-export interface LogStart extends Head {
+export interface LogStart extends FileHead {
   /** The file was fsynced up to this offset. */
   readonly synced: number;
   /** The copy of the synced offset to overwrite next: the older one. */
@@ -44,27 +44,29 @@ export interface LogExtent extends LogStart {
 }
 
 /** Whole records that follow each other. */
-export interface Batch {
+export interface RecordBatch {
   readonly offset: number;
   /** The records with their frames. */
   readonly bytes: Uint8Array;
   readonly records: readonly Uint8Array[];
 }
 
-/** Reads the head and the marks. Throws if they are damaged, or those of another log. */
-export function readStart(file: OpenFile, path: string, { domain, group, life }: LogIdentity): LogStart {
+/** Reads the head and the synced offsets. Throws if they are damaged, or those of another log. */
+export function readStart(file: OpenFile, path: string, { domain, group, incarnation }: LogIdentity): LogStart {
   const bytes = bytesAt(file, 0, recordsOffset);
   const head = decodeHead(path, bytes);
   if (head?.kind !== 'log') throw damage(path, 0, 'it does not begin with the head of a log');
   checkDomain(path, head, domain);
   if (!isSameName(head.group, group)) throw damage(path, 0, `it holds the group '${head.group}', not '${group}'`);
   if (bytes.length < recordsOffset) throw damage(path, bytes.length, 'it ends before its first record');
-  const marks = markOffsets.map((offset) => decodeMark(bytes, head.salt, offset));
-  if (!marks.some((mark) => mark?.lives.includes(life))) {
-    const what = marks.some(Boolean) ? 'it holds the log of another life than its name says' : 'neither mark is whole';
-    throw damage(path, markOffsets[0], what);
+  const syncedOffsets = syncedOffsetSlots.map((offset) => decodeSyncedOffset(bytes, head.salt, offset));
+  if (!syncedOffsets.some((syncedOffset) => syncedOffset?.incarnations.includes(incarnation))) {
+    const what = syncedOffsets.some(Boolean)
+      ? 'it holds the log of another life than its name says'
+      : 'neither mark is whole';
+    throw damage(path, syncedOffsetSlots[0], what);
   }
-  const [first = 0, second = 0] = marks.map((mark) => mark?.synced);
+  const [first = 0, second = 0] = syncedOffsets.map((syncedOffset) => syncedOffset?.synced);
   return { ...head, synced: Math.max(first, second), slot: first <= second ? 0 : 1 };
 }
 
@@ -73,7 +75,7 @@ export async function* readBatches(
   file: OpenFile,
   path: string,
   { salt, from, synced, to }: Readonly<Record<'salt' | 'from' | 'synced' | 'to', number>>,
-): AsyncGenerator<Batch> {
+): AsyncGenerator<RecordBatch> {
   let offset = from;
   let needed = frameBytes;
   while (offset + needed <= (offset < synced ? Math.min(synced, to) : to)) {
@@ -108,11 +110,11 @@ async function readAt(file: OpenFile, path: string, offset: number, length: numb
 }
 
 /** The whole records at the start of bytes that come from this offset of a log. */
-export function wholeRecords(bytes: Buffer, salt: number, offset: number): Batch {
+export function wholeRecords(bytes: Buffer, salt: number, offset: number): RecordBatch {
   const records: Uint8Array[] = [];
   const { buffer, byteOffset } = bytes;
   let at = 0;
-  while (isSealed(bytes, at, seedOf(salt, offset + at))) {
+  while (isEncrypted(bytes, at, seedOf(salt, offset + at))) {
     const length = lengthAt(bytes, at);
     records.push(new Uint8Array(buffer, byteOffset + at + frameBytes, length - frameBytes));
     at += length;

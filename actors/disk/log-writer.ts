@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { DiskFailed } from '../types/disk-failed.js';
 import { failure, ifPossible, vanished } from './failures.js';
 import type { FileSystem, OpenFile } from './file-system.js';
-import { encodeHead, encodeMark, markOffsets, recordsOffset } from './format.js';
+import { encodeHead, encodeSyncedOffset, syncedOffsetSlots, recordsOffset } from './format.js';
 import { readBatches, readLog, readStart, type LogExtent, type LogIdentity } from './log-reader.js';
 import { LogTail } from './log-tail.js';
 import { draftOf, freePath, logName } from './names.js';
@@ -28,14 +28,14 @@ export interface Home {
   checkHeld(): void;
 }
 
-/** The log of an earlier life that a writer goes on with. */
-export interface Former extends LogExtent {
+/** The log of an earlier incarnation that a writer goes on with. */
+export interface FormerLog extends LogExtent {
   readonly path: string;
-  readonly life: number;
+  readonly incarnation: number;
 }
 
 /** A new log, or one that goes on behind the records of a former one. */
-export class Writer implements LogWriter {
+export class LogFileWriter implements LogWriter {
   path: string;
   readonly #salt: number;
   readonly #tail: LogTail;
@@ -43,7 +43,7 @@ export class Writer implements LogWriter {
   /** This writer and its readers. The last of them closes the file. */
   #users = 1;
   #isDraft = false;
-  #lifeInName: number;
+  #incarnationInName: number;
   #synced: number;
   #slot: 0 | 1;
   #failure: DiskFailed | undefined;
@@ -56,11 +56,11 @@ export class Writer implements LogWriter {
   constructor(
     private readonly home: Home,
     private readonly identity: LogIdentity,
-    former?: Former,
+    former?: FormerLog,
   ) {
     this.path = former?.path ?? this.#publicPath();
     this.#salt = former?.salt ?? home.files.salt();
-    this.#lifeInName = former?.life ?? identity.life;
+    this.#incarnationInName = former?.incarnation ?? identity.incarnation;
     this.#synced = former?.end ?? recordsOffset;
     this.#slot = former?.slot ?? 0;
     this.#tail = new LogTail(this.#salt, this.#synced);
@@ -75,17 +75,19 @@ export class Writer implements LogWriter {
   }
 
   #publicPath(): string {
-    return join(this.home.path, logName(this.identity.group, this.identity.life));
+    return join(this.home.path, logName(this.identity.group, this.identity.incarnation));
   }
 
-  /** Another name for a log of this life, under which it still counts. */
+  /** Another name for a log of this incarnation, under which it still counts. */
   #sparePath(): string {
-    return freePath(this.home.files, this.home.path, (n) => logName(this.identity.group, this.identity.life, n + 1));
+    return freePath(this.home.files, this.home.path, (n) =>
+      logName(this.identity.group, this.identity.incarnation, n + 1),
+    );
   }
 
   #create(): void {
     const { files, path } = this.home;
-    this.path = freePath(files, path, (n) => draftOf(logName(this.identity.group, this.identity.life, n)));
+    this.path = freePath(files, path, (n) => draftOf(logName(this.identity.group, this.identity.incarnation, n)));
     this.#file = files.open(this.path, 'create');
     this.#isDraft = true;
     const head = encodeHead({ ...this.identity, format: 1, kind: 'log', salt: this.#salt });
@@ -96,9 +98,9 @@ export class Writer implements LogWriter {
    * Records beyond the synced offset may be only in the page cache, so they are written again. The torn tail is
    * truncated and fsynced before anything is appended: a valid record in it could otherwise follow a new one.
    */
-  #reopen(former: Former): void {
+  #reopen(former: FormerLog): void {
     this.#file = this.home.files.open(this.path, 'write');
-    const { salt, synced } = readStart(this.#file, this.path, { ...this.identity, life: former.life });
+    const { salt, synced } = readStart(this.#file, this.path, { ...this.identity, incarnation: former.incarnation });
     const { end } = former;
     if (salt !== former.salt || synced > end) throw vanished(this.path);
     void this.#enqueue(async (file) => {
@@ -106,7 +108,7 @@ export class Writer implements LogWriter {
       for await (const { bytes, offset } of readBatches(file, this.path, range)) await file.write(bytes, offset);
       file.resize(end);
       await file.sync();
-      this.#mark(file);
+      this.#syncedOffset(file);
     });
   }
 
@@ -130,12 +132,16 @@ export class Writer implements LogWriter {
     return done;
   }
 
-  #nextMark(synced: number): Uint8Array {
-    return encodeMark({ synced, lives: [this.#lifeInName, this.identity.life] }, this.#salt, markOffsets[this.#slot]);
+  #nextSyncedOffset(synced: number): Uint8Array {
+    return encodeSyncedOffset(
+      { synced, incarnations: [this.#incarnationInName, this.identity.incarnation] },
+      this.#salt,
+      syncedOffsetSlots[this.#slot],
+    );
   }
 
-  #mark(file: OpenFile, mark = this.#nextMark(this.#synced)): void {
-    file.writeNow(mark, markOffsets[this.#slot]);
+  #syncedOffset(file: OpenFile, syncedOffset = this.#nextSyncedOffset(this.#synced)): void {
+    file.writeNow(syncedOffset, syncedOffsetSlots[this.#slot]);
     this.#slot = this.#slot === 0 ? 1 : 0;
   }
 
@@ -179,7 +185,7 @@ export class Writer implements LogWriter {
     await this.#tail.writeTo(file);
     const from = this.home.files.now();
     const syncing = file.sync();
-    const mark = this.#nextMark(this.#tail.written);
+    const syncedOffset = this.#nextSyncedOffset(this.#tail.written);
     try {
       // the records are written, so this check can overlap the fsync
       this.#checkInPlace();
@@ -188,7 +194,7 @@ export class Writer implements LogWriter {
     }
     if (this.home.files.now() - from >= takeoverMillis) this.#checkInPlace();
     this.#synced = this.#tail.written;
-    this.#mark(file, mark);
+    this.#syncedOffset(file, syncedOffset);
   }
 
   /** fsync succeeds on a deleted file, so check the path. */
@@ -201,20 +207,20 @@ export class Writer implements LogWriter {
     return this.#enqueue(async (file) => {
       await this.#flush(file);
       // fsync both copies of the synced offset before the rename, so that a corrupt snapshot never passes for a torn tail
-      if (this.#isDraft) this.#mark(file);
+      if (this.#isDraft) this.#syncedOffset(file);
       await this.#flush(file);
       const path = this.#publicPath();
       if (path !== this.path) this.home.files.rename(this.path, path, () => this.#sparePath());
       this.path = path;
       this.#isDraft = false;
       await this.home.files.syncDirectory(this.home.path);
-      this.#lifeInName = this.identity.life;
+      this.#incarnationInName = this.identity.incarnation;
     });
   }
 
   async *read(): AsyncGenerator<readonly Uint8Array[]> {
     if (!this.#file) {
-      yield* readLog(this.home.files, this.path, { ...this.identity, life: this.#lifeInName });
+      yield* readLog(this.home.files, this.path, { ...this.identity, incarnation: this.#incarnationInName });
       return;
     }
     this.#users += 1;

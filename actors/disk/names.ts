@@ -20,7 +20,7 @@ const unsafe = /[^a-z0-9_.-]|^[.-]|\.$|^(?=(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|
 
 /** A file name for any text. Different texts get different names, also where the file system ignores case. */
 export function escapeName(text: string): string {
-  const name = text.replace(unsafe, (letter) => Buffer.from(letter).toString('hex').replace(/../g, '%$&'));
+  const name = text.replace(unsafe, (p2pMessage) => Buffer.from(p2pMessage).toString('hex').replace(/../g, '%$&'));
   if (name.length > 0 && name.length <= lengthMax && !/\p{Surrogate}/u.test(text)) return name;
   const hash = createHash('sha256').update(text, 'utf16le').digest('hex').slice(0, hashLength);
   return `${name.slice(0, lengthMax - hashLength - 1)}~${hash}`;
@@ -31,15 +31,15 @@ export function isEscaped(name: string): boolean {
   return /^[a-z0-9_%~][a-z0-9_.%~-]*$/.test(name);
 }
 
-/** The name of a life's log. `copy` tells apart files that would have the same name. */
-export function logName(group: string, life: number, copy = 1): string {
-  return `${escapeName(group)}.${life}${copy === 1 ? '' : `-${copy}`}.log`;
+/** The name of an incarnation's log. `copy` tells apart files that would have the same name. */
+export function logName(group: string, incarnation: number, copy = 1): string {
+  return `${escapeName(group)}.${incarnation}${copy === 1 ? '' : `-${copy}`}.log`;
 }
 
-/** The escaped group and the life in a log's name; undefined for other names. */
-export function parseLogName(name: string): { readonly escaped: string; readonly life: number } | undefined {
-  const [, escaped = '', life] = /^(.+)\.(\d{1,16})(?:-\d+)?\.log$/.exec(name) ?? [];
-  return isEscaped(escaped) ? { escaped, life: Number(life) } : undefined;
+/** The escaped group and the incarnation in a log's name; undefined for other names. */
+export function parseLogName(name: string): { readonly escaped: string; readonly incarnation: number } | undefined {
+  const [, escaped = '', incarnation] = /^(.+)\.(\d{1,16})(?:-\d+)?\.log$/.exec(name) ?? [];
+  return isEscaped(escaped) ? { escaped, incarnation: Number(incarnation) } : undefined;
 }
 
 /** The name of a folder's n-th file of votes. */

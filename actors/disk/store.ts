@@ -22,8 +22,8 @@ export interface Folder {
   inheritLogs(groups: readonly string[], along?: () => readonly string[]): (readonly LogFile[])[];
   /** Removes logs here and in the folders of dead nodes. Resolves with the paths of those that it has set aside instead. */
   discardLogs(discarding: Discarding): Promise<readonly string[]>;
-  /** Begins a log for one life of this node. It does not count before `publish`. */
-  createLog(group: string, life: number): LogWriter;
+  /** Begins a log for one incarnation of this node. It does not count before `publish`. */
+  createLog(group: string, incarnation: number): LogWriter;
   /** Waits for the writers that are closing, closes the others, and gives up the lock. Never rejects. */
   close(): Promise<void>;
 }
@@ -50,18 +50,18 @@ export interface InheritedVotes {
   readonly damaged: readonly Error[];
 }
 
-/** The log that one life of a node has kept of one group. */
+/** The log that one incarnation of a node has kept of one group. */
 export interface LogFile {
   readonly path: string;
-  /** The life's incarnation, from the file's name. */
-  readonly life: number;
+  /** The incarnation that the log belongs to, from the file's name. */
+  readonly incarnation: number;
   /**
    * Reads all records in order, a batch at a time. The caller may keep and change their bytes. A torn tail ends the
    * records. Damage to anything that was synced throws, with its offset. Changes nothing.
    */
   read(): AsyncIterable<readonly Uint8Array[]>;
-  /** Goes on behind the last record that a complete `read` has found. `publish` makes it the log of this life. */
-  continueAs(life: number): LogWriter;
+  /** Goes on behind the last record that a complete `read` has found. `publish` makes it the log of this incarnation. */
+  continueAs(incarnation: number): LogWriter;
   remove(): Promise<void>;
   /** Moves the file to where no node reads or removes it, and returns its new path. */
   setAside(): Promise<string>;

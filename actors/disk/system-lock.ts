@@ -11,7 +11,7 @@ import fs from 'node:fs';
 import { DiskFailed } from '../types/disk-failed.js';
 import { patiently, pause } from './busy-files.js';
 import { codeOf, ifPossible } from './failures.js';
-import type { Lock } from './file-system.js';
+import type { FileLock } from './file-system.js';
 import { standInOf } from './names.js';
 import { lockBySocket, type LockedFile } from './socket-lock.js';
 
@@ -29,7 +29,7 @@ const noteBytes = 32;
 let hasFlock: boolean | undefined;
 
 /** Locks the file; undefined if another still holds it after `patience` milliseconds. */
-export function lock(path: string, patience = 0): Lock | undefined {
+export function lock(path: string, patience = 0): FileLock | undefined {
   const deadline = performance.now() + patience;
   for (;;) {
     const held = seemsLocked(path) ? undefined : tryLock(path);
@@ -81,7 +81,7 @@ function watch(path: string, fd: number): (() => boolean) | undefined {
     : undefined;
 }
 
-function tryLock(path: string): Lock | undefined {
+function tryLock(path: string): FileLock | undefined {
   const file = openLocked(path);
   if (!file) return undefined;
   // first, because on FAT a file gets another number with its first byte

@@ -6,20 +6,20 @@
 import { dirname, join } from 'node:path';
 import { nodeFolders, unlessGone } from './directory.js';
 import { guarded, ifPossible } from './failures.js';
-import type { FileSystem, Lock } from './file-system.js';
+import type { FileSystem, FileLock } from './file-system.js';
 import { directoryLock, folderLock, freeName, isData, isDraft, isRemoved } from './names.js';
 
 const patienceMillis = 500;
 
 /** Which files to take, and what to call them. */
-export interface Wish {
+export interface FileSelection {
   wants(folder: string, name: string): boolean;
   /** The n-th choice for the file's new name. */
   rename(name: string, n: number): string;
 }
 
 /** Takes files over into one folder. */
-export class Heir {
+export class Successor {
   #patience = patienceMillis;
 
   constructor(
@@ -28,7 +28,7 @@ export class Heir {
   ) {}
 
   /** Moves the wanted files of all dead nodes here, durably, and removes the folders that are then empty. */
-  take(wish: Wish): void {
+  take(wish: FileSelection): void {
     const { files, home } = this;
     const isFree = (path: string): boolean => path !== home && !files.seemsLocked(join(path, folderLock));
     const candidates = nodeFolders(files, dirname(home), isFree).filter(
@@ -44,7 +44,7 @@ export class Heir {
     }
   }
 
-  #takeFrom(folder: string, wish: Wish): void {
+  #takeFrom(folder: string, wish: FileSelection): void {
     const { files, home } = this;
     const lock = unlessGone(folder, () => files.lock(join(folder, folderLock)));
     if (!lock) return;
@@ -73,7 +73,7 @@ export function removeDrafts(files: FileSystem, folder: string): void {
 }
 
 /** Gives up a folder's lock, and removes the folder if it holds nothing else. Never throws. */
-export function releaseFolder(files: FileSystem, folder: string, lock: Lock): void {
+export function releaseFolder(files: FileSystem, folder: string, lock: FileLock): void {
   const isEmpty = ifPossible(() => lock.isInPlace() && !files.list(folder).some(isData));
   lock.release(isEmpty ? 'remove' : undefined);
   if (isEmpty) ifPossible(() => files.removeDirectory(folder));

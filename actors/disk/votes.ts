@@ -11,11 +11,11 @@ import {
   encodeHead,
   frameBytes,
   headBytesMax,
-  isSealed,
+  isEncrypted,
   lengthAt,
-  seal,
+  encrypt,
   seedOf,
-  type Head,
+  type FileHead,
 } from './format.js';
 import { draftOf } from './names.js';
 
@@ -25,9 +25,9 @@ const halfBytesMin = 64 * 1024;
 const field = { serial: frameBytes, halfBytes: frameBytes + 8, votes: frameBytes + 12 };
 
 /** What a file of votes holds. */
-export interface Votes {
+export interface VotesFile {
   readonly path: string;
-  readonly head: Head;
+  readonly head: FileHead;
   /** How often votes were written to the file. With 0 it has none yet. */
   readonly serial: number;
   readonly halfBytes: number;
@@ -35,7 +35,7 @@ export interface Votes {
 }
 
 /** Votes as they were read. */
-export interface FoundVotes extends Votes {
+export interface FoundVotes extends VotesFile {
   /** The offset of the half that they come from. */
   readonly offset: number;
   /** The offset of the other half, if that is torn or damaged. */
@@ -57,29 +57,29 @@ export function readVotes(files: FileSystem, path: string): FoundVotes {
   );
 }
 
-function readHalf(file: OpenFile, path: string, offset: number): Votes | undefined {
+function readHalf(file: OpenFile, path: string, offset: number): VotesFile | undefined {
   const start = bytesAt(file, offset, headBytesMax + frameBytes);
   const head = decodeHead(path, start);
   if (head?.kind !== 'votes') return undefined;
   const [at, length] = [offset + head.length, lengthAt(start, head.length)];
   if (length < field.votes || at + length > file.size()) return undefined;
   const record = bytesAt(file, at, length);
-  if (lengthAt(record, 0) !== length || !isSealed(record, 0, seedOf(head.salt, at))) return undefined;
+  if (lengthAt(record, 0) !== length || !isEncrypted(record, 0, seedOf(head.salt, at))) return undefined;
   const serial = Number(record.readBigUInt64LE(field.serial));
   const bytes = new Uint8Array(record.subarray(field.votes));
   return { path, head, serial, halfBytes: record.readUInt32LE(field.halfBytes), bytes };
 }
 
-function encodeHalf({ head, serial, halfBytes, bytes }: Votes, offset: number): Buffer {
+function encodeHalf({ head, serial, halfBytes, bytes }: VotesFile, offset: number): Buffer {
   const start = encodeHead(head);
   const half = Buffer.concat([start, Buffer.alloc(field.votes), bytes]);
   half.writeBigUInt64LE(BigInt(serial), start.length + field.serial);
   half.writeUInt32LE(halfBytes, start.length + field.halfBytes);
-  seal(half, start.length, half.length - start.length, seedOf(head.salt, offset + start.length));
+  encrypt(half, start.length, half.length - start.length, seedOf(head.salt, offset + start.length));
   return half;
 }
 
-function writeHalves(files: FileSystem, votes: Votes, first: number): Votes {
+function writeHalves(files: FileSystem, votes: VotesFile, first: number): VotesFile {
   guarded(votes.path, () =>
     withFile(files, votes.path, 'write', (file) => {
       if (file.size() !== 2 * votes.halfBytes) file.resize(2 * votes.halfBytes);
@@ -96,19 +96,19 @@ function writeHalves(files: FileSystem, votes: Votes, first: number): Votes {
  * Rewrites both halves with the votes of a dead process: it may have left them in one half, or only in the page cache.
  * Their own half comes first, because a crash cannot tear bytes that do not change.
  */
-export function secureVotes(files: FileSystem, votes: FoundVotes): Votes {
+export function secureVotes(files: FileSystem, votes: FoundVotes): VotesFile {
   return writeHalves(files, votes, votes.offset);
 }
 
 /** Replaces votes that are on disk twice. Each half has a head of its own, which says the format of that half's votes. */
-export function replaceVotes(files: FileSystem, old: Votes, bytes: Uint8Array, format: number): Votes {
+export function replaceVotes(files: FileSystem, old: VotesFile, bytes: Uint8Array, format: number): VotesFile {
   const votes = { ...old, head: { ...old.head, format }, serial: old.serial + 1, bytes };
   return roomFor(bytes) <= old.halfBytes ? writeHalves(files, votes, 0) : writeFile(files, votes);
 }
 
 /** Preallocates a file that holds no votes yet. */
-export function createVotes(files: FileSystem, path: string, domain: string): Votes {
-  const head: Head = { format: 1, kind: 'votes', salt: files.salt(), domain, group: '' };
+export function createVotes(files: FileSystem, path: string, domain: string): VotesFile {
+  const head: FileHead = { format: 1, kind: 'votes', salt: files.salt(), domain, group: '' };
   return writeFile(files, { path, head, serial: 0, bytes: new Uint8Array() });
 }
 
@@ -116,7 +116,7 @@ function roomFor(bytes: Uint8Array): number {
   return headBytesMax + field.votes + bytes.length;
 }
 
-function writeFile(files: FileSystem, contents: Omit<Votes, 'halfBytes'>): Votes {
+function writeFile(files: FileSystem, contents: Omit<VotesFile, 'halfBytes'>): VotesFile {
   const votes = { ...contents, halfBytes: Math.ceil((2 * roomFor(contents.bytes)) / halfBytesMin) * halfBytesMin };
   const bytes = Buffer.alloc(2 * votes.halfBytes);
   for (const offset of [0, votes.halfBytes]) bytes.set(encodeHalf(votes, offset), offset);

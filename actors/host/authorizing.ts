@@ -6,7 +6,7 @@
  */
 import type { Authorize } from '../../lib/membership/authorizing.js';
 import { markedBy } from '../../lib/membership/restart/ledger.js';
-import type { Looker } from '../../lib/state/options.js';
+import type { ObserverIdentity } from '../../lib/state/options.js';
 import type { AuthorizeRequest } from '../types/options.js';
 import { claimsFrom } from './claims.js';
 import type { Host } from './host.js';
@@ -33,8 +33,8 @@ export function authorizeFor(host: Host): Authorize {
 /** The reason to refuse a request from a node that is not a member of the group; null to let it in. */
 export function objectionTo(host: Host, group: string, client: string): string | null {
   if (host.options.authorize === undefined) return null;
-  const { core, domain } = host.life;
-  const found = [...(domain?.nodes ?? []), ...(core?.cut.side?.core.domain?.nodes ?? [])].find(
+  const { core, domain } = host.incarnation;
+  const found = [...(domain?.nodes ?? []), ...(core?.partition.component?.core.domain?.nodes ?? [])].find(
     ({ id }) => id === client,
   );
   if (found === undefined) return 'its node is not in the domain';
@@ -43,12 +43,18 @@ export function objectionTo(host: Host, group: string, client: string): string |
   return decide(host, { kind: 'request', node: { name, id, address, ...claims }, group });
 }
 
-/** True if an onlooker would be let into a group. A refusal is not logged, since the onlooker has not tried to enter. */
-export function mayEnter({ options: { authorize } }: Host, { metadata, ...looker }: Looker, group: string): boolean {
+/** True if an observer would be let into a group. A refusal is not logged, since the observer has not tried to enter. */
+export function mayEnter(
+  { options: { authorize } }: Host,
+  { metadata, ...observerIdentity }: ObserverIdentity,
+  group: string,
+): boolean {
   const claims = claimsFrom(metadata);
   if (claims === null || claims.groups?.includes(group) === false) return false;
   try {
-    return authorize === undefined || authorize({ kind: 'group', node: { ...looker, ...claims }, group }) === true;
+    return (
+      authorize === undefined || authorize({ kind: 'group', node: { ...observerIdentity, ...claims }, group }) === true
+    );
   } catch {
     return false;
   }
@@ -60,7 +66,7 @@ export function mayEnter({ options: { authorize } }: Host, { metadata, ...looker
  */
 export function objectionToOperator(
   host: Host,
-  { metadata, ...operator }: Looker,
+  { metadata, ...operator }: ObserverIdentity,
   about: Pick<AuthorizeRequest, 'operation'> = {},
   group?: string,
 ): string | null {

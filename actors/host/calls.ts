@@ -5,16 +5,16 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Guard } from '../queues/own-receipt.js';
 import { WouldDeadlock } from '../types/errors.js';
-import type { Host, Member } from './host.js';
+import type { Host, LocalMember } from './host.js';
 
 /** A call of a user's function. It is open until the function has returned, or until the promise that it returned is settled. */
-interface Call {
+interface UserCall {
   readonly host: Host;
   readonly group: string;
   open: boolean;
 }
 
-const calls = new AsyncLocalStorage<Call | undefined>();
+const calls = new AsyncLocalStorage<UserCall | undefined>();
 let callsOpen = 0;
 /** The storage stays on for so many turns after an asynchronous call, since the next one is likely to come. */
 const turnsKept = 100;
@@ -27,7 +27,7 @@ let turnsLeft = 0;
 const trialCalls = 64;
 
 /** The member whose function is running, if the library takes that function for synchronous. */
-let trusted: Member | undefined;
+let trusted: LocalMember | undefined;
 const noSuspects: readonly (() => void)[] = [];
 /** Rejects the promises that the running function has requested, in case it turns out to be asynchronous. */
 let suspects = noSuspects;
@@ -38,18 +38,18 @@ let suspects = noSuspects;
  * For asynchronous functions this takes an AsyncLocalStorage, which is slow. A function that has proved synchronous cannot await anything
  * and runs without it. If such a function returns a promise after all, the promises that it had requested until then reject.
  */
-export function call<A, B, C>(member: Member, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
+export function call<A, B, C>(member: LocalMember, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
   return isTrusted(member) ? callTrusted(member, f, a, b, ctx) : callWatched(member, f, a, b, ctx);
 }
 
 /** True if the member's functions have proved synchronous. */
-export function isTrusted({ asynchronous, returned }: Member): boolean {
+export function isTrusted({ asynchronous, returned }: LocalMember): boolean {
   return !asynchronous && returned >= trialCalls;
 }
 
 /** A function of its own, because its closures would take memory at each trusted call. */
-function callWatched<A, B, C>(member: Member, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
-  const open: Call = { host: member.host, group: member.group, open: true };
+function callWatched<A, B, C>(member: LocalMember, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
+  const open: UserCall = { host: member.host, group: member.group, open: true };
   callsOpen += 1;
   const close = () => {
     open.open = false;
@@ -74,7 +74,13 @@ function callWatched<A, B, C>(member: Member, f: (a: A, b: B, ctx: C) => unknown
 }
 
 /** As {@link call}, for a member that is trusted. */
-export function callTrusted<A, B, C>(member: Member, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
+export function callTrusted<A, B, C>(
+  member: LocalMember,
+  f: (a: A, b: B, ctx: C) => unknown,
+  a: A,
+  b: B,
+  ctx: C,
+): unknown {
   const outer = trusted;
   const outerSuspects = suspects;
   trusted = member;
@@ -141,7 +147,7 @@ export function guardOf(host: Host): Guard {
 }
 
 /** True if the caller is the member's function, which applies a logged message again. It has sent its messages before. */
-export function isRepeating(member: Member): boolean {
+export function isRepeating(member: LocalMember): boolean {
   if (!member.membership.isRecovering) return false;
   const inside = calls.getStore();
   return trusted === member || (inside?.host === member.host && inside.group === member.group);

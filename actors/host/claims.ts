@@ -2,12 +2,12 @@
  * Claims: what a node says about itself when it joins, besides its name. They are its metadata, an object of strings, and the list of
  * groups that it may enter. The user's `authorize` judges them.
  *
- * Claims travel as JSON: either the metadata alone, or a list of the metadata and the groups. The domain's state contains them, so they
- * stay the same as long as the node is in the domain.
+ * Claims travel as JSON: either the metadata alone, or a list of the metadata and the groups. The domain's configuration contains them,
+ * so they stay the same as long as the node is in the domain.
  */
 import { inspect } from 'node:util';
 import type { NodeId } from '../../lib/ids.js';
-import type { DomainState } from '../../lib/membership/state.js';
+import type { Config } from '../../lib/membership/configuration.js';
 import { metadataBytesMax } from '../../lib/limits.js';
 import { InvalidOption } from '../types/errors.js';
 import { folderMark, laterMark, traitsMark } from '../../lib/wire/capabilities.js';
@@ -78,9 +78,9 @@ export class LaterNodes {
   /** The value is true for a release later than 0.2.0. */
   readonly #ids = new Map<NodeId, boolean>();
 
-  /** Takes on a new state of the domain. */
-  follow(state: DomainState | undefined): void {
-    const nodes = state?.nodes ?? [];
+  /** Takes on a new configuration of the domain. */
+  follow(config: Config | undefined): void {
+    const nodes = config?.nodes ?? [];
     for (const { id, capabilities } of nodes) {
       // moves present nodes to the end, so that the departed ones are forgotten first
       const isUpToDate = this.#ids.get(id) ?? capabilities.keepsRoster;

@@ -15,16 +15,16 @@ const wallDriftMillis = 10;
  * Call it before the core is stepped. It may also be called between turns.
  */
 export function followClock(host: Host): void {
-  const { runtime, life, notes } = host;
+  const { runtime, incarnation, notes } = host;
   const now = runtime.now();
   const wall = runtime.wall() - now;
   const step = wall - host.wall;
   noteStall(host, now, step);
-  if (Math.abs(step) <= wallDriftMillis || !life.core) return;
-  // a process that has stood still between the two readings has seen no step
+  if (Math.abs(step) <= wallDriftMillis || !incarnation.core) return;
+  // a process that has stalled between the two readings has seen no step
   if (runtime.now() - now > wallDriftMillis) return;
   host.wall = wall;
-  for (const core of [life.core, life.core.cut.side?.core]) if (core) setClock(core, wall);
+  for (const core of [incarnation.core, incarnation.core.partition.component?.core]) if (core) setClock(core, wall);
   if (Math.abs(step) <= clockSkewMax) return;
   const by = `${(Math.abs(step) / 1000).toFixed(1)} s`;
   const fields = { stepMs: Math.round(step) };
@@ -40,7 +40,7 @@ export function followClock(host: Host): void {
 
 /** The record outlasts an exclusion. A sleep of the machine counts too: it shows only as a `step` of the wall clock. */
 function noteStall(host: Host, now: number, step: number): void {
-  const detector = host.life.core?.membership.detector;
+  const detector = host.incarnation.core?.membership.detector;
   if (!detector) return;
   const noted = Math.max(0, host.stall.at - detector.awakeAt);
   if (hasStalled(detector, now - noted + Math.max(0, step))) host.stall = { at: now, wall: host.runtime.wall() };

@@ -1,6 +1,6 @@
 /**
- * The state of a nact system in a domain, as plain objects. Each system has one {@link Host}. The host has one {@link Life} at a time, and
- * one {@link Member} for each group that it is in.
+ * The state of a nact system in a domain, as plain objects. Each system has one {@link Host}. The host has one {@link IncarnationState} at
+ * a time, and one {@link LocalMember} for each group that it is in.
  */
 import type { TraceRecord } from '../../lib/trace/format.js';
 import type { Logger as ActorLogger } from 'nact';
@@ -8,12 +8,12 @@ import type { BehaviorSubject } from 'rxjs';
 import type { Logger } from 'winston';
 import type { Delivery, GroupItem, NodeEvent } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
-import type { DomainState, GroupSettings, Order } from '../../lib/membership/state.js';
-import type { Phase } from '../../lib/member/phase.js';
+import type { Config, GroupSettings, Order } from '../../lib/membership/configuration.js';
+import type { MemberPhase } from '../../lib/member/phase.js';
 import type { Queue } from '../../lib/queue.js';
 import type { Transport } from '../../transport/transport.js';
 import type { Contents } from '../codec/contents.js';
-import type { Snapshot, SnapshotEncoder } from '../codec/snapshot.js';
+import type { SnapshotChunk, SnapshotEncoder } from '../codec/snapshot.js';
 import type { RefCodec } from '../codec/wire-format.js';
 import type { Deferred } from '../queues/deferred.js';
 import type { Mailbox } from '../queues/mailbox.js';
@@ -22,9 +22,9 @@ import type { Codec, Earlier } from '../types/props.js';
 import type { Behavior } from './behavior.js';
 import type { LaterNodes } from './claims.js';
 import type { HeldKeys } from './keys.js';
-import type { Life } from './life.js';
+import type { IncarnationState } from './incarnation-state.js';
 import type { LimitedLog } from './log-limit.js';
-import type { Membership } from './membership.js';
+import type { MemberStay } from './member-stay.js';
 import type { NactActor, NactParent, NactRef, NactSystem } from './nact-internals.js';
 import type { GroupStream } from './observables.js';
 import type { ResolvedOptions } from './options.js';
@@ -49,26 +49,26 @@ export interface Watcher {
   packet(bytes: Uint8Array): void;
   /** Called with the items that a member's actor is about to get. */
   items(group: string, items: readonly GroupItem[]): void;
-  /** Called with the records of the trace that tell what becomes of a side's state. */
+  /** Called with the records of the trace that tell what becomes of a component's state. */
   readonly merging: (record: TraceRecord) => void;
 }
 
-/** Tells the trace and the inspector what becomes of a side's state. */
-export function recordMerging({ life, watcher }: Host, record: TraceRecord): void {
-  life.trace?.record(record);
+/** Tells the trace and the inspector what becomes of a component's state. */
+export function recordMerging({ incarnation, watcher }: Host, record: TraceRecord): void {
+  incarnation.trace?.record(record);
   watcher?.merging(record);
 }
 
 /** Counts and times messages for metrics: see telemetry/. */
 export interface Meter {
   /** Called with the items that a member's actor is about to get. */
-  items(member: Member, items: readonly GroupItem[]): void;
+  items(member: LocalMember, items: readonly GroupItem[]): void;
   /** Called when a member has handed the multicast with this number to the core. */
-  sent(member: Member, message: number): void;
+  sent(member: LocalMember, message: number): void;
 }
 
 /** The trace span of a message that a node sends to a group. */
-export interface Sending {
+export interface SendSpan {
   /** The trace's context, which travels with the message, so that its deliveries belong to the same trace: see codec/trace-context.ts. */
   readonly context: Uint8Array;
   /** Notes the id under which the message was sent. */
@@ -80,9 +80,9 @@ export interface Sending {
 /** Creates trace spans: see telemetry/. */
 export interface Tracing {
   /** Begins the span of a message to a group. Returns undefined if the caller is not in a span that is recorded. */
-  begin(group: string, operation: 'send' | 'ask'): Sending | undefined;
+  begin(group: string, operation: 'send' | 'ask'): SendSpan | undefined;
   /** Runs a member's function on a message, in a span that follows from the sender's span. */
-  process(member: Member, item: Delivery, context: Uint8Array, run: () => unknown): unknown;
+  process(member: LocalMember, item: Delivery, context: Uint8Array, run: () => unknown): unknown;
   /** Runs the protocol outside of all spans. Otherwise its work would count for whichever caller happened to wake it. */
   apart(run: () => void): void;
 }
@@ -97,7 +97,7 @@ export interface Host {
   readonly notes: LimitedLog;
   /** The nact actor that runs the core. */
   actor: NactActor | undefined;
-  life: Life;
+  incarnation: IncarnationState;
   /** The keys of the domain, read when the transport opens; undefined before, or if there are none. */
   keys: HeldKeys | undefined;
   /** Set once the node has opened its folder, if it has a directory. */
@@ -107,7 +107,7 @@ export interface Host {
   transport: Transport | undefined;
   /**
    * The transport at a new address of this node. Set after the old address has gone, until the node knows that the others go on without its
-   * present life.
+   * present incarnation.
    */
   next: Transport | undefined;
   /** True while the node moves to a new address. */
@@ -115,7 +115,7 @@ export interface Host {
   phase: 'opening' | 'running' | 'leaving' | 'left' | 'refused';
   /** Events for the core that it has not seen yet. */
   inbox: NodeEvent[];
-  readonly loop: RunLoop<Member>;
+  readonly loop: RunLoop<LocalMember>;
   /** When the last stall of this process was noticed, by the monotonic clock and by the wall clock: see clock.ts. */
   stall: { readonly at: number; readonly wall: number };
   /** The buffers of packets to all nodes that the transport has taken but not sent at once. It may still read them. */
@@ -127,17 +127,17 @@ export interface Host {
   leaveBy: number;
   /** The time when the trace last recorded the sizes of the buffers. */
   gaugedAt: number;
-  /** The times when a bug ended a life of this node. The node gives up if there are too many. */
+  /** The times when a bug ended an incarnation of this node. The node gives up if there are too many. */
   bugs: number[];
   readonly ready: Deferred;
   /** Set while an operator forces the domain on. Settled when that has succeeded or failed. */
   forcing: (Deferred & { readonly timer: Timer }) | undefined;
   readonly left: Deferred;
-  readonly domain: BehaviorSubject<DomainState | undefined>;
+  readonly domain: BehaviorSubject<Config | undefined>;
   /** The nodes that run a release later than 0.1.0. */
   readonly laterNodes: LaterNodes;
   /** Members by group. */
-  readonly members: Map<string, Member>;
+  readonly members: Map<string, LocalMember>;
   /** The reasons why members of this node have stopped by themselves, by group. A new member of the group removes the entry. */
   readonly faults: Map<string, string>;
   /**
@@ -146,7 +146,7 @@ export interface Host {
    */
   readonly skipped: Map<string, string>;
   /** New members that wait until an earlier member of the same group has gone, by group. */
-  readonly successors: Map<string, Member>;
+  readonly successors: Map<string, LocalMember>;
   /** The states that have lost against another history, by group: see `Domain.setAside`. */
   readonly setAside: Map<string, unknown>;
   readonly refs: RefCodec;
@@ -166,14 +166,14 @@ export interface Host {
   readonly deadLettersTo: Map<string, number>;
 }
 
-/** The state of a member before its node began a new life. */
-export interface Former extends Earlier<unknown, unknown> {
+/** The state of a member before its node began a new incarnation. */
+export interface FormerState extends Earlier<unknown, unknown> {
   readonly hadState: boolean;
   readonly forced: boolean;
   /** True if the state belongs to a history that has lost against another. */
   readonly isDisplaced: boolean;
   /** The stay in which the member had the state, if that has left multicasts undelivered. */
-  readonly stay: Membership | undefined;
+  readonly stay: MemberStay | undefined;
   /** True if the member was alone in its group, so that nobody else can have changed the state since. */
   readonly wasAlone: boolean;
   readonly dispatched: readonly unknown[];
@@ -182,8 +182,8 @@ export interface Former extends Earlier<unknown, unknown> {
 /** A read that waits until this member has applied its own earlier multicasts, and all earlier deliveries. */
 export interface Waiter {
   /**
-   * The own multicasts that must be delivered first, as numbers of `outbox`. Both change if the node begins a new life and sends these
-   * multicasts again.
+   * The own multicasts that must be delivered first, as numbers of `outbox`. Both change if the node begins a new incarnation and
+   * sends these multicasts again.
    */
   mark: readonly number[];
   outbox: Outbox;
@@ -197,8 +197,8 @@ export interface Waiter {
   readonly reject: (error: Error) => void;
 }
 
-/** The record of a state that `read` has shown to users, who must not change it: see member/custody.ts. */
-export interface Custody {
+/** The record of a state that `read` has shown to users, who must not change it: see member/mutation-guard.ts. */
+export interface MutationGuard {
   /**
    * The contents of the state when they were last recorded. `isWhole` is false if the state was too large to record all of it. In that case
    * `lent` holds the contents of the objects that reads have returned, which need not be part of the state.
@@ -230,10 +230,10 @@ export interface Digests {
 }
 
 /** A transfer of the state from this member to a new one. */
-export interface Outgoing {
+export interface OutgoingTransfer {
   readonly encoder: SnapshotEncoder;
   /** Chunks that were encoded in advance, and how many of them have been sent. */
-  readonly ahead: readonly Snapshot[];
+  readonly ahead: readonly SnapshotChunk[];
   taken: number;
   /** The bytes before the first chunk. */
   readonly head: Uint8Array;
@@ -243,12 +243,12 @@ export interface Outgoing {
 
 /** A request that another node has sent to this member. */
 export interface RequestItem extends Extract<GroupItem, { kind: 'request' }> {
-  /** The life of this node in which the request arrived. */
-  readonly life: Life;
+  /** The incarnation of this node in which the request arrived. */
+  readonly incarnation: IncarnationState;
 }
 
 /** The requests from other nodes to this member. It lets them in or refuses them one at a time: see messages/admission.ts. */
-export interface Admission {
+export interface RequestAdmission {
   readonly waiting: Queue<RequestItem>;
   /** The bytes of the waiting requests. */
   waitingBytes: number;
@@ -258,8 +258,8 @@ export interface Admission {
   readonly handled: LazyMap<NodeId, number>;
 }
 
-/** This node's member of a group. Its {@link Membership} holds what belongs to one stay in the group; the rest lasts longer. */
-export interface Member {
+/** This node's member of a group. Its {@link MemberStay} holds what belongs to one stay in the group; the rest lasts longer. */
+export interface LocalMember {
   readonly host: Host;
   readonly group: string;
   readonly settings: GroupSettings;
@@ -270,11 +270,11 @@ export interface Member {
   /** True if the member keeps the state on disk: see member/durable/. */
   readonly isDurable: boolean;
   readonly snapshotEvery: number | undefined;
-  /** Set if the group goes on at both sides of a cut: see member/merging/. */
+  /** Set if the group goes on at both sides of a partition: see member/merging/. */
   readonly merging: Merging | undefined;
-  membership: Membership;
-  /** The member's state before the node's present life. Set until the member has a state again. */
-  former: Former | undefined;
+  membership: MemberStay;
+  /** The member's state before the node's present incarnation. Set until the member has a state again. */
+  former: FormerState | undefined;
   readonly behavior: Behavior;
   readonly queueLengthMax: number;
   /** Whether to refuse or queue multicasts while the member is cut off from most of its domain; undefined if the user has not chosen. */
@@ -291,7 +291,7 @@ export interface Member {
   /** The error of the member's function. Set while the parent of the actor decides what to do about it. */
   blame: string | undefined;
   /** Only member/stepping.ts assigns it. */
-  readonly phase: Phase;
+  readonly phase: MemberPhase;
   readonly left: Deferred;
   outbox: Outbox;
   /** Multicasts that wait until the member has joined the group, or joined it again. */
@@ -300,7 +300,7 @@ export interface Member {
   /** `runnable`: the member waits in the run loop. `running`: it applies a batch, and perhaps awaits its function. */
   batch: 'none' | 'runnable' | 'running';
   /** Set once a read has shown the state to the user. */
-  custody: Custody | undefined;
+  mutationGuard: MutationGuard | undefined;
   /** True if the log already says that copying the state for a transfer took long. */
   copyNoticed: boolean;
   /** True if one of the member's functions has returned a promise. */
@@ -313,11 +313,11 @@ export interface Member {
   dropped: number;
   waiters: readonly Waiter[];
   /** Set with the first request from outside the group. */
-  admission: Admission | undefined;
+  admission: RequestAdmission | undefined;
   /** Flushes that have not ended, by token. */
   flushes: SparseMap<number, Deferred>;
   /** Transfers of the state to new members, by `view/joiner`; undefined for one that ended before it began. */
-  outgoing: SparseMap<string, Outgoing | undefined>;
+  outgoing: SparseMap<string, OutgoingTransfer | undefined>;
   /** Set while `restore` reads an iterable. Resolves when that call has ended, and never rejects. */
   restoring: Promise<void> | undefined;
 }

@@ -1,14 +1,14 @@
 /**
- * Incarnation numbers. Each distinguishes one life of a node from all other lives.
+ * Incarnation numbers. Each distinguishes one run of a node from all others.
  *
- * If two lives had the same number, the protocol would confuse them. A clock alone cannot prevent that: it may be wrong, or show the same
- * time on two machines. So each number is random, from a range that moves with the clock.
+ * If two incarnations had the same number, the protocol would confuse them. A clock alone cannot prevent that: it may be wrong, or show
+ * the same time on two machines. So each number is random, from a range that moves with the clock.
  *
  *   - Every number is a safe integer (below 2^53) above 0, whatever the clock shows.
  *   - Within a process the numbers rise, even if somebody sets the clock back.
  *   - Processes that start at the same moment draw from millions of numbers. So do machines whose clocks all begin in 1970.
  *   - A later process gets a larger number if the clock has moved on by more than the width of the range. This helps other nodes to notice
- *     sooner that the former life at an address is over. No decision about who may join depends on it.
+ *     sooner that the former incarnation at an address is over. No decision about who may join depends on it.
  */
 
 /** A period of time. Its numbers do not overlap with those of the next period. */
@@ -43,7 +43,7 @@ const eras: readonly Era[] = [
   { from: 0, first: 1, perMilli: 2 ** 10, range: 2 ** 24 },
 ];
 
-/** The start of the last range. The numbers above it leave room for a million further lives of a process. */
+/** The start of the last range. The numbers above it leave room for a million further incarnations of a process. */
 const drawnMax = Number.MAX_SAFE_INTEGER - 2 ** 44;
 
 /**

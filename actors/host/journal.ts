@@ -11,7 +11,7 @@ import type { DomainId, NodeId } from '../../lib/ids.js';
 import type { SnapshotDecoder } from '../codec/snapshot.js';
 import type { Folder, LogFile, LogWriter } from '../disk/store.js';
 import type { DiskWatch } from './disk-watch.js';
-import type { Life } from './life.js';
+import type { IncarnationState } from './incarnation-state.js';
 
 /** What a node with the option `directory` holds of its disk. */
 export interface Disk {
@@ -19,7 +19,7 @@ export interface Disk {
   readonly watch: DiskWatch;
   /** For each node whose disk has stalled lately: how often, and when first and last. */
   readonly stalls: Map<NodeId, { count: number; readonly since: number; at: number }>;
-  /** The votes that the node wrote last. Its next life inherits them. */
+  /** The votes that the node wrote last. Its next incarnation inherits them. */
   votes: Uint8Array | undefined;
   /** The latest journal of each group. The next one waits until it is closed. */
   readonly journals: Map<string, Journal>;
@@ -118,7 +118,7 @@ export class Journal {
   constructor(
     readonly folder: Folder,
     readonly group: string,
-    readonly life: Life,
+    readonly incarnation: IncarnationState,
     private readonly listener: JournalListener,
     earlier: Journal | undefined,
   ) {
@@ -154,7 +154,7 @@ export class Journal {
   /** Begins a draft, in a new file or at the end of an old log. Drops an earlier draft. */
   begin(old?: OldLog): OpenLog {
     this.dropDraft();
-    const { incarnation } = this.life;
+    const { number: incarnation } = this.incarnation;
     if (old) this.old.delete(old.file.path);
     const writer = old ? old.file.continueAs(incarnation) : this.folder.createLog(this.group, incarnation);
     return (this.draft = { writer, cursor: old?.cursor ?? createCursor() });

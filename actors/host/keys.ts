@@ -2,8 +2,9 @@
  * Reads the keys of a domain from the option `key` or from the environment. They never come from the command line, which everybody on the
  * machine can read.
  *
- * A key is 32 random bytes, either as bytes or as text of 64 hexadecimal digits or of base64. If there are several keys, a node seals with
- * the first one and also accepts the others. The node reads a key file again when it changes, so users change keys by writing the file.
+ * A key is 32 random bytes, either as bytes or as text of 64 hexadecimal digits or of base64. If there are several keys, a node encrypts
+ * with the first one and also accepts the others. The node reads a key file again when it changes, so users change keys by writing the
+ * file.
  */
 import { open, stat } from 'node:fs/promises';
 import { domainKey, keyBytes, Keyring, keysMax, type DomainKey } from '../../transport/keyring.js';

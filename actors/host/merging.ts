@@ -4,17 +4,17 @@ import type { Timer } from './runtime.js';
 import type { Outbox } from '../queues/receipts.js';
 
 /**
- * What has gone into a state: the last multicast of each sender, and each side or founding that has had a view. A sender
- * counts anew in each of its stays, so that its numbers have no gaps. Insertion order is age.
+ * What has gone into a state: the last multicast of each sender, and each component or lineage that has had a view. A
+ * sender counts anew in each of its stays, so that its numbers have no gaps. Insertion order is age.
  *
  * Keys that begin with `~` are *marks*: each stands for the order of a view up to the last multicast of one sender. The
  * value is 1 if that sender has brought the mark, and 0 otherwise. A merged state as a whole has a mark too.
  */
-export type Contents = Map<string, number>;
+export type MergedContents = Map<string, number>;
 
 /** The part of a group's state that the library keeps. It is the same at all members. */
 export interface Ancestry {
-  contents: Contents;
+  contents: MergedContents;
   /** The names of members that were lost and have not come back. */
   missing: readonly string[];
   /** The keys in `contents` of this view's members, by rank, as far as they have sent something. */
@@ -26,13 +26,13 @@ export interface Ancestry {
   own: readonly string[];
 }
 
-/** The last state of a side that has ended. */
-export interface Carried {
+/** The last state of a component that has ended. */
+export interface CarriedState {
   /** Names this state in traces. */
   readonly id: string;
   /** The names of the members of its last view. */
   readonly members: readonly string[];
-  readonly contents: Contents;
+  readonly contents: MergedContents;
   readonly chunks: readonly Uint8Array[];
 }
 
@@ -41,10 +41,10 @@ export interface Merging {
   /** The user's `merge`. */
   readonly merge: (state: unknown, other: unknown, ctx: unknown) => unknown;
   /** The states that this member has brought along and that the group's state does not contain yet, oldest first. */
-  carried: readonly Carried[];
-  /** The outboxes of former lives whose deliveries the actor has not finished, oldest first. Their receipts stay open. */
+  carried: readonly CarriedState[];
+  /** The outboxes of former incarnations whose deliveries the actor has not finished, oldest first. Their receipts stay open. */
   readonly outboxes: Outbox[];
-  /** Set while the member waits for an older member of its side to send the same states. */
+  /** Set while the member waits for an older member of its component to send the same states. */
   timer: Timer | undefined;
   /** The status that the member shows once its states are merged. */
   status: { readonly status: GroupStatus; readonly why: string } | undefined;

@@ -1,7 +1,7 @@
 /** Finds the host or the member that a ref belongs to. */
 import { NotAMember, NotInDomain, NotLocal } from '../types/errors.js';
 import { claimSystem, otherCopy } from './copies.js';
-import type { Host, Member } from './host.js';
+import type { Host, LocalMember } from './host.js';
 import { inside, type NactRef } from './nact-internals.js';
 
 /** The running systems that are in a domain, by the name of the nact system. */
@@ -12,7 +12,7 @@ export const remoteType = 'groups-remote';
 
 const hostsByRef = new WeakMap<object, Host>();
 
-const membersByRef = new WeakMap<object, Member>();
+const membersByRef = new WeakMap<object, LocalMember>();
 
 /** Makes a host known, so that {@link hostOf} finds it. */
 export function registerHost(host: Host): void {
@@ -22,7 +22,7 @@ export function registerHost(host: Host): void {
 }
 
 /** Makes a member known, so that {@link memberOf} finds it. */
-export function registerMember(member: Member): void {
+export function registerMember(member: LocalMember): void {
   membersByRef.set(member.ref, member);
 }
 
@@ -40,7 +40,7 @@ export function hostOf(ref: object): Host {
 }
 
 /** The member behind a group's ref. Throws {@link NotAMember}. */
-export function memberOf(ref: object): Member {
+export function memberOf(ref: object): LocalMember {
   const member = memberBehind(ref);
   if (member) return member;
   const { name, system } = inside(ref);
@@ -48,12 +48,12 @@ export function memberOf(ref: object): Member {
 }
 
 /** The member behind a ref; undefined if the ref belongs to anything else. */
-export function memberBehind(ref: object): Member | undefined {
+export function memberBehind(ref: object): LocalMember | undefined {
   return membersByRef.get(ref) ?? memberAt(inside(ref));
 }
 
 /** Finds a member by the path in a ref. This works for copies of a ref too. The actor has the name of its group. */
-function memberAt(ref: NactRef): Member | undefined {
+function memberAt(ref: NactRef): LocalMember | undefined {
   if (ref.type !== 'actor') return undefined;
   const member = hosts.get(ref.system.name)?.members.get(ref.name);
   return member && member.ref.path.parts.join('/') === ref.path.parts.join('/') ? member : undefined;
@@ -66,6 +66,11 @@ export function logFieldsOf(ref: NactRef): object {
 }
 
 /** Logs a line about what other nodes do to a member of this node. Such lines are limited: see {@link LimitedLog}. */
-export function noteOf({ host, group, ref }: Member, level: 'error' | 'warn', kind: string, message: string): void {
+export function noteOf(
+  { host, group, ref }: LocalMember,
+  level: 'error' | 'warn',
+  kind: string,
+  message: string,
+): void {
   host.notes.note(level, `${kind} ${group}`, message, logFieldsOf(ref));
 }

@@ -31,7 +31,7 @@ export interface Runtime {
   cancel(timer: Timer | undefined): void;
   /** A random whole number from 0 up to, but not including, `limit`. */
   random(limit: number): number;
-  /** A new number for a life of a node: see incarnations.ts. */
+  /** A new number for an incarnation of a node: see incarnations.ts. */
   incarnation(): number;
   /** The identity of this process, with which other processes can ask whether it is dead; '' to prevent that. */
   readonly process: string;

@@ -1,26 +1,26 @@
 /**
- * Calls the prop `summary`, and carries its tables to onlookers.
+ * Calls the prop `summary`, and carries its tables to observers.
  *
- * A summary is a part of the state. So an onlooker gets it only if it could get the state by joining the group. No
+ * A summary is a part of the state. So an observer gets it only if it could get the state by joining the group. No
  * summary harms its member, whatever the user's function does.
  */
 import { inspect } from 'node:util';
 import { summariesBytesMax } from '../../lib/limits.js';
 import { hasState } from '../../lib/member/phase.js';
-import type { Looker } from '../../lib/state/options.js';
+import type { ObserverIdentity } from '../../lib/state/options.js';
 import type { ShownTable, SummaryTable } from '../types/summary.js';
 import { mayEnter } from './authorizing.js';
 import { isPromise } from './calls.js';
-import type { Host, Member } from './host.js';
+import type { Host, LocalMember } from './host.js';
 import { textOf } from './logging.js';
 
 const tablesMax = 4;
 const columnsMax = 8;
 const rowsMax = 20;
-const lettersMax = 80;
+const charsMax = 80;
 
 /** The tables of a member; none while it has no state. If the user's function fails, one table says why. */
-export function summaryOf(member: Member): readonly ShownTable[] {
+export function summaryOf(member: LocalMember): readonly ShownTable[] {
   const { behavior, membership } = member;
   if (behavior.summary === undefined || !hasState(member)) return [];
   try {
@@ -35,15 +35,15 @@ export function summaryOf(member: Member): readonly ShownTable[] {
 }
 
 /**
- * The summaries that an onlooker may see, as JSON; '' if there are none. When the room runs short, tables lose their
- * rows. With `rekey` there are none, since an onlooker has no group key.
+ * The summaries that an observer may see, as JSON; '' if there are none. When the room runs short, tables lose their
+ * rows. With `rekey` there are none, since an observer has no group key.
  */
-export function writeSummaries(host: Host, looker: Looker): string {
+export function writeSummaries(host: Host, observerIdentity: ObserverIdentity): string {
   if (host.options.rekey) return '';
   const entries: string[] = [];
   let room = summariesBytesMax - '[]'.length;
   for (const [group, member] of host.members) {
-    if (member.behavior.summary === undefined || !mayEnter(host, looker, group)) continue;
+    if (member.behavior.summary === undefined || !mayEnter(host, observerIdentity, group)) continue;
     const tables = summaryOf(member);
     if (tables.length === 0) continue;
     const entry = [tables, tables.map((table) => ({ ...table, rows: [] }))]
@@ -90,6 +90,6 @@ function arrayOf(value: unknown, what: string): readonly unknown[] {
 
 function cutText(value: unknown): string {
   // a character takes two code units at most
-  const letters = Array.from(String(value).slice(0, 2 * lettersMax + 1));
-  return letters.length > lettersMax ? `${letters.slice(0, lettersMax - 1).join('')}…` : letters.join('');
+  const chars = Array.from(String(value).slice(0, 2 * charsMax + 1));
+  return chars.length > charsMax ? `${chars.slice(0, charsMax - 1).join('')}…` : chars.join('');
 }

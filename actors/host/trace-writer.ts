@@ -1,5 +1,5 @@
 /**
- * Writes the protocol trace to disk, as JSON lines in one file for each life of the node.
+ * Writes the protocol trace to disk, as JSON lines in one file for each incarnation of the node.
  *
  * The node writes the trace of a batch of effects with one synchronous write, before it carries out any of them. So the trace is complete
  * even if somebody kills the process.
@@ -12,7 +12,7 @@ import type { Traced, TraceRecord } from '../../lib/trace/format.js';
 import type { ResolvedOptions } from './options.js';
 import type { Runtime } from './runtime.js';
 
-/** The trace of one life of a node. */
+/** The trace of one incarnation of a node. */
 export interface TraceWriter {
   /** The name of the file; undefined if the records go to a function. */
   readonly file: string | undefined;
@@ -24,10 +24,10 @@ export interface TraceWriter {
 }
 
 /**
- * Starts the trace of one life; undefined if the user wants none. Never writes to an existing file, but puts the next free number into the
- * name.
+ * Starts the trace of one incarnation; undefined if the user wants none. Never writes to an existing file, but puts the next free number
+ * into the name.
  *
- * Throws if it cannot open the file of a node's first life. A later life goes on without a trace.
+ * Throws if it cannot open the file of a node's first incarnation. A later incarnation goes on without a trace.
  */
 export function openTrace(
   { trace: target, domain, logger }: Pick<ResolvedOptions, 'trace' | 'domain' | 'logger'>,
@@ -51,7 +51,7 @@ export function openTrace(
 }
 
 /** Adds the time and the node's id to a record. The time is in monotonic nanoseconds, the same for all processes of a machine. */
-type Stamp = (record: TraceRecord) => Traced;
+type StampRecord = (record: TraceRecord) => Traced;
 
 /** Returns a function that calls `act` until it throws for the first time. Then it calls `failed` once, and does nothing more. */
 function untilFailure<Value>(act: (value: Value) => void, failed: (why: string) => void): (value: Value) => void {
@@ -71,7 +71,7 @@ function textOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-function fileTrace(target: string, traced: Stamp, ended: (why: string) => void): TraceWriter & { file: string } {
+function fileTrace(target: string, traced: StampRecord, ended: (why: string) => void): TraceWriter & { file: string } {
   const { file, descriptor } = openNew(target);
   const write = untilFailure(
     (bytes: Uint8Array) => {
@@ -111,7 +111,11 @@ function openNew(target: string): { file: string; descriptor: number } {
   }
 }
 
-function functionTrace(target: (record: Traced) => void, traced: Stamp, ended: (why: string) => void): TraceWriter {
+function functionTrace(
+  target: (record: Traced) => void,
+  traced: StampRecord,
+  ended: (why: string) => void,
+): TraceWriter {
   return {
     file: undefined,
     record: untilFailure((record: TraceRecord) => target(traced(record)), ended),

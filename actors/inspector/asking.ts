@@ -22,7 +22,7 @@ export interface Data {
 }
 
 /** JSON with status 200, otherwise words for the user. */
-export interface Reply {
+export interface HttpReply {
   readonly status: number;
   readonly text: string;
 }
@@ -44,7 +44,7 @@ export function chooseToken(given: unknown, env: NodeJS.ProcessEnv): string {
 }
 
 /** Answers a request from one of the server's own pages, or from a program. Never rejects. */
-export async function replyTo(request: IncomingMessage, { token, tokenAdvice, answer }: Data): Promise<Reply> {
+export async function replyTo(request: IncomingMessage, { token, tokenAdvice, answer }: Data): Promise<HttpReply> {
   if (!isSame(String(request.headers['x-inspector-token'] ?? ''), token))
     return { status: 401, text: `Keys, jobs and locks need the inspector's token. ${tokenAdvice}` };
   try {

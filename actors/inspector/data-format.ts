@@ -1,5 +1,5 @@
 /** What the page asks its server about maps, queues and locks, and the answers. Values travel as JSON text. */
-import type { JobRow, Requests } from '../operating/requests.js';
+import type { JobRow, AdminActions } from '../operating/requests.js';
 
 /** A user's value, in the JSON of `operating/json.ts`. */
 export interface ShownValue {
@@ -42,7 +42,7 @@ type Passed =
   | 'locks.release';
 
 /** The arguments and the answer of each action. With `isWhole` no value is cut. */
-export interface PageRequests extends Pick<Requests, Passed> {
+export interface PageRequests extends Pick<AdminActions, Passed> {
   /** The groups of all maps, queues and locks. `whyReadOnly` is null if the server makes changes. */
   tools: { args: null; answer: { readonly groups: readonly string[]; readonly whyReadOnly: string | null } };
   'map.get': {
@@ -51,7 +51,7 @@ export interface PageRequests extends Pick<Requests, Passed> {
   };
   'map.set': { args: { readonly key: string; readonly json: string; readonly ttl: number | null }; answer: null };
   'jobs.list': {
-    args: Requests['jobs.list']['args'];
+    args: AdminActions['jobs.list']['args'];
     answer: { readonly isCurrent: boolean; readonly jobs: readonly ListedJob[]; readonly hasMore: boolean };
   };
   'jobs.get': {

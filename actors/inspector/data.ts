@@ -7,24 +7,31 @@
 import { NoValue, valueIn } from '../operating/json-reading.js';
 import { jsonPieces } from '../operating/json.js';
 import type { Operator } from '../operating/operator.js';
-import { type Action, type Encoded, type JobRow, reads, RequestFailed, type Requests } from '../operating/requests.js';
+import {
+  type Action,
+  type EncodedValue,
+  type JobRow,
+  reads,
+  RequestFailed,
+  type AdminActions,
+} from '../operating/requests.js';
 import { decodeShown, encodeShown } from '../operating/values.js';
 import type { PageAction, PageRequest, PageRequests, ShownJob, ShownValue } from './data-format.js';
 
 /** The page gets so many characters of a value, unless it asks for all. A browser is slow to lay out more. */
-const valueLettersMax = 100_000;
+const valueCharsMax = 100_000;
 /** A list has so many characters of a job's reason. */
-const reasonLettersMax = 200;
+const reasonCharsMax = 200;
 
-type Ask = <A extends Action>(action: A, args: Requests[A]['args']) => Promise<Requests[A]['answer']>;
-type Actions = {
+type AskOperator = <A extends Action>(action: A, args: AdminActions[A]['args']) => Promise<AdminActions[A]['answer']>;
+type PageActions = {
   readonly [A in Exclude<PageAction, 'tools'>]: (
-    ask: Ask,
+    ask: AskOperator,
     args: PageRequests[A]['args'],
   ) => Promise<PageRequests[A]['answer']>;
 };
 
-const actions: Actions = {
+const actions: PageActions = {
   'map.describe': (ask) => ask('map.describe', null),
   'map.keys': (ask, args) => ask('map.keys', args),
   async 'map.get'(ask, { key, isWhole }) {
@@ -41,7 +48,7 @@ const actions: Actions = {
     const { jobs, ...rest } = await ask('jobs.list', args);
     const listed = jobs.map(({ id, attempt, error }) => ({
       ...{ id, attempt },
-      error: error?.slice(0, reasonLettersMax) ?? null,
+      error: error?.slice(0, reasonCharsMax) ?? null,
     }));
     return { ...rest, jobs: listed };
   },
@@ -70,12 +77,12 @@ export async function answerPage(
   }
   if (!Object.hasOwn(actions, action)) throw new RequestFailed('missing', `the inspector has no action '${action}'`);
   if (whyReadOnly !== null && !reads.has(action)) throw new RequestFailed('refused', whyReadOnly);
-  return actions[action as keyof Actions]((name, given) => operator.ask(group, name, given), (args ?? {}) as never);
+  return actions[action as keyof PageActions]((name, given) => operator.ask(group, name, given), (args ?? {}) as never);
 }
 
 const toolGroup = /^tools\.(?:map\.|jobs\.|locks$)/;
 
-function encodedIn(json: string): Encoded {
+function encodedIn(json: string): EncodedValue {
   try {
     return encodeShown(valueIn(json));
   } catch (error) {
@@ -83,12 +90,12 @@ function encodedIn(json: string): Encoded {
   }
 }
 
-function shownValue(encoded: Encoded, isWhole = false): ShownValue {
+function shownValue(encoded: EncodedValue, isWhole = false): ShownValue {
   const bytes = encoded.length;
   let json = '';
   for (const piece of jsonPieces(decodeShown(encoded))) {
     json += piece;
-    if (!isWhole && json.length > valueLettersMax) return { json: json.slice(0, valueLettersMax), isCut: true, bytes };
+    if (!isWhole && json.length > valueCharsMax) return { json: json.slice(0, valueCharsMax), isCut: true, bytes };
   }
   return { json, isCut: false, bytes };
 }
@@ -96,7 +103,7 @@ function shownValue(encoded: Encoded, isWhole = false): ShownValue {
 function shownJob({ data, progress, result, cause, ...rest }: JobRow, isWhole = false): ShownJob {
   const values = Object.entries({ data, progress, result, cause })
     // only a list gives sizes instead of values
-    .map(([name, value]) => [name, shownValue(value as Encoded, isWhole)] as const)
+    .map(([name, value]) => [name, shownValue(value as EncodedValue, isWhole)] as const)
     .filter(([, { json }]) => json !== '{"$undefined":true}');
   return { ...rest, ...Object.fromEntries(values) };
 }

@@ -5,13 +5,13 @@
  * more kind of record: a member has received a multicast.
  */
 import type { GroupStatus } from '../../lib/events.js';
-import type { GroupOrder } from '../../lib/membership/state.js';
+import type { GroupOrder } from '../../lib/membership/configuration.js';
 import type { Traced } from '../../lib/trace/format.js';
 import type { ShownTable } from '../types/summary.js';
 
 /**
- * The row of member `p`, heard here at `t`, says that `p` has received a multicast. Only `p` itself knows when it
- * delivers it.
+ * The ack vector of member `p`, heard here at `t`, says that `p` has received a multicast. Only `p` itself knows when
+ * it delivers it.
  */
 export interface Received {
   readonly t: number;
@@ -80,7 +80,7 @@ export interface ViewSeen {
   /** Node ids, oldest first. */
   readonly members: readonly string[];
   readonly cause: string;
-  /** Only in a view of a side without a quorum. */
+  /** Only in a view of a component without a quorum. */
   readonly primary?: false;
   /** Milliseconds since the epoch. */
   readonly at: number;
@@ -122,8 +122,8 @@ export interface MatrixSeen {
   readonly source: 'own' | 'heard';
 }
 
-/** The state of a domain, as one node knows it. */
-export interface Snapshot {
+/** The configuration, as one node knows it. */
+export interface DomainSnapshot {
   readonly domain: string;
   /** The id of the observing node; from outside the domain, a name that is no node's. */
   readonly self: string;
@@ -135,7 +135,7 @@ export interface Snapshot {
   readonly phase: 'opening' | 'running' | 'leaving' | 'left' | 'refused';
   /** What is missing for a quorum; null if there is one. */
   readonly lack: string | null;
-  /** Only while the observing node is at a side without a quorum: the ids of the nodes there. */
+  /** Only while the observing node is in a component without a quorum: the ids of the nodes there. */
   readonly side?: readonly string[];
   readonly nodes: readonly NodeSeen[];
   /** Members that wait for something: those of the observing node, or from outside those of all nodes. */
@@ -178,7 +178,7 @@ export interface Percentiles {
 }
 
 /** Events since the last message of this kind. */
-export interface Records {
+export interface RecordsMessage {
   readonly records: readonly Seen[];
   /** One of so many multicasts is sampled. */
   readonly every: number;

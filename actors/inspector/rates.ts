@@ -1,6 +1,6 @@
 /** The activity of a domain: rates and latencies since the last call. */
 import type { Percentiles, Rates } from './format.js';
-import { noCounts, type Observer } from './observer.js';
+import { noCounts, type Monitor } from './monitor.js';
 
 /** The rates, and the multicasts a second by node id. */
 export interface Activity {
@@ -9,30 +9,30 @@ export interface Activity {
 }
 
 /** The activity since the last call; null at the first call. Resets the counts. */
-export function activityOf(observer: Observer, now: number): Activity | null {
-  const { ear, from, ratesAt, counts } = observer;
-  if (!ear) return null;
+export function activityOf(monitor: Monitor, now: number): Activity | null {
+  const { packetTap, from, ratesAt, counts } = monitor;
+  if (!packetTap) return null;
   const seconds = (now - (ratesAt ?? now)) / 1000;
-  const busy = [...ear.groups.values()].filter(({ multicasts, bytes }) => multicasts + bytes > 0);
+  const busy = [...packetTap.groups.values()].filter(({ multicasts, bytes }) => multicasts + bytes > 0);
   const rates: Rates = {
     at: Date.now(),
     multicasts: busy.reduce((sum, { multicasts }) => sum + multicasts / seconds, 0),
     bytes: busy.reduce((sum, { bytes }) => sum + bytes, 0) / seconds,
     byGroup: Object.fromEntries(busy.flatMap(({ name, multicasts: n }) => (n > 0 ? [[name, n / seconds]] : []))),
     deliveries: counts.deliveries / seconds,
-    packets: ear.packets / seconds,
+    packets: packetTap.packets / seconds,
     views: counts.views,
     delivery: percentiles(counts.latencies),
-    stability: percentiles(ear.stabilities.splice(0)),
+    stability: percentiles(packetTap.stabilities.splice(0)),
     unstableBytes: from.unstableBytes,
     lag: from.lag,
   };
-  const bySender = new Map([...ear.bySender].map(([id, count]) => [id, count / seconds]));
+  const bySender = new Map([...packetTap.bySender].map(([id, count]) => [id, count / seconds]));
   for (const group of busy) group.multicasts = group.bytes = 0;
-  ear.bySender.clear();
-  ear.packets = 0;
-  observer.counts = noCounts();
-  observer.ratesAt = now;
+  packetTap.bySender.clear();
+  packetTap.packets = 0;
+  monitor.counts = noCounts();
+  monitor.ratesAt = now;
   return seconds > 0 ? { rates, bySender } : null;
 }
 

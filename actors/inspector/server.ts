@@ -18,7 +18,7 @@ import { messageOf } from '../../transport/errors.js';
 import { InvalidOption } from '../types/errors.js';
 import { type Data, replyTo } from './asking.js';
 import { pageFile } from './files.js';
-import { openStream, type Shown, type Streams, viewersMax } from './streams.js';
+import { openStream, type ServerContents, type PageStreams, viewersMax } from './streams.js';
 import { isForSocket, openSocket, spellFrame } from './web-socket.js';
 
 /** Where to listen. */
@@ -46,10 +46,10 @@ const securityHeaders: Readonly<Record<string, string>> = {
 };
 
 /** What all requests to one server share. */
-interface Site {
+interface ServerContext {
   readonly options: ServerOptions;
-  readonly shown: Shown;
-  readonly streams: Streams;
+  readonly shown: ServerContents;
+  readonly streams: PageStreams;
 }
 
 /** A running server. */
@@ -63,9 +63,9 @@ export interface Listening {
  * Starts the server. Rejects with {@link InvalidOption} if it cannot listen there. The server does not keep the process
  * alive.
  */
-export async function listenAt(options: ServerOptions, shown: Shown): Promise<Listening> {
+export async function listenAt(options: ServerOptions, shown: ServerContents): Promise<Listening> {
   const { port, host } = options;
-  const site: Site = { options, shown, streams: new Set() };
+  const site: ServerContext = { options, shown, streams: new Set() };
   const server = createServer((request, response) => {
     try {
       answer(site, request, response);
@@ -105,7 +105,7 @@ function urlOf(server: Server, host: string): string {
   return `http://${shown}:${port}/`;
 }
 
-function answer(site: Site, request: IncomingMessage, response: ServerResponse): void {
+function answer(site: ServerContext, request: IncomingMessage, response: ServerResponse): void {
   const { options, shown } = site;
   for (const [name, value] of Object.entries(securityHeaders)) response.setHeader(name, value);
   if (!isOwnName(options, request.headers.host)) {
@@ -162,7 +162,12 @@ function send(response: ServerResponse, type: string, body: string | Buffer): vo
 }
 
 /** Sends the events as server-sent events. */
-function sendEvents({ shown, streams }: Site, url: URL, request: IncomingMessage, response: ServerResponse): void {
+function sendEvents(
+  { shown, streams }: ServerContext,
+  url: URL,
+  request: IncomingMessage,
+  response: ServerResponse,
+): void {
   if (streams.size >= viewersMax) return refuse(response, 503, tooMany);
   if (request.method === 'HEAD') return refuse(response, 405, 'A stream of events answers only GET.');
   response.writeHead(200, { 'content-type': 'text/event-stream' });
@@ -173,7 +178,7 @@ function sendEvents({ shown, streams }: Site, url: URL, request: IncomingMessage
 const tooMany = `${viewersMax} pages are open already; close one first.`;
 
 /** Answers a request to change the protocol. Anything but a WebSocket for events is answered like a normal request. */
-function upgrade(site: Site, request: IncomingMessage, socket: Socket): void {
+function upgrade(site: ServerContext, request: IncomingMessage, socket: Socket): void {
   const { options, shown, streams } = site;
   const url = new URL(request.url ?? '/', 'http://inspector');
   const response = (): ServerResponse => {

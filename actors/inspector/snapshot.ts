@@ -1,15 +1,15 @@
-/** Snapshots: the present state of a domain, as an observer knows it. */
-import type { GroupState } from '../../lib/membership/state.js';
+/** Snapshots: the present configuration of a domain, as a monitor knows it. */
+import type { GroupState } from '../../lib/membership/configuration.js';
 import { claimsFrom } from '../host/claims.js';
 import type { ShownTable } from '../types/summary.js';
-import { heardView } from './ear.js';
-import type { GroupSeen, MatrixSeen, NodeSeen, Snapshot } from './format.js';
-import { groupsMax, type Observer } from './observer.js';
+import { heardView } from './packet-tap.js';
+import type { GroupSeen, MatrixSeen, NodeSeen, DomainSnapshot } from './format.js';
+import { groupsMax, type Monitor } from './monitor.js';
 
 /** The present state. `group` is the group whose matrix to show; if it does not exist, the first one is taken. */
-export function snapshotOf(observer: Observer, observers: readonly Observer[], group: string | null): Snapshot {
-  const { from, domain } = observer;
-  const groups = [...new Map([...(domain?.groups ?? []), ...(from.side?.groups ?? [])]).values()];
+export function snapshotOf(monitor: Monitor, monitors: readonly Monitor[], group: string | null): DomainSnapshot {
+  const { from, domain } = monitor;
+  const groups = [...new Map([...(domain?.groups ?? []), ...(from.component?.groups ?? [])]).values()];
   const shown = groups.slice(0, groupsMax);
   const looked = groups.find(({ name }) => name === group) ?? shown[0];
   const summaries = from.summaries(shown.map(({ name }) => name));
@@ -17,22 +17,22 @@ export function snapshotOf(observer: Observer, observers: readonly Observer[], g
     domain: from.domain,
     self: from.id,
     isOutside: from.node === '',
-    lookers: observers.map((each) => each.from.id),
+    lookers: monitors.map((each) => each.from.id),
     number: domain?.number ?? 0,
     phase: from.phase,
     lack: from.lack,
-    ...(from.side && { side: from.side.nodes.map(({ id }) => id) }),
-    nodes: nodesOf(observer),
+    ...(from.component && { side: from.component.nodes.map(({ id }) => id) }),
+    nodes: nodesOf(monitor),
     waits: from.waits.filter(({ waiting }) => waiting.length > 0),
-    groups: shown.map((each, i) => groupOf(observer, each, summaries[i])),
+    groups: shown.map((each, i) => groupOf(monitor, each, summaries[i])),
     groupsOmitted: groups.length - shown.length,
-    matrix: looked ? matrixSeen(observer, looked.name) : null,
+    matrix: looked ? matrixSeen(monitor, looked.name) : null,
   };
 }
 
-function nodesOf({ from, domain }: Observer): NodeSeen[] {
+function nodesOf({ from, domain }: Monitor): NodeSeen[] {
   const heard = new Map(from.hearing.map((each) => [each.id, each]));
-  return ((domain ?? from.side)?.nodes ?? []).map(({ id, name, address, weight, metadata }) => {
+  return ((domain ?? from.component)?.nodes ?? []).map(({ id, name, address, weight, metadata }) => {
     const { suspected = false, silence = null, lag = 0 } = heard.get(id) ?? {};
     return {
       ...{ id, name, address, weight, suspected, silence: silence === null ? null : Math.round(silence) },
@@ -43,7 +43,7 @@ function nodesOf({ from, domain }: Observer): NodeSeen[] {
 }
 
 function groupOf(
-  { from, views }: Observer,
+  { from, views }: Monitor,
   { name, settings, view, members }: GroupState,
   summary: readonly ShownTable[] = [],
 ): GroupSeen {
@@ -59,10 +59,10 @@ function groupOf(
   };
 }
 
-function matrixSeen({ from, ear }: Observer, name: string): MatrixSeen | null {
+function matrixSeen({ from, packetTap }: Monitor, name: string): MatrixSeen | null {
   const own = from.matrix(name);
   if (own) return { group: name, ...own, view: String(own.view), source: 'own' };
-  const heard = ear ? heardView(ear, name) : undefined;
+  const heard = packetTap ? heardView(packetTap, name) : undefined;
   if (!heard || heard.received.length === 0) return null;
   const { members, received, paused, id } = heard;
   const size = members.length;

@@ -15,7 +15,7 @@ export interface Viewer {
 }
 
 /** The contents of the server. */
-export interface Shown {
+export interface ServerContents {
   /** Called when a page opens; the result is called when it closes. */
   readonly open: (viewer: Viewer) => () => void;
   /** Trace files as text, by name. */
@@ -25,7 +25,7 @@ export interface Shown {
 }
 
 /** The open connections. */
-export type Streams = Set<Writable>;
+export type PageStreams = Set<Writable>;
 
 /** Most pages open at a time: more than anybody has tabs for one program. */
 export const viewersMax = 100;
@@ -36,8 +36,8 @@ const stuckMillisMax = 15_000;
 
 /** Sends all events to a page from now on. `spell` encodes an event for its stream. */
 export function openStream(
-  shown: Shown,
-  streams: Streams,
+  shown: ServerContents,
+  streams: PageStreams,
   { searchParams }: URL,
   stream: Writable,
   spell: (event: string, data: unknown) => string | Uint8Array,

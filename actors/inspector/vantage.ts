@@ -1,23 +1,23 @@
 /**
  * A place from which a domain can be observed: a node of this process, or a point outside the domain (`outside.ts`).
  */
-import { explain } from '../../lib/looking/explain.js';
+import { explain } from '../../lib/inspection/explain.js';
 import type { ViewInfo } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
-import { type Hearing, type Matrix, departures, gauge, hearing, lack, matrixOf } from '../../lib/looking/inspect.js';
-import type { DomainState, LeaveCause } from '../../lib/membership/state.js';
+import { type Hearing, type Matrix, departures, gauge, hearing, lack, matrixOf } from '../../lib/inspection/inspect.js';
+import type { Config, LeaveCause } from '../../lib/membership/configuration.js';
 import { coreOf } from '../../lib/state/node.js';
 import { InvalidOption } from '../types/errors.js';
 import type { Host, Watcher } from '../host/host.js';
 import { summaryOf } from '../host/summaries.js';
 import type { Operator } from '../operating/operator.js';
-import { operatorWithin } from '../operating/station.js';
+import { operatorWithin } from '../operating/admin-endpoint.js';
 import type { ShownTable } from '../types/summary.js';
-import type { MemberWaits, OwnMember, Snapshot } from './format.js';
+import type { MemberWaits, OwnMember, DomainSnapshot } from './format.js';
 
 /** Callbacks for events at that place. */
 export interface Told extends Watcher {
-  readonly state: (state: DomainState) => void;
+  readonly state: (config: Config) => void;
   /** Nothing more can be seen from this place. */
   readonly ended: () => void;
 }
@@ -30,15 +30,15 @@ export interface Vantage {
   readonly node: NodeId;
   /** The domain's name. */
   readonly domain: string;
-  readonly phase: Snapshot['phase'];
+  readonly phase: DomainSnapshot['phase'];
   /** Delay of the event loop of this process, in milliseconds. */
   readonly lag: number;
   /** Bytes at the local members that are not known to be stable. */
   readonly unstableBytes: number;
   /** What is missing for a quorum; null if nothing is known to be missing. */
   readonly lack: string | null;
-  /** The state of this node's side of a cut, if it is in one. */
-  readonly side?: DomainState | undefined;
+  /** The state of this node's component, if it is in one. */
+  readonly component?: Config | undefined;
   /** The views of the local members. */
   readonly installed: readonly ViewInfo[];
   /** When each node was last heard, oldest node first. */
@@ -56,21 +56,21 @@ export interface Vantage {
   /** Asks the nodes to read or change data. Call it anew for each request. */
   operator(): Operator;
   /**
-   * Observes the domain until the result is called. Throws {@link InvalidOption} if another observer is active here.
+   * Observes the domain until the result is called. Throws {@link InvalidOption} if another monitor is active here.
    */
   look(told: Told): () => void;
 }
 
 /** The place of a node of this process. */
 export function vantageOf(host: Host): Vantage {
-  const inCore = <T>(see: (core: NonNullable<Host['life']['core']>) => T, otherwise: T): T =>
-    host.life.core ? see(host.life.core) : otherwise;
+  const inCore = <T>(see: (core: NonNullable<Host['incarnation']['core']>) => T, otherwise: T): T =>
+    host.incarnation.core ? see(host.incarnation.core) : otherwise;
   return {
     get id() {
-      return host.life.id;
+      return host.incarnation.id;
     },
     get node() {
-      return host.life.id;
+      return host.incarnation.id;
     },
     domain: host.options.domain,
     get phase() {
@@ -81,15 +81,17 @@ export function vantageOf(host: Host): Vantage {
     },
     get unstableBytes() {
       return inCore(
-        (core) => gauge(core).unstableBytes + (core.cut.side ? gauge(core.cut.side.core).unstableBytes : 0),
+        (core) =>
+          gauge(core).unstableBytes +
+          (core.partition.component ? gauge(core.partition.component.core).unstableBytes : 0),
         0,
       );
     },
     get lack() {
       return inCore(lack, null);
     },
-    get side() {
-      return host.life.core?.cut.side?.core.domain ?? undefined;
+    get component() {
+      return host.incarnation.core?.partition.component?.core.domain ?? undefined;
     },
     get installed() {
       return [...host.members.values()].flatMap(({ membership }) => membership.viewInfo ?? []);
@@ -113,7 +115,7 @@ export function vantageOf(host: Host): Vantage {
 
 function waitsOf(host: Host, core: Parameters<typeof explain>[0], group: string): MemberWaits {
   const status = host.members.get(group)?.stream.status ?? 'joining';
-  return { group, node: host.life.id, status, waiting: explain(coreOf(core, group), group) };
+  return { group, node: host.incarnation.id, status, waiting: explain(coreOf(core, group), group) };
 }
 
 function ownMember({ members }: Host, group: string): OwnMember | null {
@@ -135,7 +137,7 @@ function lookFrom(host: Host, told: Told): () => void {
     throw new InvalidOption(`system '${host.system.name}' has an inspector already: give it one, not two`);
   }
   host.watcher = told;
-  const subscription = host.domain.subscribe({ next: (state) => state && told.state(state), complete: told.ended });
+  const subscription = host.domain.subscribe({ next: (config) => config && told.state(config), complete: told.ended });
   return () => {
     subscription.unsubscribe();
     if (host.watcher === told) host.watcher = undefined;

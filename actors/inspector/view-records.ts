@@ -1,8 +1,8 @@
 /** Views for pages and terminals: as trace records, and with their causes in words. */
 import type { ViewInfo } from '../../lib/events.js';
 import { type NodeId, nameOf } from '../../lib/ids.js';
-import { spellCause } from '../../lib/looking/causes.js';
-import type { DomainState, GroupState } from '../../lib/membership/state.js';
+import { spellCause } from '../../lib/inspection/causes.js';
+import type { Config, GroupState } from '../../lib/membership/configuration.js';
 import { causeOf } from '../member/views.js';
 import { clock } from './clock.js';
 import type { Seen, ViewSeen } from './format.js';
@@ -36,12 +36,12 @@ export function agreedRecord(from: Vantage, dom: string, group: GroupState, earl
 }
 
 /** A configuration, as a view of the group `$domain`. */
-export function domainRecord(from: Vantage, state: DomainState, before: DomainState | undefined): ViewRecord {
-  const viewOf = ({ number, nodes }: DomainState): Agreed => ({ number, members: nodes.map(({ id }) => id) });
+export function domainRecord(from: Vantage, config: Config, before: Config | undefined): ViewRecord {
+  const viewOf = ({ number, nodes }: Config): Agreed => ({ number, members: nodes.map(({ id }) => id) });
   return {
-    ...recordOf(from, state.id, '$domain', viewOf(state), before?.id === state.id ? viewOf(before) : undefined),
+    ...recordOf(from, config.id, '$domain', viewOf(config), before?.id === config.id ? viewOf(before) : undefined),
     prev: before ? String(before.number) : null,
-    joined: state.nodes.filter(({ joined }) => joined === state.number).map(({ id }) => id),
+    joined: config.nodes.filter(({ joined }) => joined === config.number).map(({ id }) => id),
   };
 }
 

@@ -2,9 +2,9 @@
  * Publishes what the monitored nodes show to all open pages and terminals: snapshots, rates and records. Without a
  * spectator it costs nothing: it reads no packet, makes no record and runs no timer.
  */
-import type { Records, Seen, Snapshot } from './format.js';
+import type { RecordsMessage, Seen, DomainSnapshot } from './format.js';
 import { clock } from './clock.js';
-import { currentViews, listen, observe, seeSuspects, type Observer } from './observer.js';
+import { currentViews, listen, observe, seeSuspects, type Monitor } from './monitor.js';
 import { type Activity, activityOf } from './rates.js';
 import { snapshotOf } from './snapshot.js';
 import type { Vantage } from './vantage.js';
@@ -26,12 +26,12 @@ export interface Spectator {
   /** The group whose matrix to show; null means the first. */
   readonly group: string | null;
   /** The functions return false if the spectator cannot take more at the moment. */
-  snapshot(snapshot: Snapshot): boolean;
+  snapshot(snapshot: DomainSnapshot): boolean;
   rates(activity: Activity): boolean;
-  records(records: Records): boolean;
+  records(records: RecordsMessage): boolean;
 }
 
-interface Seat {
+interface SpectatorSlot {
   readonly spectator: Spectator;
   /** The last snapshot it received, so that it does not get the same one twice. */
   told: string;
@@ -40,8 +40,8 @@ interface Seat {
 
 /** The observed nodes of this process, and their spectators. */
 export class Watching {
-  readonly #watched = new Map<Vantage, Observer>();
-  readonly #seats = new Set<Seat>();
+  readonly #watched = new Map<Vantage, Monitor>();
+  readonly #seats = new Set<SpectatorSlot>();
   #records: Seen[] = [];
   #lost = 0;
   #sampling: Sampling | null = null;
@@ -51,21 +51,21 @@ export class Watching {
   /** `ended` is called after the last node has left its domain. */
   constructor(readonly ended: () => void = () => undefined) {}
 
-  /** Adds a place to observe from. Throws {@link InvalidOption} if another observer is active there. */
+  /** Adds a place to observe from. Throws {@link InvalidOption} if another monitor is active there. */
   add(from: Vantage): void {
-    const observer = observe(from, this.#take.bind(this), () => this.#remove(from));
-    this.#watched.set(from, observer);
-    if (this.#sampling) listen(observer, this.#sampling);
+    const monitor = observe(from, this.#take.bind(this), () => this.#remove(from));
+    this.#watched.set(from, monitor);
+    if (this.#sampling) listen(monitor, this.#sampling);
   }
 
   /** Adds a spectator; the result removes it. */
   open(spectator: Spectator): () => void {
-    const seat: Seat = { spectator, told: '', lost: 0 };
+    const seat: SpectatorSlot = { spectator, told: '', lost: 0 };
     this.#seats.add(seat);
     if (this.#seats.size === 1) this.#begin();
     // begin with the present state; changes follow
     const now = clock();
-    const records = this.#observers().flatMap((each) => currentViews(each, now));
+    const records = this.#monitors().flatMap((each) => currentViews(each, now));
     spectator.records({ records, every: 1, lost: 0, clock: now });
     this.#show(seat);
     return () => {
@@ -75,7 +75,7 @@ export class Watching {
 
   /** The place with this id, else the first. */
   vantage(node: string | null): Vantage | undefined {
-    return this.#observerOf({ node })?.from;
+    return this.#monitorOf({ node })?.from;
   }
 
   /** Stops observing. */
@@ -91,13 +91,13 @@ export class Watching {
     if (this.#watched.delete(from) && this.#watched.size === 0) this.ended();
   }
 
-  #observers(): Observer[] {
+  #monitors(): Monitor[] {
     return [...this.#watched.values()];
   }
 
   #begin(): void {
     this.#sampling = createSampling(performance.now());
-    for (const observer of this.#observers()) listen(observer, this.#sampling);
+    for (const monitor of this.#monitors()) listen(monitor, this.#sampling);
     this.#timer = setInterval(() => this.#tick(), tickMillis).unref();
   }
 
@@ -105,7 +105,7 @@ export class Watching {
     clearInterval(this.#timer);
     this.#sampling = null;
     this.#records = [];
-    for (const observer of this.#observers()) listen(observer, null);
+    for (const monitor of this.#monitors()) listen(monitor, null);
   }
 
   #take(record: Seen): void {
@@ -117,7 +117,7 @@ export class Watching {
   #tick(): void {
     this.#ticks += 1;
     const now = performance.now();
-    for (const observer of this.#observers()) seeSuspects(observer);
+    for (const monitor of this.#monitors()) seeSuspects(monitor);
     if (this.#sampling) reviewSampling(this.#sampling, now);
     this.#tellRecords();
     if (this.#ticks % ticksPerSnapshot === 0) for (const seat of this.#seats) this.#show(seat);
@@ -136,22 +136,22 @@ export class Watching {
   }
 
   #tellRates(now: number): void {
-    for (const observer of this.#observers()) {
-      const activity = activityOf(observer, now);
+    for (const monitor of this.#monitors()) {
+      const activity = activityOf(monitor, now);
       if (activity === null) continue;
-      for (const { spectator } of this.#seats) if (this.#observerOf(spectator) === observer) spectator.rates(activity);
+      for (const { spectator } of this.#seats) if (this.#monitorOf(spectator) === monitor) spectator.rates(activity);
     }
   }
 
-  #observerOf({ node }: Pick<Spectator, 'node'>): Observer | undefined {
-    const observers = this.#observers();
-    return observers.find(({ from }) => from.id === node) ?? observers[0];
+  #monitorOf({ node }: Pick<Spectator, 'node'>): Monitor | undefined {
+    const monitors = this.#monitors();
+    return monitors.find(({ from }) => from.id === node) ?? monitors[0];
   }
 
-  #show(seat: Seat): void {
-    const observer = this.#observerOf(seat.spectator);
-    if (!observer) return;
-    const snapshot = snapshotOf(observer, this.#observers(), seat.spectator.group);
+  #show(seat: SpectatorSlot): void {
+    const monitor = this.#monitorOf(seat.spectator);
+    if (!monitor) return;
+    const snapshot = snapshotOf(monitor, this.#monitors(), seat.spectator.group);
     const text = JSON.stringify(snapshot);
     if (text !== seat.told && seat.spectator.snapshot(snapshot)) seat.told = text;
   }

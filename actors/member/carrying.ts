@@ -2,8 +2,8 @@
  * Carries multicasts over from one membership to the next: those that a member has accepted from its user, but its
  * group has not let in yet.
  *
- * No other member can have seen these. So the member sends them once it is in its group again, in a new life of its
- * node or after fetching the state anew. It sends them once, in the same order, and before anything that it has
+ * No other member can have seen these. So the member sends them once it is in its group again, in a new incarnation of
+ * its node or after fetching the state anew. It sends them once, in the same order, and before anything that it has
  * accepted since. They get new numbers, and their receipts and the reads that wait for them follow. A multicast that
  * was let in but is not stable may have been delivered, and is never sent again.
  *
@@ -13,7 +13,7 @@
 import type { NodeEvent } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { isGone, isLeaving } from '../../lib/member/phase.js';
-import type { Member, Waiter } from '../host/host.js';
+import type { LocalMember, Waiter } from '../host/host.js';
 import { renewed } from '../messages/payload.js';
 import {
   classOf,
@@ -31,14 +31,14 @@ import { stopWaiting } from './merging/holding.js';
 import type { Merging } from '../host/merging.js';
 
 /** A multicast on its way to the core. */
-type Multicast = Extract<NodeEvent, { kind: 'multicast' }>;
+type CarriedMulticast = Extract<NodeEvent, { kind: 'multicast' }>;
 
-function isMulticast(event: NodeEvent): event is Multicast {
+function isMulticast(event: NodeEvent): event is CarriedMulticast {
   return event.kind === 'multicast';
 }
 
 /** The number just before the first multicast that the member holds back until it is in its group. */
-function lastBeforeHeld({ held, outbox }: Member): number {
+function lastBeforeHeld({ held, outbox }: LocalMember): number {
   return (held.find(isMulticast)?.message ?? outbox.last + 1) - 1;
 }
 
@@ -46,14 +46,14 @@ function lastBeforeHeld({ held, outbox }: Member): number {
  * Called when a membership is over. The core reports the multicasts that it had not made stable. Those that were not
  * sent count as failed only if this member will not join again.
  */
-export function noteEnd(member: Member, end: Parameters<typeof failed>[1]): void {
+export function noteEnd(member: LocalMember, end: Parameters<typeof failed>[1]): void {
   const { first, last, maybeDelivered } = end;
   const isOver = isLeaving(member) || isGone(member);
   failed(member, isOver ? end : { ...end, last: Math.min(last, first - 1 + maybeDelivered) });
 }
 
 function failed(
-  member: Member,
+  member: LocalMember,
   { first, last, maybeDelivered, why }: { first: number; last: number; maybeDelivered: number; why: string },
 ): void {
   if (last < first) return;
@@ -64,10 +64,10 @@ function failed(
 }
 
 /** Puts what is left of an earlier membership in this incarnation ahead of what the member has held back since. */
-export function carryAcrossJoin(member: Member): void {
+export function carryAcrossJoin(member: LocalMember): void {
   const { outbox, host, held, merging } = member;
   const before = lastBeforeHeld(member);
-  const left = () => neverSent(member, outbox.accepted + 1, before, host.life.id);
+  const left = () => neverSent(member, outbox.accepted + 1, before, host.incarnation.id);
   if (merging && member.phase.kind === 'merging') {
     const ofUser = new Set(outbox.waiting.between(1, outbox.last).map(({ number }) => number));
     const kept = held.filter((event) => isMulticast(event) && (event.ask !== undefined || ofUser.has(event.message)));
@@ -77,10 +77,10 @@ export function carryAcrossJoin(member: Member): void {
 }
 
 /**
- * Moves what nobody else can have seen from the outbox of the former life to that of the new one. If the actor has a
- * `restore`, that function gets these messages instead.
+ * Moves what nobody else can have seen from the outbox of the former incarnation to that of the new one. If the actor
+ * has a `restore`, that function gets these messages instead.
  */
-export function carryOver(member: Member, former: Outbox, node: NodeId): NodeEvent[] {
+export function carryOver(member: LocalMember, former: Outbox, node: NodeId): NodeEvent[] {
   const isCurrent = member.host.members.get(member.group) === member;
   const before = isCurrent ? former.accepted : lastBeforeHeld({ ...member, outbox: former });
   if (member.merging && isCurrent)
@@ -98,7 +98,7 @@ export function carryOver(member: Member, former: Outbox, node: NodeId): NodeEve
  * Called when the member will not be in its group again. Nobody will send what it has accepted, so the receipts are
  * told that these multicasts have failed.
  */
-export function giveUp(member: Member, why: string): void {
+export function giveUp(member: LocalMember, why: string): void {
   const { host, held, outbox, group, log } = member;
   const isCurrent = host.members.get(group) === member;
   const next = isCurrent ? host.successors.get(group) : undefined;
@@ -111,16 +111,16 @@ export function giveUp(member: Member, why: string): void {
     if (!isMulticast(event)) continue;
     failUnsent(outbox, event.message, why);
     if (!event.ask) continue;
-    endRequest(host.life.requests, event.ask.number, { outcome: 'failed', missing: [], maybeDone: false, why });
+    endRequest(host.incarnation.requests, event.ask.number, { outcome: 'failed', missing: [], maybeDone: false, why });
   }
 }
 
 /**
- * Called when this member founds its group. No `restore` is called then, so the messages that were dispatched in a
- * former life and not sent are sent now. A multicast with a receipt is not sent again: its caller knows that it failed,
- * and decides.
+ * Called when this member bootstraps its group. No `restore` is called then, so the messages that were dispatched in a
+ * former incarnation and not sent are sent now. A multicast with a receipt is not sent again: its caller knows that it
+ * failed, and decides.
  */
-export function sendDispatched(member: Member): void {
+export function sendDispatched(member: LocalMember): void {
   const { actor, former, log, group, outbox, waiters } = member;
   const messages = former?.dispatched ?? [];
   if (messages.length === 0) return;
@@ -138,12 +138,18 @@ export function sendDispatched(member: Member): void {
 }
 
 /**
- * The user's messages with these numbers, as bytes that do not depend on a membership or a life. `node`: the id under
- * which this node's own refs were written.
+ * The user's messages with these numbers, as bytes that do not depend on a membership or an incarnation. `node`: the id
+ * under which this node's own refs were written.
  */
-function neverSent(member: Member, from: number, to: number, node: NodeId, former = member.outbox): Multicast[] {
+function neverSent(
+  member: LocalMember,
+  from: number,
+  to: number,
+  node: NodeId,
+  former = member.outbox,
+): CarriedMulticast[] {
   const { group, log } = member;
-  const events: Multicast[] = [];
+  const events: CarriedMulticast[] = [];
   for (const { number, payload, kind } of former.waiting.between(from, to)) {
     try {
       events.push({
@@ -164,17 +170,17 @@ function neverSent(member: Member, from: number, to: number, node: NodeId, forme
 }
 
 /**
- * Puts the events behind an empty multicast, which keeps a place for the states of a side (X8). Open flushes follow
- * them.
+ * Puts the events behind an empty multicast, which keeps a place for the states of a component (X8). Open flushes
+ * follow them.
  */
 function behindPlaceholder(
-  member: Member,
+  member: LocalMember,
   merging: Merging,
   former: Outbox,
   events: readonly NodeEvent[],
 ): NodeEvent[] {
   const { group } = member;
-  const place: Multicast = {
+  const place: CarriedMulticast = {
     kind: 'multicast',
     group,
     message: 0,
@@ -188,12 +194,12 @@ function behindPlaceholder(
 }
 
 /** Gives the events new numbers in the member's current outbox. */
-function moveAll(member: Member, former: Outbox, events: readonly NodeEvent[]): NodeEvent[] {
+function moveAll(member: LocalMember, former: Outbox, events: readonly NodeEvent[]): NodeEvent[] {
   const { outbox, waiters } = member;
   const ofUser = new Set(former.waiting.between(1, former.last).map(({ number }) => number));
   const kept = new Map([...former.kept].map(({ number, message }) => [number, message]));
   const moved: Moved[] = [];
-  // within one life, everything that was let in is stable by now, and the new state includes it
+  // within one incarnation, everything that was let in is stable by now, and the new state includes it
   const placed = outbox === former ? outbox.accepted : 0;
   if (outbox === former) closeAll(outbox);
   const told = events.map((event) => {

@@ -6,7 +6,7 @@ import { type ActorPath, dispatch, type Logger, Nobody, type Ref } from 'nact';
 import type { DeliveredRequest, Delivery, ViewInfo } from '../../lib/events.js';
 import { nameOf } from '../../lib/ids.js';
 import { copyOfValue } from '../codec/copying.js';
-import type { Member } from '../host/host.js';
+import type { LocalMember } from '../host/host.js';
 import { type NactRef, outside } from '../host/nact-internals.js';
 import { sendReply } from '../messages/replies.js';
 import type { Client, Context } from '../types/context.js';
@@ -16,7 +16,7 @@ import { createRandom } from './random.js';
 const nobody = new Nobody();
 
 /** What a function is called for: a message, a view, or a direct message to this member alone. */
-type Occasion = Delivery | ViewInfo | Direct;
+type CallReason = Delivery | ViewInfo | Direct;
 
 /**
  * A direct message. `direct` is its number among all items that this member has taken; position and time are those of
@@ -33,7 +33,7 @@ interface Direct {
  * Returns text that identifies the occasion, as the seed of a random generator. It includes the ids of domain and
  * group, because positions begin anew with each group, and the groups' numbers with each domain.
  */
-function seedOf(occasion: Occasion, me: ViewMember): string {
+function seedOf(occasion: CallReason, me: ViewMember): string {
   if ('direct' in occasion) return `direct ${me.id} ${occasion.group} ${occasion.direct}`;
   if (!('view' in occasion)) return `${occasion.domain} ${occasion.groupId} view ${occasion.id}`;
   const { view, position, from, message } = occasion;
@@ -41,7 +41,7 @@ function seedOf(occasion: Occasion, me: ViewMember): string {
 }
 
 /** The request or question that the message brings; null for any other occasion. */
-function requestOf(occasion: Occasion): DeliveredRequest | null {
+function requestOf(occasion: CallReason): DeliveredRequest | null {
   return 'request' in occasion ? occasion.request : null;
 }
 
@@ -51,14 +51,14 @@ function requestOf(occasion: Occasion): DeliveredRequest | null {
  * here.
  */
 class CallContext implements Context {
-  readonly #member: Member;
-  readonly #occasion: Occasion;
+  readonly #member: LocalMember;
+  readonly #occasion: CallReason;
   #random: (() => number) | undefined;
   #replied = false;
 
   constructor(
-    member: Member,
-    occasion: Occasion,
+    member: LocalMember,
+    occasion: CallReason,
     readonly view: View,
     readonly from: ViewMember,
     readonly mine: boolean,
@@ -139,15 +139,15 @@ class CallContext implements Context {
 }
 
 /** The occasion for a direct message that the member has just taken from its mailbox. */
-export function directOf({ group, mailbox, membership }: Member): Direct {
+export function directOf({ group, mailbox, membership }: LocalMember): Direct {
   const { position, time } = membership;
   return { direct: mailbox.applied, group, position, time };
 }
 
 /** Makes the context for one call of a function. */
 export function contextOf(
-  member: Member,
-  occasion: Occasion,
+  member: LocalMember,
+  occasion: CallReason,
   from: ViewMember,
   mine: boolean,
   sender: unknown,

@@ -2,7 +2,7 @@
 import type { Delivery, GroupItem } from '../../lib/events.js';
 import { contextAt, isTraced } from '../codec/trace-context.js';
 import { call, isPromise } from '../host/calls.js';
-import type { Member, Tracing } from '../host/host.js';
+import type { LocalMember, Tracing } from '../host/host.js';
 import { deliveryEvent } from '../host/observables.js';
 import { noteOf } from '../host/registry.js';
 import { isInternal } from '../messages/payload.js';
@@ -14,7 +14,7 @@ import type { Member as ViewMember } from '../types/views.js';
 import { noteApplied } from './comparing/digests.js';
 import { noteFifoApplied } from './comparing/omissions.js';
 import { contextOf, directOf } from './context.js';
-import { lendToDirect } from './custody.js';
+import { lendToDirect } from './mutation-guard.js';
 import { stateWithout } from './returned.js';
 import { noteMulticast } from './merging/ancestry.js';
 
@@ -22,7 +22,7 @@ import { noteMulticast } from './merging/ancestry.js';
  * Called when the member is done with a delivery. Updates the credit for senders, the position and, for a multicast of
  * this node, the receipt.
  */
-export function account(member: Member, item: Delivery): void {
+export function account(member: LocalMember, item: Delivery): void {
   member.membership.consumed += item.end - item.start;
   if (item.time > member.membership.time) member.membership.time = item.time;
   if (item.position > 0) {
@@ -31,20 +31,20 @@ export function account(member: Member, item: Delivery): void {
     if (member.digests && !isInternal(item)) noteApplied(member, member.digests, item);
   }
   if (member.merging && isInternal(item))
-    member.host.life.trace?.record({ e: 'internal', g: member.group, id: `${item.from.id}:${item.message}` });
+    member.host.incarnation.trace?.record({ e: 'internal', g: member.group, id: `${item.from.id}:${item.message}` });
   const outbox = ownOutbox(member, item);
   if (outbox) noteDelivered(outbox, item.message, classOf(item.order, item.uniform), item.position);
 }
 
 /** The outbox of a multicast of this node; undefined for those of others. */
-function ownOutbox({ outbox, merging }: Member, { from }: Delivery): Member['outbox'] | undefined {
+function ownOutbox({ outbox, merging }: LocalMember, { from }: Delivery): LocalMember['outbox'] | undefined {
   if (from.id === outbox.node) return outbox;
   const former = merging?.outboxes[0];
   return from.id === former?.node ? former : undefined;
 }
 
 /** Calls the actor's function for a multicast. Returns a promise if the function does. */
-export function deliver(member: Member, item: Delivery, message: unknown): Promise<void> | undefined {
+export function deliver(member: LocalMember, item: Delivery, message: unknown): Promise<void> | undefined {
   const from = member.membership.view?.members[item.fromRank] ?? memberMaker(member.host, member.group)(item.from);
   const sender =
     member.outbox.senders.size > 0 && item.from.id === member.outbox.node
@@ -62,7 +62,7 @@ export function deliver(member: Member, item: Delivery, message: unknown): Promi
 }
 
 /** A function of its own, because a closure in {@link deliver} would take memory at each call. */
-function callInSpan(member: Member, tracing: Tracing, item: Delivery, message: unknown, ctx: Context): unknown {
+function callInSpan(member: LocalMember, tracing: Tracing, item: Delivery, message: unknown, ctx: Context): unknown {
   const context = contextAt(item.among.bytes, item.start);
   return tracing.process(member, item, context, () =>
     call(member, member.behavior.f, member.membership.state, message, ctx),
@@ -71,7 +71,7 @@ function callInSpan(member: Member, tracing: Tracing, item: Delivery, message: u
 
 /** A function of its own for the same reason as {@link callInSpan}. */
 export function whenDelivered(
-  member: Member,
+  member: LocalMember,
   item: Delivery,
   message: unknown,
   from: ViewMember,
@@ -81,7 +81,13 @@ export function whenDelivered(
 }
 
 /** Stores what the function has returned for a multicast, and tells all who wait for it. */
-export function delivered(member: Member, item: Delivery, message: unknown, from: ViewMember, state: unknown): void {
+export function delivered(
+  member: LocalMember,
+  item: Delivery,
+  message: unknown,
+  from: ViewMember,
+  state: unknown,
+): void {
   member.membership.state = state === undefined ? stateWithout(member, item, message) : state;
   account(member, item);
   if (item.request !== null && !member.behavior.mayReply) noteUnreplied(member, item);
@@ -95,7 +101,7 @@ export function delivered(member: Member, item: Delivery, message: unknown, from
  * so.
  */
 export function direct(
-  member: Member,
+  member: LocalMember,
   item: Extract<GroupItem, { kind: 'direct' }>,
   message: unknown,
 ): Promise<void> | undefined {
@@ -115,7 +121,7 @@ export function direct(
 }
 
 /** Stores the state that `onDirect` returned, if it returned one. `counts`: false if the result must be ignored. */
-function adopt(member: Member, result: unknown, counts: boolean): Promise<void> | undefined {
+function adopt(member: LocalMember, result: unknown, counts: boolean): Promise<void> | undefined {
   if (isPromise(result)) return result.then((state) => void adopt(member, state, counts));
   if (counts && result !== undefined) member.membership.state = result;
   return undefined;

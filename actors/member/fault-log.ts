@@ -19,7 +19,7 @@ export function placeOf(item: Taken): object {
 }
 
 /** Errors count as the same if this many letters at the beginning of their texts are equal. */
-export const kindLettersMax = 100;
+export const kindCharsMax = 100;
 
 /**
  * The log line about an actor that threw. `item` is the item at which a member of a group threw; other actors have

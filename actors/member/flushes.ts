@@ -7,7 +7,7 @@
 import type { ViewInfo } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { withEntry } from '../../lib/lazy-map.js';
-import type { Member } from '../host/host.js';
+import type { LocalMember } from '../host/host.js';
 import type { Deferred } from '../queues/deferred.js';
 import type { Outbox } from '../queues/receipts.js';
 import { FlushFailed } from '../types/errors.js';
@@ -26,16 +26,16 @@ interface Account {
   drop?: Loss | undefined;
   /** The last multicast that a flush covers. `isRejected`: that flush has ended with its membership. */
   covered?: { readonly outbox: Outbox; readonly last: number; isRejected: boolean } | undefined;
-  /** The last view of a membership that has ended with its node's life, until the member is back. */
+  /** The last view of a membership that has ended with its node's incarnation, until the member is back. */
   view?: ViewInfo | undefined;
   /** The other members of which it had delivered messages that were not stable. */
   unsettled?: readonly NodeId[] | undefined;
 }
 
 /** Most members never flush and never lose anything, and a node may have thousands. */
-const accounts = new WeakMap<Member, Account>();
+const accounts = new WeakMap<LocalMember, Account>();
 
-function accountOf(member: Member): Account {
+function accountOf(member: LocalMember): Account {
   const account = accounts.get(member) ?? {};
   accounts.set(member, account);
   return account;
@@ -45,7 +45,7 @@ function accountOf(member: Member): Account {
 let flushesBegun = 0;
 
 /** Registers a flush and returns its token. Undefined if an earlier loss has rejected the flush. */
-export function beginFlush(member: Member, done: Deferred): number | undefined {
+export function beginFlush(member: LocalMember, done: Deferred): number | undefined {
   const token = ++flushesBegun;
   if (reportLoss(member, token, done)) return undefined;
   accountOf(member).covered = { outbox: member.outbox, last: member.outbox.last, isRejected: false };
@@ -54,14 +54,14 @@ export function beginFlush(member: Member, done: Deferred): number | undefined {
 }
 
 /** The group says that all before this flush is stable, as far as it is part of the present membership. */
-export function settleFlush(member: Member, token: number): void {
+export function settleFlush(member: LocalMember, token: number): void {
   const done = member.flushes.get(token);
   member.flushes.delete(token);
   if (done && !reportLoss(member, token, done)) done.resolve();
 }
 
 /** Rejects the flush, and all others under way, if it covers a loss. True if it does. */
-function reportLoss(member: Member, token: number, done: Deferred): boolean {
+function reportLoss(member: LocalMember, token: number, done: Deferred): boolean {
   const account = accounts.get(member);
   const losses = [account?.loss, account?.drop].filter((each) => each && each.after < token);
   const [loss] = losses;
@@ -82,12 +82,12 @@ function reportLoss(member: Member, token: number, done: Deferred): boolean {
 }
 
 /** A dispatch was dropped just now. Flushes that are under way do not cover it. */
-export function noteDrop(member: Member, why: string): void {
+export function noteDrop(member: LocalMember, why: string): void {
   accountOf(member).drop ??= { why, after: flushesBegun };
 }
 
 /** Something that the member has sent from `outbox`, or has delivered, is lost or may be. */
-export function noteLoss(member: Member, why: string, outbox?: Outbox): void {
+export function noteLoss(member: LocalMember, why: string, outbox?: Outbox): void {
   const account = accountOf(member);
   const { covered } = account;
   const isReported = covered?.isRejected && covered.outbox.last === covered.last;
@@ -96,32 +96,32 @@ export function noteLoss(member: Member, why: string, outbox?: Outbox): void {
 }
 
 /** The membership has ended while messages of these other members were not stable. */
-export function noteUnsettled(member: Member, senders: readonly NodeId[]): void {
+export function noteUnsettled(member: LocalMember, senders: readonly NodeId[]): void {
   accountOf(member).unsettled = senders;
 }
 
-/** The member's node has begun a new life. Call this before its membership ends. */
-export function noteAway(member: Member): void {
+/** The member's node has begun a new incarnation. Call this before its membership ends. */
+export function noteAway(member: LocalMember): void {
   const { viewInfo, position } = member.membership;
-  // at a side, the merge brings everything back
+  // in a component, the merge brings everything back
   if (viewInfo && !member.merging && (position > 0 || member.order !== 'total')) accountOf(member).view = viewInfo;
 }
 
-/** The member founds its group with the initial state, although it had another before. */
-export function noteBegunAnew(member: Member): void {
+/** The member bootstraps its group with the initial state, although it had another before. */
+export function noteBegunAnew(member: LocalMember): void {
   if (accounts.get(member)?.view) noteLoss(member, 'its node was excluded, and the group has begun anew');
 }
 
 /** The member has the first view of a membership. Looks whether that continues what it had before. */
-export function noteBack(member: Member, view: ViewInfo): void {
+export function noteBack(member: LocalMember, view: ViewInfo): void {
   const account = accounts.get(member);
   if (!account) return;
   const { view: former, unsettled = [] } = account;
-  // a founder has kept its state, or has noted the loss
-  if (former && !member.membership.founder) {
+  // a bootstrapper has kept its state, or has noted the loss
+  if (former && !member.membership.bootstrapper) {
     const isOther = former.domain !== view.domain || (former.groupId !== view.groupId && !member.isDurable);
     const gone = unsettled.filter((id) => !view.members.some((each) => each.id === id));
-    if (isOther && member.settings.kind === 'replicated' && member.host.life.forced === undefined)
+    if (isOther && member.settings.kind === 'replicated' && member.host.incarnation.forced === undefined)
       noteLoss(member, 'the state of this member has given way to one with another history');
     else if (gone.length > 0) noteLoss(member, `the others may lack the last messages of ${gone.join(', ')}`);
   }
@@ -130,14 +130,14 @@ export function noteBack(member: Member, view: ViewInfo): void {
 }
 
 /** Rejects the flushes that are under way. */
-export function endFlushes(member: Member, why: Error): void {
+export function endFlushes(member: LocalMember, why: Error): void {
   for (const flush of member.flushes.values()) flush.reject(why);
   if (member.flushes.size > 0) noteRejected(member);
   member.flushes.clear();
 }
 
 /** Rejects the flushes that the group has been told of. Those that the member still holds back count from its next membership. */
-export function endToldFlushes(member: Member, why: Error): void {
+export function endToldFlushes(member: LocalMember, why: Error): void {
   if (member.flushes.size === 0) return;
   const held = new Set(member.held.flatMap((event) => (event.kind === 'flush' ? [event.token] : [])));
   for (const [token, flush] of member.flushes) {
@@ -149,7 +149,7 @@ export function endToldFlushes(member: Member, why: Error): void {
 }
 
 /** The last flush has said that all before it may be lost. Unless the member has sent more, no other needs to. */
-function noteRejected(member: Member): void {
+function noteRejected(member: LocalMember): void {
   const account = accountOf(member);
   const { covered } = account;
   if (!covered) return;

@@ -1,20 +1,20 @@
 /**
  * The actor of a group's member. It gives deliveries, views and the state to the user's functions, strictly in order.
  *
- * The run loop lets it apply its mailbox in batches. The items and the state are in the {@link Member}, not in nact's
- * mailbox. So a function that throws loses one item and not the whole batch, and a `dispatch` of the user goes straight
- * to the group and never waits behind deliveries. After each batch the actor reports what it has consumed, which gives
- * the senders new credit.
+ * The run loop lets it apply its mailbox in batches. The items and the state are in the {@link LocalMember}, not in
+ * nact's mailbox. So a function that throws loses one item and not the whole batch, and a `dispatch` of the user goes
+ * straight to the group and never waits behind deliveries. After each batch the actor reports what it has consumed,
+ * which gives the senders new credit.
  */
 import type { GroupItem } from '../../lib/events.js';
 import { isCurrent, isGone } from '../../lib/member/phase.js';
 import { consumeQuietly } from '../../lib/node/group-events.js';
-import { type Member, tell } from '../host/host.js';
+import { type LocalMember, tell } from '../host/host.js';
 import type { Budget } from '../host/run-loop.js';
 import { takeRequest } from '../messages/admission.js';
 import type { Undelivered } from '../queues/mailbox.js';
 import { noteAccepted } from '../queues/receipts.js';
-import { forget, handOver, takeBack } from './custody.js';
+import { forget, handOver, takeBack } from './mutation-guard.js';
 import { apply, attempt } from './items.js';
 import { advance } from './lifecycle.js';
 import { answerReads } from './reads.js';
@@ -25,7 +25,7 @@ import { noteMessagesOfUsers, tellOfWrites } from './written.js';
 import { logAndPut } from './durable/logging.js';
 
 /** Puts what the core delivered into the member's mailbox. */
-export function enqueue(member: Member, items: readonly GroupItem[]): void {
+export function enqueue(member: LocalMember, items: readonly GroupItem[]): void {
   if (isGone(member)) return;
   for (const item of items) {
     // handled at once, not in the mailbox, because a slow actor must not hold up a joiner
@@ -39,7 +39,7 @@ export function enqueue(member: Member, items: readonly GroupItem[]): void {
       if (item.kind === 'progress') noteAccepted(member.outbox, item.accepted);
       else if (item.kind === 'failed') noteAccepted(member.outbox, item.first - 1 + item.maybeDelivered);
       // the core takes no more multicasts of this membership
-      if (item.kind === 'homecoming') advance(member, { kind: 'heal' });
+      if (item.kind === 'heal') advance(member, { kind: 'heal' });
       if (member.isDurable) logAndPut(member, item, schedule);
       else member.mailbox.put(item);
     }
@@ -48,30 +48,30 @@ export function enqueue(member: Member, items: readonly GroupItem[]): void {
 }
 
 /**
- * Marks in the mailbox that the node has begun a new life: all later items belong to that life. Call
+ * Marks in the mailbox that the node has begun a new incarnation: all later items belong to that incarnation. Call
  * {@link takeLastWords} first.
  */
-export function enqueueReborn(member: Member, undelivered: Undelivered): void {
-  member.mailbox.put({ kind: 'reborn', ...undelivered });
+export function enqueueRestarted(member: LocalMember, undelivered: Undelivered): void {
+  member.mailbox.put({ kind: 'restarted', ...undelivered });
   schedule(member);
 }
 
 /** Handles the items about this member's own multicasts at once, ahead of everything else in the mailbox. */
 export function takeLastWords(
-  member: Member,
+  member: LocalMember,
   kinds: readonly ('progress' | 'failed')[] = ['progress', 'failed'],
 ): void {
   for (const item of member.mailbox.takeKinds(kinds)) void apply(member, item);
 }
 
 /** Called when the node is out of its domain: the member ends when its mailbox is empty. */
-export function enqueueOver(member: Member, status: 'left' | 'excluded', why: Error): void {
+export function enqueueOver(member: LocalMember, status: 'left' | 'excluded', why: Error): void {
   member.mailbox.put({ kind: 'over', status, why });
   schedule(member);
 }
 
 /** Makes the member runnable, if it has items and no batch will take them. */
-function schedule(member: Member): void {
+function schedule(member: LocalMember): void {
   if (member.batch !== 'none' || member.mailbox.isEmpty) return;
   member.batch = 'runnable';
   if (member.actor.shutdownPeriod !== undefined) member.actor.clearTimeout();
@@ -79,17 +79,17 @@ function schedule(member: Member): void {
 }
 
 /** Applies items until there are none or the budget is spent. The batch outlasts the call if a function awaits something. */
-export function runBatch(member: Member, budget: Budget): void {
+export function runBatch(member: LocalMember, budget: Budget): void {
   if (isGone(member)) return;
   member.batch = 'running';
-  if (member.custody) {
+  if (member.mutationGuard) {
     takeBack(member);
     forget(member);
   }
   applyItems(member, budget);
 }
 
-function applyItems(member: Member, budget: Budget): void {
+function applyItems(member: LocalMember, budget: Budget): void {
   const { mailbox } = member;
   while (!mailbox.isEmpty) {
     const { first } = mailbox;
@@ -103,7 +103,7 @@ function applyItems(member: Member, budget: Budget): void {
 }
 
 /** Continues a batch that has to wait for a promise: a function is asynchronous, or has thrown. */
-async function continueAfter(member: Member, pending: Promise<void>, budget: Budget): Promise<void> {
+async function continueAfter(member: LocalMember, pending: Promise<void>, budget: Budget): Promise<void> {
   try {
     await pending;
     // promises alone never give the event loop its round
@@ -116,10 +116,10 @@ async function continueAfter(member: Member, pending: Promise<void>, budget: Bud
   }
 }
 
-function endBatch(member: Member): void {
+function endBatch(member: LocalMember): void {
   member.batch = 'none';
   tellOfWrites(member);
-  if (member.custody) handOver(member);
+  if (member.mutationGuard) handOver(member);
   report(member);
   answerReads(member);
   if (isGone(member)) return;
@@ -129,14 +129,14 @@ function endBatch(member: Member): void {
 
 /**
  * Reports what the member has consumed since the last report. The core does not know what was delivered in a former
- * life, so that is not reported.
+ * incarnation, so that is not reported.
  */
-function report(member: Member): void {
+function report(member: LocalMember): void {
   if (member.membership.consumed === 0) return;
   const bytes = member.membership.consumed;
   member.membership.consumed = 0;
   const isOfNow = !isGone(member) && isCurrent(member);
-  const { core } = member.host.life;
+  const { core } = member.host.incarnation;
   if (!isOfNow || (core && consumeQuietly(core, member.group, bytes))) return;
   tell(member.host, { kind: 'consumed', group: member.group, bytes });
 }

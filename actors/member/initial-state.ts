@@ -1,8 +1,8 @@
-/** The state with which the founder of a group or a plain member begins. */
+/** The state with which the bootstrapper of a group or a plain member begins. */
 import { copyOfValue } from '../codec/copying.js';
 import { sizeOf } from '../codec/snapshot.js';
 import { isPromise } from '../host/calls.js';
-import type { Member } from '../host/host.js';
+import type { LocalMember } from '../host/host.js';
 
 /**
  * A larger state from an `initialStateFunc` is not copied, because the copy would hold up the process. Such a state is
@@ -11,10 +11,14 @@ import type { Member } from '../host/host.js';
 const copiedBytesMax = 1024 * 1024;
 
 /**
- * Returns the state with which a founder or a plain member begins, or a promise of it. A replicated actor gets a copy,
- * because its function may change the state in place, and the user may pass the same object to another actor.
+ * Returns the state with which a bootstrapper or a plain member begins, or a promise of it. A replicated actor gets a
+ * copy, because its function may change the state in place, and the user may pass the same object to another actor.
  */
-export function initialState({ behavior, settings, actor }: Pick<Member, 'behavior' | 'settings' | 'actor'>): unknown {
+export function initialState({
+  behavior,
+  settings,
+  actor,
+}: Pick<LocalMember, 'behavior' | 'settings' | 'actor'>): unknown {
   const { initialStateFunc, initialState, immutable, snapshot } = behavior;
   const given = initialStateFunc ? initialStateFunc(actor.createContext(undefined)) : initialState;
   if (settings.kind === 'plain' || immutable === true) return given;

@@ -8,8 +8,8 @@ import { hasState, isCurrent, isDiscarding, isJoined } from '../../lib/member/ph
 import { kindDigest, kindOf, kindVerdict, kindCarried } from '../codec/internal.js';
 import { foundTable, openTable } from '../codec/structures.js';
 import { isPromise } from '../host/calls.js';
-import type { Member } from '../host/host.js';
-import { clearOmissions } from '../host/membership.js';
+import type { LocalMember } from '../host/host.js';
+import { clearOmissions } from '../host/member-stay.js';
 import { emitStatus } from '../host/observables.js';
 import { noteOf } from '../host/registry.js';
 import { decodePayload, isInternal, takeInternal, waitingMessages } from '../messages/payload.js';
@@ -22,7 +22,7 @@ import { endVerdictsOf, noteLeftOut, noteViewThrown, takeVerdicts, tellVerdicts 
 import { account, deliver, direct } from './deliveries.js';
 import { textOf } from './fault-log.js';
 import { noteAway, noteBack, noteUnsettled, settleFlush } from './flushes.js';
-import { found, rememberFormer } from './founding.js';
+import { found, rememberFormer } from './bootstrap.js';
 import { advance, beginLeave, catchUp, finish } from './lifecycle.js';
 import { takeState } from './restore.js';
 import { installState } from './stepping.js';
@@ -30,14 +30,14 @@ import { faulted } from './supervision.js';
 import { takeView, viewTaken } from './taking-views.js';
 import { giveStates } from './durable/catching-up.js';
 import { noteThrown } from './durable/recovering.js';
-import { takeCarried, foundWith } from './merging/merge.js';
+import { takeCarried, bootstrapWith } from './merging/merge.js';
 import { carryState } from './merging/carried.js';
 import { noteView } from './merging/ancestry.js';
 
 /**
  * Handles one item. An error goes to the supervisor, and the returned promise resolves when the supervisor has decided.
  */
-export function attempt(member: Member, item: Taken): Promise<void> | undefined {
+export function attempt(member: LocalMember, item: Taken): Promise<void> | undefined {
   let message: unknown;
   try {
     if (item.kind === 'delivery' || item.kind === 'direct') {
@@ -68,12 +68,17 @@ export function attempt(member: Member, item: Taken): Promise<void> | undefined 
 }
 
 /** A function of its own, because a closure in {@link attempt} would take memory at each call. */
-export function crashIfRejected(member: Member, item: Taken, message: unknown, pending: Promise<void>): Promise<void> {
+export function crashIfRejected(
+  member: LocalMember,
+  item: Taken,
+  message: unknown,
+  pending: Promise<void>,
+): Promise<void> {
   return pending.catch((error: unknown) => crash(member, item, message, error));
 }
 
 /** Handles a message that members send each other without the user: digests, verdicts and the like. */
-function handleInternal(member: Member, item: Delivery): void {
+function handleInternal(member: LocalMember, item: Delivery): void {
   try {
     const kind = kindOf(item.payload);
     if (kind === kindDigest) takeDigest(member, item);
@@ -86,7 +91,7 @@ function handleInternal(member: Member, item: Delivery): void {
 }
 
 /** Hands an error to the supervisor. Resolves when that has decided. */
-export function crash(member: Member, item: Taken, message: unknown, error: unknown): Promise<void> {
+export function crash(member: LocalMember, item: Taken, message: unknown, error: unknown): Promise<void> {
   const threw = `its function threw: ${error instanceof Error ? error.message : textOf(error)}`;
   if (item.kind === 'delivery' || item.kind === 'view') noteThrown(member, item.kind === 'view' ? item.view : item);
   // with an `onCrash`, that function may still answer the query
@@ -112,7 +117,7 @@ export function crash(member: Member, item: Taken, message: unknown, error: unkn
 }
 
 /** The messages that wait, for the supervisor. */
-function waiting(member: Member): unknown[] {
+function waiting(member: LocalMember): unknown[] {
   return waitingMessages(
     member,
     member.mailbox.deliveries().filter(({ request }) => !request?.repeated),
@@ -121,7 +126,7 @@ function waiting(member: Member): unknown[] {
 
 /** Drops a message that cannot be decoded. The same bytes fail at every replica, so this keeps them equal. */
 export function leaveOutUnreadable(
-  member: Member,
+  member: LocalMember,
   item: Extract<Taken, { kind: 'delivery' | 'direct' }>,
   error: unknown,
 ): void {
@@ -137,7 +142,7 @@ export function leaveOutUnreadable(
 
 /** Handles every item that is not a message. */
 export function apply(
-  member: Member,
+  member: LocalMember,
   item: Exclude<Taken, { kind: 'delivery' | 'direct' }>,
 ): Promise<void> | undefined {
   const { comparing, structures } = member.membership;
@@ -158,7 +163,7 @@ export function apply(
       if (member.settings.kind === 'plain' && !member.membership.viewInfo) clearOmissions(comparing, item.view.id);
       if (!isDiscarding(member)) endVerdictsOf(member, item.view);
       if (isDiscarding(member)) return undefined;
-      // nobody waits for a state from a life that is over
+      // nobody waits for a state from an incarnation that is over
       if (hasState(member) && isCurrent(member) && item.snapshots.length > 0) {
         const copied = giveStates(member, item);
         if (copied) return copied.then(() => takeView(member, item.view));
@@ -168,11 +173,11 @@ export function apply(
       clearOmissions(comparing, 0);
       if (structures) foundTable(structures);
       if (member.settings.kind === 'plain') return undefined;
-      member.membership.founder = true;
+      member.membership.bootstrapper = true;
       // a transfer that broke off may have brought the ancestry of another state
       member.membership.ancestry = undefined;
       sendDispatched(member);
-      if (member.merging?.carried.length) return foundWith(member, member.merging);
+      if (member.merging?.carried.length) return bootstrapWith(member, member.merging);
       if (item.loud && !member.former?.hadState) {
         member.log.error(
           `no member with the state of '${member.group}' is left, if there ever was one; it starts from the initial state`,
@@ -205,11 +210,11 @@ export function apply(
     case 'failed':
       noteEnd(member, item);
       return undefined;
-    case 'reborn':
-      if (member.merging) return carryState(member, member.merging).then(() => takeRebirth(member, item));
-      takeRebirth(member, item);
+    case 'restarted':
+      if (member.merging) return carryState(member, member.merging).then(() => takeRestart(member, item));
+      takeRestart(member, item);
       return undefined;
-    case 'homecoming':
+    case 'heal':
       return (
         member.merging &&
         carryState(member, member.merging).then(() => advance(member, { kind: 'healed', why: item.why }))
@@ -236,17 +241,17 @@ export function apply(
   }
 }
 
-/** The node has begun a new life. All later items in the mailbox belong to that life. */
-function takeRebirth(member: Member, undelivered: Undelivered): void {
+/** The node has begun a new incarnation. All later items in the mailbox belong to that incarnation. */
+function takeRestart(member: LocalMember, undelivered: Undelivered): void {
   const why = 'its node was excluded and has begun a new life';
   if (!member.merging) rememberFormer(member, undelivered);
   for (const outbox of member.merging?.outboxes.splice(0, 1) ?? []) failRest(outbox, why);
   noteAway(member);
-  // ends also the flushes that began since: they are about deliveries of the life that is over
+  // ends also the flushes that began since: they are about deliveries of the incarnation that is over
   catchUp(member, why);
 }
 
-function takeStatus(member: Member, status: Member['stream']['status'], why: string): void {
+function takeStatus(member: LocalMember, status: LocalMember['stream']['status'], why: string): void {
   const { merging, host } = member;
   if (status === 'left') {
     if (merging) merging.status = undefined;

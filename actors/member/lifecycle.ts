@@ -10,32 +10,32 @@ import { groupsLeftMax } from '../../lib/limits.js';
 import { none, setRecent } from '../../lib/lists.js';
 import { faultOf, isSending, type MemberEffect, type MemberEvent } from '../../lib/member/phase.js';
 import { coreOf } from '../../lib/state/node.js';
-import { type Member, tell } from '../host/host.js';
-import { firstMembership } from '../host/membership.js';
+import { type LocalMember, tell } from '../host/host.js';
+import { firstMembership } from '../host/member-stay.js';
 import type { NactParent } from '../host/nact-internals.js';
 import { emitStatus, endStream } from '../host/observables.js';
 import { closeUnsent, failRest, failUnconfirmed } from '../queues/receipts.js';
 import { NotAMember } from '../types/errors.js';
 import { carryAcrossJoin, giveUp } from './carrying.js';
 import { endFlushes, endToldFlushes } from './flushes.js';
-import { abandonSide, sendHeld } from './merging/holding.js';
+import { abandonComponent, sendHeld } from './merging/holding.js';
 import { abandonState, endTransfers } from './restore.js';
 import { noteReplica, step } from './stepping.js';
 
 /** Steps the member and carries out the effects. */
-export function advance(member: Member, event: MemberEvent): void {
+export function advance(member: LocalMember, event: MemberEvent): void {
   for (const effect of step(member, event)) perform(member, effect);
 }
 
 /** Joins the group. No other member of this node may be in it. */
-export function join(member: Member): void {
+export function join(member: LocalMember): void {
   const { settings, merging, flushes } = member;
   const hasToMerge = merging !== undefined && (merging.carried.length > 0 || flushes.size > 0);
   advance(member, { kind: 'join', ownsState: settings.kind === 'plain', hasToMerge });
 }
 
 /** Leaves the group and joins it again, to get the group's state anew. Multicasts wait meanwhile. */
-export function beginRejoin(member: Member): void {
+export function beginRejoin(member: LocalMember): void {
   advance(member, { kind: 'refetch' });
 }
 
@@ -43,7 +43,7 @@ export function beginRejoin(member: Member): void {
  * Begins to leave. `fault` says why the member cannot go on with its state. If it is given, the member throws away what
  * is still delivered, no joiner waits for its state, and later uses of the member fail with this reason.
  */
-export function beginLeave(member: Member, fault?: string, isWithNode = false): void {
+export function beginLeave(member: LocalMember, fault?: string, isWithNode = false): void {
   const { outbox, membership } = member;
   // it needs its state to send what it has accepted
   const dropsTransfer = membership.incoming !== undefined && outbox.last <= outbox.accepted;
@@ -51,19 +51,19 @@ export function beginLeave(member: Member, fault?: string, isWithNode = false): 
 }
 
 /** Ends a member that has left or will never join. */
-export function finish(member: Member, cause: Error, status: 'left' | 'excluded' = 'left'): void {
+export function finish(member: LocalMember, cause: Error, status: 'left' | 'excluded' = 'left'): void {
   const error = cause instanceof NotAMember ? (member.host.diskFailure ?? cause) : cause;
   advance(member, { kind: 'end', error, status, fault: undefined });
 }
 
 /** The actor has come to the end of an incarnation. The core of the next one has the member's request to join. */
-export function catchUp(member: Member, why: string): void {
+export function catchUp(member: LocalMember, why: string): void {
   endMembership(member, why);
   renewMembership(member);
   noteReplica(member, { kind: 'caught-up', ownsState: member.settings.kind === 'plain' });
 }
 
-function perform(member: Member, effect: MemberEffect): void {
+function perform(member: LocalMember, effect: MemberEffect): void {
   const { host, group } = member;
   switch (effect.kind) {
     case 'begin-membership':
@@ -98,7 +98,7 @@ function perform(member: Member, effect: MemberEffect): void {
   }
 }
 
-function joinGroup(member: Member): void {
+function joinGroup(member: LocalMember): void {
   const { host, group, settings, waitsForHolders, outbox, held } = member;
   const after = outbox.last - held.filter(({ kind }) => kind === 'multicast').length;
   closeUnsent(outbox);
@@ -107,7 +107,7 @@ function joinGroup(member: Member): void {
 }
 
 /** Ends what waits for a membership that is over: a `restore`, and flushes, which spoke of what was delivered in it. */
-function endMembership(member: Member, why: string): void {
+function endMembership(member: LocalMember, why: string): void {
   const { membership, stream, group } = member;
   membership.view = membership.viewInfo = stream.view = undefined;
   abandonState(member, why);
@@ -117,7 +117,7 @@ function endMembership(member: Member, why: string): void {
 }
 
 /** Only the state stays. A plain member goes on with it, and a replicated one keeps it for `afterStop`. */
-function renewMembership(member: Member): void {
+function renewMembership(member: LocalMember): void {
   const { structures, state } = member.membership;
   member.membership = firstMembership(structures === undefined, state);
 }
@@ -132,7 +132,7 @@ const pauseMillisMax = 15_000;
  * Joins again with exponential back-off. Without it, a state that cannot be sent, or a function that makes the replica
  * differ again, would give the others two views for each attempt, many times a second.
  */
-function backOff(member: Member): void {
+function backOff(member: LocalMember): void {
   const { runtime } = member.host;
   const rejoins = (member.rejoins ??= { count: 0, last: 0, timer: undefined });
   if (runtime.now() - rejoins.last > calmMillis) rejoins.count = 0;
@@ -147,7 +147,7 @@ function backOff(member: Member): void {
 }
 
 /** Takes the actor out of nact's tree. Its context still shows the former parent. */
-function detach({ actor }: Member): void {
+function detach({ actor }: LocalMember): void {
   const { parent } = actor;
   if (!parent || parent.children.get(actor.name) !== actor) return;
   parent.childStopped(actor);
@@ -155,9 +155,9 @@ function detach({ actor }: Member): void {
 }
 
 /** Calls nact's own stop, and rejects everything that waits for the member. */
-function cleanUp(member: Member, why: Error, status: 'left' | 'excluded'): void {
+function cleanUp(member: LocalMember, why: Error, status: 'left' | 'excluded'): void {
   const { actor, host, stream, group } = member;
-  if (member.merging) abandonSide(member, member.merging);
+  if (member.merging) abandonComponent(member, member.merging);
   const fault = faultOf(member);
   if (fault !== undefined) setRecent(host.faults, group, fault, groupsLeftMax);
   if (stream.status !== status) emitStatus(stream, status, why.message);
@@ -178,7 +178,7 @@ function cleanUp(member: Member, why: Error, status: 'left' | 'excluded'): void 
 }
 
 /** Gives the member's place to its successor, if it has one. */
-function vacate(member: Member, why: string): void {
+function vacate(member: LocalMember, why: string): void {
   const { host, group } = member;
   host.members.delete(group);
   failUnconfirmed(member.outbox, why);
@@ -190,16 +190,21 @@ function vacate(member: Member, why: string): void {
 }
 
 /** The journal stays known until its files are closed, because the group's next member has to wait for that. */
-function closeJournal({ host: { disk }, group }: Member): void {
+function closeJournal({ host: { disk }, group }: LocalMember): void {
   const journal = disk?.journals.get(group);
   void journal?.close().then(() => disk?.journals.get(group) === journal && disk.journals.delete(group));
 }
 
 /** Ends the receipts of a group that has no member here any more, and keeps only their highest number. */
-function forgetOutbox({ host: { life }, group, outbox }: Member, why: string): void {
+function forgetOutbox({ host: { incarnation }, group, outbox }: LocalMember, why: string): void {
   // a core that still has the group still counts its multicasts
-  if (!life.core || coreOf(life.core, group).groups.has(group) || life.outboxes.get(group) !== outbox) return;
+  if (
+    !incarnation.core ||
+    coreOf(incarnation.core, group).groups.has(group) ||
+    incarnation.outboxes.get(group) !== outbox
+  )
+    return;
   failRest(outbox, why);
-  life.outboxes.delete(group);
-  life.lastLeft = Math.max(life.lastLeft, outbox.last);
+  incarnation.outboxes.delete(group);
+  incarnation.lastLeft = Math.max(incarnation.lastLeft, outbox.last);
 }

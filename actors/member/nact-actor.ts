@@ -4,7 +4,7 @@
  */
 import { Nobody } from 'nact';
 import { isRepeating } from '../host/calls.js';
-import type { Member } from '../host/host.js';
+import type { LocalMember } from '../host/host.js';
 import { type NactActor, type NactParent, slim } from '../host/nact-internals.js';
 import { memberOf } from '../host/registry.js';
 import { send } from '../messages/sending.js';
@@ -28,7 +28,7 @@ const wrapped = new WeakSet<NactParent>();
  * Makes the member leave its group when an actor above it stops. nact never stops descendants: its `stop` looks for
  * children in a way that finds none. Without this a dead member would stay in its group and acknowledge for ever.
  */
-export function wrapAncestors({ ancestors, host }: Member): void {
+export function wrapAncestors({ ancestors, host }: LocalMember): void {
   for (const ancestor of ancestors) {
     if (wrapped.has(ancestor)) continue;
     wrapped.add(ancestor);
@@ -68,7 +68,7 @@ function dispatch(this: NactActor, message: unknown, sender: unknown): void {
   }
 }
 
-function noteDropped(member: Member, { message }: Error): void {
+function noteDropped(member: LocalMember, { message }: Error): void {
   member.dropped += 1;
   noteDrop(member, `a dispatch was dropped: ${message}`);
   // logs only when the count has doubled, so that a program that sends too much does not fill its log

@@ -8,11 +8,11 @@
  */
 import { assertNever } from '../../lib/assert.js';
 import type { GroupItem } from '../../lib/events.js';
-import { canRelieve, isBehind, isDispensable } from '../../lib/looking/inspect.js';
+import { canRelieve, isBehind, isDispensable } from '../../lib/inspection/inspect.js';
 import { isGone, isSettled } from '../../lib/member/phase.js';
 import { coreOf } from '../../lib/state/node.js';
-import { tell, type Member } from '../host/host.js';
-import type { Membership } from '../host/membership.js';
+import { tell, type LocalMember } from '../host/host.js';
+import type { MemberStay } from '../host/member-stay.js';
 import { noteQuickDisk, tryOwnDisk } from './durable/stalls.js';
 import { beginRejoin } from './lifecycle.js';
 
@@ -20,18 +20,18 @@ import { beginRejoin } from './lifecycle.js';
 const looks = 8;
 
 /** Checks a member regularly until it is gone. */
-export function watchPace(member: Member): void {
+export function watchPace(member: LocalMember): void {
   const { host, group } = member;
   const { behindMax } = host.options;
   if (behindMax === undefined) return;
   const { runtime } = host;
   const [own, oldest] = [lasting(behindMax), lasting(behindMax)];
   /** The membership in which this member has offered relief. */
-  let relieving: Membership | undefined;
+  let relieving: MemberStay | undefined;
   const look = (): void => {
     if (isGone(member)) return;
     runtime.after(behindMax / looks, look, 'background');
-    const core = isSettled(member) && host.life.core ? coreOf(host.life.core, group) : undefined;
+    const core = isSettled(member) && host.incarnation.core ? coreOf(host.incarnation.core, group) : undefined;
     const now = runtime.now();
     const isSlow = own(core !== undefined && isBehind(core, group), now);
     const isOldestSlow = oldest(core !== undefined && canRelieve(core, group), now);
@@ -44,7 +44,7 @@ export function watchPace(member: Member): void {
 }
 
 /** Takes in what another member says about one that holds up the group. */
-export function takeNotice(member: Member, { notice, from }: GroupItem & { kind: 'notice' }): void {
+export function takeNotice(member: LocalMember, { notice, from }: GroupItem & { kind: 'notice' }): void {
   switch (notice) {
     case 'disk-stalls':
       return tryOwnDisk(member, from);
@@ -67,7 +67,7 @@ function lasting(millis: number): (holds: boolean, now: number) => boolean {
   };
 }
 
-function stepOut(member: Member): void {
+function stepOut(member: LocalMember): void {
   const { host, group, log } = member;
   const millis = String(host.options.behindMax);
   log.warn(`the actor of '${group}' has been behind for ${millis} ms (limits.behindMax): it fetches the state anew`);

@@ -1,16 +1,16 @@
 /**
  * Answers reads. A read waits until the state has what its caller has sent and what was delivered when it was called.
  */
-import { wedgedFor } from '../../lib/looking/inspect.js';
+import { wedgedFor } from '../../lib/inspection/inspect.js';
 import { hasState } from '../../lib/member/phase.js';
-import type { Member } from '../host/host.js';
+import type { LocalMember } from '../host/host.js';
 import { sentBefore } from '../queues/receipts.js';
 import { grown, none } from '../../lib/lists.js';
 
 /** Runs the reads that need not wait any more. */
-export function answerReads(member: Member): void {
+export function answerReads(member: LocalMember): void {
   if (member.waiters.length === 0 || !hasState(member)) return;
-  // until the merge, the state lacks what this member has seen at its side
+  // until the merge, the state lacks what this member has seen in its component
   if (member.merging && member.merging.carried.length > 0) return;
   const waiters = member.waiters;
   member.waiters = none;
@@ -22,7 +22,7 @@ export function answerReads(member: Member): void {
 }
 
 /** Reads do not wait for what a wedged member has sent, because that may never be delivered. */
-function isWedged({ host, group }: Member): boolean {
-  const { core } = host.life;
+function isWedged({ host, group }: LocalMember): boolean {
+  const { core } = host.incarnation;
   return core !== undefined && wedgedFor(core, group) !== null;
 }

@@ -2,13 +2,13 @@
 import { must } from '../../lib/assert.js';
 import type { Delivery, ViewInfo } from '../../lib/events.js';
 import { call, isPromise } from '../host/calls.js';
-import type { Member } from '../host/host.js';
+import type { LocalMember } from '../host/host.js';
 import { decodePayload, isInternal, takeInternal } from '../messages/payload.js';
 import { contextOf } from './context.js';
 import { stateWithout } from './returned.js';
 
 /** Calls `onView` for the view of the membership. Throws or rejects as that does. */
-export function applyView(member: Member, info: ViewInfo): Promise<void> | undefined {
+export function applyView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {
   const { behavior, membership } = member;
   const { view, state } = membership;
   if (!behavior.onView || !view) return undefined;
@@ -23,7 +23,7 @@ export function applyView(member: Member, info: ViewInfo): Promise<void> | undef
 }
 
 /** Calls the actor's function. Throws or rejects as that does. */
-export function applyMessage(member: Member, item: Delivery): Promise<void> | undefined {
+export function applyMessage(member: LocalMember, item: Delivery): Promise<void> | undefined {
   if (item.request?.repeated) return undefined;
   if (isInternal(item)) return void takeInternal(member, item);
   const { view, state } = member.membership;
@@ -32,7 +32,7 @@ export function applyMessage(member: Member, item: Delivery): Promise<void> | un
   return adopt(member, call(member, member.behavior.f, state, message, ctx), () => stateWithout(member, item, message));
 }
 
-function adopt(member: Member, result: unknown, otherwise: () => unknown): Promise<void> | undefined {
+function adopt(member: LocalMember, result: unknown, otherwise: () => unknown): Promise<void> | undefined {
   if (isPromise(result)) return result.then((state) => adopt(member, state, otherwise));
   member.membership.state = result === undefined ? otherwise() : result;
   return undefined;

@@ -9,8 +9,8 @@
 import type { GroupItem, TransferToken } from '../../lib/events.js';
 import { Feed } from '../codec/feed.js';
 import { snapshotDecoder, StateRefused } from '../codec/snapshot.js';
-import { type Member, tell } from '../host/host.js';
-import type { Incoming } from '../host/membership.js';
+import { type LocalMember, tell } from '../host/host.js';
+import type { IncomingTransfer } from '../host/member-stay.js';
 import { NotDecodable, TransferInterrupted } from '../types/errors.js';
 import type { Earlier } from '../types/props.js';
 import { installState, noteReplica } from './stepping.js';
@@ -20,7 +20,7 @@ import { takeHead } from './state-head.js';
 type StateItem = Extract<GroupItem, { kind: 'state' }>;
 
 /** Takes a chunk of the state. Throws or rejects if the bytes are not a state, or if the user's `restore` does. */
-export function takeState(member: Member, item: StateItem): Promise<void> | undefined {
+export function takeState(member: LocalMember, item: StateItem): Promise<void> | undefined {
   const pending = restoreChunk(member, item);
   const taken = () => tell(member.host, { kind: 'state-taken', group: member.group, token: item.token });
   if (pending) return pending.then(taken);
@@ -29,7 +29,7 @@ export function takeState(member: Member, item: StateItem): Promise<void> | unde
 }
 
 /** As {@link takeState}, without a word to the donor. */
-export function restoreChunk(member: Member, item: StateItem): Promise<void> | undefined {
+export function restoreChunk(member: LocalMember, item: StateItem): Promise<void> | undefined {
   const { first, last, token } = item;
   const chunk = first ? takeHead(member, item.chunk) : item.chunk;
   if (member.settings.kind === 'plain') return undefined;
@@ -45,12 +45,12 @@ export function restoreChunk(member: Member, item: StateItem): Promise<void> | u
     ended: Promise.resolve(),
     outcome: undefined,
   };
-  // waits for an earlier call of `restore`, even one from a former life: both may write to the same place
+  // waits for an earlier call of `restore`, even one from a former incarnation: both may write to the same place
   const begin = () => takeChunk(member, chunk, last);
   return member.restoring ? member.restoring.then(begin) : begin();
 }
 
-function takeChunk(member: Member, chunk: Uint8Array, last: boolean): Promise<void> | undefined {
+function takeChunk(member: LocalMember, chunk: Uint8Array, last: boolean): Promise<void> | undefined {
   const { incoming } = member.membership;
   if (!incoming) return undefined;
   const { decoder } = incoming;
@@ -69,7 +69,7 @@ function takeChunk(member: Member, chunk: Uint8Array, last: boolean): Promise<vo
   return last ? restoreValue(member, incoming.values[0]) : undefined;
 }
 
-function restoreValue(member: Member, value: unknown): Promise<void> | undefined {
+function restoreValue(member: LocalMember, value: unknown): Promise<void> | undefined {
   member.membership.incoming = undefined;
   const { restore } = member.behavior;
   const state = restore ? restore(value, earlierOf(member)) : value;
@@ -78,7 +78,12 @@ function restoreValue(member: Member, value: unknown): Promise<void> | undefined
   return undefined;
 }
 
-async function feed(member: Member, incoming: Incoming, values: readonly unknown[], last: boolean): Promise<void> {
+async function feed(
+  member: LocalMember,
+  incoming: IncomingTransfer,
+  values: readonly unknown[],
+  last: boolean,
+): Promise<void> {
   incoming.feed ??= startRestore(member, incoming);
   await incoming.feed.offer(values);
   if (last) {
@@ -98,7 +103,7 @@ async function feed(member: Member, incoming: Incoming, values: readonly unknown
 }
 
 /** Calls the user's `restore` with an iterable of the values that will arrive. */
-function startRestore(member: Member, incoming: Incoming): Feed {
+function startRestore(member: LocalMember, incoming: IncomingTransfer): Feed {
   const { restore } = member.behavior;
   if (!restore) throw new NotDecodable(`the state of '${member.group}' comes as an iterable: it needs a 'restore'`);
   const source = new Feed();
@@ -118,21 +123,26 @@ function startRestore(member: Member, incoming: Incoming): Feed {
 }
 
 /** Gives up a transfer. If `restore` is running, its iterable throws. */
-export function abandonState(member: Member, why: string): void {
+export function abandonState(member: LocalMember, why: string): void {
   const { incoming } = member.membership;
   member.membership.incoming = undefined;
   incoming?.feed?.fail(new TransferInterrupted(member.group, why));
 }
 
 /** Ends all transfers to and from a member. */
-export function endTransfers(member: Member, why: string): void {
+export function endTransfers(member: LocalMember, why: string): void {
   abandonState(member, why);
   for (const outgoing of member.outgoing.values()) outgoing?.encoder.cancel();
   member.outgoing.clear();
 }
 
 /** Tells the user how far a transfer has come. */
-export function reportProgress(member: Member, { donor, joiner }: TransferToken, bytes: number, done: boolean): void {
+export function reportProgress(
+  member: LocalMember,
+  { donor, joiner }: TransferToken,
+  bytes: number,
+  done: boolean,
+): void {
   const { onTransfer } = member.behavior;
   if (!onTransfer) return;
   const failed = (error: unknown) => member.log.warn(`onTransfer of '${member.group}' threw: ${String(error)}`);
@@ -144,13 +154,13 @@ export function reportProgress(member: Member, { donor, joiner }: TransferToken,
   }
 }
 
-/** What the member had before its node began this life, for `restore`. */
-function earlierOf({ former }: Member): Earlier<unknown, unknown> {
+/** What the member had before its node began this incarnation, for `restore`. */
+function earlierOf({ former }: LocalMember): Earlier<unknown, unknown> {
   const { previous = undefined, unsent = [], uncertain = [] } = former ?? {};
   return { previous, unsent, uncertain };
 }
 
-function setState(member: Member, state: unknown): void {
+function setState(member: LocalMember, state: unknown): void {
   setAside(member);
   member.former = undefined;
   // reads must not see a state from a log before it has all messages

@@ -8,7 +8,7 @@
  * because replicas must stay equal.
  */
 import type { Delivery } from '../../lib/events.js';
-import type { Member } from '../host/host.js';
+import type { LocalMember } from '../host/host.js';
 import { logFieldsOf } from '../host/registry.js';
 import type { CommonProps } from '../types/props.js';
 import { brief, placeOf } from './fault-log.js';
@@ -16,7 +16,7 @@ import { brief, placeOf } from './fault-log.js';
 /**
  * True if the state may begin as `undefined`, judging by the actor's function and props. `(state = {}, message) => ...`
  * has a default, so its state begins with that. The result must be the same at all members, whichever of them has
- * founded the group.
+ * bootstrapped the group.
  */
 export function beginsUndefined(
   f: (...all: never[]) => unknown,
@@ -26,7 +26,7 @@ export function beginsUndefined(
 }
 
 /** The state after a message for which the function returned nothing. */
-export function stateWithout(member: Member, item: Delivery, message: unknown): unknown {
+export function stateWithout(member: LocalMember, item: Delivery, message: unknown): unknown {
   const { settings, behavior, membership } = member;
   const { state, isLater } = membership;
   if (state === undefined || settings.kind === 'plain') return undefined;
@@ -50,7 +50,12 @@ export function stateWithout(member: Member, item: Delivery, message: unknown): 
 const remedy = "to keep the state in such cases, give the actor an 'initialState'";
 
 /** Logs only when the count has doubled, because the function may return nothing for every message. */
-function say({ host, group, ref, returnedNothing }: Member, item: Delivery, message: unknown, outcome: string): void {
+function say(
+  { host, group, ref, returnedNothing }: LocalMember,
+  item: Delivery,
+  message: unknown,
+  outcome: string,
+): void {
   if ((returnedNothing & (returnedNothing - 1)) !== 0) return;
   const times = returnedNothing === 1 ? '' : `, ${returnedNothing} times so far`;
   const line = `the function of '${group}' has returned nothing${times}, though it should return the state: ${outcome}`;

@@ -9,7 +9,7 @@ import type { Deliveries } from '../../lib/events.js';
 import { isDiscarding } from '../../lib/member/phase.js';
 import { Marker } from '../codec/wire-format.js';
 import { callTrusted, isPromise, isTrusted } from '../host/calls.js';
-import type { Member } from '../host/host.js';
+import type { LocalMember } from '../host/host.js';
 import { isShared } from '../codec/pool.js';
 import { decodePayload } from '../messages/payload.js';
 import { classOf, noteDelivered } from '../queues/receipts.js';
@@ -20,20 +20,20 @@ import { delivered, whenDelivered } from './deliveries.js';
 import { crash, crashIfRejected, leaveOutUnreadable } from './items.js';
 
 /** True if the next of these multicasts, which are the first in the mailbox, may be a part of a run. */
-export function isRun(member: Member, among: Deliveries): boolean {
+export function isRun(member: LocalMember, among: Deliveries): boolean {
   if (among.request !== null || member.merging || !isTrusted(member)) return false;
   if (member.membership.view?.members[among.fromRank] === undefined) return false;
   return (member.outbox.senders.size === 0 || among.from.id !== member.outbox.node) && goesOn(member, among);
 }
 
-function goesOn(member: Member, { bytes, start, end, position }: Deliveries): boolean {
+function goesOn(member: LocalMember, { bytes, start, end, position }: Deliveries): boolean {
   if (start === end || bytes[start] === Marker.internal || isDiscarding(member)) return false;
   const { digests } = member;
   return digests === undefined || position % digests.every !== 0;
 }
 
 /** Applies at most `most` multicasts of a run. Returns a promise if the member has to wait for it, as `attempt` does. */
-export function applyRun(member: Member, among: Deliveries, most: number): Promise<void> | undefined {
+export function applyRun(member: LocalMember, among: Deliveries, most: number): Promise<void> | undefined {
   const { membership, mailbox, outbox, stream } = member;
   const { f } = member.behavior;
   const { bytes, mine, time, order } = among;

@@ -2,13 +2,13 @@
 import { inspect } from 'node:util';
 import { type Ref, spawn } from 'nact';
 import { firstPhase, isLeaving } from '../../lib/member/phase.js';
-import { type GroupOrder, type GroupSettings, sameSettings } from '../../lib/membership/state.js';
+import { type GroupOrder, type GroupSettings, sameSettings } from '../../lib/membership/configuration.js';
 import { codecOf } from '../codec/codec.js';
 import type { Behavior } from '../host/behavior.js';
 import { isPromise } from '../host/calls.js';
-import type { Host, Member } from '../host/host.js';
+import type { Host, LocalMember } from '../host/host.js';
 import { actorLogger } from '../host/logging.js';
-import { firstMembership } from '../host/membership.js';
+import { firstMembership } from '../host/member-stay.js';
 import { inside, type NactActor, type NactParent, type NactRef, outside } from '../host/nact-internals.js';
 import { groupStream } from '../host/observables.js';
 import { checkKeys } from '../host/options.js';
@@ -26,7 +26,7 @@ import { patchActor, wrapAncestors } from './nact-actor.js';
 import { watchPace } from './pace.js';
 import { beginsUndefined } from './returned.js';
 import { keepState } from './supervision.js';
-import { durableMark, divisibleMark } from '../../lib/wire/capabilities.js';
+import { durableMark, partitionableMark } from '../../lib/wire/capabilities.js';
 import { mergingFor } from './merging/settings.js';
 import { noEntries } from '../../lib/lazy-map.js';
 import { none } from '../../lib/lists.js';
@@ -236,10 +236,10 @@ function createMember(
   f: Behavior['f'],
   group: string,
   props: AnyProps,
-  { queueLengthMax, merging }: Pick<Member, 'queueLengthMax' | 'merging'>,
+  { queueLengthMax, merging }: Pick<LocalMember, 'queueLengthMax' | 'merging'>,
   actor: NactActor,
   ref: NactRef,
-): Member {
+): LocalMember {
   const codec = codecOf(props.codec, host.refs);
   const behavior = sharedBehavior({
     f,
@@ -263,7 +263,7 @@ function createMember(
   const settings = shared({
     kind,
     order,
-    codec: codec.name + (isDurable ? durableMark : '') + (merging ? divisibleMark : ''),
+    codec: codec.name + (isDurable ? durableMark : '') + (merging ? partitionableMark : ''),
   });
   const state = kind === 'plain' ? initialState({ behavior, settings, actor }) : undefined;
   // the member reports the error when it takes its first view; this only avoids an unhandled rejection
@@ -297,7 +297,7 @@ function createMember(
     held: [],
     mailbox: new Mailbox(),
     batch: 'none',
-    custody: undefined,
+    mutationGuard: undefined,
     copyNoticed: false,
     asynchronous: [f, props.onView, props.onDirect].some(isAsync),
     returned: 0,

@@ -2,10 +2,10 @@
  * The head of a state transfer, at the start of the first chunk: its length, and the structures that the group has
  * agreed on. A plain member sends no state, but it sends the head too.
  *
- * In a group that goes on at both sides of a cut, the ancestry of the state follows, with a length of its own.
+ * In a group that goes on at both sides of a partition, the ancestry of the state follows, with a length of its own.
  */
 import { packTable, unpackTable } from '../codec/structures.js';
-import type { Member } from '../host/host.js';
+import type { LocalMember } from '../host/host.js';
 import { NotDecodable } from '../types/errors.js';
 import { asContents, asNames } from './merging/ancestry.js';
 import { decode } from '../codec/decoder.js';
@@ -15,7 +15,7 @@ import { noRefs } from '../codec/wire-format.js';
 const lengthBytes = 4;
 
 /** Returns the head with the current structures. */
-export function headOf({ membership }: Member): Uint8Array {
+export function headOf({ membership }: LocalMember): Uint8Array {
   const { structures, ancestry } = membership;
   const table = withLength(structures ? packTable(structures) : new Uint8Array(0));
   return ancestry ? withHead(table, withLength(encode([ancestry.contents, ancestry.missing], noRefs))) : table;
@@ -36,7 +36,7 @@ export function withHead(head: Uint8Array, chunk: Uint8Array): Uint8Array {
 }
 
 /** Takes in the head of a first chunk and returns the rest. Throws {@link NotDecodable}. */
-export function takeHead({ membership, merging }: Member, chunk: Uint8Array): Uint8Array {
+export function takeHead({ membership, merging }: LocalMember, chunk: Uint8Array): Uint8Array {
   const [table, rest] = firstBlock(chunk);
   if (membership.structures) unpackTable(membership.structures, table);
   if (!merging) return rest;

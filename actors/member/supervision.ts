@@ -18,18 +18,18 @@ import { groupsLeftMax } from '../../lib/limits.js';
 import { setRecent } from '../../lib/lists.js';
 import { hasState } from '../../lib/member/phase.js';
 import { isPromise } from '../host/calls.js';
-import type { Member } from '../host/host.js';
+import type { LocalMember } from '../host/host.js';
 import type { NactActor, NactRef } from '../host/nact-internals.js';
 import { memberOf } from '../host/registry.js';
 import type { Taken } from '../queues/mailbox.js';
-import { faultLine, items, kindLettersMax, textOf } from './fault-log.js';
+import { faultLine, items, kindCharsMax, textOf } from './fault-log.js';
 import { initialState } from './initial-state.js';
 import { beginLeave, beginRejoin } from './lifecycle.js';
 import { installState } from './stepping.js';
 
 /** Called when a user's function threw at an item. Resolves when the supervisor's decision is carried out. */
 export async function faulted(
-  member: Member,
+  member: LocalMember,
   item: Taken,
   message: unknown,
   error: unknown,
@@ -93,7 +93,7 @@ export function keepState(message: unknown, error: unknown, ctx: unknown, child?
   const say = (outcome: string) => {
     const { line, fields } = faultLine(outcome, member.ref, message, error, item);
     // limited, because somebody may send thousands of such messages
-    member.host.notes.note('error', `fault ${member.group} ${textOf(error).slice(0, kindLettersMax)}`, line, fields);
+    member.host.notes.note('error', `fault ${member.group} ${textOf(error).slice(0, kindCharsMax)}`, line, fields);
   };
   if (child) {
     say(`a child stops, as what it threw was escalated: '${(child as NactRef).name}'`);
@@ -119,10 +119,10 @@ function children(actor: NactActor): NactActor[] {
  * nact's `reset` of a member: stops its children and starts again from the group's state. Resolves when the member has
  * a state or has begun to fetch it.
  */
-export async function resetMember(member: Member): Promise<void> {
+export async function resetMember(member: LocalMember): Promise<void> {
   for (const child of children(member.actor)) child.stop();
   const { view } = member.membership;
-  const alone = member.settings.kind === 'plain' || (view ? view.members.length === 1 : member.membership.founder);
+  const alone = member.settings.kind === 'plain' || (view ? view.members.length === 1 : member.membership.bootstrapper);
   // a durable actor that is alone gets the state from its log
   if (!alone || member.isDurable) {
     beginRejoin(member);

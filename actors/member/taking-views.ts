@@ -7,7 +7,7 @@ import { hasState } from '../../lib/member/phase.js';
 import { digestWith } from '../codec/digest.js';
 import { sizeOf } from '../codec/snapshot.js';
 import { call, isPromise } from '../host/calls.js';
-import type { Member } from '../host/host.js';
+import type { LocalMember } from '../host/host.js';
 import { emitView } from '../host/observables.js';
 import { memberMaker } from '../messages/references.js';
 import { noteViewApplied } from './comparing/omissions.js';
@@ -17,7 +17,7 @@ import { offerInTurn } from './merging/offering.js';
 import { finderOf, none } from '../../lib/lists.js';
 
 /** Makes the view the current one and calls `onView`. Returns a promise if `onView` does. */
-export function takeView(member: Member, info: ViewInfo): Promise<void> | undefined {
+export function takeView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {
   const { host } = member;
   const before = finderOf(member.membership.view?.members ?? none);
   const make = memberMaker(host, member.group);
@@ -40,7 +40,7 @@ export function takeView(member: Member, info: ViewInfo): Promise<void> | undefi
   return undefined;
 }
 
-function adoptFromView(member: Member, info: ViewInfo, state: unknown): void {
+function adoptFromView(member: LocalMember, info: ViewInfo, state: unknown): void {
   if (state !== undefined) {
     member.membership.state = state;
     noteViewApplied(member, info);
@@ -49,7 +49,7 @@ function adoptFromView(member: Member, info: ViewInfo, state: unknown): void {
 }
 
 /** Called when `onView` has ended, even if it threw: only then do observers see the view. */
-export function viewTaken(member: Member): void {
+export function viewTaken(member: LocalMember): void {
   const { view } = member.membership;
   if (!view) return;
   traceDigest(member, view.id);
@@ -61,8 +61,8 @@ export function viewTaken(member: Member): void {
 const digestBytesMax = 1024 * 1024;
 
 /** Writes a digest of the state at a view to the trace, so that a reader of the traces can compare the replicas. */
-function traceDigest(member: Member, v: string): void {
-  const { trace } = member.host.life;
+function traceDigest(member: LocalMember, v: string): void {
+  const { trace } = member.host.incarnation;
   if (!trace || !hasState(member) || member.settings.kind !== 'replicated') return;
   if (sizeOf(member.membership.state, digestBytesMax) > digestBytesMax) return;
   trace.record({

@@ -16,8 +16,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TransferToken } from '../../lib/events.js';
 import { isGone } from '../../lib/member/phase.js';
-import { refusalOf, type Snapshot, snapshotEncoder, type SnapshotEncoder, stateEncoder } from '../codec/snapshot.js';
-import { type Member, type Outgoing, tell } from '../host/host.js';
+import {
+  refusalOf,
+  type SnapshotChunk,
+  snapshotEncoder,
+  type SnapshotEncoder,
+  stateEncoder,
+} from '../codec/snapshot.js';
+import { type LocalMember, type OutgoingTransfer, tell } from '../host/host.js';
 import { noteOf } from '../host/registry.js';
 import { Budget, nextRound } from '../host/run-loop.js';
 import { reportProgress } from './restore.js';
@@ -37,7 +43,7 @@ function keyOf(token: TransferToken): string {
  * Makes a snapshot of the current state for each joiner and sends the first chunks. If this returns a promise, the
  * state must not change until it has resolved.
  */
-export function startSnapshots(member: Member, tokens: readonly TransferToken[]): Promise<void> | undefined {
+export function startSnapshots(member: LocalMember, tokens: readonly TransferToken[]): Promise<void> | undefined {
   const wanted = tokens.filter((token) => isWanted(member, token));
   if (wanted.length === 0) return undefined;
   const { snapshot } = member.behavior;
@@ -46,7 +52,7 @@ export function startSnapshots(member: Member, tokens: readonly TransferToken[])
   return undefined;
 }
 
-function encoderOf(member: Member): SnapshotEncoder {
+function encoderOf(member: LocalMember): SnapshotEncoder {
   const { settings, behavior, host } = member;
   const { state } = member.membership;
   // a plain member sends no state
@@ -61,14 +67,14 @@ function encoderOf(member: Member): SnapshotEncoder {
 }
 
 /** The last chunk for a joiner that cannot get the state. It holds the reason. */
-function refuse(member: Member, error: unknown): Snapshot {
+function refuse(member: LocalMember, error: unknown): SnapshotChunk {
   const what = `the state of '${member.group}' cannot be sent, so nodes that want to join are turned away: ${String(error)}`;
   noteOf(member, 'error', 'snapshot', what);
   return refusalOf(String(error));
 }
 
-/** Reports at the founding of a group if its initial state cannot be sent, before any node tries to join. */
-export function tryState(member: Member): void {
+/** Reports at the lineage of a group if its initial state cannot be sent, before any node tries to join. */
+export function tryState(member: LocalMember): void {
   const { behavior, membership, host, log, group } = member;
   if (behavior.snapshot) return;
   try {
@@ -82,7 +88,7 @@ export function tryState(member: Member): void {
 }
 
 /** False if the transfer ended before the actor came to it. */
-function isWanted(member: Member, token: TransferToken): boolean {
+function isWanted(member: LocalMember, token: TransferToken): boolean {
   return !member.outgoing.delete(keyOf(token));
 }
 
@@ -90,17 +96,17 @@ function isWanted(member: Member, token: TransferToken): boolean {
  * True if the state is copied before it is sent. With `immutable` it need not be copied. In development it is copied
  * all the same, to check that the function has not changed anything inside the state.
  */
-function isCopied({ behavior }: Member): boolean {
+function isCopied({ behavior }: LocalMember): boolean {
   return behavior.immutable !== true || process.env['NODE_ENV'] === 'development';
 }
 
 /** Encodes the whole state once, for all joiners. */
-function copy(member: Member, tokens: readonly TransferToken[]): Promise<void> | undefined {
+function copy(member: LocalMember, tokens: readonly TransferToken[]): Promise<void> | undefined {
   const { host } = member;
   const { state } = member.membership;
   const { runtime } = host;
   const encoder = stateEncoder(state, host.refs);
-  const chunks: Snapshot[] = [];
+  const chunks: SnapshotChunk[] = [];
   const from = runtime.now();
   let isWhole = true;
   const encode = () => {
@@ -133,7 +139,7 @@ function copy(member: Member, tokens: readonly TransferToken[]): Promise<void> |
 /**
  * Encodes a state that is said to be immutable once more, a while later. The log reports an error if it has changed.
  */
-async function checkUnchanged(member: Member, state: unknown, before: readonly Snapshot[]): Promise<void> {
+async function checkUnchanged(member: LocalMember, state: unknown, before: readonly SnapshotChunk[]): Promise<void> {
   await sleep(checkMillis, undefined, { ref: false });
   const encoder = stateEncoder(state, member.host.refs);
   for (const { chunk, last } of before) {
@@ -151,10 +157,10 @@ async function checkUnchanged(member: Member, state: unknown, before: readonly S
 
 /** Tells the user once that the actor had to wait for a copy, and how to avoid that. */
 function noticeCopy(
-  member: Member,
+  member: LocalMember,
   tokens: readonly TransferToken[],
   millis: number,
-  chunks: readonly Snapshot[],
+  chunks: readonly SnapshotChunk[],
 ): void {
   // with a single chunk the time has gone elsewhere
   if (millis < noticeMillis || member.copyNoticed || chunks.length === 1) return;
@@ -167,7 +173,12 @@ function noticeCopy(
   );
 }
 
-function start(member: Member, token: TransferToken, encoder: SnapshotEncoder, ahead: readonly Snapshot[]): void {
+function start(
+  member: LocalMember,
+  token: TransferToken,
+  encoder: SnapshotEncoder,
+  ahead: readonly SnapshotChunk[],
+): void {
   // the head is of the same moment as the state, because nothing is delivered here while a state is copied
   member.outgoing = withEntry(member.outgoing, keyOf(token), {
     encoder,
@@ -180,14 +191,19 @@ function start(member: Member, token: TransferToken, encoder: SnapshotEncoder, a
 }
 
 /** Sends a joiner other bytes in place of the state: see durable/catching-up.ts. */
-export function startInstead(member: Member, token: TransferToken, head: Uint8Array, encoder: SnapshotEncoder): void {
+export function startInstead(
+  member: LocalMember,
+  token: TransferToken,
+  head: Uint8Array,
+  encoder: SnapshotEncoder,
+): void {
   if (!isWanted(member, token)) return;
   member.outgoing = withEntry(member.outgoing, keyOf(token), { encoder, ahead: [], taken: 0, head, bytes: 0 });
   continueSnapshot(member, token);
 }
 
 /** Sends the next chunk. */
-export function continueSnapshot(member: Member, token: TransferToken): void {
+export function continueSnapshot(member: LocalMember, token: TransferToken): void {
   const outgoing = member.outgoing.get(keyOf(token));
   if (!outgoing) return;
   try {
@@ -200,7 +216,7 @@ export function continueSnapshot(member: Member, token: TransferToken): void {
 }
 
 /** Called when the joiner needs nothing more from this donor, perhaps before the donor has begun. */
-export function endSnapshot(member: Member, token: TransferToken): void {
+export function endSnapshot(member: LocalMember, token: TransferToken): void {
   const key = keyOf(token);
   const outgoing = member.outgoing.get(key);
   if (member.outgoing.delete(key)) outgoing?.encoder.cancel();
@@ -208,10 +224,10 @@ export function endSnapshot(member: Member, token: TransferToken): void {
 }
 
 async function sendLater(
-  member: Member,
+  member: LocalMember,
   token: TransferToken,
-  outgoing: Outgoing,
-  next: Promise<Snapshot>,
+  outgoing: OutgoingTransfer,
+  next: Promise<SnapshotChunk>,
 ): Promise<void> {
   const isWaitedFor = () => member.outgoing.get(keyOf(token)) === outgoing;
   try {
@@ -222,7 +238,12 @@ async function sendLater(
   }
 }
 
-function send(member: Member, token: TransferToken, outgoing: Outgoing, { chunk, last }: Snapshot): void {
+function send(
+  member: LocalMember,
+  token: TransferToken,
+  outgoing: OutgoingTransfer,
+  { chunk, last }: SnapshotChunk,
+): void {
   const bytes = outgoing.bytes === 0 ? withHead(outgoing.head, chunk) : chunk;
   outgoing.bytes += bytes.length;
   tell(member.host, { kind: 'snapshot', group: member.group, token, chunk: bytes, last });

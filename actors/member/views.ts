@@ -1,6 +1,6 @@
 /** Makes the views that users see from the core's views, once for each view. */
 import type { MemberInfo, ViewInfo } from '../../lib/events.js';
-import { spellCause } from '../../lib/looking/causes.js';
+import { spellCause } from '../../lib/inspection/causes.js';
 import type { Departure, Member, View } from '../types/views.js';
 import { finderOf, none } from '../../lib/lists.js';
 

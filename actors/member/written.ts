@@ -2,21 +2,21 @@
 import type { Deliveries } from '../../lib/events.js';
 import { hasState, isCurrent } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';
-import { type Member, tell } from '../host/host.js';
+import { type LocalMember, tell } from '../host/host.js';
 import { isInternal } from '../messages/payload.js';
 
 /** True if the node has yet to hear of a write, and this member could have one. A state that is merged is never lost. */
-function isWatched({ host, settings, merging }: Member): boolean {
-  return host.life.core?.membership.isWritten === false && settings.kind === 'replicated' && !merging;
+function isWatched({ host, settings, merging }: LocalMember): boolean {
+  return host.incarnation.core?.membership.isWritten === false && settings.kind === 'replicated' && !merging;
 }
 
 /** Notes whether the actor is about to get messages of users. */
-export function noteMessagesOfUsers(member: Member, deliveries: Deliveries): void {
+export function noteMessagesOfUsers(member: LocalMember, deliveries: Deliveries): void {
   if (isWatched(member)) member.membership.hasMessages ||= !eachOf(deliveries).every(isInternal);
 }
 
 /** After a batch: tells the node if the member has applied a write. */
-export function tellOfWrites(member: Member): void {
+export function tellOfWrites(member: LocalMember): void {
   const { membership, behavior, host } = member;
   if (!membership.hasMessages || !hasState(member)) return;
   if (isWatched(member) && isCurrent(member)) {
@@ -27,7 +27,7 @@ export function tellOfWrites(member: Member): void {
 }
 
 /** A state counts as written if the user's function cannot say. */
-function isEmpty(judge: Member['behavior']['isEmpty'], state: unknown): boolean {
+function isEmpty(judge: LocalMember['behavior']['isEmpty'], state: unknown): boolean {
   try {
     return judge?.(state) === true;
   } catch {
@@ -36,9 +36,9 @@ function isEmpty(judge: Member['behavior']['isEmpty'], state: unknown): boolean 
 }
 
 /** Keeps the member's earlier state for the application, if the state of another history replaces it. */
-export function setAside(member: Member): void {
+export function setAside(member: LocalMember): void {
   const { former, host, group, log, isDurable } = member;
-  if (!former?.hadState || isDurable || !(former.isDisplaced || host.life.core?.areCopiesGivenUp)) return;
+  if (!former?.hadState || isDurable || !(former.isDisplaced || host.incarnation.core?.areCopiesGivenUp)) return;
   const kept = worthKeeping(member, former.previous);
   if (kept === undefined) return;
   host.setAside.set(group, kept);
@@ -48,7 +48,7 @@ export function setAside(member: Member): void {
   );
 }
 
-function worthKeeping({ behavior, group, log }: Member, state: unknown): unknown {
+function worthKeeping({ behavior, group, log }: LocalMember, state: unknown): unknown {
   if (!behavior.setAside) return isEmpty(behavior.isEmpty, state) ? undefined : state;
   try {
     return behavior.setAside(state);

@@ -15,22 +15,22 @@ import { objectionTo } from '../host/authorizing.js';
 import { apart, isPromise } from '../host/calls.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember } from '../types/errors.js';
 import { noteOf } from '../host/registry.js';
-import { tell, type Admission, type Member, type RequestItem } from '../host/host.js';
+import { tell, type RequestAdmission, type LocalMember, type RequestItem } from '../host/host.js';
 import { kindOf } from '../codec/internal.js';
 import { textOf } from '../host/logging.js';
 import { decodeRequest } from './payload.js';
 import { passOn } from './sending.js';
 import { LazyMap } from '../../lib/lazy-map.js';
 
-function admissionOf(member: Member): Admission {
+function admissionOf(member: LocalMember): RequestAdmission {
   return (member.admission ??= { waiting: new Queue(), waitingBytes: 0, busy: false, handled: new LazyMap() });
 }
 
 /** Queues a request that has arrived, or refuses it for now if too many wait. */
-export function takeRequest(member: Member, item: Extract<GroupItem, { kind: 'request' }>): void {
+export function takeRequest(member: LocalMember, item: Extract<GroupItem, { kind: 'request' }>): void {
   const { host, queueLengthMax } = member;
   const admission = admissionOf(member);
-  const request: RequestItem = { ...item, life: host.life };
+  const request: RequestItem = { ...item, incarnation: host.incarnation };
   // the client has just chosen this member: the numbers of its earlier requests here no longer matter
   if (item.previous === 0) admission.handled.delete(item.request.client);
   const { length } = item.payload;
@@ -45,7 +45,7 @@ export function takeRequest(member: Member, item: Extract<GroupItem, { kind: 're
 }
 
 /** Handles the waiting requests. Stops when `accept` returns a promise; {@link conclude} goes on when that promise settles. */
-function proceed(member: Member): void {
+function proceed(member: LocalMember): void {
   const admission = admissionOf(member);
   admission.busy = false;
   for (let request = admission.waiting.shift(); request; request = admission.waiting.shift()) {
@@ -60,7 +60,7 @@ function proceed(member: Member): void {
   }
 }
 
-async function conclude(member: Member, request: RequestItem, verdict: Promise<unknown>): Promise<void> {
+async function conclude(member: LocalMember, request: RequestItem, verdict: Promise<unknown>): Promise<void> {
   settle(member, request, await verdict.catch((error: unknown) => thrown(member, error)));
   proceed(member);
 }
@@ -77,9 +77,9 @@ class Later {
  * Decides about a request. Returns true to let it in, a text with the reason to refuse it for good, or a {@link Later} to refuse it for
  * now. Also returns whatever the user's `accept` returns, such as a promise.
  */
-function judge(member: Member, { previous, request, payload, life }: RequestItem): unknown {
+function judge(member: LocalMember, { previous, request, payload, incarnation }: RequestItem): unknown {
   const { behavior, host } = member;
-  if (life !== host.life || !isJoined(member)) return new Later(contactLeft);
+  if (incarnation !== host.incarnation || !isJoined(member)) return new Later(contactLeft);
   const { client } = request;
   if (previous > (admissionOf(member).handled.get(client) ?? 0))
     return new Later('an earlier request has to be let in first');
@@ -102,26 +102,26 @@ function judge(member: Member, { previous, request, payload, life }: RequestItem
   }
 }
 
-function thrown(member: Member, error: unknown): string {
+function thrown(member: LocalMember, error: unknown): string {
   const why = textOf(error);
   noteOf(member, 'error', 'accept', `accept of '${member.group}' threw: ${why}`);
   return 'accept threw an error';
 }
 
 /** Carries out a verdict: multicasts the request, or refuses it. */
-function settle(member: Member, item: RequestItem, verdict: unknown): void {
+function settle(member: LocalMember, item: RequestItem, verdict: unknown): void {
   if (verdict instanceof Later) {
     refuse(member, item, verdict.why, true);
     return;
   }
-  const { request, payload, life } = item;
+  const { request, payload, incarnation } = item;
   if (verdict !== true) {
     noteHandled(member, item);
     refuse(member, item, typeof verdict === 'string' ? verdict : 'accept said no', false);
     return;
   }
   // the member may have left while `accept` was running
-  if (life !== member.host.life || !isJoined(member)) {
+  if (incarnation !== member.host.incarnation || !isJoined(member)) {
     refuse(member, item, contactLeft, true);
     return;
   }
@@ -138,7 +138,7 @@ function settle(member: Member, item: RequestItem, verdict: unknown): void {
 }
 
 /** Remembers that a request was let in or refused for good. Forgets the least recent client if there are too many. */
-function noteHandled(member: Member, { request: { client, number } }: RequestItem): void {
+function noteHandled(member: LocalMember, { request: { client, number } }: RequestItem): void {
   const { handled } = admissionOf(member);
   const last = Math.max(number, handled.get(client) ?? 0);
   // a Map keeps its order of insertion, so this moves the client to the end
@@ -151,7 +151,12 @@ function noteHandled(member: Member, { request: { client, number } }: RequestIte
   }
 }
 
-function refuse({ host, group }: Member, { request, life }: RequestItem, why: string, again: boolean): void {
-  // in a new life of this node nobody waits for the answer: the client has chosen another member
-  if (life === host.life) tell(host, { kind: 'refuse', group, request, why, again });
+function refuse(
+  { host, group }: LocalMember,
+  { request, incarnation }: RequestItem,
+  why: string,
+  again: boolean,
+): void {
+  // in a new incarnation of this node nobody waits for the answer: the client has chosen another member
+  if (incarnation === host.incarnation) tell(host, { kind: 'refuse', group, request, why, again });
 }

@@ -11,12 +11,20 @@ import { isSending } from '../../lib/member/phase.js';
 import { guard } from '../host/calls.js';
 import { AskFailed, AskTimedOut, cannotReply, InvalidOption, notYet, RequestRefused } from '../types/errors.js';
 import { memberOf } from '../host/registry.js';
-import type { Member, Sending } from '../host/host.js';
+import type { LocalMember, SendSpan } from '../host/host.js';
 import { checkKeys } from '../host/options.js';
 import { memberMaker, outsideOf } from './references.js';
 import { readReply } from './replies.js';
-import { checkOptions, checkRoom, noGroup, payloadFor, sendRequest, type Outside, type Target } from './requesting.js';
-import { endRequest, openRequest, type Ended, type Pending } from '../queues/requests.js';
+import {
+  checkOptions,
+  checkRoom,
+  noGroup,
+  payloadFor,
+  sendRequest,
+  type OutsideGroup,
+  type RequestTarget,
+} from './requesting.js';
+import { endRequest, openRequest, type RequestEnd, type PendingRequest } from '../queues/requests.js';
 import type { Timer } from '../host/runtime.js';
 import { sendAsk } from './sending.js';
 import type { AskOptions, Asked, Replies, Reply, Unanswered } from '../types/questions.js';
@@ -68,7 +76,7 @@ export function ask<Answer = unknown, Msg = AnyMessage>(
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 type AnyMessage = any;
 
-function askAsMember(member: Member, message: unknown, options: AskOptions): Asked {
+function askAsMember(member: LocalMember, message: unknown, options: AskOptions): Asked {
   const { host, group, codec } = member;
   const viewMember = (id: NodeId) =>
     member.membership.view?.members.find((each) => each.id === id) ??
@@ -77,13 +85,13 @@ function askAsMember(member: Member, message: unknown, options: AskOptions): Ask
     const { order = member.order, uniform = false } = options;
     const until = host.runtime.now() + timeout;
     sendAsk(member, message, order, uniform, { replies, until, renewal: renewalOf(options) }, asking.span?.context);
-    const number = openRequest(host.life.requests, asking);
-    asking.span?.sent(`${host.life.id}:${number}`);
-    if (!isSending(member) || !host.life.core) asking.watch(number, true);
+    const number = openRequest(host.incarnation.requests, asking);
+    asking.span?.sent(`${host.incarnation.id}:${number}`);
+    if (!isSending(member) || !host.incarnation.core) asking.watch(number, true);
   });
 }
 
-function askFromOutside(outside: Outside, message: unknown, options: AskOptions): Asked {
+function askFromOutside(outside: OutsideGroup, message: unknown, options: AskOptions): Asked {
   const { host, group } = outside;
   const maker = memberMaker(host, group);
   const viewMember = (id: NodeId) => maker({ id, name: nameOf(id), joined: 0 });
@@ -92,26 +100,26 @@ function askFromOutside(outside: Outside, message: unknown, options: AskOptions)
     const payload = payloadFor(outside, message, asking.span?.context);
     asking.bytes = payload.length;
     const number = sendRequest(outside, asking, payload, replies, { timeout, renewal: renewalOf(options) });
-    asking.span?.sent(`${host.life.id}:${number}`);
-    if (!host.life.core) asking.watch(number, false);
+    asking.span?.sent(`${host.incarnation.id}:${number}`);
+    if (!host.incarnation.core) asking.watch(number, false);
   });
 }
 
-/** The default timeout begins anew after a process of this machine has stood still. One that the caller gives holds. */
+/** The default timeout begins anew after a process of this machine has stalled. One that the caller gives holds. */
 function renewalOf({ timeout }: AskOptions): number | undefined {
   return timeout === undefined ? timeoutDefault : undefined;
 }
 
 /** Checks the options of an `ask` and calls `send`. */
 function begin(
-  target: Target,
+  target: RequestTarget,
   options: AskOptions,
   viewMember: (id: NodeId) => ViewMember,
-  send: (asking: Asking, replies: Wanted, timeout: number) => void,
+  send: (asking: RunningAsk, replies: Wanted, timeout: number) => void,
 ): Asked {
   // a program without types may have left the options out
   const { timeout = timeoutDefault } = (options as AskOptions | undefined) ?? {};
-  const asking = new Asking(target, timeout, viewMember);
+  const asking = new RunningAsk(target, timeout, viewMember);
   try {
     checkKeys('ask', options, ['replies', 'timeout', 'order', 'uniform']);
     const { host, group } = target;
@@ -136,12 +144,12 @@ function wanted(replies: unknown): Wanted {
 }
 
 /** An `ask` that has begun. It settles the promise and the stream together. */
-class Asking implements Pending {
-  phase: Pending['phase'] = 'waiting';
+class RunningAsk implements PendingRequest {
+  phase: PendingRequest['phase'] = 'waiting';
   bytes = 0;
   readonly asked: Asked;
   /** The trace span from the question to the end of the replies. */
-  readonly span: Sending | undefined;
+  readonly span: SendSpan | undefined;
   private readonly replies: Reply[] = [];
   private readonly missing: Unanswered[] = [];
   private result: { readonly error: Error | undefined } | undefined = undefined;
@@ -151,7 +159,7 @@ class Asking implements Pending {
   private reject!: (error: Error) => void;
 
   constructor(
-    private readonly target: Target,
+    private readonly target: RequestTarget,
     private readonly timeout: number,
     private readonly viewMember: (id: NodeId) => ViewMember,
   ) {
@@ -173,11 +181,12 @@ class Asking implements Pending {
    * be sent later.
    */
   watch(number: number, maybeDone: boolean): void {
-    const { life, runtime } = this.target.host;
+    const { incarnation, runtime } = this.target.host;
     this.timer = runtime.after(Math.min(this.timeout, timeoutMax), () => {
       // the core knows of it, and ends it with a list of the members that have not replied
-      if (life.core?.asks.open.has(number) || life.core?.cut.side?.core.asks.open.has(number)) return;
-      endRequest(life.requests, number, { outcome: 'timeout', missing: [], maybeDone, why: 'its time is up' });
+      if (incarnation.core?.asks.open.has(number) || incarnation.core?.partition.component?.core.asks.open.has(number))
+        return;
+      endRequest(incarnation.requests, number, { outcome: 'timeout', missing: [], maybeDone, why: 'its time is up' });
     });
   }
 
@@ -196,7 +205,7 @@ class Asking implements Pending {
     this.subject?.next(reply);
   }
 
-  end({ outcome, missing, maybeDone, why }: Ended): void {
+  end({ outcome, missing, maybeDone, why }: RequestEnd): void {
     if (this.result) return;
     // so far `missing` holds members whose function threw, or whose reply could not be sent
     const hasRefused = this.missing.length > 0;

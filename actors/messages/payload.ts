@@ -9,9 +9,9 @@ import type { Delivery } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { largeMulticastBytes } from '../../lib/limits.js';
 import { isSending, isSettled } from '../../lib/member/phase.js';
-import type { Order } from '../../lib/membership/state.js';
+import type { Order } from '../../lib/membership/configuration.js';
 import { MessageTooLarge } from '../types/errors.js';
-import type { Host, Member } from '../host/host.js';
+import type { Host, LocalMember } from '../host/host.js';
 import { copyOf, isShared, sharedOf } from '../codec/pool.js';
 import { bodyOf, guarded, kindOf, kindStructure, unguarded } from '../codec/internal.js';
 import { copyTable, createTable, define, type StructureTable } from '../codec/structures.js';
@@ -20,7 +20,7 @@ import { contextAt, contextIfFits, messageAt } from '../codec/trace-context.js';
 import { Marker, type RefCodec } from '../codec/wire-format.js';
 
 /** Encodes the message of a multicast. Throws {@link NotEncodable}. */
-export function encodePayload(member: Member, message: unknown, order: Order): Uint8Array {
+export function encodePayload(member: LocalMember, message: unknown, order: Order): Uint8Array {
   const { codec, host } = member;
   const { structures } = member.membership;
   if (!structures) return detached(guarded(codec.encode(message)));
@@ -35,7 +35,7 @@ function detached(payload: Uint8Array): Uint8Array {
 }
 
 /** True if all members will have this table of structures when they get a message that is sent now. */
-function canAllRead(member: Member, structures: StructureTable): boolean {
+function canAllRead(member: LocalMember, structures: StructureTable): boolean {
   return structures.epoch > 0 && isSending(member) && isSettled(member);
 }
 
@@ -44,7 +44,7 @@ function canAllRead(member: Member, structures: StructureTable): boolean {
  *
  * Throws {@link NotDecodable}. If one member cannot decode some bytes, no member can.
  */
-export function decodePayload(member: Member, item: Delivery, isShown = false): unknown {
+export function decodePayload(member: LocalMember, item: Delivery, isShown = false): unknown {
   const { codec, host } = member;
   const { structures, isLater } = member.membership;
   const { bytes } = item.among;
@@ -57,13 +57,13 @@ export function decodePayload(member: Member, item: Delivery, isShown = false): 
 }
 
 /**
- * Prepares the payload of an own multicast that was never sent for another membership, or another life of this node. The result uses no
- * structures of the former membership. Its refs to this node's actors lead to the present life, where they led to the life `former`. Most
- * payloads need no change.
+ * Prepares the payload of an own multicast that was never sent for another membership, or another incarnation of this node. The result
+ * uses no structures of the former membership. Its refs to this node's actors lead to the present incarnation, where they led to the
+ * incarnation `former`. Most payloads need no change.
  *
  * Throws {@link NotDecodable}, {@link NotEncodable}, {@link MessageTooLarge}.
  */
-export function renewed({ membership, host }: Member, payload: Uint8Array, former: NodeId): Uint8Array {
+export function renewed({ membership, host }: LocalMember, payload: Uint8Array, former: NodeId): Uint8Array {
   const { structures } = membership;
   if (!structures) return payload;
   const start = messageAt(payload, 0, payload.length);
@@ -73,7 +73,7 @@ export function renewed({ membership, host }: Member, payload: Uint8Array, forme
 
 /** As {@link renewed}, for a request to a group that uses the library's codec. Requests never use structures. */
 export function renewedRequest(host: Host, payload: Uint8Array, former: NodeId): Uint8Array {
-  const isSame = former === host.life.id || payload[messageAt(payload, 0, payload.length)] === Marker.raw;
+  const isSame = former === host.incarnation.id || payload[messageAt(payload, 0, payload.length)] === Marker.raw;
   const { buffer, byteOffset, length } = payload;
   return isSame || !Buffer.from(buffer, byteOffset, length).includes(former)
     ? payload
@@ -84,7 +84,7 @@ function rewritten(host: Host, payload: Uint8Array, former: NodeId, structures =
   const start = messageAt(payload, 0, payload.length);
   const refs: RefCodec = {
     ...host.refs,
-    unpack: (packed) => host.refs.unpack(redirected(packed, former, host.life.id)),
+    unpack: (packed) => host.refs.unpack(redirected(packed, former, host.incarnation.id)),
   };
   const message = encodeValue(decodeWith(structures, payload.subarray(start), refs), host.refs);
   const { messageBytesMax } = host.options;
@@ -92,13 +92,13 @@ function rewritten(host: Host, payload: Uint8Array, former: NodeId, structures =
   return start === 0 ? message : contextIfFits(contextAt(payload, 0), message, messageBytesMax);
 }
 
-/** The same packed ref, but to the life `to` of its node if it led to the life `from`. */
+/** The same packed ref, but to the incarnation `to` of its node if it led to the incarnation `from`. */
 function redirected(packed: unknown, from: NodeId, to: NodeId): unknown {
   return Array.isArray(packed) ? packed.map((part: unknown) => (part === from ? to : part)) : packed;
 }
 
 /** Decodes a request from outside the group, for `accept`. Throws what the codec throws. */
-export function decodeRequest({ membership, codec }: Member, payload: Uint8Array): unknown {
+export function decodeRequest({ membership, codec }: LocalMember, payload: Uint8Array): unknown {
   const message = payload.subarray(messageAt(payload, 0, payload.length));
   return codec.decode(membership.structures ? message : unguarded(message));
 }
@@ -109,7 +109,7 @@ export function decodeRequest({ membership, codec }: Member, payload: Uint8Array
  * The bytes usually stay in the frame in which they came or went: nobody else uses that frame, because the library copies what it keeps
  * for other nodes. If the transport still has to send the frame, the receiver gets a copy.
  */
-function bytesOf({ host }: Member, { among, end, fromRank, view }: Delivery, start: number): Uint8Array {
+function bytesOf({ host }: LocalMember, { among, end, fromRank, view }: Delivery, start: number): Uint8Array {
   const isBusy = fromRank === view.rank && !isShared(among.bytes) && host.beingSent.has(among.bytes.buffer);
   return isBusy ? copyOf(among.bytes, start, end) : sharedOf(among.bytes, start, end);
 }
@@ -120,13 +120,13 @@ export function isInternal({ among: { bytes }, start, end }: Delivery): boolean 
 }
 
 /** Handles an internal message. Throws {@link NotDecodable}. */
-export function takeInternal(member: Member, { payload }: Delivery): void {
+export function takeInternal(member: LocalMember, { payload }: Delivery): void {
   const { structures } = member.membership;
   if (structures && kindOf(payload) === kindStructure) define(structures, bodyOf(payload));
 }
 
 /** Decodes messages that wait for the actor, in their order. Leaves out those that cannot be decoded, as the actor will do later. */
-export function waitingMessages(member: Member, deliveries: readonly Delivery[]): unknown[] {
+export function waitingMessages(member: LocalMember, deliveries: readonly Delivery[]): unknown[] {
   const { membership } = member;
   const structures = membership.structures && copyTable(membership.structures);
   const ahead = { ...member, membership: { ...membership, structures } };

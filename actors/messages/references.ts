@@ -4,8 +4,9 @@
  * nact takes all of them for ordinary refs. Its `dispatch` asks the system that the ref names to find the actor, and the library extends
  * the `find` of that system.
  *
- * A message may contain refs. A ref to a group leads its receiver to the same group. A ref to any other actor travels as the life of its
- * node and the actor's path there. Other nodes turn it into a remote ref. The actor's own node turns it back into the actor's ref.
+ * A message may contain refs. A ref to a group leads its receiver to the same group. A ref to any other actor travels as the incarnation
+ * of its node and the actor's path there. Other nodes turn it into a remote ref. The actor's own node turns it back into the actor's
+ * ref.
  */
 import { Nobody, type ActorPath } from 'nact';
 import type { MemberInfo } from '../../lib/events.js';
@@ -17,8 +18,8 @@ import { NotAMember, NotDecodable, NotInDomain } from '../types/errors.js';
 import { hosts, memberBehind, remoteType } from '../host/registry.js';
 import { tell, type Host } from '../host/host.js';
 import { outside, pathLike, pathOf, refWith, type NactActor, type NactRef } from '../host/nact-internals.js';
-import { deadLetter, reach, RemoteRef, temporaryRef, type Place } from './remote.js';
-import { dispatchFromOutside, type Outside } from './requesting.js';
+import { deadLetter, reach, RemoteRef, temporaryRef, type RemoteTarget } from './remote.js';
+import { dispatchFromOutside, type OutsideGroup } from './requesting.js';
 import type { Codec } from '../types/props.js';
 import type { Member as ViewMember } from '../types/views.js';
 import { noRefs, type RefCodec } from '../codec/wire-format.js';
@@ -91,7 +92,7 @@ export function refToGroup(host: Host, group: string, codec?: Codec, timeout?: n
 }
 
 /** The group behind a ref that `groupRef` made or that came in a message; undefined for any other ref. Throws {@link NotInDomain}. */
-export function outsideOf(ref: object): Outside | undefined {
+export function outsideOf(ref: object): OutsideGroup | undefined {
   if (!(ref instanceof OutsideRef)) return undefined;
   const { system, group, codec, timeout } = ref;
   const host = hosts.get(system.name);
@@ -198,7 +199,7 @@ function pack(host: Host | undefined, ref: NactRef): unknown {
   if (ref instanceof RemoteRef) return packed(ref.node, ref.place);
   const owner = ownerOf(host, ref);
   if (!owner || ref.type === 'nobody') return ['nobody'];
-  const node = owner.life.id;
+  const node = owner.incarnation.id;
   switch (ref.type) {
     case 'temp':
       return packed(node, { kind: 'temp', id: ref.id as number });
@@ -212,7 +213,7 @@ function pack(host: Host | undefined, ref: NactRef): unknown {
 }
 
 /** The packed form of a ref to an actor. All nodes make the same one, so that replicas whose states contain the ref are equal. */
-function packed(node: NodeId, place: Place): unknown {
+function packed(node: NodeId, place: RemoteTarget): unknown {
   switch (place.kind) {
     case 'actor':
       return ['actor', node, place.parts];
@@ -233,10 +234,10 @@ function unpack(host: Host, packed: unknown): unknown {
   if (kind === 'member' && typeof rest === 'string') return new GroupsRef('groups-member', host, name, rest);
   const place = placeOf(kind, rest);
   if (!place || !/^[^#]+#\d+$/.test(name)) throw new NotDecodable('malformed ref');
-  return name === host.life.id ? own(host, place) : new RemoteRef(host, name as NodeId, place);
+  return name === host.incarnation.id ? own(host, place) : new RemoteRef(host, name as NodeId, place);
 }
 
-function placeOf(kind: unknown, rest: unknown): Place | undefined {
+function placeOf(kind: unknown, rest: unknown): RemoteTarget | undefined {
   if (kind === 'system') return { kind };
   if (kind === 'temp') return typeof rest === 'number' ? { kind, id: rest } : undefined;
   if (kind !== 'actor' || !Array.isArray(rest) || rest.length === 0) return undefined;
@@ -244,7 +245,7 @@ function placeOf(kind: unknown, rest: unknown): Place | undefined {
 }
 
 /** The ref to an actor of this node, from a message that brought it back. If the actor lives, this is the actor's own ref. */
-function own(host: Host, place: Place): NactRef {
+function own(host: Host, place: RemoteTarget): NactRef {
   const { system } = host;
   if (place.kind === 'system') return system.reference;
   if (place.kind === 'temp') return temporaryRef(host, place.id);

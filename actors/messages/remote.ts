@@ -1,10 +1,10 @@
 /**
  * Lets nact's `dispatch`, `query` and `stop` reach actors of other nodes.
  *
- * A remote ref names one life of a node and an actor there. nact takes it for a ref of this node's own system and asks the `find` of that
- * system for the actor. The library extends `find`, so that it returns an object with the functions that nact calls. Each call becomes a
- * message to the other node, which makes the same call to its own nact. The core delivers these messages reliably and in causal order. If
- * the other node leaves the domain, it may miss the last calls, but never one from the middle.
+ * A remote ref names one incarnation of a node and an actor there. nact takes it for a ref of this node's own system and asks the `find`
+ * of that system for the actor. The library extends `find`, so that it returns an object with the functions that nact calls. Each call
+ * becomes a message to the other node, which makes the same call to its own nact. The core delivers these messages reliably and in causal
+ * order. If the other node leaves the domain, it may miss the last calls, but never one from the middle.
  *
  * A call that reaches no actor is a dead letter. The node that notices it writes a log line and sends the call nowhere else. If the call is
  * a `query`, its promise rejects, so that nobody waits for an answer that cannot come. Either the other node reports that it lacks the
@@ -13,24 +13,24 @@
 import { Nobody, type ActorPath } from 'nact';
 import { assertNever } from '../../lib/assert.js';
 import type { NodeId } from '../../lib/ids.js';
-import { heldBytes } from '../../lib/looking/inspect.js';
+import { heldBytes } from '../../lib/inspection/inspect.js';
 import {
   deadLetterTargetsMax,
   departedMax,
-  lettersHeldBytesMax,
+  p2pHeldBytesMax,
   strangerCallsMax,
   strangerMillis,
 } from '../../lib/limits.js';
-import type { DomainState } from '../../lib/membership/state.js';
+import type { Config } from '../../lib/membership/configuration.js';
 import { MessageTooLarge, NotDecodable, NotEncodable, NotLocal, Unreachable } from '../types/errors.js';
 import { remoteType } from '../host/registry.js';
 import { tell, type Host } from '../host/host.js';
-import type { RemoteEvent } from '../host/life.js';
+import type { RemoteEvent } from '../host/incarnation-state.js';
 import { pathOf, refWith, type NactActor, type NactRef } from '../host/nact-internals.js';
 import { decodeValue, encodeValue } from '../codec/values.js';
 
 /** The place on its node that a remote ref leads to: an actor, the asker of a query, or the whole system. */
-export type Place =
+export type RemoteTarget =
   | { readonly kind: 'actor'; readonly parts: readonly string[] }
   | { readonly kind: 'temp'; readonly id: number }
   | { readonly kind: 'system' };
@@ -45,7 +45,7 @@ export class RemoteRef {
   constructor(
     host: Host,
     readonly node: NodeId,
-    readonly place: Place,
+    readonly place: RemoteTarget,
   ) {
     const parts = place.kind === 'actor' ? place.parts : place.kind === 'temp' ? [`query-${place.id}`] : [];
     this.system = { name: host.system.name };
@@ -55,7 +55,7 @@ export class RemoteRef {
 }
 
 /** A message from one node to another about their actors. Its encoded form begins with a version. */
-type Call =
+type RemoteCall =
   /** `query` is the number of the temporary ref that waits for an answer, or 0 if nobody waits. */
   | {
       readonly kind: 'dispatch';
@@ -74,7 +74,7 @@ const timeoutMax = 2 ** 31 - 1;
 /** The number of the last query. nact numbers its own temporary refs with 32 bits, so ours start above them. */
 let lastQuery = 2 ** 32;
 
-function encodeCall(host: Host, call: Call): Uint8Array {
+function encodeCall(host: Host, call: RemoteCall): Uint8Array {
   const fields =
     call.kind === 'dispatch'
       ? [call.target, call.message, call.sender, call.query]
@@ -85,7 +85,7 @@ function encodeCall(host: Host, call: Call): Uint8Array {
 }
 
 /** Throws {@link NotDecodable}. */
-function decodeCall(host: Host, payload: Uint8Array): Call {
+function decodeCall(host: Host, payload: Uint8Array): RemoteCall {
   const value = decodeValue(payload, host.refs);
   if (!Array.isArray(value)) throw new NotDecodable('the call is not a list');
   const [spoken, kind, ...fields] = value as unknown[];
@@ -188,21 +188,21 @@ export function temporaryRef(host: Host, id: number): NactRef {
  * reason if the call is already known to reach nobody.
  */
 function post(host: Host, event: RemoteEvent): string | undefined {
-  const { life } = host;
-  const { core, domain, departed, strangers } = life;
+  const { incarnation } = host;
+  const { core, domain, departed, strangers } = incarnation;
   const { to } = event;
   if (!core || !domain) return 'this node is not in its domain';
   if (departed.has(to)) return `${to} is not in the domain any more`;
   const stranger = strangers.get(to);
   if (!stranger && domain.nodes.some(({ id }) => id === to)) {
-    if (heldBytes(core, to) + life.posted > lettersHeldBytesMax)
+    if (heldBytes(core, to) + incarnation.posted > p2pHeldBytesMax)
       return 'too many bytes already wait to be sent to its node';
-    life.posted += event.payload.length;
+    incarnation.posted += event.payload.length;
     tell(host, event);
     return undefined;
   }
   if (!stranger) {
-    const timer = host.runtime.after(strangerMillis, () => giveUp(host, life, to));
+    const timer = host.runtime.after(strangerMillis, () => giveUp(host, incarnation, to));
     strangers.set(to, { calls: [event], timer });
   } else if (stranger.calls.length < strangerCallsMax) stranger.calls.push(event);
   else return 'its node is not in the domain, and too many calls already wait for it';
@@ -210,21 +210,21 @@ function post(host: Host, event: RemoteEvent): string | undefined {
 }
 
 /** Drops the calls that wait for a node, because it did not join the domain in time. */
-function giveUp(host: Host, life: Host['life'], node: NodeId): void {
-  const count = life.strangers.get(node)?.calls.length ?? 0;
-  life.strangers.delete(node);
-  if (host.life !== life || count === 0) return;
+function giveUp(host: Host, incarnation: Host['incarnation'], node: NodeId): void {
+  const count = incarnation.strangers.get(node)?.calls.length ?? 0;
+  incarnation.strangers.delete(node);
+  if (host.incarnation !== incarnation || count === 0) return;
   const why = 'it is not in the domain';
   deadLetter(host, `${count} calls`, node, why);
   rejectQueries(host, node, why, false);
 }
 
-/** Takes on a new state of the domain: rejects queries to nodes that have gone, and sends the calls that waited for new nodes. */
-export function followDomain(host: Host, state: DomainState): void {
-  const { life } = host;
-  const { departed, strangers } = life;
-  const nodes = new Set(state.nodes.map(({ id }) => id));
-  for (const { id } of life.domain?.nodes ?? []) {
+/** Takes on a new configuration of the domain: rejects queries to nodes that have gone, and sends the calls that waited for new nodes. */
+export function followDomain(host: Host, config: Config): void {
+  const { incarnation } = host;
+  const { departed, strangers } = incarnation;
+  const nodes = new Set(config.nodes.map(({ id }) => id));
+  for (const { id } of incarnation.domain?.nodes ?? []) {
     if (nodes.has(id)) continue;
     departed.add(id);
     rejectQueries(host, id, `${id} is not in the domain any more`, true);
@@ -233,7 +233,7 @@ export function followDomain(host: Host, state: DomainState): void {
     if (departed.size <= departedMax) break;
     departed.delete(oldest);
   }
-  life.domain = state;
+  incarnation.domain = config;
   for (const [id, { calls, timer }] of strangers) {
     if (!nodes.has(id)) continue;
     host.runtime.cancel(timer);
@@ -242,10 +242,10 @@ export function followDomain(host: Host, state: DomainState): void {
   }
 }
 
-/** Rejects all open queries, because this life of the node is over and no answer can arrive. */
+/** Rejects all open queries, because this incarnation of the node is over and no answer can arrive. */
 export function endRemote(host: Host, why: string): void {
-  for (const { timer } of host.life.strangers.values()) host.runtime.cancel(timer);
-  host.life.strangers.clear();
+  for (const { timer } of host.incarnation.strangers.values()) host.runtime.cancel(timer);
+  host.incarnation.strangers.clear();
   for (const { target, reject } of [...host.queries.values()]) reject(new Unreachable(target, why, true));
 }
 
@@ -257,7 +257,7 @@ function rejectQueries(host: Host, node: NodeId, why: string, maybeDone: boolean
 
 /** Handles a call from another node. */
 export function receiveRemote(host: Host, from: NodeId, payload: Uint8Array): void {
-  let call: Call;
+  let call: RemoteCall;
   try {
     call = decodeCall(host, payload);
   } catch (error) {
@@ -294,7 +294,7 @@ export function receiveRemote(host: Host, from: NodeId, payload: Uint8Array): vo
 
 /** The path of a local actor as other nodes write it. */
 function spelled(host: Host, ref: NactRef): string {
-  return `${host.life.id}://${ref.type === 'temp' ? `query-${String(ref.id)}` : (ref.path?.parts.join('/') ?? '')}`;
+  return `${host.incarnation.id}://${ref.type === 'temp' ? `query-${String(ref.id)}` : (ref.path?.parts.join('/') ?? '')}`;
 }
 
 /** The local actor, query or system that a ref leads to; an empty object if there is none. */
@@ -304,7 +304,7 @@ function here(host: Host, ref: NactRef): Partial<NactActor> & { query?: unknown 
 }
 
 /** Passes a message on to a local actor. Returns the reason if that fails. */
-function dispatchHere(host: Host, ref: NactRef, call: Call & { kind: 'dispatch' }): string | undefined {
+function dispatchHere(host: Host, ref: NactRef, call: RemoteCall & { kind: 'dispatch' }): string | undefined {
   const target = here(host, ref);
   if (!target.dispatch || (call.query > 0 && !target.query)) return 'no such actor here (any more)';
   try {

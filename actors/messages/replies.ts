@@ -8,7 +8,7 @@ import type { RequestId } from '../../lib/events.js';
 import { replyBytesMax, replyReasonLengthMax } from '../../lib/limits.js';
 import { isGone } from '../../lib/member/phase.js';
 import { MessageTooLarge, NotEncodable } from '../types/errors.js';
-import { tell, type Member } from '../host/host.js';
+import { tell, type LocalMember } from '../host/host.js';
 import { withFirst } from '../codec/pool.js';
 import type { Codec } from '../types/props.js';
 
@@ -16,12 +16,13 @@ const valueMark = 0;
 const failureMark = 1;
 
 /**
- * Replies to a request. `me` is the node's id when it delivered the request. In a later life the reply is too late, and is dropped.
+ * Replies to a request. `me` is the node's id when it delivered the request. In a later incarnation the reply is too
+ * late, and is dropped.
  *
  * Throws {@link NotEncodable}, {@link MessageTooLarge}, and whatever the codec throws. In these cases the asker learns that there is no
  * reply.
  */
-export function sendReply(member: Member, me: string, request: RequestId, value: unknown): void {
+export function sendReply(member: LocalMember, me: string, request: RequestId, value: unknown): void {
   let payload;
   try {
     payload = encoded(member, value);
@@ -33,11 +34,11 @@ export function sendReply(member: Member, me: string, request: RequestId, value:
 }
 
 /** Tells the asker why this member does not reply. */
-export function sendFailure(member: Member, me: string, request: RequestId, why: string): void {
+export function sendFailure(member: LocalMember, me: string, request: RequestId, why: string): void {
   send(member, me, request, withFirst(failureMark, Buffer.from(why.slice(0, replyReasonLengthMax))));
 }
 
-function encoded(member: Member, value: unknown): Uint8Array {
+function encoded(member: LocalMember, value: unknown): Uint8Array {
   const bytes = member.codec.encode(value);
   const limit = Math.min(member.host.options.messageBytesMax, replyBytesMax) - 1;
   if (bytes.length > limit) throw new MessageTooLarge(bytes.length, limit);
@@ -45,9 +46,9 @@ function encoded(member: Member, value: unknown): Uint8Array {
   return withFirst(valueMark, bytes);
 }
 
-function send(member: Member, me: string, { client, number }: RequestId, payload: Uint8Array): void {
+function send(member: LocalMember, me: string, { client, number }: RequestId, payload: Uint8Array): void {
   const { host, group, log } = member;
-  if (host.life.id !== me || isGone(member)) {
+  if (host.incarnation.id !== me || isGone(member)) {
     log.debug(`a reply to ${client}:${number} comes too late: this member of '${group}' has left since`);
     return;
   }

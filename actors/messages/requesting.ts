@@ -5,7 +5,7 @@
  * or leaves, the core sends the message to another member. The message takes effect once, however often the core sends it.
  */
 import { inspect } from 'node:util';
-import type { Asks } from '../../lib/state/asks.js';
+import type { OpenRequests } from '../../lib/state/asks.js';
 import type { Wanted } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
 import { guard } from '../host/calls.js';
@@ -19,11 +19,17 @@ import {
   NotInDomain,
   RequestRefused,
 } from '../types/errors.js';
-import { tell, type Host, type Sending } from '../host/host.js';
+import { tell, type Host, type SendSpan } from '../host/host.js';
 import { guarded } from '../codec/internal.js';
 import { renewedRequest } from './payload.js';
 import { printedReceipt, notDurable } from '../queues/own-receipt.js';
-import { endRequest, openRequest, type Ended, type Pending, type RequestEvent } from '../queues/requests.js';
+import {
+  endRequest,
+  openRequest,
+  type RequestEnd,
+  type PendingRequest,
+  type RequestEvent,
+} from '../queues/requests.js';
 import { contextIfFits } from '../codec/trace-context.js';
 import type { Codec } from '../types/props.js';
 import type { MulticastOptions, Receipt } from '../types/multicasts.js';
@@ -34,24 +40,24 @@ import { codecOf } from '../../lib/wire/capabilities.js';
 const namedMax = 10;
 
 /** A group and its codec, as a node of this process addresses it. */
-export interface Target {
+export interface RequestTarget {
   readonly host: Host;
   readonly group: string;
   readonly codec: Codec;
 }
 
 /** The group behind a ref that is not a member's. */
-export interface Outside extends Target {
+export interface OutsideGroup extends RequestTarget {
   /** How long `dispatch` and `multicast` try to deliver a message, in milliseconds. */
   readonly timeout: number;
-  /** How long they try after a process of this machine has stood still; undefined if the user has set the timeout. */
+  /** How long they try after a process of this machine has stalled; undefined if the user has set the timeout. */
   readonly renewal: number | undefined;
 }
 
 /** Checks that there is room for one more open request of this many bytes. Throws {@link GroupFull}. */
-export function checkRoom({ host, group }: Target, bytes: number): void {
-  const { options, life } = host;
-  const { open, bytes: waiting } = life.requests;
+export function checkRoom({ host, group }: RequestTarget, bytes: number): void {
+  const { options, incarnation } = host;
+  const { open, bytes: waiting } = incarnation.requests;
   if (open.size >= options.queueLengthMax || (waiting > 0 && waiting + bytes > options.queueBytesMax)) {
     throw new GroupFull(group, open.size, waiting, 'requests');
   }
@@ -60,10 +66,10 @@ export function checkRoom({ host, group }: Target, bytes: number): void {
 /**
  * Encodes a message for a request. If `context` is given, the message becomes part of that trace.
  *
- * The domain's state names the codec that the group uses. Throws {@link InvalidOption} if the caller's codec is another one. Also throws
- * {@link MessageTooLarge}, {@link NotEncodable}, and whatever the codec throws.
+ * The domain's configuration names the codec that the group uses. Throws {@link InvalidOption} if the caller's codec is another one.
+ * Also throws {@link MessageTooLarge}, {@link NotEncodable}, and whatever the codec throws.
  */
-export function payloadFor({ host, group, codec }: Target, message: unknown, context?: Uint8Array): Uint8Array {
+export function payloadFor({ host, group, codec }: RequestTarget, message: unknown, context?: Uint8Array): Uint8Array {
   const settings = host.domain.value?.groups.get(group)?.settings;
   const spoken = settings && codecOf(settings);
   if (spoken !== undefined && spoken !== codec.name) {
@@ -81,18 +87,18 @@ export function payloadFor({ host, group, codec }: Target, message: unknown, con
 
 /** Hands a request to the core and returns its number. Throws {@link NotInDomain}, {@link GroupFull}. */
 export function sendRequest(
-  outside: Outside,
-  pending: Pending,
+  outside: OutsideGroup,
+  pending: PendingRequest,
   payload: Uint8Array,
   replies: Wanted,
-  { timeout, renewal }: Pick<Outside, 'timeout' | 'renewal'>,
+  { timeout, renewal }: Pick<OutsideGroup, 'timeout' | 'renewal'>,
 ): number {
   const { host, group } = outside;
   if (host.phase !== 'opening' && host.phase !== 'running') {
     throw new NotInDomain(`system '${host.system.name}' has left its domain: '${group}' cannot be reached`);
   }
   checkRoom(outside, payload.length);
-  const number = openRequest(host.life.requests, pending);
+  const number = openRequest(host.incarnation.requests, pending);
   pending.codec = outside.codec.name;
   pending.event = { kind: 'request', group, number, payload, replies, until: host.runtime.now() + timeout, renewal };
   tell(host, pending.event);
@@ -100,17 +106,24 @@ export function sendRequest(
 }
 
 /**
- * Ends a request when the core reports its end. If it ended only because this life of the node is over, and no member had received it, the
- * request stays open instead. {@link askAnew} then sends it in the next life.
+ * Ends a request when the core reports its end. If it ended only because this incarnation of the node is over, and no member had received
+ * it, the request stays open instead. {@link askAnew} then sends it in the next incarnation.
  */
-export function noteEnded({ life, phase, options }: Host, ended: Ended & { readonly number: number }): void {
+export function noteEnded(
+  { incarnation, phase, options }: Host,
+  ended: RequestEnd & { readonly number: number },
+): void {
   const isUntold = ended.outcome === 'failed' && !ended.maybeDone;
-  const isKept = isUntold && phase === 'running' && options.rejoin && life.requests.open.get(ended.number)?.event;
-  if (!isKept) endRequest(life.requests, ended.number, ended);
+  const isKept =
+    isUntold && phase === 'running' && options.rejoin && incarnation.requests.open.get(ended.number)?.event;
+  if (!isKept) endRequest(incarnation.requests, ended.number, ended);
 }
 
-/** Sends the open requests of the node's former life again, in its new life. Leaves out those that a member may have received. */
-export function askAnew(host: Host, former: Host['life'], asks: Asks | undefined): void {
+/**
+ * Sends the open requests of the node's former incarnation again, in its new incarnation. Leaves out those that a
+ * member may have received.
+ */
+export function askAnew(host: Host, former: Host['incarnation'], asks: OpenRequests | undefined): void {
   const { open } = former.requests;
   for (const [number, pending] of open) {
     const asking = asks?.open.get(number);
@@ -121,8 +134,8 @@ export function askAnew(host: Host, former: Host['life'], asks: Asks | undefined
   }
 }
 
-function askAgain(host: Host, former: NodeId, pending: Pending, event: RequestEvent): void {
-  const { requests, id } = host.life;
+function askAgain(host: Host, former: NodeId, pending: PendingRequest, event: RequestEvent): void {
+  const { requests, id } = host.incarnation;
   pending.phase = 'waiting';
   const number = openRequest(requests, pending);
   pending.move?.(id, number);
@@ -136,7 +149,7 @@ function askAgain(host: Host, former: NodeId, pending: Pending, event: RequestEv
 }
 
 /** An error text if this node knows that its domain has no such group; undefined if there is one, or if the node is still joining. */
-export function noGroup({ host, group }: Target): string | undefined {
+export function noGroup({ host, group }: RequestTarget): string | undefined {
   const groups = host.domain.value?.groups;
   if (!groups || groups.has(group)) return undefined;
   const names = [...groups.keys()].slice(0, namedMax).join(', ');
@@ -145,7 +158,7 @@ export function noGroup({ host, group }: Target): string | undefined {
 }
 
 /** The reason why a request failed. For one that timed out, this may be that the group does not exist. */
-function whyNot(outside: Outside, { outcome, why }: Ended): string {
+function whyNot(outside: OutsideGroup, { outcome, why }: RequestEnd): string {
   return (outcome === 'timeout' ? noGroup(outside) : undefined) ?? why;
 }
 
@@ -156,7 +169,7 @@ export function checkOptions({ order }: MulticastOptions): void {
 }
 
 /** `multicast` for a node that is not a member. Throws the same errors as that function. */
-export function multicastFromOutside(outside: Outside, message: unknown, options: MulticastOptions): Receipt {
+export function multicastFromOutside(outside: OutsideGroup, message: unknown, options: MulticastOptions): Receipt {
   return inSpan(outside, (span) => {
     checkOptions(options);
     const payload = payloadFor(outside, message, span?.context);
@@ -168,7 +181,7 @@ export function multicastFromOutside(outside: Outside, message: unknown, options
 }
 
 /** Calls `send`, in a trace span of its own if the caller is in a trace. */
-function inSpan<Result>({ host, group }: Outside, send: (span: Sending | undefined) => Result): Result {
+function inSpan<Result>({ host, group }: OutsideGroup, send: (span: SendSpan | undefined) => Result): Result {
   const span = host.tracing?.begin(group, 'send');
   try {
     const result = send(span);
@@ -181,13 +194,13 @@ function inSpan<Result>({ host, group }: Outside, send: (span: Sending | undefin
 }
 
 /** `dispatch` for a node that is not a member. It returns nothing to its caller, so a failure goes to the log as an error. */
-export function dispatchFromOutside(outside: Outside, message: unknown): void {
+export function dispatchFromOutside(outside: OutsideGroup, message: unknown): void {
   inSpan(outside, (span) => dispatchIn(outside, message, span));
 }
 
-function dispatchIn(outside: Outside, message: unknown, span: Sending | undefined): void {
+function dispatchIn(outside: OutsideGroup, message: unknown, span: SendSpan | undefined): void {
   const payload = payloadFor(outside, message, span?.context);
-  const pending: Pending = {
+  const pending: PendingRequest = {
     bytes: payload.length,
     phase: 'waiting',
     begin: () => undefined,
@@ -200,7 +213,7 @@ function dispatchIn(outside: Outside, message: unknown, span: Sending | undefine
   };
   try {
     const number = sendRequest(outside, pending, payload, 0, outside);
-    span?.sent(`${outside.host.life.id}:${number}`);
+    span?.sent(`${outside.host.incarnation.id}:${number}`);
   } catch (error) {
     if (!(error instanceof GroupFull) && !(error instanceof NotInDomain)) throw error;
     lost(outside, error.message);
@@ -211,16 +224,16 @@ function dispatchIn(outside: Outside, message: unknown, span: Sending | undefine
  * Counts a failed `dispatch`. Logs only the first, second, fourth, eighth and so on, so that a program that sends a lot does not flood its
  * log.
  */
-function lost({ host, group }: Outside, why: string): void {
-  const { requests } = host.life;
+function lost({ host, group }: OutsideGroup, why: string): void {
+  const { requests } = host.incarnation;
   requests.lost += 1;
   if ((requests.lost & (requests.lost - 1)) !== 0) return;
   host.log.error(`dispatch to '${group}' failed, ${requests.lost} so far: ${why}`, { group });
 }
 
 /** The receipt of a request. It creates each promise when the user first reads it. */
-class RequestReceipt implements Receipt, Pending {
-  phase: Pending['phase'] = 'waiting';
+class RequestReceipt implements Receipt, PendingRequest {
+  phase: PendingRequest['phase'] = 'waiting';
   number = 0;
   private node: string;
   private isOnDisk = false;
@@ -229,10 +242,10 @@ class RequestReceipt implements Receipt, Pending {
   private done: Deferred<number> | undefined = undefined;
 
   constructor(
-    private readonly outside: Outside,
+    private readonly outside: OutsideGroup,
     readonly bytes: number,
   ) {
-    this.node = outside.host.life.id;
+    this.node = outside.host.incarnation.id;
   }
 
   [inspect.custom](): string {
@@ -292,11 +305,11 @@ class RequestReceipt implements Receipt, Pending {
 
   answer(): void {}
 
-  end(ended: Ended): void {
+  end(ended: RequestEnd): void {
     const { outcome, maybeDone } = ended;
     const why = whyNot(this.outside, ended);
     const { host, group } = this.outside;
-    this.isOnDisk = host.life.core?.membership.ledger.rolls.has(group) ?? false;
+    this.isOnDisk = host.incarnation.core?.membership.ledger.groupRecords.has(group) ?? false;
     if (outcome === 'refused') this.failure = new RequestRefused(this.outside.group, why);
     else if (outcome !== 'ok') this.failure = new MulticastFailed(this.id, maybeDone, why);
     if (this.failure) {

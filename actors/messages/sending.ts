@@ -4,15 +4,15 @@
  */
 import type { Ask, NodeEvent, RequestId } from '../../lib/events.js';
 import { isJoined, isSending } from '../../lib/member/phase.js';
-import type { Order } from '../../lib/membership/state.js';
-import { wedgedFor } from '../../lib/looking/inspect.js';
-import { isOnlyDelayed } from '../../lib/membership/outliving.js';
+import type { Order } from '../../lib/membership/configuration.js';
+import { wedgedFor } from '../../lib/inspection/inspect.js';
+import { isOnlyDelayed } from '../../lib/membership/sole-survivor.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, NotEncodable, OrderTooWeak } from '../types/errors.js';
 import { guardOf } from '../host/calls.js';
-import { type Host, type Member, tell } from '../host/host.js';
+import { type Host, type LocalMember, tell } from '../host/host.js';
 import { internal, kindStructure } from '../codec/internal.js';
 import { encodePayload } from './payload.js';
-import { Leader, couple, coupleBytes, leaderIn, mayFollow } from './trains.js';
+import { BatchHead, couple, coupleBytes, leaderIn, mayFollow } from './batching.js';
 import { classOf, closeAll, createOutbox, nextNumber, queuedBytes, type Outbox } from '../queues/receipts.js';
 import { contextIfFits } from '../codec/trace-context.js';
 import { definition, takeWanted, type StructureTable } from '../codec/structures.js';
@@ -27,7 +27,13 @@ const orders: readonly Order[] = ['fifo', 'causal', 'total', 'barrier'];
  * Throws {@link GroupFull}, {@link GroupWedged}, {@link MessageTooLarge}, {@link NotEncodable}, {@link NotAMember},
  * {@link OrderTooWeak}.
  */
-export function send(member: Member, message: unknown, order: Order, uniform: boolean, isDispatch = false): number {
+export function send(
+  member: LocalMember,
+  message: unknown,
+  order: Order,
+  uniform: boolean,
+  isDispatch = false,
+): number {
   const span = member.host.tracing?.begin(member.group, 'send');
   if (span === undefined) return commit(member, message, order, uniform, isDispatch);
   try {
@@ -45,7 +51,7 @@ export function send(member: Member, message: unknown, order: Order, uniform: bo
 type Question = Omit<Ask, 'number'>;
 
 /** What a member's message may have besides its content. */
-interface Extras {
+interface SendExtras {
   /** Set if the message is a question that waits for replies. */
   readonly ask?: Question;
   /** The trace that the message is part of. */
@@ -53,12 +59,12 @@ interface Extras {
 }
 
 function commit(
-  member: Member,
+  member: LocalMember,
   message: unknown,
   order: Order,
   uniform: boolean,
   isDispatch: boolean,
-  extras?: Extras,
+  extras?: SendExtras,
 ): number {
   checkReady(member, order, isDispatch);
   let number = extras === undefined && isBytes(message) ? handBytes(member, message, order, uniform) : undefined;
@@ -67,7 +73,9 @@ function commit(
     // a getter of the message, or a user's codec, may have sent others meanwhile
     checkReady(member, order, isDispatch);
     number = extras?.ask
-      ? hand(member, payload, order, uniform, { ask: { number: member.host.life.requests.last + 1, ...extras.ask } })
+      ? hand(member, payload, order, uniform, {
+          ask: { number: member.host.incarnation.requests.last + 1, ...extras.ask },
+        })
       : handPlain(member, payload, order, uniform);
   }
   keep(member, number, message);
@@ -77,12 +85,12 @@ function commit(
 }
 
 /** Keeps a message until it is stable. If it fails, the member's `restore` gets it in the list of messages that were not sent. */
-function keep({ behavior, outbox, merging }: Member, number: number, message: unknown): void {
+function keep({ behavior, outbox, merging }: LocalMember, number: number, message: unknown): void {
   if (behavior.restore && !merging) outbox.kept.push({ number, message });
 }
 
 /** Sends the other members definitions for the structures that occur often in messages. If the queue is too full now, tries again later. */
-function propose(member: Member, structures: StructureTable): void {
+function propose(member: LocalMember, structures: StructureTable): void {
   const { host, outbox, queueLengthMax } = member;
   for (const keys of takeWanted(structures)) {
     const isBusy =
@@ -98,7 +106,7 @@ function propose(member: Member, structures: StructureTable): void {
  * The question has the number of the request that the node opens next, so the caller has to open it at once.
  */
 export function sendAsk(
-  member: Member,
+  member: LocalMember,
   message: unknown,
   order: Order,
   uniform: boolean,
@@ -112,14 +120,20 @@ export function sendAsk(
  * Multicasts a request of another node, which is not a member. Throws {@link GroupFull}, {@link GroupWedged}, {@link MessageTooLarge},
  * {@link NotAMember}.
  */
-export function passOn(member: Member, request: RequestId, payload: Uint8Array): number {
+export function passOn(member: LocalMember, request: RequestId, payload: Uint8Array): number {
   checkReady(member, 'total');
   checkLength(member, payload);
   return hand(member, payload, 'total', true, { request });
 }
 
 /** Multicasts an internal message, which the members' functions do not see. Throws {@link GroupFull}. */
-export function sendInternal(member: Member, kind: number, body: Uint8Array, order: Order, uniform: boolean): void {
+export function sendInternal(
+  member: LocalMember,
+  kind: number,
+  body: Uint8Array,
+  order: Order,
+  uniform: boolean,
+): void {
   const { outbox, host } = member;
   if (outbox.last - outbox.accepted >= host.options.queueLengthMax) throw full(member);
   hand(member, internal(kind, body), order, uniform);
@@ -135,13 +149,13 @@ const marker = new Uint8Array(0);
  * The marker has to be uniform. Otherwise a sequencer that the others have already excluded, and that does not know it yet, would deliver
  * the marker alone.
  */
-export function sendMarker(member: Member): number {
+export function sendMarker(member: LocalMember): number {
   checkReady(member, 'total');
   return handPlain(member, marker, 'total', true);
 }
 
 /** Throws if the member cannot send a multicast of this order now. */
-function checkReady(member: Member, order: Order, isDispatch = false): void {
+function checkReady(member: LocalMember, order: Order, isDispatch = false): void {
   const { outbox, group, phase, host } = member;
   if (phase.kind === 'gone') throw phase.error;
   if (phase.kind === 'leaving')
@@ -152,8 +166,8 @@ function checkReady(member: Member, order: Order, isDispatch = false): void {
 }
 
 /** Throws {@link GroupWedged} if the group is wedged and could not deliver the message, unless the message may wait. */
-function refuseWedged({ host, group, whileWedged }: Member, isDispatch: boolean): void {
-  const { core } = host.life;
+function refuseWedged({ host, group, whileWedged }: LocalMember, isDispatch: boolean): void {
+  const { core } = host.incarnation;
   // ask the core: the member's own status lags behind until its actor has handled the change
   if (core?.quorate !== false || whileWedged === 'queue') return;
   if (whileWedged === undefined && (isDispatch || isOnlyDelayed(core.membership, host.runtime.now()))) return;
@@ -161,45 +175,51 @@ function refuseWedged({ host, group, whileWedged }: Member, isDispatch: boolean)
   if (why !== null) throw new GroupWedged(group, why);
 }
 
-function encoded(member: Member, message: unknown, order: Order, context: Uint8Array | undefined): Uint8Array {
+function encoded(member: LocalMember, message: unknown, order: Order, context: Uint8Array | undefined): Uint8Array {
   const payload = encodePayload(member, message, order);
   checkLength(member, payload);
   if (payload.length === 0) throw new NotEncodable('message', 'the codec gave no bytes');
   return context === undefined ? payload : contextIfFits(context, payload, member.host.options.messageBytesMax);
 }
 
-function checkLength({ host }: Member, { length }: Uint8Array): void {
+function checkLength({ host }: LocalMember, { length }: Uint8Array): void {
   const { messageBytesMax } = host.options;
   if (length > messageBytesMax) throw new MessageTooLarge(length, messageBytesMax);
 }
 
 /** Set if a multicast carries this member's question (`ask`) or the request of another node (`request`). */
-type Carried = Pick<Extract<NodeEvent, { kind: 'multicast' }>, 'ask' | 'request'>;
+type CarriedRequest = Pick<Extract<NodeEvent, { kind: 'multicast' }>, 'ask' | 'request'>;
 
 /** Numbers a multicast that is no plain message of the user, and hands it to the core. */
-function hand(member: Member, payload: Uint8Array, order: Order, uniform: boolean, carried?: Carried): number {
+function hand(
+  member: LocalMember,
+  payload: Uint8Array,
+  order: Order,
+  uniform: boolean,
+  carried?: CarriedRequest,
+): number {
   const message = takeNumber(member, payload.length, classOf(order, uniform));
   post(member, { kind: 'multicast', group: member.group, message, payload, order, uniform, ...carried });
   return message;
 }
 
-/** As {@link hand}, for a multicast that a later membership sends if this one does not. It may go in a train. */
-function handPlain(member: Member, payload: Uint8Array, order: Order, uniform: boolean): number {
+/** As {@link hand}, for a multicast that a later membership sends if this one does not. It may go in a batch. */
+function handPlain(member: LocalMember, payload: Uint8Array, order: Order, uniform: boolean): number {
   const { host, outbox, group } = member;
   const kind = classOf(order, uniform);
   const number = takeNumber(member, payload.length, kind);
   const leader = isSending(member) ? leaderIn(host.inbox, group, order, uniform) : undefined;
   if (leader && mayFollow(leader, number, payload.length)) {
-    outbox.waiting.addFollower(number, couple(leader, payload), kind);
+    outbox.waiting.addEntry(number, couple(leader, payload), kind);
   } else {
-    post(member, new Leader(group, number, payload, order, uniform, member.isDurable));
+    post(member, new BatchHead(group, number, payload, order, uniform, member.isDurable));
     outbox.waiting.add(number, payload, kind);
   }
   return number;
 }
 
-/** As {@link handPlain}, for a byte array that is not encoded yet. Undefined unless it can follow a train. */
-function handBytes(member: Member, message: Uint8Array, order: Order, uniform: boolean): number | undefined {
+/** As {@link handPlain}, for a byte array that is not encoded yet. Undefined unless it can follow a batch. */
+function handBytes(member: LocalMember, message: Uint8Array, order: Order, uniform: boolean): number | undefined {
   const { host, outbox, group, membership } = member;
   // a marker comes first
   const length = message.length + 1;
@@ -210,12 +230,12 @@ function handBytes(member: Member, message: Uint8Array, order: Order, uniform: b
   if (!leader || !mayFollow(leader, outbox.last + 1, length)) return undefined;
   const kind = classOf(order, uniform);
   const number = takeNumber(member, length, kind);
-  outbox.waiting.addFollower(number, coupleBytes(leader, message), kind);
+  outbox.waiting.addEntry(number, coupleBytes(leader, message), kind);
   return number;
 }
 
 /** The next number. Throws {@link GroupFull} if too many bytes wait. */
-function takeNumber(member: Member, length: number, kind: number): number {
+function takeNumber(member: LocalMember, length: number, kind: number): number {
   const { host, outbox } = member;
   const queued = queuedBytes(outbox);
   if (queued > 0 && queued + length > host.options.queueBytesMax) throw full(member);
@@ -225,27 +245,27 @@ function takeNumber(member: Member, length: number, kind: number): number {
 }
 
 /** Puts a multicast into the core's inbox. While the member is not in its group, the multicast waits. */
-function post(member: Member, event: NodeEvent): void {
+function post(member: LocalMember, event: NodeEvent): void {
   if (isSending(member)) tell(member.host, event);
   else member.held.push(event);
 }
 
-function full({ outbox, group }: Member): GroupFull {
+function full({ outbox, group }: LocalMember): GroupFull {
   return new GroupFull(group, outbox.last - outbox.accepted, queuedBytes(outbox));
 }
 
-function checkFloor(member: Member, order: Order): void {
+function checkFloor(member: LocalMember, order: Order): void {
   if (orders.indexOf(order) < orders.indexOf(member.order)) throw new OrderTooWeak(member.group, order, member.order);
 }
 
-/** Returns the outbox of a group in this life of the node. Creates it on first use. */
+/** Returns the outbox of a group in this incarnation of the node. Creates it on first use. */
 export function outboxOf(host: Host, group: string, isDurable = false): Outbox {
-  let outbox = host.life.outboxes.get(group);
+  let outbox = host.incarnation.outboxes.get(group);
   if (!outbox) {
-    outbox = createOutbox(host.life.id, group, guardOf(host));
-    outbox.last = host.life.lastLeft;
+    outbox = createOutbox(host.incarnation.id, group, guardOf(host));
+    outbox.last = host.incarnation.lastLeft;
     closeAll(outbox);
-    host.life.outboxes.set(group, outbox);
+    host.incarnation.outboxes.set(group, outbox);
   }
   if (isDurable) outbox.unconfirmed ??= new Queue();
   return outbox;

@@ -6,7 +6,7 @@
  */
 import type { Delivery } from '../../lib/events.js';
 import { AskFailed, notYet } from '../types/errors.js';
-import { tell, type Member } from '../host/host.js';
+import { tell, type LocalMember } from '../host/host.js';
 import type { NactRef } from '../host/nact-internals.js';
 import { sendFailure } from './replies.js';
 
@@ -28,21 +28,25 @@ export function mayReply(f: (...all: never[]) => unknown): boolean {
 }
 
 /** Tells the asker that this member will not reply, and why. Has no effect if the member has replied already. */
-export function excuse(member: Member, { request }: Delivery, why: string): void {
+export function excuse(member: LocalMember, { request }: Delivery, why: string): void {
   if (request?.wantsReply && member.membership.me) sendFailure(member, member.membership.me.id, request, why);
 }
 
 /** Tells the asker that this member's function has returned and cannot reply. Other members may still reply. */
-export function noteUnreplied({ host, group, membership }: Member, { request }: Delivery): void {
+export function noteUnreplied({ host, group, membership }: LocalMember, { request }: Delivery): void {
   // the trace of an asker that runs release 0.1.0 would show this as a violation
-  if (!request?.wantsReply || membership.me?.id !== host.life.id || !host.laterNodes.hasAll([{ id: request.client }]))
+  if (
+    !request?.wantsReply ||
+    membership.me?.id !== host.incarnation.id ||
+    !host.laterNodes.hasAll([{ id: request.client }])
+  )
     return;
   tell(host, { kind: 'silent', group, request: { client: request.client, number: request.number }, why: notYet });
 }
 
 /** If a `query` on this node waits for the answer to this message, returns a function that rejects it. */
 export function querierOf(
-  { outbox, host, group }: Member,
+  { outbox, host, group }: LocalMember,
   { from, message }: Delivery,
 ): ((why: string) => void) | undefined {
   if (from.id !== outbox.node) return undefined;

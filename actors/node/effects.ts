@@ -1,7 +1,7 @@
 /** Carries out the effects that the core returns, in their order. */
 import { assertNever } from '../../lib/assert.js';
 import type { Effect } from '../../lib/events.js';
-import type { DomainState } from '../../lib/membership/state.js';
+import type { Config } from '../../lib/membership/configuration.js';
 import type { Transport } from '../../transport/transport.js';
 import { type Host, tell } from '../host/host.js';
 import { enqueue } from '../member/group-actor.js';
@@ -9,25 +9,26 @@ import { finish } from '../member/lifecycle.js';
 import { followDomain, receiveRemote } from '../messages/remote.js';
 import { noteEnded } from '../messages/requesting.js';
 import { followDeletions } from '../operating/deleting.js';
-import { takeErrand } from '../operating/station.js';
+import { takeAdminRpc } from '../operating/admin-endpoint.js';
 import { noteAnswer } from '../queues/requests.js';
 import { CannotForce, DomainRefused, GroupRefused } from '../types/errors.js';
 import { endForcing } from './forcing.js';
 import { endHost } from './leave-domain.js';
-import { conclude, restart, stopForDisk } from './lives.js';
+import { conclude, restart, stopForDisk } from './restart.js';
 import { followsRefusal } from './starting.js';
 import { warnOfSetup } from './setup-warnings.js';
 import { keepVotes } from './folder.js';
 import { isWritten } from '../host/logging.js';
 
 /**
- * Carries out the effects. Stops early if one of them ends this life of the node, because the rest belong to that life.
+ * Carries out the effects. Stops early if one of them ends this incarnation of the node, because the rest belong to
+ * that incarnation.
  */
 export function perform(host: Host, effects: readonly Effect[]): void {
   const [first] = effects;
   const failure = first?.kind === 'votes' && host.disk ? keepVotes(host.disk, first.bytes, first.format) : undefined;
   if (failure) return stopForDisk(host, failure);
-  const { trace } = host.life;
+  const { trace } = host.incarnation;
   if (trace) {
     // writes all records of the batch at once, before any effect is carried out
     for (const effect of effects) if (effect.kind === 'trace') trace.record(effect.record);
@@ -35,9 +36,9 @@ export function perform(host: Host, effects: readonly Effect[]): void {
   }
   const { transport } = host;
   if (!transport) return;
-  const { rekeying } = host.life;
+  const { rekeying } = host.incarnation;
   const carrier = rekeying ?? transport;
-  let state: DomainState | undefined;
+  let config: Config | undefined;
   /** A level that the logger does not take. Thousands of groups may log a view each, and winston is slow to say so. */
   let unwritten: string | undefined;
   for (const effect of effects) {
@@ -77,32 +78,32 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         else if (effect.level !== unwritten && !logEffect(host, effect)) unwritten = effect.level;
         break;
       case 'domain':
-        state = effect.state;
-        rekeying?.follow(state);
-        transport.setNodes(state.nodes.map(({ address }) => address));
-        warnOfSetup(host, state, host.domain.value);
-        followDeletions(host, state, host.domain.value);
-        host.domain.next(state);
+        config = effect.config;
+        rekeying?.follow(config);
+        transport.setNodes(config.nodes.map(({ address }) => address));
+        warnOfSetup(host, config, host.domain.value);
+        followDeletions(host, config, host.domain.value);
+        host.domain.next(config);
         break;
       case 'joined':
-        host.log.info(`${host.life.id} is in domain '${host.options.domain}'`);
+        host.log.info(`${host.incarnation.id} is in domain '${host.options.domain}'`);
         host.ready.resolve();
         endForcing(host, undefined);
         break;
       case 'refused':
         if (followsRefusal(host, effect.why)) return restart(host, "it takes on the domain's quorum 'majority'");
-        host.log.error(`${host.life.id} is not let into domain '${host.options.domain}': ${effect.why}`);
+        host.log.error(`${host.incarnation.id} is not let into domain '${host.options.domain}': ${effect.why}`);
         endHost(host, new DomainRefused(host.options.domain, effect.why));
         return;
       case 'group-refused':
         refuse(host, effect.group, effect.why);
         break;
       case 'left':
-        host.log.info(`${host.life.id} has left domain '${host.options.domain}'`);
+        host.log.info(`${host.incarnation.id} has left domain '${host.options.domain}'`);
         void conclude(host, 'left', undefined);
         return;
       case 'answer':
-        noteAnswer(host.life.requests, effect.number, effect.from, effect.payload);
+        noteAnswer(host.incarnation.requests, effect.number, effect.from, effect.payload);
         break;
       case 'answered':
         noteEnded(host, effect);
@@ -110,8 +111,8 @@ export function perform(host: Host, effects: readonly Effect[]): void {
       case 'remote':
         receiveRemote(host, effect.from, effect.payload);
         break;
-      case 'errand':
-        takeErrand(host, effect);
+      case 'admin-rpc':
+        takeAdminRpc(host, effect);
         break;
       case 'confirm':
         if (host.runtime.isDead(effect.process)) tell(host, { kind: 'death', who: effect.who });
@@ -120,7 +121,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
         endForcing(host, undefined);
         break;
       case 'force-refused':
-        host.log.error(`${host.life.id} does not go on without a quorum: ${effect.why}`);
+        host.log.error(`${host.incarnation.id} does not go on without a quorum: ${effect.why}`);
         endForcing(host, new CannotForce(effect.why));
         break;
       case 'restart':
@@ -131,7 +132,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
     }
   }
   // comes last, so that messages that a node sent before it left still count
-  if (state) followDomain(host, state);
+  if (config) followDomain(host, config);
 }
 
 /** A warning about packets that somebody sent could come with every packet, so its number is limited. */
@@ -147,9 +148,9 @@ function logEffect({ log }: Host, { level, message, fields }: Effect & { kind: '
 }
 
 async function probe(host: Host, transport: Transport, to: string, isKnown?: boolean): Promise<void> {
-  const { life } = host;
+  const { incarnation } = host;
   const found = await transport.probe(to, isKnown);
-  if (host.life === life) tell(host, { kind: 'probed', to, found });
+  if (host.incarnation === incarnation) tell(host, { kind: 'probed', to, found });
 }
 
 function refuse(host: Host, group: string, why: string): void {

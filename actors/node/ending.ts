@@ -4,7 +4,7 @@
  */
 import { isGone } from '../../lib/member/phase.js';
 import { enqueueOver, takeLastWords } from '../member/group-actor.js';
-import type { Host, Member } from '../host/host.js';
+import type { Host, LocalMember } from '../host/host.js';
 import { finish } from '../member/lifecycle.js';
 import { leaveMillisMax } from './leave-domain.js';
 import { isInternal } from '../messages/payload.js';
@@ -39,7 +39,7 @@ export async function endMembers(host: Host, status: 'left' | 'excluded', why: E
 }
 
 /** Ends a member whose function may still be running, or which still has messages to apply. */
-function cutOff(member: Member, status: 'left' | 'excluded', why: Error): void {
+function cutOff(member: LocalMember, status: 'left' | 'excluded', why: Error): void {
   takeLastWords(member);
   const waiting = [
     ...member.mailbox.takeKinds(['direct']),

@@ -20,14 +20,14 @@ export async function openDisk(host: Host, directory: string): Promise<void> {
 }
 
 /**
- * Gives a new core the votes of the node's last life and those of dead nodes. Looks again and again until the core is in
- * its domain, because more processes may die. Calls `fail` if the disk does.
+ * Gives a new core the votes of the node's last incarnation and those of dead nodes. Looks again and again until the
+ * core is in its domain, because more processes may die. Calls `fail` if the disk does.
  */
 export function inheritVotes(host: Host, disk: Disk, core: Node, fail: (error: Error) => void): void {
   const { runtime, log } = host;
   const told = new Set<string>();
   const look = (own: readonly Uint8Array[]): void => {
-    if (host.life.core !== core || !isOutside(core.membership)) return;
+    if (host.incarnation.core !== core || !isOutside(core.membership)) return;
     try {
       const { taken, others, damaged } = disk.folder.inheritVotes();
       for (const { message } of damaged) {

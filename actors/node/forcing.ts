@@ -16,7 +16,7 @@ export function forceOn(host: Host, nodes: readonly string[]): Promise<void> {
       ),
     );
   }
-  if (host.phase !== 'running' || host.life.core === undefined) {
+  if (host.phase !== 'running' || host.incarnation.core === undefined) {
     return Promise.reject(new CannotForce('this node is in no domain'));
   }
   if (host.forcing) return Promise.reject(new CannotForce('another call of forceOn is under way already'));

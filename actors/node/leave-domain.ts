@@ -60,13 +60,13 @@ export function endHost(host: Host, error: Error | undefined): void {
   for (const member of [...host.successors.values(), ...host.members.values()]) {
     finish(member, error ?? new NotAMember(member.group, why));
   }
-  for (const outbox of host.life.outboxes.values()) failRest(outbox, why);
+  for (const outbox of host.incarnation.outboxes.values()) failRest(outbox, why);
   endRemote(host, why);
-  endRequests(host.life.requests, why, host.transport !== undefined);
-  host.life.core = undefined;
-  host.life.rekeying?.close();
+  endRequests(host.incarnation.requests, why, host.transport !== undefined);
+  host.incarnation.core = undefined;
+  host.incarnation.rekeying?.close();
   host.inbox = [];
-  host.life.trace?.close();
+  host.incarnation.trace?.close();
   endForcing(host, new CannotForce(why));
   host.ready.reject(error ?? new NotAMember(host.options.domain, why));
   host.domain.complete();

@@ -1,14 +1,14 @@
 /** Opens a node's transport when it starts, and again when the node's address has changed. */
-import { isLater } from '../../lib/looking/inspect.js';
-import { turnAway } from '../../lib/sides/node.js';
+import { isLater } from '../../lib/inspection/inspect.js';
+import { turnAway } from '../../lib/partitions/node.js';
 import type { Transport, TransportHandlers } from '../../transport/transport.js';
 import { type Host, tell } from '../host/host.js';
 import { holdKeys } from '../host/keys.js';
 import { InvalidOption } from '../types/errors.js';
 import { streamDown, take } from './input.js';
 import { endHost } from './leave-domain.js';
-import { restart, startVoting } from './lives.js';
-import { keepNameplate } from './nameplates.js';
+import { restart, startVoting } from './restart.js';
+import { keepPidFile } from './pid-files.js';
 import { startCore } from './starting.js';
 import { openTransport } from './transport-opening.js';
 import { openDisk } from './folder.js';
@@ -46,14 +46,14 @@ export async function openHost(host: Host): Promise<void> {
     }
     host.transport = transport;
     host.phase = 'running';
-    host.log.info(`${host.life.id} opens domain '${host.options.domain}': ${transport.description}`);
-    keepNameplate(host);
+    host.log.info(`${host.incarnation.id} opens domain '${host.options.domain}': ${transport.description}`);
+    keepPidFile(host);
     startCore(host);
     startVoting(host);
     host.loop.wake();
   } catch (error) {
     const failure = error instanceof Error ? error : new Error(String(error));
-    host.log.error(`${host.life.id} cannot open domain '${host.options.domain}': ${failure.message}`);
+    host.log.error(`${host.incarnation.id} cannot open domain '${host.options.domain}': ${failure.message}`);
     endHost(host, failure);
   }
 }
@@ -61,13 +61,13 @@ export async function openHost(host: Host): Promise<void> {
 function handlers(host: Host): TransportHandlers {
   return {
     datagram(bytes, from) {
-      const { core, rekeying } = host.life;
+      const { core, rekeying } = host.incarnation;
       if (core && turnAway(core, bytes)) return;
       if (rekeying) rekeying.receive('datagram', bytes, from);
       else take(host, 'datagram', bytes, from);
     },
     stream(bytes, from) {
-      const { rekeying } = host.life;
+      const { rekeying } = host.incarnation;
       if (rekeying) rekeying.receive('stream', bytes, from);
       else take(host, 'stream', bytes, from);
     },
@@ -86,7 +86,7 @@ function handlers(host: Host): TransportHandlers {
  * address.
  *
  * The node keeps its state and waits, since it may be the last one that has the state. When it hears at the new address
- * that the domain has gone on without it, it begins a new life there.
+ * that the domain has gone on without it, it begins a new incarnation there.
  */
 async function move(host: Host, why: string): Promise<void> {
   if (host.phase !== 'running' || host.isMoving) return;
@@ -107,8 +107,9 @@ async function move(host: Host, why: string): Promise<void> {
     const heard: TransportHandlers = {
       ...own,
       datagram(bytes, from) {
-        const { core, domain, forced } = host.life;
-        // the old transport may have brought the exclusion first, and a life that is in no domain has nothing to keep
+        const { core, domain, forced } = host.incarnation;
+        // the old transport may have brought the exclusion first, and an incarnation that is in no domain has nothing
+        // to keep
         takeIf(core !== undefined && ((domain === undefined && !forced) || isLater(core, bytes)));
         own.datagram(bytes, from);
       },
@@ -120,9 +121,9 @@ async function move(host: Host, why: string): Promise<void> {
     };
     next = await openTransport(host.options, host.keys?.ring, heard);
     host.next = next;
-    host.log.warn(`${why}: ${host.life.id} waits to hear from the others at ${next.address}`);
+    host.log.warn(`${why}: ${host.incarnation.id} waits to hear from the others at ${next.address}`);
     if (hasEnded(host)) giveUp(host);
-    else takeIf(host.life.domain === undefined);
+    else takeIf(host.incarnation.domain === undefined);
   } catch (error) {
     const failure = error instanceof Error ? error.message : String(error);
     host.log.warn(`${why}; the transport cannot be opened at the new address: ${failure}; this node tries again`);

@@ -19,7 +19,7 @@ import { systemRuntime, type Runtime } from '../host/runtime.js';
 import { Ticker } from '../host/ticker.js';
 import { patchFind, refCodec } from '../messages/references.js';
 import { openHost } from './opening.js';
-import { newLife } from './starting.js';
+import { newIncarnation } from './starting.js';
 import { createLoop } from './transport-actor.js';
 import type { GroupsOptions } from '../types/options.js';
 
@@ -50,11 +50,11 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
   return (system) => {
     const nactSystem = system as unknown as NactSystem;
     refuseForeignNact(nactSystem);
-    refuseNamesake(nactSystem);
+    refuseAddressConflict(nactSystem);
     const log = withFields(options.logger, {
       domain: options.domain,
       get node() {
-        return host.life.id;
+        return host.incarnation.id;
       },
     });
     const host: Host = {
@@ -64,7 +64,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
       log,
       notes: limitedLog(log),
       actor: undefined,
-      life: newLife({ options, runtime }),
+      incarnation: newIncarnation({ options, runtime }),
       keys: undefined,
       disk: undefined,
       transport: undefined,
@@ -101,7 +101,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
     };
     const refs = refCodec(host);
     Object.assign(host, { refs, olderRefs: { ...refs, bytesOnly: true } });
-    host.domain.subscribe((state) => host.laterNodes.follow(state));
+    host.domain.subscribe((config) => host.laterNodes.follow(config));
     registerHost(host);
     logActors(host);
     patchFind(host);
@@ -129,9 +129,9 @@ function logActors({ system, log }: Host): void {
  * Throws {@link SystemNameTaken} if a system with the same name lives in this process. nact has already registered the
  * new system by then, and refs to the old one would lead to it, so the new system passes them on to the old one.
  */
-function refuseNamesake(system: NactSystem): void {
-  const namesake = hosts.get(system.name)?.system;
-  if (!namesake) return;
-  system.find = (ref) => namesake.find(ref);
+function refuseAddressConflict(system: NactSystem): void {
+  const addressConflict = hosts.get(system.name)?.system;
+  if (!addressConflict) return;
+  system.find = (ref) => addressConflict.find(ref);
   throw new SystemNameTaken(system.name);
 }

@@ -1,21 +1,21 @@
 /** Warnings about set-ups that work, and that may lose writes one day. */
 import { dirname, join } from 'node:path';
-import { hasFolder } from '../../lib/membership/state.js';
+import { hasFolder } from '../../lib/membership/configuration.js';
 import { votingIn, votersOf } from '../../lib/membership/quorum.js';
-import type { DomainState } from '../../lib/membership/state.js';
+import type { Config } from '../../lib/membership/configuration.js';
 import { escapeName } from '../disk/names.js';
 import type { Host } from '../host/host.js';
 
-/** Looks at a new state of the domain. `before` is the last one, if this process has had one. */
-export function warnOfSetup(host: Host, state: DomainState, before: DomainState | undefined): void {
-  if (before === undefined && state.number === 1) warnOfSilentSeeds(host);
-  if (state.nodes !== before?.nodes) warnOfVoters(host, state, before);
-  if (state.rules.quorum === 'verified-deaths') warnOfOtherDirectories(host, state, before);
+/** Looks at a new configuration of the domain. `before` is the last one, if this process has had one. */
+export function warnOfSetup(host: Host, config: Config, before: Config | undefined): void {
+  if (before === undefined && config.number === 1) warnOfSilentSeeds(host);
+  if (config.nodes !== before?.nodes) warnOfVoters(host, config, before);
+  if (config.rules.quorum === 'verified-deaths') warnOfOtherDirectories(host, config, before);
 }
 
 /** Says which number of voters is in force, and whether this node's number and the domain's size fit it. */
-function warnOfVoters({ options, log }: Host, state: DomainState, before: DomainState | undefined): void {
-  const voters = votersOf(state);
+function warnOfVoters({ options, log }: Host, config: Config, before: Config | undefined): void {
+  const voters = votersOf(config);
   if (voters === 0) return;
   const isNew = before === undefined || votersOf(before) !== voters;
   if (isNew && options.voters > 0 && options.voters !== voters)
@@ -23,7 +23,7 @@ function warnOfVoters({ options, log }: Host, state: DomainState, before: Domain
       `this node has voters: ${options.voters}, and ${voters} is in force until all voters have the same number`,
     );
   else if (isNew) log.info(`the domain has ${voters} voters`);
-  const count = votingIn(state).length;
+  const count = votingIn(config).length;
   if (count <= voters || (!isNew && count <= votingIn(before).length)) return;
   log.warn(
     `${count} nodes vote, and the option voters says ${voters}. If that stays so, a restart during a cut can begin a ` +
@@ -31,8 +31,8 @@ function warnOfVoters({ options, log }: Host, state: DomainState, before: Domain
   );
 }
 
-function warnOfSilentSeeds({ options, transport, life, log }: Host): void {
-  if (options.voters > 0 || !transport?.hasSeeds || life.core?.membership.peers.size !== 0) return;
+function warnOfSilentSeeds({ options, transport, incarnation, log }: Host): void {
+  if (options.voters > 0 || !transport?.hasSeeds || incarnation.core?.membership.peers.size !== 0) return;
   log.warn(
     `this node founds domain '${options.domain}' while its seeds are silent. If they run behind a bad network, there ` +
       'are two domains, and one loses its writes. Give all nodes the option voters, such as voters: 3',
@@ -40,10 +40,10 @@ function warnOfSilentSeeds({ options, transport, life, log }: Host): void {
 }
 
 /** The processes of one machine share a directory as a rule. Otherwise two projects have most likely met. */
-function warnOfOtherDirectories({ disk, runtime, options, log }: Host, state: DomainState, before?: DomainState): void {
-  if (!disk || state.nodes === before?.nodes) return;
+function warnOfOtherDirectories({ disk, runtime, options, log }: Host, config: Config, before?: Config): void {
+  if (!disk || config.nodes === before?.nodes) return;
   const directory = dirname(disk.folder.path);
-  const strangers = state.nodes
+  const strangers = config.nodes
     .filter((node) => hasFolder(node) && !before?.nodes.some(({ id }) => id === node.id))
     .filter(({ name }) => !runtime.files.exists(join(directory, escapeName(name))));
   if (strangers.length === 0) return;

@@ -1,17 +1,17 @@
-/** Begins a node's life: creates the core with the options from the user and the transport. */
+/** Begins a node's incarnation: creates the core with the options from the user and the transport. */
 import { nodeId } from '../../lib/ids.js';
 import type { Forced } from '../../lib/membership/outputs.js';
 import { bareIdMark } from '../../lib/membership/deaths.js';
 import { withTimes, asReturning } from '../../lib/wire/capabilities.js';
 import { createNode, defaults } from '../../lib/node/node.js';
 import type { FormerNode } from '../../lib/state/options.js';
-import { KeyPair } from '../../transport/sealing/key-agreement.js';
-import { Rekeying, rekeyingBytes } from '../../transport/sealing/rekeying.js';
+import { KeyPair } from '../../transport/encryption/key-agreement.js';
+import { Rekeying, rekeyingBytes } from '../../transport/encryption/rekeying.js';
 import type { Transport } from '../../transport/transport.js';
 import { authorizeFor } from '../host/authorizing.js';
 import { writeSummaries } from '../host/summaries.js';
 import type { Host } from '../host/host.js';
-import type { Life } from '../host/life.js';
+import type { IncarnationState } from '../host/incarnation-state.js';
 import { noticesStalls } from '../host/options.js';
 import { openTrace } from '../host/trace-writer.js';
 import { createRequests } from '../queues/requests.js';
@@ -26,16 +26,16 @@ const windowBytesMax = 4 * 1024 * 1024;
  */
 const challengeLimit = 2 ** 47;
 
-/** Creates a life, the first one or the one after `former`. The core is added when the transport is open. */
-export function newLife(
-  { options, runtime, life: former }: Pick<Host, 'options' | 'runtime'> & Partial<Pick<Host, 'life'>>,
+/** Creates an incarnation, the first one or the one after `former`. The core is added when the transport is open. */
+export function newIncarnation(
+  { options, runtime, incarnation: former }: Pick<Host, 'options' | 'runtime'> & Partial<Pick<Host, 'incarnation'>>,
   forced?: Forced,
-): Life {
+): IncarnationState {
   const incarnation = runtime.incarnation();
   const id = nodeId(options.name, incarnation);
   return {
     id,
-    incarnation,
+    number: incarnation,
     forced,
     outboxes: new Map(),
     lastLeft: 0,
@@ -50,24 +50,24 @@ export function newLife(
   };
 }
 
-/** Creates the core of the current life, with what the last one has passed on. The transport must be open. */
+/** Creates the core of the current incarnation, with what the last one has passed on. The transport must be open. */
 export function startCore(host: Host, former?: FormerNode): void {
-  const { options, life, transport, runtime } = host;
+  const { options, incarnation, transport, runtime } = host;
   if (!transport) return;
-  const rekeying = (life.rekeying = options.rekey ? rekeyOver(host, transport) : undefined);
+  const rekeying = (incarnation.rekeying = options.rekey ? rekeyOver(host, transport) : undefined);
   host.wall = runtime.wall() - runtime.now();
   const share = Math.floor(transport.receiveBufferBytes * windowShare);
-  life.core = createNode(
+  incarnation.core = createNode(
     {
       domain: options.domain,
       name: options.name,
-      incarnation: life.incarnation,
+      incarnation: incarnation.number,
       address: transport.address,
       wall: host.wall,
       seed: runtime.random(2 ** 31),
-      trace: life.trace !== undefined,
+      trace: incarnation.trace !== undefined,
       minimumNodes: options.minimumNodes,
-      founds: life.forced === 'found',
+      bootstraps: incarnation.forced === 'found',
       weight: options.weight,
       process: runtime.process,
       metadata: withTimes(former ? asReturning(options.metadata) : options.metadata, options),
@@ -75,7 +75,7 @@ export function startCore(host: Host, former?: FormerNode): void {
       publicKey: rekeying?.keyPair.publicKey ?? '',
       versions: defaults.versions,
       authorize: authorizeFor(host),
-      summaries: (looker) => writeSummaries(host, looker),
+      summaries: (observerIdentity) => writeSummaries(host, observerIdentity),
       // no challenge where nobody can forge an address, or where no outsider can send
       challenge: transport.isLocal || transport.isProtected ? null : () => 1 + runtime.random(challengeLimit),
       quorum: quorumOf(host, transport),
@@ -111,9 +111,12 @@ function quorumOf(host: Host, transport: Transport): 'majority' | 'verified-deat
 /** The nodes that have found a domain with the default quorum of earlier releases. */
 const amongEarlier = new WeakSet<Host>();
 
-/** Without /proc, earlier releases default to `majority`. True if a domain refuses this node for that, and its next life follows suit. */
+/**
+ * Without /proc, earlier releases default to `majority`. True if a domain refuses this node for that, and its next
+ * incarnation follows suit.
+ */
 export function followsRefusal(host: Host, why: string): boolean {
-  const isDefault = host.options.quorum === undefined && host.life.core?.options.quorum === 'verified-deaths';
+  const isDefault = host.options.quorum === undefined && host.incarnation.core?.options.quorum === 'verified-deaths';
   if (!isDefault || !host.runtime.process.startsWith(bareIdMark) || !why.includes("quorum is 'majority'")) return false;
   amongEarlier.add(host);
   return true;
@@ -121,16 +124,16 @@ export function followsRefusal(host: Host, why: string): boolean {
 
 /** Encrypts messages and states with group keys on their way to the transport. */
 function rekeyOver(host: Host, transport: Transport): Rekeying {
-  const { life } = host;
+  const { incarnation } = host;
   return new Rekeying({
     domain: host.options.domain,
-    self: life.id,
+    self: incarnation.id,
     keyPair: new KeyPair(),
     transport,
     clock: host.runtime,
     take: (kind, bytes, from) => take(host, kind, bytes, from),
     streamDown: (to, why) => {
-      if (host.life === life) streamDown(host, to, why, false);
+      if (host.incarnation === incarnation) streamDown(host, to, why, false);
     },
     warn: (message) => host.log.warn(message),
   });

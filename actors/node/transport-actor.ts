@@ -3,19 +3,19 @@
  * run loop, the actor steps the core with all these events and carries out the effects, in order. So it sends packets,
  * and feeds the members' mailboxes.
  */
-import { gauge } from '../../lib/looking/inspect.js';
-import { nextTick, ready, step } from '../../lib/sides/node.js';
+import { gauge } from '../../lib/inspection/inspect.js';
+import { nextTick, ready, step } from '../../lib/partitions/node.js';
 import type { Node } from '../../lib/state/node.js';
 import { apart, releaseStorage } from '../host/calls.js';
 import { followClock } from '../host/clock.js';
-import type { Host, Member } from '../host/host.js';
+import type { Host, LocalMember } from '../host/host.js';
 import { RunLoop } from '../host/run-loop.js';
 import type { Runtime } from '../host/runtime.js';
 import type { TraceWriter } from '../host/trace-writer.js';
 import { runBatch } from '../member/group-actor.js';
 import { perform } from './effects.js';
 import { consentDeadline } from './ending.js';
-import { restartAfterBug, conclude } from './lives.js';
+import { restartAfterBug, conclude } from './restart.js';
 
 /**
  * The actor carries out effects after this many packets, not only at the end of a turn. So acknowledgements leave while
@@ -26,12 +26,12 @@ const packetsPerBatch = 8;
 const gaugeMillis = 1000;
 
 /** The run loop of a node. It polls by a nact message to the transport actor, which also takes the blame for its errors. */
-export function createLoop(runtime: Runtime, hostOf: () => Host): RunLoop<Member> {
+export function createLoop(runtime: Runtime, hostOf: () => Host): RunLoop<LocalMember> {
   return new RunLoop(runtime.scheduler, {
     requestPoll: () => hostOf().actor?.dispatch(pollMessage),
     guard: (turn) => guard(hostOf(), turn),
     mustPoll() {
-      const { core } = hostOf().life;
+      const { core } = hostOf().incarnation;
       // a tick judges silence, so it belongs behind the event loop's look at the sockets (E6)
       return core !== undefined && runtime.now() >= nextTick(core);
     },
@@ -54,12 +54,12 @@ function guard({ tracing, actor }: Host, turn: () => void): void {
 
 /** Steps the core with all events since the last turn. */
 function stepCore(host: Host, now: number): void {
-  const { core } = host.life;
+  const { core } = host.incarnation;
   if (!core) return;
   try {
     const events = host.inbox;
     host.inbox = [];
-    host.life.posted = 0;
+    host.incarnation.posted = 0;
     followClock(host);
     let packets = 0;
     for (const event of events) {
@@ -67,8 +67,8 @@ function stepCore(host: Host, now: number): void {
       // only packets count here: own multicasts wait for the end of the turn, to be packed together
       if ((event.kind !== 'datagram' && event.kind !== 'stream') || ++packets % packetsPerBatch !== 0) continue;
       perform(host, ready(core, now));
-      // the effects may have ended this life, and the rest of the batch was for it
-      if (host.life.core !== core) return;
+      // the effects may have ended this incarnation, and the rest of the batch was for it
+      if (host.incarnation.core !== core) return;
     }
     // if the array has grown old, it would keep the payloads alive until a major collection
     events.length = 0;
@@ -76,16 +76,19 @@ function stepCore(host: Host, now: number): void {
     const behind = host.ticker.isBehind(due, now, packets > 0);
     if (now >= due) step(core, { kind: 'tick', behind }, now);
     const effects = ready(core, now);
-    if (host.life.trace && now - host.gaugedAt >= gaugeMillis) traceGauge(host, core, host.life.trace, now);
+    if (host.incarnation.trace && now - host.gaugedAt >= gaugeMillis)
+      traceGauge(host, core, host.incarnation.trace, now);
     perform(host, effects);
-    if (now >= consentDeadline(host) && host.life.core) {
-      host.log.warn(`${host.life.id} leaves without the consent of the other nodes: they did not give it in time`);
+    if (now >= consentDeadline(host) && host.incarnation.core) {
+      host.log.warn(
+        `${host.incarnation.id} leaves without the consent of the other nodes: they did not give it in time`,
+      );
       void conclude(host, 'left', undefined);
     }
   } catch (error) {
     restartAfterBug(host, error);
   }
-  if (host.life.core) host.ticker.arm(Math.min(nextTick(host.life.core), consentDeadline(host)), now);
+  if (host.incarnation.core) host.ticker.arm(Math.min(nextTick(host.incarnation.core), consentDeadline(host)), now);
 }
 
 /** Records the size of the buffers in the trace. The record is written with the next batch. */

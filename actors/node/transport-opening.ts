@@ -2,7 +2,7 @@
  * Opens a transport with the options of the user. Refuses to send unencrypted messages beyond this machine unless the
  * user allows that.
  */
-import { ExposedError } from '../../transport/sealing/exposure.js';
+import { ExposedError } from '../../transport/encryption/exposure.js';
 import type { Keyring } from '../../transport/keyring.js';
 import type { Transport, TransportHandlers } from '../../transport/transport.js';
 import { InvalidOption } from '../types/errors.js';

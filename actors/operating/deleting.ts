@@ -5,10 +5,10 @@
 import { nameOf } from '../../lib/ids.js';
 import { groupNameBytesMax } from '../../lib/limits.js';
 import { isLeaving } from '../../lib/member/phase.js';
-import { buriedBy, deathMarkOf, isBefore, markedBy, momentOf } from '../../lib/membership/restart/ledger.js';
+import { deletedGroupOf, deletionMarkerOf, isBefore, markedBy, momentOf } from '../../lib/membership/restart/ledger.js';
 import { holdersOf } from '../../lib/membership/roster.js';
-import { isDivisible } from '../../lib/wire/capabilities.js';
-import { type DomainState, type GroupSettings, membershipIn } from '../../lib/membership/state.js';
+import { isPartitionable } from '../../lib/wire/capabilities.js';
+import { type Config, type GroupSettings, membershipIn } from '../../lib/membership/configuration.js';
 import { type Host, tell } from '../host/host.js';
 import { deletionOf, sweepLogs } from '../member/durable/dead-logs.js';
 import { beginLeave } from '../member/lifecycle.js';
@@ -28,72 +28,74 @@ const endings = new WeakMap<Host, Map<string, Promise<unknown>>>();
 const held = new WeakMap<Host, Set<string>>();
 
 /** The durable groups that a node knows of. */
-export function storedGroups({ life }: Host): string[] {
-  return [...(life.core?.membership.ledger.rolls.keys() ?? [])].filter((name) => buriedBy(name) === undefined);
+export function storedGroups({ incarnation }: Host): string[] {
+  return [...(incarnation.core?.membership.ledger.groupRecords.keys() ?? [])].filter(
+    (name) => deletedGroupOf(name) === undefined,
+  );
 }
 
 /** Has the domain delete a group. Resolves with the names of the nodes that had a member. Rejects with the remedy. */
 export async function deleteGroup(host: Host, group: string): Promise<string[]> {
-  const { life } = host;
-  const mark = deathMarkOf(group);
+  const { incarnation } = host;
+  const mark = deletionMarkerOf(group);
   const marks = held.get(host) ?? new Set();
-  const members = checkedState(host, group, marks.has(mark)).groups.get(group)?.members ?? [];
+  const members = checkedConfig(host, group, marks.has(mark)).groups.get(group)?.members ?? [];
   held.set(host, marks.add(mark));
   tell(host, { kind: 'join-group', group: mark, settings: markSettings });
-  const isMarked = (): boolean => membershipIn(life.domain?.groups.get(mark), life.id) !== undefined;
+  const isMarked = (): boolean => membershipIn(incarnation.domain?.groups.get(mark), incarnation.id) !== undefined;
   try {
-    const isDone = await until(host, () => isMarked() && life.domain?.groups.has(group) === false);
+    const isDone = await until(host, () => isMarked() && incarnation.domain?.groups.has(group) === false);
     if (!isDone) {
-      const left = life.domain?.groups.get(group)?.members.map(({ node }) => node) ?? [];
+      const left = incarnation.domain?.groups.get(group)?.members.map(({ node }) => node) ?? [];
       const why = isMarked() ? `its members at ${left.join(', ')} have not ended` : 'the domain has not agreed';
       throw new RequestFailed('uncertain', `'${group}' may be deleted only in part, since ${why}: repeat the command`);
     }
   } finally {
-    if (host.life === life) tell(host, { kind: 'leave-group', group: mark, abort: true });
+    if (host.incarnation === incarnation) tell(host, { kind: 'leave-group', group: mark, abort: true });
     // a member that joins while the mark stands would be ended
     await until(host, () => !isMarked());
     marks.delete(mark);
   }
-  const why = whyHeld(life.domain, group);
+  const why = whyHeld(incarnation.domain, group);
   if (why !== undefined) throw new RequestFailed('uncertain', `the members of '${group}' have ended, but ${why}`);
   return members.map(({ node }) => nameOf(node));
 }
 
-/** The state of the domain, if the group can be deleted in it. */
-function checkedState(host: Host, group: string, isUnderWay: boolean): DomainState {
-  const { core, domain: state } = host.life;
+/** The configuration, if the group can be deleted in it. */
+function checkedConfig(host: Host, group: string, isUnderWay: boolean): Config {
+  const { core, domain: config } = host.incarnation;
   const refusal = (why: string): Error => new RequestFailed('failed', `'${group}' is not deleted: ${why}`);
-  if (!state || !core?.quorate)
+  if (!config || !core?.quorate)
     throw refusal('the domain has no quorum; bring its nodes back, or run nact-groups force');
-  const settings = state.groups.get(group)?.settings;
-  const older = state.nodes.filter((node) => !node.capabilities.keepsRoster);
+  const settings = config.groups.get(group)?.settings;
+  const older = config.nodes.filter((node) => !node.capabilities.keepsRoster);
   if (older.length > 0) throw outdated(older);
-  const why = whyHeld(state, group);
+  const why = whyHeld(config, group);
   if (why !== undefined) throw refusal(why);
   if (markedBy(group) !== undefined || (!settings && !storedGroups(host).includes(group)))
     throw new RequestFailed('missing', `the domain has no group '${group}'`);
   if (isUnderWay) throw refusal('another operator is just deleting it');
-  if (Buffer.byteLength(deathMarkOf(group)) > groupNameBytesMax) throw refusal('its name has no room for a mark');
-  if (settings && isDivisible(settings))
+  if (Buffer.byteLength(deletionMarkerOf(group)) > groupNameBytesMax) throw refusal('its name has no room for a mark');
+  if (settings && isPartitionable(settings))
     throw refusal(
       "with whenCut: 'both', a node that is cut off would bring its state back; use map clear, or stop its members",
     );
-  return state;
+  return config;
 }
 
 /** Why a node that is out of the domain could bring the state back; undefined if none could. */
-function whyHeld(state: DomainState | undefined, group: string): string | undefined {
-  const holders = holdersOf(state ?? null).filter(({ groups }) => groups.includes(group));
+function whyHeld(config: Config | undefined, group: string): string | undefined {
+  const holders = holdersOf(config ?? null).filter(({ groups }) => groups.includes(group));
   if (holders.length === 0) return undefined;
   const who = holders.map(({ id }) => id).join(', ');
   return `${who} is cut off, and would bring the state back; repair the network or start that node again, and repeat the command`;
 }
 
-/** False if the condition does not hold in time, or this life of the node ends. */
+/** False if the condition does not hold in time, or this incarnation of the node ends. */
 async function until(host: Host, holds: () => boolean): Promise<boolean> {
-  const { life, runtime } = host;
+  const { incarnation, runtime } = host;
   for (const end = runtime.now() + patienceMillis; !holds();) {
-    if (runtime.now() >= end || life.core === undefined) return false;
+    if (runtime.now() >= end || incarnation.core === undefined) return false;
     await new Promise<void>((resolve) => runtime.after(lookMillis, resolve));
   }
   return true;
@@ -102,7 +104,7 @@ async function until(host: Host, holds: () => boolean): Promise<boolean> {
 /** Resolves when this node has removed its files of a deleted group. Rejects if it cannot. */
 export async function confirmDeletion(host: Host, group: string): Promise<null> {
   const isKnown = await until(host, () => !storedGroups(host).includes(group) || isDeletedLately(host, group));
-  if (!isKnown) throw new RequestFailed('failed', `${host.life.id} has not heard that '${group}' is deleted`);
+  if (!isKnown) throw new RequestFailed('failed', `${host.incarnation.id} has not heard that '${group}' is deleted`);
   await sweepLogs(host, [group], false, endings.get(host)?.get(group));
   return null;
 }
@@ -110,22 +112,24 @@ export async function confirmDeletion(host: Host, group: string): Promise<null> 
 /** True if a program has opened the group again since a deletion. */
 function isDeletedLately(host: Host, group: string): boolean {
   const deletion = deletionOf(host, group);
-  const { domain } = host.life;
+  const { domain } = host.incarnation;
   const members = domain?.groups.get(group)?.members ?? [];
   if (!domain || !deletion || members.length === 0) return false;
   return members.every(({ joined }) => isBefore(deletion, momentOf(domain.id, joined)));
 }
 
 /** Ends the members of groups that are being deleted, or were while this node was away, and removes dead logs. */
-export function followDeletions(host: Host, state: DomainState, before: DomainState | undefined): void {
-  for (const name of state.groups.keys()) {
+export function followDeletions(host: Host, config: Config, before: Config | undefined): void {
+  for (const name of config.groups.keys()) {
     const group = markedBy(name);
     if (group === undefined) continue;
     endMembers(host, group);
-    if (!state.groups.has(group)) sweep(host, [group], true);
+    if (!config.groups.has(group)) sweep(host, [group], true);
   }
-  if (before?.id === state.id && before.number + 1 === state.number) return;
-  const buried = [...(host.life.core?.membership.ledger.rolls.keys() ?? [])].flatMap((name) => buriedBy(name) ?? []);
+  if (before?.id === config.id && before.number + 1 === config.number) return;
+  const buried = [...(host.incarnation.core?.membership.ledger.groupRecords.keys() ?? [])].flatMap(
+    (name) => deletedGroupOf(name) ?? [],
+  );
   for (const group of buried) {
     if (before?.groups.has(group) && isBefore(momentOf(before.id, before.number), deletionOf(host, group)))
       endMembers(host, group);

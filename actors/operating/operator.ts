@@ -1,47 +1,58 @@
 /**
  * The client of the admin RPC: it picks a node for each request, and fails over to the next. It works alike outside a
- * domain and within a node, since it knows the domain only through a {@link Line}.
+ * domain and within a node, since it knows the domain only through a {@link AdminChannel}.
  *
  * It never sends a change to a second node if the first may have received it.
  */
 import type { Incarnation } from '../../lib/ids.js';
-import type { Errand } from '../../lib/looking/errands.js';
-import { type DomainState, type NodeInfo, nodeOf } from '../../lib/membership/state.js';
-import { type Action, type Answer, failures, reads, type Request, RequestFailed, type Requests } from './requests.js';
-import { type Clock, type Identity, Session } from './session.js';
+import type { AdminRpc } from '../../lib/inspection/admin-rpc.js';
+import { type Config, type NodeInfo, nodeOf } from '../../lib/membership/configuration.js';
+import {
+  type Action,
+  type AdminAnswer,
+  failures,
+  reads,
+  type AdminRequest,
+  RequestFailed,
+  type AdminActions,
+} from './requests.js';
+import { type SessionClock, type Identity, AdminSession } from './session.js';
 import { decodeShown, encodeShown } from './values.js';
 
 /** How long an operator waits by default, in milliseconds. */
 const waitMillis = 20_000;
-/** A node gets this long to answer a greeting before the next one is asked, in milliseconds. */
-const greetingMillis = 2000;
+/** A node gets this long to answer a handshake before the next one is asked, in milliseconds. */
+const handshakeMillis = 2000;
 /** Time between two looks at the domain, in milliseconds. */
 const lookMillis = 25;
 /** A session that was unused for this long is not used again, since the node may forget it any time. In milliseconds. */
 const staleMillis = 20_000;
 
 /** An operator's way to a domain. */
-export interface Line {
+export interface AdminChannel {
   readonly identity: Identity;
-  readonly clock: Clock;
-  /** The latest state of the domain that is known here. */
-  state(): DomainState | null;
+  readonly clock: SessionClock;
+  /** The latest configuration of the domain that is known here. */
+  config(): Config | null;
   /** Why no state is known. `refused` ends the wait for one. */
   whyUnknown(): RequestFailed;
   /** Nodes with lower numbers are asked first. */
   distance(node: NodeInfo): number;
-  send(to: NodeInfo, message: Omit<Errand, 'proof'>): void;
+  send(to: NodeInfo, message: Omit<AdminRpc, 'proof'>): void;
 }
 
 /** Options of a request. */
-export interface AskOptions {
+export interface AdminRequestOptions {
   /** How long to wait for a node, and then for its answer, in milliseconds. Default 20,000. */
   readonly wait?: number;
 }
 
 /** See the top of this file. */
 export class Operator {
-  readonly #sessions = new Map<Incarnation, { readonly number: number; readonly session: Session; usedAt: number }>();
+  readonly #sessions = new Map<
+    Incarnation,
+    { readonly number: number; readonly session: AdminSession; usedAt: number }
+  >();
   /** The end of the last call to each node. */
   readonly #turns = new Map<Incarnation, Promise<unknown>>();
   /** The node that has answered last. Asking it first keeps the pages of a list at one node. */
@@ -49,20 +60,20 @@ export class Operator {
   #opened = 0;
   #isClosed = false;
 
-  constructor(private readonly line: Line) {}
+  constructor(private readonly line: AdminChannel) {}
 
   /** Asks a node that has the group for an action. Rejects with {@link RequestFailed}. */
   ask<A extends Action>(
     group: string | null,
     action: A,
-    args: Requests[A]['args'],
-    options?: AskOptions,
-  ): Promise<Requests[A]['answer']> {
-    return this.send({ group, action, args }, options) as Promise<Requests[A]['answer']>;
+    args: AdminActions[A]['args'],
+    options?: AdminRequestOptions,
+  ): Promise<AdminActions[A]['answer']> {
+    return this.send({ group, action, args }, options) as Promise<AdminActions[A]['answer']>;
   }
 
   /** As {@link ask}, for any action. */
-  async send(request: Request, { wait = waitMillis }: AskOptions = {}): Promise<unknown> {
+  async send(request: AdminRequest, { wait = waitMillis }: AdminRequestOptions = {}): Promise<unknown> {
     const { clock } = this.line;
     await this.domain(wait);
     for (const end = clock.now() + wait; ; await this.#pause()) {
@@ -82,7 +93,7 @@ export class Operator {
   }
 
   /** Sends a request to one node, after the earlier ones to that node. */
-  sendTo(node: NodeInfo, request: Request, { wait = waitMillis }: AskOptions = {}): Promise<unknown> {
+  sendTo(node: NodeInfo, request: AdminRequest, { wait = waitMillis }: AdminRequestOptions = {}): Promise<unknown> {
     const { incarnation } = node;
     const call = () => this.#call(node, request, wait);
     const turn = (this.#turns.get(incarnation) ?? Promise.resolve()).then(call, call);
@@ -90,19 +101,19 @@ export class Operator {
     return turn.finally(() => this.#turns.get(incarnation) === turn && this.#turns.delete(incarnation));
   }
 
-  /** Resolves with the state of the domain, as soon as one is known. Rejects with {@link RequestFailed}. */
-  async domain(wait = waitMillis): Promise<DomainState> {
+  /** Resolves with the configuration, as soon as one is known. Rejects with {@link RequestFailed}. */
+  async domain(wait = waitMillis): Promise<Config> {
     const { line } = this;
     for (const end = line.clock.now() + wait; ; await this.#pause()) {
-      const state = line.state();
-      if (state !== null) return state;
+      const config = line.config();
+      if (config !== null) return config;
       const why = line.whyUnknown();
       if (why.code === 'refused' || line.clock.now() >= end || this.#isClosed) throw why;
     }
   }
 
   /** Takes in a message of a node. */
-  take(source: Incarnation, { session, said }: Errand): void {
+  take(source: Incarnation, { session, said }: AdminRpc): void {
     const known = this.#sessions.get(source);
     if (known?.number === session) known.session.take(said);
   }
@@ -119,9 +130,9 @@ export class Operator {
   }
 
   /** The nodes that may take a request, the best first. Throws if there are none. */
-  #nodesFor(state: DomainState, { group, action }: Request): NodeInfo[] {
-    const members = (state.groups.get(group ?? '')?.members ?? []).flatMap(({ node }) => nodeOf(state, node) ?? []);
-    const able = group === null || (action === 'group.delete' && members.length === 0) ? state.nodes : members;
+  #nodesFor(config: Config, { group, action }: AdminRequest): NodeInfo[] {
+    const members = (config.groups.get(group ?? '')?.members ?? []).flatMap(({ node }) => nodeOf(config, node) ?? []);
+    const able = group === null || (action === 'group.delete' && members.length === 0) ? config.nodes : members;
     if (able.length === 0) throw new RequestFailed('missing', `no node has a member of '${String(group)}'`);
     const later = able.filter((node) => node.capabilities.keepsRoster);
     if (later.length === 0) throw outdated(able);
@@ -129,8 +140,8 @@ export class Operator {
     return later.sort((one, other) => rank(one) - rank(other));
   }
 
-  async #call(node: NodeInfo, request: Request, wait: number): Promise<unknown> {
-    const session = await this.#sessionWith(node, Math.min(wait, greetingMillis));
+  async #call(node: NodeInfo, request: AdminRequest, wait: number): Promise<unknown> {
+    const session = await this.#sessionWith(node, Math.min(wait, handshakeMillis));
     const bytes = await session.call(encodeShown(request), wait).catch((error: unknown) => {
       if (!(error instanceof RequestFailed) || error.code !== 'uncertain') throw error;
       if (reads.has(request.action)) throw new RequestFailed('silent', error.message);
@@ -145,7 +156,7 @@ export class Operator {
     return answer.value;
   }
 
-  async #sessionWith(node: NodeInfo, millis: number): Promise<Session> {
+  async #sessionWith(node: NodeInfo, millis: number): Promise<AdminSession> {
     const { line } = this;
     if (this.#isClosed) throw new RequestFailed('silent', 'the operator has ended');
     for (const [other, { session, usedAt }] of this.#sessions) {
@@ -158,7 +169,7 @@ export class Operator {
       return known.session;
     }
     const number = this.#opened++;
-    const session = new Session(node.id, line.clock, (said) => line.send(node, { session: number, said }));
+    const session = new AdminSession(node.id, line.clock, (said) => line.send(node, { session: number, said }));
     this.#sessions.set(node.incarnation, { number, session, usedAt: line.clock.now() });
     await session.open(line.identity, millis);
     return session;
@@ -174,8 +185,8 @@ export function outdated(nodes: readonly NodeInfo[]): RequestFailed {
   );
 }
 
-function answerIn(bytes: Uint8Array): Answer {
-  const answer = decodeShown(bytes) as Answer | null;
+function answerIn(bytes: Uint8Array): AdminAnswer {
+  const answer = decodeShown(bytes) as AdminAnswer | null;
   if (answer?.ok === true) return answer;
   // a later release may know more codes
   return { ok: false, code: failures.find((code) => code === answer?.code) ?? 'failed', why: String(answer?.why) };

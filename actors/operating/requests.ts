@@ -6,13 +6,13 @@
  */
 
 /** A user's value in the library's codec. */
-export type Encoded = Uint8Array;
+export type EncodedValue = Uint8Array;
 
 /** An entry of a map. `expiresAt` is null for never. */
-export type EntryRow = readonly [key: string, value: Encoded, expiresAt: number | null];
+export type EntryRow = readonly [key: string, value: EncodedValue, expiresAt: number | null];
 
 /** False in `isCurrent`: the node is cut off, so the answer may be out of date. */
-interface Read {
+interface AdminRead {
   readonly isCurrent: boolean;
 }
 
@@ -20,22 +20,22 @@ interface Read {
 export const jobStates = ['waiting', 'delayed', 'running', 'done', 'failed'] as const;
 
 /** The state of a job. */
-export type JobState = (typeof jobStates)[number];
+export type JobStage = (typeof jobStates)[number];
 
 /** A job. A list leaves out a value that is large, and gives only its size in bytes. */
 export interface JobRow {
   readonly id: string;
-  readonly state: JobState;
+  readonly state: JobStage;
   readonly attempt: number;
   readonly priority: number;
   readonly addedAt: number;
   readonly dueAt: number;
   readonly error: string | null;
   readonly stack: string | null;
-  readonly data: Encoded | number;
-  readonly result: Encoded | number;
-  readonly cause: Encoded | number;
-  readonly progress: Encoded | number;
+  readonly data: EncodedValue | number;
+  readonly result: EncodedValue | number;
+  readonly cause: EncodedValue | number;
+  readonly progress: EncodedValue | number;
 }
 
 /** A lock or a lead that somebody holds. */
@@ -48,13 +48,13 @@ export interface LockRow {
 }
 
 /** The arguments and the answer of each action. */
-export interface Requests {
+export interface AdminActions {
   /** The durable groups that a node knows of, also those without members. It needs no group. */
   'groups.stored': { args: null; answer: readonly string[] };
 
   'map.describe': {
     args: null;
-    answer: Read & {
+    answer: AdminRead & {
       readonly name: string;
       readonly entries: number;
       readonly bytes: number;
@@ -67,21 +67,28 @@ export interface Requests {
   /** Keys in the order of their UTF-16 units, beginning behind `after`. A page may be shorter than `limit`. */
   'map.keys': {
     args: { readonly prefix: string; readonly after: string | null; readonly limit: number };
-    answer: Read & { readonly keys: readonly string[]; readonly hasMore: boolean };
+    answer: AdminRead & { readonly keys: readonly string[]; readonly hasMore: boolean };
   };
   'map.get': {
     args: { readonly key: string };
-    answer: Read & {
-      readonly entry: { readonly value: Encoded; readonly version: number; readonly expiresAt: number | null } | null;
+    answer: AdminRead & {
+      readonly entry: {
+        readonly value: EncodedValue;
+        readonly version: number;
+        readonly expiresAt: number | null;
+      } | null;
     };
   };
   /** The entries as of one moment, a page at a time. `cursor` is null for the first page, and in the answer to the last. */
   'map.export': {
     args: { readonly prefix: string; readonly cursor: string | null };
-    answer: Read & { readonly rows: readonly EntryRow[]; readonly cursor: string | null };
+    answer: AdminRead & { readonly rows: readonly EntryRow[]; readonly cursor: string | null };
   };
   /** `ttl` is in milliseconds, and null for never. */
-  'map.set': { args: { readonly key: string; readonly value: Encoded; readonly ttl: number | null }; answer: null };
+  'map.set': {
+    args: { readonly key: string; readonly value: EncodedValue; readonly ttl: number | null };
+    answer: null;
+  };
   /** Answers false if there was no entry. */
   'map.delete': { args: { readonly key: string }; answer: boolean };
   'map.clear': { args: null; answer: null };
@@ -93,18 +100,18 @@ export interface Requests {
 
   'jobs.describe': {
     args: null;
-    answer: Read & {
+    answer: AdminRead & {
       readonly name: string;
-      readonly counts: Readonly<Record<JobState, number>>;
+      readonly counts: Readonly<Record<JobStage, number>>;
       readonly isPaused: boolean;
     };
   };
   /** The first `limit` jobs in a state, without the first `offset` of them. A page may be shorter than that. */
   'jobs.list': {
-    args: { readonly state: JobState; readonly offset: number; readonly limit: number };
-    answer: Read & { readonly jobs: readonly JobRow[]; readonly hasMore: boolean };
+    args: { readonly state: JobStage; readonly offset: number; readonly limit: number };
+    answer: AdminRead & { readonly jobs: readonly JobRow[]; readonly hasMore: boolean };
   };
-  'jobs.get': { args: { readonly id: string }; answer: Read & { readonly job: JobRow | null } };
+  'jobs.get': { args: { readonly id: string }; answer: AdminRead & { readonly job: JobRow | null } };
   /** Each of these three answers with the ids of the jobs for which it has had an effect. */
   'jobs.retry': { args: { readonly ids: readonly string[] }; answer: readonly string[] };
   /** Removes a running job only with `force`. */
@@ -113,7 +120,7 @@ export interface Requests {
   'jobs.pause': { args: null; answer: null };
   'jobs.resume': { args: null; answer: null };
 
-  'locks.list': { args: null; answer: Read & { readonly locks: readonly LockRow[] } };
+  'locks.list': { args: null; answer: AdminRead & { readonly locks: readonly LockRow[] } };
   /** Answers with the names of the nodes that held it. */
   'locks.release': { args: { readonly title: string }; answer: readonly string[] };
 
@@ -124,7 +131,7 @@ export interface Requests {
 }
 
 /** The name of an action. */
-export type Action = keyof Requests;
+export type Action = keyof AdminActions;
 
 /** The actions that change nothing. An operator may repeat them at another node. */
 export const reads: ReadonlySet<string> = new Set<Action>([
@@ -141,7 +148,7 @@ export const reads: ReadonlySet<string> = new Set<Action>([
 ]);
 
 /** A request as it travels. */
-export interface Request {
+export interface AdminRequest {
   readonly group: string | null;
   readonly action: string;
   readonly args: unknown;
@@ -160,7 +167,7 @@ export interface Request {
 export const failures = ['refused', 'missing', 'outdated', 'silent', 'uncertain', 'failed'] as const;
 
 /** An answer as it travels. */
-export type Answer =
+export type AdminAnswer =
   | { readonly ok: true; readonly value: unknown }
   | { readonly ok: false; readonly code: (typeof failures)[number]; readonly why: string };
 

@@ -1,29 +1,29 @@
 /** Carries out an operator's request at a node: finds the action, asks `authorize`, writes the log, and runs it. */
 import { inspect } from 'node:util';
-import type { Looker } from '../../lib/state/options.js';
+import type { ObserverIdentity } from '../../lib/state/options.js';
 import { decodeValue, encodeValue } from '../codec/values.js';
 import { objectionToOperator } from '../host/authorizing.js';
 import type { Host } from '../host/host.js';
 import { InvalidOption, MulticastFailed } from '../types/errors.js';
 import type { OperatorAction } from '../types/operating.js';
-import { type Answer, type Request, RequestFailed } from './requests.js';
+import { type AdminAnswer, type AdminRequest, RequestFailed } from './requests.js';
 
-type Actions = Readonly<Record<string, OperatorAction>>;
+type NodeActions = Readonly<Record<string, OperatorAction>>;
 
 /** An action that every node has. It gets the request's group, which need not exist. */
 export type NodeAction = (group: string | null) => OperatorAction;
 
 /** What is on offer at each node, by group. The oldest offer of an action serves. */
-const offers = new WeakMap<Host, Map<string, Set<{ readonly actions: Actions }>>>();
+const offers = new WeakMap<Host, Map<string, Set<{ readonly actions: NodeActions }>>>();
 
 /** Offers actions until the result is called. Throws {@link InvalidOption}. */
-export function offer(host: Host, group: string, actions: Actions): () => void {
+export function offer(host: Host, group: string, actions: NodeActions): () => void {
   if (typeof group !== 'string') throw new InvalidOption(`serveOperators needs a group's name, not ${inspect(group)}`);
   for (const [name, action] of Object.entries(actions as Readonly<Record<string, OperatorAction | undefined>>)) {
     if (typeof action?.run !== 'function' || !['function', 'undefined'].includes(typeof action.changes))
       throw new InvalidOption(`the action '${name}' needs a function run, and may have a function changes`);
   }
-  const groups = offers.get(host) ?? new Map<string, Set<{ readonly actions: Actions }>>();
+  const groups = offers.get(host) ?? new Map<string, Set<{ readonly actions: NodeActions }>>();
   const all = groups.get(group) ?? new Set();
   const own = { actions };
   offers.set(host, groups.set(group, all.add(own)));
@@ -34,7 +34,7 @@ export function offer(host: Host, group: string, actions: Actions): () => void {
 export async function serve(
   host: Host,
   own: ReadonlyMap<string, NodeAction>,
-  operator: Looker,
+  operator: ObserverIdentity,
   bytes: Uint8Array,
 ): Promise<Uint8Array> {
   try {
@@ -43,33 +43,33 @@ export async function serve(
     const request = requestIn(decodeValue(bytes, host.refs));
     const action = own.get(request.action)?.(request.group) ?? offered(host, request);
     return encodeValue(
-      { ok: true, value: await carryOut(host, operator, request, action) } satisfies Answer,
+      { ok: true, value: await carryOut(host, operator, request, action) } satisfies AdminAnswer,
       host.refs,
     );
   } catch (error) {
     const code =
       error instanceof RequestFailed ? error.code : error instanceof MulticastFailed ? 'uncertain' : 'failed';
     // the round trip mends half a surrogate pair, which no message can hold
-    return encodeValue({ ok: false, code, why: Buffer.from(messageOf(error)).toString() } satisfies Answer);
+    return encodeValue({ ok: false, code, why: Buffer.from(messageOf(error)).toString() } satisfies AdminAnswer);
   }
 }
 
-function requestIn(value: unknown): Request {
-  const { group, action, args } = (value ?? {}) as Partial<Request>;
+function requestIn(value: unknown): AdminRequest {
+  const { group, action, args } = (value ?? {}) as Partial<AdminRequest>;
   if (typeof action === 'string' && (group === null || typeof group === 'string')) return { group, action, args };
   throw new RequestFailed('failed', 'the request is malformed');
 }
 
-function offered(host: Host, { group, action }: Request): OperatorAction {
+function offered(host: Host, { group, action }: AdminRequest): OperatorAction {
   const all = group !== null && host.members.has(group) ? offers.get(host)?.get(group) : undefined;
   for (const { actions } of all ?? []) if (Object.hasOwn(actions, action)) return actions[action] as OperatorAction;
-  throw new RequestFailed('missing', `${host.life.id} offers no action '${action}' in '${String(group)}'`);
+  throw new RequestFailed('missing', `${host.incarnation.id} offers no action '${action}' in '${String(group)}'`);
 }
 
 async function carryOut(
   host: Host,
-  operator: Looker,
-  { group, action, args }: Request,
+  operator: ObserverIdentity,
+  { group, action, args }: AdminRequest,
   { changes, run }: OperatorAction,
 ) {
   const operation = { action, changes: changes !== undefined };

@@ -1,15 +1,15 @@
-/** The client end of the admin RPC (`lib/looking/errands.ts`): an operator's session with one node. */
-import type { Said } from '../../lib/looking/errands.js';
-import { drawShare } from '../../transport/sealing/key-agreement.js';
+/** The client end of the admin RPC (`lib/inspection/admin-rpc.ts`): an operator's session with one node. */
+import type { Said } from '../../lib/inspection/admin-rpc.js';
+import { drawShare } from '../../transport/encryption/key-agreement.js';
 import type { Runtime } from '../host/runtime.js';
 import { RequestFailed } from './requests.js';
-import { Arrival, partOf, seal, sessionKey, unseal } from './sealing.js';
+import { PartialMessage, partOf, encryptMessage, sessionKey, decryptMessage } from './encryption.js';
 
 /** The time after which an operator repeats a message, in milliseconds. It doubles up to the second. */
 const repeatMillis = { least: 250, most: 2000 };
 
 /** A clock and its timers. */
-export type Clock = Pick<Runtime, 'now' | 'after' | 'cancel'>;
+export type SessionClock = Pick<Runtime, 'now' | 'after' | 'cancel'>;
 
 /** Who the operator says it is. `metadata` is in the form of a node's claims. */
 export interface Identity {
@@ -18,7 +18,7 @@ export interface Identity {
 }
 
 /** One session. It takes one call at a time, and is over after any failure. */
-export class Session {
+export class AdminSession {
   isOver = false;
   #key: Uint8Array | undefined;
   #number = 0;
@@ -26,7 +26,7 @@ export class Session {
 
   constructor(
     private readonly node: string,
-    private readonly clock: Clock,
+    private readonly clock: SessionClock,
     private readonly send: (said: Said) => void,
   ) {}
 
@@ -35,7 +35,7 @@ export class Session {
     this.#hear?.(said);
   }
 
-  /** Greets the node. Rejects with {@link RequestFailed}. */
+  /** Sends a handshake to the node. Rejects with {@link RequestFailed}. */
   async open(identity: Identity, millis: number): Promise<void> {
     const own = drawShare();
     const hello: Said = { kind: 'hello', ...identity, share: own.bytes };
@@ -48,8 +48,8 @@ export class Session {
   /** Sends a request and resolves with the answer. Gives up when nothing has moved for so many milliseconds. */
   async call(bytes: Uint8Array, millis: number): Promise<Uint8Array> {
     const [key, number] = [this.#key as Uint8Array, this.#number++];
-    const request = seal(key, 'request', number, bytes);
-    const answer = new Arrival();
+    const request = encryptMessage(key, 'request', number, bytes);
+    const answer = new PartialMessage();
     for (let at = 0; ;) {
       const part = partOf(request, at);
       const isNews = (said: Said): boolean =>
@@ -59,10 +59,10 @@ export class Session {
       const code = at + part.bytes.length < request.length ? 'silent' : 'uncertain';
       const reply = await this.#exchange({ kind: 'call', number, has: answer.has, ...part }, millis, code, isNews);
       if (reply.kind !== 'reply') continue;
-      const [had, sealed] = [answer.has, answer.take(reply)];
-      const whole = sealed && unseal(key, 'answer', number, sealed);
+      const [had, encrypted] = [answer.has, answer.take(reply)];
+      const whole = encrypted && decryptMessage(key, 'answer', number, encrypted);
       if (whole) return whole;
-      if (sealed || (reply.length > 0 && answer.has === had)) this.#fail('uncertain', 'has sent a malformed answer');
+      if (encrypted || (reply.length > 0 && answer.has === had)) this.#fail('uncertain', 'has sent a malformed answer');
       at = reply.has;
     }
   }

@@ -7,21 +7,21 @@ import type { Deliveries, Delivery, GroupItem } from '../../lib/events.js';
 import type { Earlier } from '../types/props.js';
 
 /**
- * An item of a member's mailbox. After `reborn` the items belong to a new life of the node. `over` is the last item:
- * the node has left its domain.
+ * An item of a member's mailbox. After `restarted` the items belong to a new incarnation of the node. `over` is the
+ * last item: the node has left its domain.
  */
 export type Item =
   | GroupItem
   /** Work of a durable member that has to happen at this point of the order. */
   | { readonly kind: 'task'; readonly run: () => Promise<void> | undefined }
-  | ({ readonly kind: 'reborn' } & Undelivered)
+  | ({ readonly kind: 'restarted' } & Undelivered)
   | { readonly kind: 'over'; readonly status: 'left' | 'excluded'; readonly why: Error };
 
-/** The multicasts of an ended life that may be lost, for a member with a `restore` function. */
+/** The multicasts of an ended incarnation that may be lost, for a member with a `restore` function. */
 export interface Undelivered extends Pick<Earlier<unknown, unknown>, 'unsent' | 'uncertain'> {
-  /** True if an operator ended that life with `forceOn`: then its state is the one to continue with. */
+  /** True if an operator ended that incarnation with `forceOn`: then its state is the one to continue with. */
   readonly forced: boolean;
-  /** True if that life had confirmed writes of a history that has lost against another. */
+  /** True if that incarnation had confirmed writes of a history that has lost against another. */
   readonly isDisplaced: boolean;
   /** Those of `unsent` without a receipt: nothing else reports their failure. */
   readonly dispatched: readonly unknown[];

@@ -3,9 +3,9 @@
  * or failed.
  *
  * A few counters hold it, so that a `dispatch` needs no object. `multicast` adds a receipt (own-receipt.ts), or
- * in a burst a ticket (tickets.ts). Numbers count up from 1 in each group and life of the node.
+ * in a burst a ticket (tickets.ts). Numbers count up from 1 in each group and incarnation of the node.
  */
-import type { Order } from '../../lib/membership/state.js';
+import type { Order } from '../../lib/membership/configuration.js';
 import { Queue } from '../../lib/queue.js';
 import { NumberRing } from './number-ring.js';
 import { Failure, type Guard } from './own-receipt.js';
@@ -32,7 +32,7 @@ export function ofClass(kind: number): { readonly order: Order; readonly uniform
   return { order: (['fifo', 'causal', 'total'] as const)[kind % 3] as Order, uniform: kind >= 3 };
 }
 
-/** This node's multicasts in one group during one life of the node. */
+/** This node's multicasts in one group during one incarnation of the node. */
 export interface Outbox extends TicketOffice {
   /** The last number in use. */
   last: number;
@@ -47,7 +47,7 @@ export interface Outbox extends TicketOffice {
   sizes: number[];
   /** nact's senders of own messages, to whom replies go, by number. */
   senders: SparseMap<number, unknown>;
-  /** The user's multicasts that flow control holds back; a new life may still send them. */
+  /** The user's multicasts that flow control holds back; a new incarnation may still send them. */
   readonly waiting: WaitingRoom;
   /** Messages that are not stable yet, oldest first, if their member wants to know what was not sent. */
   readonly kept: Queue<{ readonly number: number; readonly message: unknown }>;
@@ -92,7 +92,7 @@ class LateOutbox implements Outbox {
   }
 }
 
-/** An outbox at the start of a life. */
+/** An outbox at the start of an incarnation. */
 export function createOutbox(node: string, group: string, guard: Guard): Outbox {
   return new LateOutbox(node, group, guard);
 }
@@ -213,8 +213,8 @@ function closeTo(outbox: Outbox, number: number): void {
 }
 
 /**
- * Gives a multicast that no other node has seen a new number in a later membership, perhaps in a new life. Its receipt
- * and its sender move along. If both outboxes are the same, call {@link closeAll} first.
+ * Gives a multicast that no other node has seen a new number in a later membership, perhaps in a new incarnation. Its
+ * receipt and its sender move along. If both outboxes are the same, call {@link closeAll} first.
  */
 export function renumber(former: Outbox, old: number, outbox: Outbox, bytes: number, kind: number): number {
   redeemAll(former);
@@ -238,7 +238,8 @@ export function closeAll(outbox: Outbox): void {
 }
 
 /**
- * Ends the outbox with the node's life. Fails every multicast that is not stable, and every stable one that was not delivered here.
+ * Ends the outbox with the node's incarnation. Fails every multicast that is not stable, and every stable one that was
+ * not delivered here.
  */
 export function failRest(outbox: Outbox, why: string): void {
   const first = outbox.stable + 1;

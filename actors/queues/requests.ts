@@ -1,6 +1,6 @@
 /**
- * This node's unanswered asks and requests, by number. Numbers count up from 1 over all groups during one life of the
- * node. Each request ends exactly once.
+ * This node's unanswered asks and requests, by number. Numbers count up from 1 over all groups during one incarnation
+ * of the node. Each request ends exactly once.
  */
 import type { Effect, NodeEvent } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
@@ -10,18 +10,18 @@ import { Queue } from '../../lib/queue.js';
 const windowRequests = 1024;
 
 /** The end of a request, as the core reports it. */
-export type Ended = Omit<Extract<Effect, { kind: 'answered' }>, 'kind' | 'number' | 'got'>;
+export type RequestEnd = Omit<Extract<Effect, { kind: 'answered' }>, 'kind' | 'number' | 'got'>;
 
 /** A request from outside a group, as the core receives it. */
 export type RequestEvent = Extract<NodeEvent, { kind: 'request' }>;
 
 /** A request that has not ended. */
-export interface Pending {
+export interface PendingRequest {
   /** Undefined for an `ask` by a member in this node, which is a multicast. */
   event?: RequestEvent | undefined;
   /** The name of the codec that encoded its payload. */
   codec?: string;
-  /** Moves a request that was sent to nobody into a new life of the node. */
+  /** Moves a request that was sent to nobody into a new incarnation of the node. */
   move?(node: NodeId, number: number): void;
   /** Bytes that are kept until it ends. */
   readonly bytes: number;
@@ -31,20 +31,20 @@ export interface Pending {
   begin(): void;
   /** Called with each reply. */
   answer(from: NodeId, payload: Uint8Array): void;
-  end(ended: Ended): void;
+  end(ended: RequestEnd): void;
 }
 
-/** The requests of one life of the node. */
+/** The requests of one incarnation of the node. */
 export interface Requests {
   /** The last number in use. */
   last: number;
   /** Open requests, oldest first. */
-  readonly open: Map<number, Pending>;
+  readonly open: Map<number, PendingRequest>;
   /** Bytes of the open requests. */
   bytes: number;
   /** Number of requests under way, and the requests that wait. */
   underway: number;
-  readonly waiting: Queue<Pending>;
+  readonly waiting: Queue<PendingRequest>;
   /** Messages dispatched to a group that may not have arrived. */
   lost: number;
 }
@@ -55,7 +55,7 @@ export function createRequests(): Requests {
 }
 
 /** Opens a request and returns its number. */
-export function openRequest(requests: Requests, pending: Pending): number {
+export function openRequest(requests: Requests, pending: PendingRequest): number {
   requests.last += 1;
   requests.open.set(requests.last, pending);
   requests.bytes += pending.bytes;
@@ -81,7 +81,7 @@ export function noteAnswer(requests: Requests, number: number, from: NodeId, pay
 }
 
 /** Ends a request. Harmless if it has ended already, for example because its caller gave up. */
-export function endRequest(requests: Requests, number: number, ended: Ended): void {
+export function endRequest(requests: Requests, number: number, ended: RequestEnd): void {
   const pending = requests.open.get(number);
   if (!pending) return;
   requests.open.delete(number);
@@ -93,7 +93,8 @@ export function endRequest(requests: Requests, number: number, ended: Ended): vo
 }
 
 /**
- * Ends all requests, because this life of the node is over. `maybeDone` is true if some may have reached their group.
+ * Ends all requests, because this incarnation of the node is over. `maybeDone` is true if some may have reached their
+ * group.
  */
 export function endRequests(requests: Requests, why: string, maybeDone = true): void {
   for (const number of [...requests.open.keys()]) {

@@ -31,14 +31,14 @@ export interface TicketOffice extends Issuer {
 /** The tickets of an outbox that are not done. They have one class, so they are delivered in the order of their numbers. */
 export interface Tickets {
   kind: number;
-  readonly undelivered: Queue<Roll>;
-  readonly unstable: Queue<Roll>;
+  readonly undelivered: Queue<TicketRange>;
+  readonly unstable: Queue<TicketRange>;
   /** The roll that may still grow: it is the last of both queues. */
-  open: Roll | undefined;
+  open: TicketRange | undefined;
 }
 
 /** The tickets of the numbers from `first` to `last`. */
-class Roll {
+class TicketRange {
   last: number;
   /** The first number that is not delivered, and the position that would continue the last stretch. */
   next: number;
@@ -75,7 +75,7 @@ class Roll {
 /** It has no private field and refers to no object, so that it works through a proxy. */
 class Ticket implements Receipt {
   constructor(
-    private readonly redeem: Roll['redeem'],
+    private readonly redeem: TicketRange['redeem'],
     private readonly number: number,
   ) {}
 
@@ -122,7 +122,7 @@ function firstReceiptFor(outbox: TicketOffice, number: number, kind: number): Re
     outbox.receipts.add(number, receipt);
     return receipt;
   }
-  const roll = new Roll(outbox, number);
+  const roll = new TicketRange(outbox, number);
   const tickets = (outbox.tickets ??= { kind, undelivered: new Queue(), unstable: new Queue(), open: undefined });
   tickets.kind = kind;
   tickets.open = roll;
@@ -147,7 +147,7 @@ export function markStable(tickets: Tickets, number: number): void {
   while ((tickets.unstable.first?.last ?? Infinity) <= number) close(tickets, tickets.unstable);
 }
 
-function close(tickets: Tickets, queue: Queue<Roll>): void {
+function close(tickets: Tickets, queue: Queue<TicketRange>): void {
   if (queue.shift() === tickets.open) tickets.open = undefined;
 }
 

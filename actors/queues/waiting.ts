@@ -7,19 +7,19 @@
  */
 import { zeros } from '../../lib/lists.js';
 import { Queue } from '../../lib/queue.js';
-import { type Train, payloadsOf } from '../../lib/multicasts/train.js';
+import { type MulticastBatch, payloadsOf } from '../../lib/multicasts/batch.js';
 
-/** A train, with the number of its first multicast. It stands for the payload of each of them. */
-export interface NumberedTrain extends Train {
+/** A batch, with the number of its first multicast. It stands for the payload of each of them. */
+export interface NumberedBatch extends MulticastBatch {
   readonly first: number;
-  /** Called at most once, when the room has none of the train's multicasts any more. */
+  /** Called at most once, when the room has none of the batch's multicasts any more. */
   release(): void;
 }
 
-type Place = Uint8Array | NumberedTrain | undefined;
+type WaitingSlot = Uint8Array | NumberedBatch | undefined;
 
 /** A multicast that waits. */
-export interface Waiting {
+export interface WaitingMulticast {
   readonly number: number;
   readonly payload: Uint8Array;
   /** Its order and uniformity, as a class of receipts.ts. */
@@ -31,16 +31,16 @@ const unused: never[] = [];
 
 /** The waiting multicasts. The library's own messages have numbers too, but no place here. */
 export class WaitingRoom {
-  #payloads: Place[] = unused;
+  #payloads: WaitingSlot[] = unused;
   #kinds: number[] = unused;
   /** All entries have numbers from `#first` to `#last`. */
   #first = 1;
   #last = 0;
-  /** The trains of which a multicast may still be here, oldest first. */
-  readonly #trains = new Queue<NumberedTrain>();
+  /** The batches of which a multicast may still be here, oldest first. */
+  readonly #batches = new Queue<NumberedBatch>();
 
   /** Adds a multicast. Its number must be above all earlier ones. */
-  add(number: number, payload: Uint8Array | NumberedTrain, kind: number): void {
+  add(number: number, payload: Uint8Array | NumberedBatch, kind: number): void {
     if (number - this.#first >= this.#payloads.length) this.#grow(number);
     const place = number & (this.#payloads.length - 1);
     this.#payloads[place] = payload;
@@ -48,30 +48,30 @@ export class WaitingRoom {
     this.#last = number;
   }
 
-  /** As {@link add}, for the multicast that was just coupled to this train. */
-  addFollower(number: number, train: NumberedTrain, kind: number): void {
-    if (number === train.first) this.#trains.push(train);
-    this.add(number, train, kind);
+  /** As {@link add}, for the multicast that was just coupled to this batch. */
+  addEntry(number: number, batch: NumberedBatch, kind: number): void {
+    if (number === batch.first) this.#batches.push(batch);
+    this.add(number, batch, kind);
   }
 
   /** Removes the multicasts up to this number: they are accepted or have failed. */
   release(number: number): void {
     this.#clear(this.#first, number);
     if (number >= this.#first) this.#first = number + 1;
-    this.#shiftTrains();
+    this.#shiftBatches();
   }
 
   /** The multicasts with the numbers `from` to `to`, oldest first. */
-  between(from: number, to: number): Waiting[] {
-    const found: Waiting[] = [];
+  between(from: number, to: number): WaitingMulticast[] {
+    const found: WaitingMulticast[] = [];
     const mask = this.#payloads.length - 1;
-    /** The last train, which is split only once. */
-    let split: { readonly train: NumberedTrain; readonly payloads: readonly Uint8Array[] } | undefined;
+    /** The last batch, which is split only once. */
+    let split: { readonly batch: NumberedBatch; readonly payloads: readonly Uint8Array[] } | undefined;
     for (let number = Math.max(from, this.#first); number <= Math.min(to, this.#last); number++) {
       const place = this.#payloads[number & mask];
-      const isTrain = place !== undefined && 'first' in place;
-      if (isTrain && split?.train !== place) split = { train: place, payloads: payloadsOf(place) };
-      const payload = isTrain ? split?.payloads[number - place.first] : place;
+      const isBatch = place !== undefined && 'first' in place;
+      if (isBatch && split?.batch !== place) split = { batch: place, payloads: payloadsOf(place) };
+      const payload = isBatch ? split?.payloads[number - place.first] : place;
       if (payload) found.push({ number, payload, kind: this.#kinds[number & mask] as number });
     }
     return found;
@@ -85,16 +85,16 @@ export class WaitingRoom {
   /** Removes the multicasts with the numbers `from` to `to`. */
   drop(from: number, to: number): void {
     this.#clear(from, to);
-    this.#shiftTrains();
+    this.#shiftBatches();
   }
 
-  /** Forgets the oldest trains whose last multicast is gone. If that was dropped, earlier ones may still be here. */
-  #shiftTrains(): void {
-    for (let train = this.#trains.first; train; train = this.#trains.first) {
-      const last = train.first + train.count - 1;
-      if (last < this.#first) train.release();
-      else if (this.#payloads[last & (this.#payloads.length - 1)] === train) return;
-      this.#trains.shift();
+  /** Forgets the oldest batches whose last multicast is gone. If that was dropped, earlier ones may still be here. */
+  #shiftBatches(): void {
+    for (let batch = this.#batches.first; batch; batch = this.#batches.first) {
+      const last = batch.first + batch.count - 1;
+      if (last < this.#first) batch.release();
+      else if (this.#payloads[last & (this.#payloads.length - 1)] === batch) return;
+      this.#batches.shift();
     }
   }
 
@@ -107,7 +107,7 @@ export class WaitingRoom {
   #grow(number: number): void {
     let length = this.#payloads.length || 1;
     while (number - this.#first >= length) length *= 2;
-    const payloads = new Array<Place>(length).fill(undefined);
+    const payloads = new Array<WaitingSlot>(length).fill(undefined);
     const kinds = zeros(length);
     const mask = this.#payloads.length - 1;
     for (let n = this.#first; n <= this.#last; n++) {

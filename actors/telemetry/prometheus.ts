@@ -35,7 +35,7 @@ export function registerMetrics(
   const host = hostOf(system);
   const names = Object.keys(labels).sort();
   let board = boards.get(registry);
-  if (!board) boards.set(registry, (board = new Board(registry, names)));
+  if (!board) boards.set(registry, (board = new RegistryMetrics(registry, names)));
   if (String(board.labelNames) !== String(names)) {
     const spelled = (some: readonly string[]) => (some.length === 0 ? 'no labels' : `the labels ${some.join(', ')}`);
     throw new InvalidOption(
@@ -48,7 +48,7 @@ export function registerMetrics(
 }
 
 /** The metrics that were added to each registry. */
-const boards = new WeakMap<Registry, Board>();
+const boards = new WeakMap<Registry, RegistryMetrics>();
 
 /** A value with its Prometheus labels. */
 interface Labelled {
@@ -61,7 +61,7 @@ interface Labelled {
  * The metrics in one registry and their nodes. A scrape asks for one metric after the other; this class reads each node
  * only once for all of them.
  */
-class Board {
+class RegistryMetrics {
   readonly #histograms = new Map<Metric, Histogram>();
   /** For each node, the function that reads it. */
   readonly #sources = new Set<() => Labelled[]>();

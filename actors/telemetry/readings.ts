@@ -3,9 +3,9 @@
  * they continue from the old values, so that they stay monotonic.
  */
 import { entryOf } from '../../lib/lists.js';
-import { holding, lack } from '../../lib/looking/inspect.js';
+import { holding, lack } from '../../lib/inspection/inspect.js';
 import { statisticsOf } from '../domain.js';
-import type { Host, Member } from '../host/host.js';
+import type { Host, LocalMember } from '../host/host.js';
 import { queuedBytes } from '../queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
 import { attributesOf, observe, type Counted, type Observe, type Tally } from './tally.js';
@@ -19,7 +19,7 @@ export interface Reading {
 }
 
 /** Turns a counter that restarts into one that never falls. */
-class Rising {
+class MonotonicCounter {
   #before = 0;
   #last = 0;
 
@@ -34,7 +34,7 @@ class Rising {
 /** Reads one node's metrics. */
 export class Readings {
   readonly #tally: Tally;
-  readonly #rising = new Map<string, Rising>();
+  readonly #rising = new Map<string, MonotonicCounter>();
   /** Ends the counting for this reader. */
   readonly stop: () => void;
 
@@ -69,13 +69,13 @@ export class Readings {
       value: this.#risen(key, all[key]),
       attributes,
     });
-    const { core } = host.life;
+    const { core } = host.incarnation;
     return [
       gauge(metrics.nodes, all['nodes'] ?? 0),
       gauge(metrics.suspected, all['suspected'] ?? 0),
       gauge(metrics.wedged, core && lack(core) !== null ? 1 : 0),
       gauge(metrics.credit, all['creditBytes'] ?? 0),
-      gauge(metrics.requests, host.life.requests.open.size),
+      gauge(metrics.requests, host.incarnation.requests.open.size),
       gauge(metrics.lag, host.ticker.lag / 1000),
       counter(metrics.suspicions, 'suspicions'),
       counter(metrics.retransmissions, 'framesResent'),
@@ -101,9 +101,9 @@ export class Readings {
     ];
   }
 
-  #ofMember({ host, group, outbox, mailbox, membership }: Member): Reading[] {
+  #ofMember({ host, group, outbox, mailbox, membership }: LocalMember): Reading[] {
     const attributes = attributesOf(host, group);
-    const { core } = host.life;
+    const { core } = host.incarnation;
     const { unstableBytes, behind } = core ? holding(coreOf(core, group), group) : { unstableBytes: 0, behind: 0 };
     return [
       { metric: metrics.members, value: membership.view?.members.length ?? 0, attributes },
@@ -116,6 +116,6 @@ export class Readings {
   }
 
   #risen(key: string, value: number | undefined): number {
-    return entryOf(this.#rising, key, () => new Rising()).at(value);
+    return entryOf(this.#rising, key, () => new MonotonicCounter()).at(value);
   }
 }

@@ -7,7 +7,7 @@
  */
 import type { GroupItem } from '../../lib/events.js';
 import { groupsLeftMax } from '../../lib/limits.js';
-import type { Host, Member, Meter } from '../host/host.js';
+import type { Host, LocalMember, Meter } from '../host/host.js';
 import type { Outbox } from '../queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
 
@@ -28,7 +28,7 @@ interface Sample {
   isStable: boolean;
 }
 
-/** The counts of one group, over all lives of the node. */
+/** The counts of one group, over all incarnations of the node. */
 export interface Counted {
   readonly attributes: Attributes;
   viewChanges: number;
@@ -45,7 +45,7 @@ export class Tally implements Meter {
 
   constructor(private readonly host: Host) {}
 
-  items(member: Member, items: readonly GroupItem[]): void {
+  items(member: LocalMember, items: readonly GroupItem[]): void {
     const counted = this.#of(member);
     for (const item of items) {
       if (item.kind === 'deliveries') {
@@ -65,10 +65,10 @@ export class Tally implements Meter {
     if (sample?.isDelivered && sample.isStable) counted.sample = undefined;
   }
 
-  sent(member: Member, message: number): void {
+  sent(member: LocalMember, message: number): void {
     const counted = this.#of(member);
     counted.multicasts += 1;
-    // drop a sample from an earlier life of the node: it will never end
+    // drop a sample from an earlier incarnation of the node: it will never end
     if (counted.sample?.outbox === member.outbox) return;
     const { outbox } = member;
     counted.sample = { outbox, message, at: this.host.runtime.now(), isDelivered: false, isStable: false };
@@ -81,7 +81,7 @@ export class Tally implements Meter {
     this.#observe(metrics.stability, this.#since(sample), counted);
   }
 
-  #of({ group }: Member): Counted {
+  #of({ group }: LocalMember): Counted {
     let counted = this.groups.get(group);
     if (!counted) {
       if (this.groups.size >= this.host.members.size + groupsLeftMax) this.#forgetLeft();

@@ -24,7 +24,7 @@ import {
 import { inspect } from 'node:util';
 import type { Delivery } from '../../lib/events.js';
 import { isPromise } from '../host/calls.js';
-import type { Host, Member, Sending, Tracing } from '../host/host.js';
+import type { Host, LocalMember, SendSpan, Tracing } from '../host/host.js';
 import { contextBytes } from '../codec/trace-context.js';
 import { scope } from './open-telemetry.js';
 
@@ -32,7 +32,7 @@ import { scope } from './open-telemetry.js';
 export function traceMessages(host: Host, provider: TracerProvider | undefined): () => void {
   const tracer = (provider ?? trace).getTracer(scope);
   const tracing: Tracing = {
-    begin(group, operation): Sending | undefined {
+    begin(group, operation): SendSpan | undefined {
       const active = trace.getActiveSpan();
       if (!active?.isRecording()) return undefined;
       const attributes = { ...common(host, group), ...operationOf(operation, 'send') };
@@ -63,7 +63,7 @@ function common(host: Host, group: string) {
   return {
     'messaging.system': 'nact_groups',
     'messaging.destination.name': group,
-    'messaging.client.id': host.life.id,
+    'messaging.client.id': host.incarnation.id,
     'nact_groups.domain': host.options.domain,
   };
 }
@@ -72,7 +72,7 @@ function operationOf(name: string, type: 'send' | 'process') {
   return { 'messaging.operation.name': name, 'messaging.operation.type': type };
 }
 
-function attributesOf({ host, group }: Member, { from, message, order, position, request, view }: Delivery) {
+function attributesOf({ host, group }: LocalMember, { from, message, order, position, request, view }: Delivery) {
   // a request has the id that its client knows
   const id = request && request.client !== from.id ? `${request.client}:${request.number}` : `${from.id}:${message}`;
   return {

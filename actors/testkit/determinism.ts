@@ -13,13 +13,13 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { createRandom, pick, type Random } from '../../transport/simulation/random.js';
-import type { GroupOrder } from '../../lib/membership/state.js';
+import { createRandom, pick, type SimulationRandom } from '../../transport/simulation/random.js';
+import type { GroupOrder } from '../../lib/membership/configuration.js';
 import { encode } from '../codec/encoder.js';
 import { noRefs } from '../codec/wire-format.js';
 import { Misused, NotDeterministic, show } from './errors.js';
 import type { Load } from './replay-process.js';
-import type { Replay, Replayed, Step } from './replay.js';
+import type { Replay, Replayed, ReplayStep } from './replay.js';
 import { seedOf } from './seeds.js';
 
 /**
@@ -144,7 +144,7 @@ export async function expectDeterministic<Msg>(check: DeterminismCheck<Msg>): Pr
 }
 
 /** The messages with their senders, in the given order. */
-function stepsOf<Msg>({ messages, from, order = 'total' }: DeterminismCheck<Msg>): readonly Step[] {
+function stepsOf<Msg>({ messages, from, order = 'total' }: DeterminismCheck<Msg>): readonly ReplayStep[] {
   if (messages.length === 0) throw new Misused('messages is empty: give at least one message to check');
   return messages.map((message, index) => ({
     index,
@@ -203,8 +203,8 @@ function comparisonOf(messages: readonly unknown[], one: Replayed) {
 async function checkTransfer(
   messages: readonly unknown[],
   whole: Replay,
-  one: Replica,
-  joiner: Replica,
+  one: ReplayProcess,
+  joiner: ReplayProcess,
 ): Promise<void> {
   const middle = Math.ceil(whole.steps.length / 2);
   const before = await one.replay({ ...whole, steps: whole.steps.slice(0, middle) });
@@ -226,7 +226,7 @@ async function checkTransfer(
 }
 
 /** Checks that other orders which the group's order allows lead to the same state. */
-async function checkOrders<Msg>(check: DeterminismCheck<Msg>, whole: Replay, replica: Replica): Promise<void> {
+async function checkOrders<Msg>(check: DeterminismCheck<Msg>, whole: Replay, replica: ReplayProcess): Promise<void> {
   const { messages, orders = ordersDefault } = check;
   const loose = (['fifo', 'causal'] as const).find((order) => whole.steps.some((step) => step.order === order));
   if (loose === undefined) return;
@@ -251,7 +251,7 @@ async function checkOrders<Msg>(check: DeterminismCheck<Msg>, whole: Replay, rep
  * True if all members deliver these two messages in the same order: they have the same sender, or both are in total
  * order.
  */
-function isFixed(one: Step, other: Step): boolean {
+function isFixed(one: ReplayStep, other: ReplayStep): boolean {
   if (one.order === 'total' && other.order === 'total') return true;
   // the fifo messages of a sender and its other messages are two separate streams
   return one.from === other.from && (one.order === 'fifo') === (other.order === 'fifo');
@@ -259,14 +259,14 @@ function isFixed(one: Step, other: Step): boolean {
 
 /** Another order that the dependencies between the messages allow. */
 function reordered(
-  steps: readonly Step[],
+  steps: readonly ReplayStep[],
   after: (index: number) => readonly number[],
-  random: Random,
-): readonly Step[] {
+  random: SimulationRandom,
+): readonly ReplayStep[] {
   const waiting = [...steps];
   // no message waits for a fifo message
   const done = new Set(steps.filter(({ order }) => order === 'fifo').map(({ index }) => index));
-  const result: Step[] = [];
+  const result: ReplayStep[] = [];
   while (waiting.length > 0) {
     const heads = waiting.filter((step, i) => waiting.findIndex((other) => isFixed(other, step)) === i);
     const free = heads.filter(({ index, order }) => order === 'fifo' || after(index).every((other) => done.has(other)));
@@ -281,13 +281,18 @@ function reordered(
 }
 
 /** A process with the function. It starts when it is first needed. */
-interface Replica {
+interface ReplayProcess {
   replay(what: Replay): Promise<Replayed>;
   end(): void;
 }
 
 /** `clock` is `Date.now()` while the module loads. `place` has variables of the environment, such as the time zone. */
-function replicaOf<Msg>(check: DeterminismCheck<Msg>, clock: number, place: object, directory: string | null): Replica {
+function replicaOf<Msg>(
+  check: DeterminismCheck<Msg>,
+  clock: number,
+  place: object,
+  directory: string | null,
+): ReplayProcess {
   const { module, name = 'default', execArgv = process.execArgv } = check;
   let running: { readonly child: ChildProcess; readonly ended: Promise<never> } | undefined;
   const start = () => {

@@ -3,13 +3,13 @@
  * durable one that a power loss would leave.
  */
 import { dirname } from 'node:path';
-import { chance, integer, type Random } from '../../transport/simulation/random.js';
+import { chance, integer, type SimulationRandom } from '../../transport/simulation/random.js';
 
 /** A disk writes a sector whole or not at all. */
 const sectorBytes = 512;
 
 /** The bytes of one file. Sectors never change, so copies share them. A missing sector holds zeros. */
-export class Contents {
+export class FileContents {
   size = 0;
   #cached = new Map<number, Uint8Array>();
   #stored = new Map<number, Uint8Array>();
@@ -90,8 +90,8 @@ export class Contents {
   }
 
   /** A stored copy of what a reader sees. */
-  copy(): Contents {
-    const copy = new Contents();
+  copy(): FileContents {
+    const copy = new FileContents();
     copy.size = copy.#storedSize = this.size;
     copy.#cached = new Map(this.#cached);
     copy.#stored = new Map(this.#cached);
@@ -100,29 +100,29 @@ export class Contents {
 }
 
 /** What a path leads to. */
-export type Entry = Contents | 'directory';
+export type DirectoryEntry = FileContents | 'directory';
 /** Paths that get a new entry, or none, in one step. */
-type Change = readonly (readonly [path: string, entry: Entry | undefined])[];
+type NameChange = readonly (readonly [path: string, entry: DirectoryEntry | undefined])[];
 
 /** The names of all files and directories. */
 export class Tree {
   /** By path. */
-  entries: Map<string, Entry>;
-  readonly #stored: Map<string, Entry>;
-  #pending: Change[] = [];
+  entries: Map<string, DirectoryEntry>;
+  readonly #stored: Map<string, DirectoryEntry>;
+  #pending: NameChange[] = [];
 
-  constructor(entries: readonly (readonly [string, Entry])[] = []) {
+  constructor(entries: readonly (readonly [string, DirectoryEntry])[] = []) {
     this.entries = new Map(entries);
     this.#stored = new Map(entries);
   }
 
   /** The entry at this path. The root is always there. */
-  get(path: string): Entry | undefined {
+  get(path: string): DirectoryEntry | undefined {
     return dirname(path) === path ? 'directory' : this.entries.get(path);
   }
 
   /** Changes names in the cache. */
-  change(...change: Change): void {
+  change(...change: NameChange): void {
     apply(this.entries, change);
     this.#pending.push(change);
   }
@@ -133,9 +133,9 @@ export class Tree {
   }
 
   /** Stores the changes that `picks` chooses, and all earlier changes of their paths. */
-  #store(picks: (change: Change) => boolean): void {
+  #store(picks: (change: NameChange) => boolean): void {
     const paths = new Set<string>();
-    const picked = new Set<Change>();
+    const picked = new Set<NameChange>();
     for (const change of this.#pending.toReversed()) {
       if (!picks(change) && !change.some(([path]) => paths.has(path))) continue;
       picked.add(change);
@@ -146,7 +146,7 @@ export class Tree {
   }
 
   /** Keeps none, some or most of what was not synced. */
-  losePower(random: Random): void {
+  losePower(random: SimulationRandom): void {
     const luck = (): (() => boolean) => {
       const share = 0.45 * integer(random, 0, 2);
       return () => chance(random, share);
@@ -156,7 +156,7 @@ export class Tree {
     this.entries = new Map(this.#stored);
     for (const path of [...this.entries.keys()].sort()) {
       const entry = this.get(path);
-      if (entry instanceof Contents) entry.losePower(luck());
+      if (entry instanceof FileContents) entry.losePower(luck());
       if (this.get(dirname(path)) === 'directory') continue;
       this.entries.delete(path);
       this.#stored.delete(path);
@@ -169,7 +169,7 @@ export class Tree {
   }
 }
 
-function apply(entries: Map<string, Entry>, change: Change): void {
+function apply(entries: Map<string, DirectoryEntry>, change: NameChange): void {
   for (const [path, entry] of change) {
     if (entry) entries.set(path, entry);
     else entries.delete(path);

@@ -1,23 +1,23 @@
 /** The file system calls of one simulated process, on its machine's simulated disk. */
 import { basename, dirname, join } from 'node:path';
-import { chance, integer, type Random } from '../../transport/simulation/random.js';
-import type { FileSystem, Lock, OpenFile } from '../disk/file-system.js';
-import { Contents, type Tree } from './disk-contents.js';
+import { chance, integer, type SimulationRandom } from '../../transport/simulation/random.js';
+import type { FileSystem, FileLock, OpenFile } from '../disk/file-system.js';
+import { FileContents, type Tree } from './disk-contents.js';
 
 /** What the processes of a machine share. */
 export interface Device {
   readonly tree: Tree;
-  readonly random: Random;
-  readonly locks: Map<Contents, Mount>;
+  readonly random: SimulationRandom;
+  readonly locks: Map<FileContents, Mount>;
   readonly freeBytes: number;
   readonly failsToSync: boolean;
   readonly syncDelay: readonly [number, number];
   /** Calls `run` at once, or when the call is no longer held. */
-  whenReleased(call: Call, run: () => void): void;
+  whenReleased(call: DiskCall, run: () => void): void;
 }
 
 /** A call that does not block its process. `path` is that under which the file was opened. */
-export interface Call {
+export interface DiskCall {
   readonly kind: 'sync' | 'read' | 'write';
   readonly path: string;
 }
@@ -57,9 +57,9 @@ export class Mount implements FileSystem {
     return this.#looking();
   }
 
-  #file(path: string): Contents {
+  #file(path: string): FileContents {
     const entry = this.#looking().get(path);
-    if (entry instanceof Contents) return entry;
+    if (entry instanceof FileContents) return entry;
     throw systemError(entry ? 'EISDIR' : 'ENOENT', path);
   }
 
@@ -68,7 +68,7 @@ export class Mount implements FileSystem {
     if (entry !== 'directory') throw systemError(entry ? 'ENOTDIR' : 'ENOENT', path);
   }
 
-  #create(path: string, entry: Contents | 'directory'): void {
+  #create(path: string, entry: FileContents | 'directory'): void {
     this.#checkDirectory(dirname(path));
     if (this.exists(path)) throw systemError('EEXIST', path);
     this.#changing().change([path, entry]);
@@ -81,7 +81,7 @@ export class Mount implements FileSystem {
     await this.#turnOf({ kind: 'sync', path });
   }
 
-  #turnOf(call: Call): Promise<void> {
+  #turnOf(call: DiskCall): Promise<void> {
     return new Promise((resolve) => this.device.whenReleased(call, () => this.after(0, resolve)));
   }
 
@@ -125,10 +125,10 @@ export class Mount implements FileSystem {
   }
 
   open(path: string, mode: 'read' | 'write' | 'create'): OpenFile {
-    if (mode === 'create') this.#create(path, new Contents());
+    if (mode === 'create') this.#create(path, new FileContents());
     const contents = this.#file(path);
     let isOpen = true;
-    const to = (use: 'read' | 'write'): Contents => {
+    const to = (use: 'read' | 'write'): FileContents => {
       if (!isOpen || (use === 'write' && mode === 'read')) throw systemError('EBADF', path);
       if (use === 'write') this.#changing();
       else this.#looking();
@@ -163,8 +163,8 @@ export class Mount implements FileSystem {
     this.#changing().change([path, undefined]);
   }
 
-  lock(path: string): Lock | undefined {
-    if (!this.exists(path)) this.#create(path, new Contents());
+  lock(path: string): FileLock | undefined {
+    if (!this.exists(path)) this.#create(path, new FileContents());
     const { locks } = this.device;
     const file = this.#file(path);
     if (locks.has(file)) return undefined;
@@ -181,7 +181,7 @@ export class Mount implements FileSystem {
 
   seemsLocked(path: string): boolean {
     const entry = this.device.tree.get(path);
-    return entry instanceof Contents && this.device.locks.has(entry);
+    return entry instanceof FileContents && this.device.locks.has(entry);
   }
 
   sleep(millis: number): Promise<void> {

@@ -1,8 +1,8 @@
 /** The simulated disk of a machine, with its faults. The library's real store runs on it. */
 import { normalize, sep } from 'node:path';
-import type { Random } from '../../transport/simulation/random.js';
-import { Contents, Tree } from './disk-contents.js';
-import { Mount, type After, type Call, type Device } from './disk-mount.js';
+import type { SimulationRandom } from '../../transport/simulation/random.js';
+import { FileContents, Tree } from './disk-contents.js';
+import { Mount, type After, type DiskCall, type Device } from './disk-mount.js';
 import { Misused, show } from './errors.js';
 
 /**
@@ -42,9 +42,9 @@ export interface TestDisk {
 }
 
 /** Which calls have to wait, and those that do. */
-interface Hold {
-  readonly fits: (call: Call) => boolean;
-  readonly waiting: [Call, () => void][];
+interface HeldCalls {
+  readonly fits: (call: DiskCall) => boolean;
+  readonly waiting: [DiskCall, () => void][];
 }
 
 /** A disk whose chance comes from a seed. */
@@ -53,11 +53,11 @@ export class SimulatedDisk implements TestDisk, Device {
   failsToSync = false;
   syncDelay: readonly [number, number] = [0.5, 2];
   tree = new Tree();
-  readonly locks = new Map<Contents, Mount>();
+  readonly locks = new Map<FileContents, Mount>();
   readonly #mounts: Mount[] = [];
-  readonly #holds = new Set<Hold>();
+  readonly #holds = new Set<HeldCalls>();
 
-  constructor(readonly random: Random) {}
+  constructor(readonly random: SimulationRandom) {}
 
   /** The file system for a new process with this clock. */
   mount(after: After, now = (): number => 0): Mount {
@@ -88,8 +88,8 @@ export class SimulatedDisk implements TestDisk, Device {
   }
 
   /** Lets the calls that fit wait until the result is called. */
-  hold(fits: (call: Call) => boolean): () => void {
-    const hold: Hold = { fits, waiting: [] };
+  hold(fits: (call: DiskCall) => boolean): () => void {
+    const hold: HeldCalls = { fits, waiting: [] };
     this.#holds.add(hold);
     return () => {
       this.#holds.delete(hold);
@@ -97,7 +97,7 @@ export class SimulatedDisk implements TestDisk, Device {
     };
   }
 
-  whenReleased(call: Call, run: () => void): void {
+  whenReleased(call: DiskCall, run: () => void): void {
     const hold = [...this.#holds].find(({ fits }) => fits(call));
     if (hold) hold.waiting.push([call, run]);
     else run();
@@ -111,9 +111,9 @@ export class SimulatedDisk implements TestDisk, Device {
     return new Misused(`the disk has no file ${show(path)}; it has ${this.files().join(', ') || 'none'}`);
   }
 
-  #find(file: string, offset?: number): Contents {
+  #find(file: string, offset?: number): FileContents {
     const entry = this.tree.get(normalize(String(file)));
-    if (!(entry instanceof Contents)) throw this.#missing(file);
+    if (!(entry instanceof FileContents)) throw this.#missing(file);
     if (offset === undefined || (Number.isInteger(offset) && offset >= 0 && offset < entry.size)) return entry;
     throw new Misused(`'${file}' has ${entry.size} bytes; give a whole number below that, not ${show(offset)}`);
   }

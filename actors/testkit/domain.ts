@@ -6,7 +6,7 @@
 import { inspect } from 'node:util';
 import { start, stop as stopNact, type Ref } from 'nact';
 import type { Logger } from 'winston';
-import { gauge } from '../../lib/looking/inspect.js';
+import { gauge } from '../../lib/inspection/inspect.js';
 import { check, type Report } from '../../lib/trace/check.js';
 import type { Traced } from '../../lib/trace/format.js';
 import { optionsFault } from '../../transport/options.js';
@@ -24,8 +24,8 @@ import { GuaranteeViolated, MembersStopped, Misused, NotInTime, ReplicasDiffer, 
 import { Machines } from './machines.js';
 import { seedOf } from './seeds.js';
 import { checkFakeTimers } from './fake-timers.js';
-import { type Activity, Simulation, type NetworkConditions } from './simulation.js';
-import { begin, createProcess, end, goOn, runtimeOf, transportOf, type Process } from './station.js';
+import { type ActorActivity, Simulation, type NetworkConditions } from './simulation.js';
+import { begin, createProcess, end, goOn, runtimeOf, transportOf, type SimulatedProcess } from './station.js';
 
 /**
  * Options of {@link testDomain}.
@@ -42,7 +42,7 @@ import { begin, createProcess, end, goOn, runtimeOf, transportOf, type Process }
  * ```
  */
 export interface TestDomainOptions<Actors> {
-  /** Number of nodes at the beginning (`a`, `b`, ...), or their names; default 3. The first founds the domain. */
+  /** Number of nodes at the beginning (`a`, `b`, ...), or their names; default 3. The first bootstraps the domain. */
   readonly nodes?: number | readonly string[] | undefined;
   /** Spawns a node's actors, as its program would. The result becomes the node's `actors`. */
   readonly spawn: (system: Ref<unknown>, name: string) => Actors;
@@ -123,17 +123,17 @@ function nameOf(node: string | TestNode<unknown>): string {
   return typeof node === 'string' ? node : node.name;
 }
 
-class Living<Actors> implements TestNode<Actors> {
+class LivingNode<Actors> implements TestNode<Actors> {
   constructor(
     readonly name: string,
     readonly system: Ref<unknown>,
     readonly actors: Actors,
     readonly host: Host,
-    readonly process: Process,
+    readonly process: SimulatedProcess,
   ) {}
 
   get id(): string {
-    return this.host.life.id;
+    return this.host.incarnation.id;
   }
 
   [inspect.custom](): string {
@@ -167,7 +167,7 @@ export class TestDomain<Actors> {
   readonly network: NetworkConditions;
   readonly #simulation: Simulation;
   readonly #machines: Machines;
-  readonly #living = new Map<string, Living<Actors>>();
+  readonly #living = new Map<string, LivingNode<Actors>>();
   readonly #trace: Traced[] = [];
   readonly #log: string[] = [];
   #incarnations = 0;
@@ -210,7 +210,7 @@ export class TestDomain<Actors> {
     return this.#find(name);
   }
 
-  #find(node: string | TestNode<Actors>): Living<Actors> {
+  #find(node: string | TestNode<Actors>): LivingNode<Actors> {
     const name = nameOf(node);
     const found = this.#living.get(name);
     if (!found)
@@ -279,7 +279,7 @@ export class TestDomain<Actors> {
     );
     const system = start({ name: `testkit-${systems}-${name}` }, plugin);
     const actors = this.options.spawn(system, name);
-    const node = new Living(name, system, actors, hostOf(system), process);
+    const node = new LivingNode(name, system, actors, hostOf(system), process);
     this.#living.set(name, node);
     // the node's own program may call leaveDomain
     void node.host.left.promise.then(() => {
@@ -432,10 +432,10 @@ export class TestDomain<Actors> {
     const hosts = [...this.#living.values()].map(({ host }) => host);
     const differs = differing(hosts);
     if (differs) throw new ReplicasDiffer(differs.group, differs.states, this.seed);
-    for (const { life } of hosts) {
-      if (!life.core) continue;
+    for (const { incarnation } of hosts) {
+      if (!incarnation.core) continue;
       const t = Math.round(this.now * 1e6);
-      this.#trace.push({ t, p: life.id, e: 'gauge', ...gauge(life.core), rss: 0, lagMs: 0 });
+      this.#trace.push({ t, p: incarnation.id, e: 'gauge', ...gauge(incarnation.core), rss: 0, lagMs: 0 });
     }
     this.#check(true);
     // this comes last: a test that expects only this error can rely on everything else
@@ -463,13 +463,13 @@ export class TestDomain<Actors> {
 }
 
 /** Returns the outcome, or undefined while there is none. */
-type Wait<T> = () => { value(): T } | undefined;
+type WaitCheck<T> = () => { value(): T } | undefined;
 
-function conditionOf<T>(holds: () => boolean): Wait<T> {
+function conditionOf<T>(holds: () => boolean): WaitCheck<T> {
   return () => (holds() ? { value: () => undefined as T } : undefined);
 }
 
-function settlementOf<T>(promise: PromiseLike<T>): Wait<T> {
+function settlementOf<T>(promise: PromiseLike<T>): WaitCheck<T> {
   let settled: { value(): T } | undefined;
   promise.then(
     (value) => {
@@ -486,8 +486,8 @@ function settlementOf<T>(promise: PromiseLike<T>): Wait<T> {
   return () => settled;
 }
 
-function activityOf(nodes: Iterable<Living<unknown>>): Activity {
-  let activity: Activity = 'none';
+function activityOf(nodes: Iterable<LivingNode<unknown>>): ActorActivity {
+  let activity: ActorActivity = 'none';
   for (const { host, process } of nodes) {
     if (process.paused) continue;
     if (host.loop.hasBacklog) return 'backlog';

@@ -5,7 +5,7 @@ import { Misused } from './errors.js';
 /** Fake timers that advance by themselves take 20 ms for a turn. */
 const patienceMs = 1000;
 
-/** Undefined if the timers are real. Otherwise a promise that rejects with {@link Misused} if they stand still. */
+/** Undefined if the timers are real. Otherwise a promise that rejects with {@link Misused} if they stall. */
 export function checkFakeTimers(): Promise<void> | undefined {
   // the mark of @sinonjs/fake-timers, which Jest and Vitest use
   if (!('clock' in globalThis.setImmediate)) return undefined;

@@ -1,15 +1,15 @@
 /** Maps the nodes of a test to simulated machines, each with one disk. */
-import { schedule } from '../../transport/simulation/agenda.js';
+import { schedule } from '../../transport/simulation/event-queue.js';
 import type { Medium } from '../../transport/simulation/medium.js';
-import { createRandom, fork, type Random } from '../../transport/simulation/random.js';
+import { createRandom, fork, type SimulationRandom } from '../../transport/simulation/random.js';
 import type { Mount } from './disk-mount.js';
 import { SimulatedDisk } from './disk.js';
 import { Misused, show } from './errors.js';
-import type { Process } from './station.js';
+import type { SimulatedProcess } from './station.js';
 
 /** The disks of a test. They have random numbers of their own, so the network's do not depend on them. */
 export class Machines {
-  readonly #random: Random;
+  readonly #random: SimulationRandom;
   readonly #disks = new Map<string, SimulatedDisk>();
   readonly #mounts = new Map<string, Mount>();
 
@@ -31,8 +31,8 @@ export class Machines {
     return disk;
   }
 
-  /** The file system for a new life of the process. It outlasts the transport, which a leaving node may close first. */
-  mount(medium: Medium<Process>, process: Process): Mount {
+  /** The file system for a new incarnation of the process. It outlasts the transport, which a leaving node may close first. */
+  mount(medium: Medium<SimulatedProcess>, process: SimulatedProcess): Mount {
     this.kill(process.name);
     const mount = this.diskOf(process.name).mount(
       (millis, run) => {

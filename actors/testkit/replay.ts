@@ -2,11 +2,11 @@
  * Applies messages to a function as one replica does, and computes a digest of the state after each. This part of
  * `expectDeterministic` runs in a process of its own.
  *
- * In that process `Date` stands still at a given time. So a function that reads the clock gives equal states in replays
+ * In that process `Date` stalls at a given time. So a function that reads the clock gives equal states in replays
  * at one time and different states at another, while one that uses random numbers gives different states in any case.
  */
 import { Nobody, type ActorPath, type Logger, type Ref } from 'nact';
-import type { GroupOrder } from '../../lib/membership/state.js';
+import type { GroupOrder } from '../../lib/membership/configuration.js';
 import { decode } from '../codec/decoder.js';
 import { digestWith } from '../codec/digest.js';
 import { encode } from '../codec/encoder.js';
@@ -18,7 +18,7 @@ import { noteCall, watched, wrapSources, type AmbientCall } from './ambient.js';
 import { show } from './errors.js';
 
 /** A message of a replay, with the parts of its context that are the same at all members. */
-export interface Step {
+export interface ReplayStep {
   /** Its index among all messages. */
   readonly index: number;
   readonly from: string;
@@ -28,7 +28,7 @@ export interface Step {
 
 /** One replay. */
 export interface Replay {
-  readonly steps: readonly Step[];
+  readonly steps: readonly ReplayStep[];
   /** Names of the members, oldest first. */
   readonly members: readonly string[];
   /** The rank of this replica. */

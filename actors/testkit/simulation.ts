@@ -2,16 +2,15 @@
  * Virtual time over real turns of the event loop.
  *
  * Nodes run the same loop as in production, and nact handles each message in a turn of its own. So a step of the simulation takes one event off the agenda (a packet
- * arrives, or a timer fires) and then lets as many turns pass as the actors need to come to rest. The clock stands
- * still meanwhile. All nodes are in one process, and turns come in the order in which they were requested, so a seed
- * determines the run.
+ * arrives, or a timer fires) and then lets as many turns pass as the actors need to come to rest. The clock stalls meanwhile. All nodes are in one process, and
+ * turns come in the order in which they were requested, so a seed determines the run.
  */
-import { nextTime, takeNext, createAgenda, type Agenda } from '../../transport/simulation/agenda.js';
+import { nextTime, takeNext, createAgenda, type EventQueue } from '../../transport/simulation/event-queue.js';
 import { resumeStreams, type Medium } from '../../transport/simulation/medium.js';
-import { cut, createNetwork, mend, type Network, type Rule } from '../../transport/simulation/network.js';
-import { chance, createRandom, fork, type Random } from '../../transport/simulation/random.js';
+import { cut, createNetwork, mend, type Network, type NetworkRule } from '../../transport/simulation/network.js';
+import { chance, createRandom, fork, type SimulationRandom } from '../../transport/simulation/random.js';
 import { budgetMillis } from '../host/run-loop.js';
-import { addressOf, post, type Process } from './station.js';
+import { addressOf, post, type SimulatedProcess } from './station.js';
 
 /**
  * The simulated network. Everything but `delay` can be changed at any time.
@@ -42,19 +41,19 @@ const backlogWeight = 1 / 256;
 const preemptionChance = 1 / 16;
 
 /** What the actors of all nodes are doing. */
-export type Activity = 'none' | 'busy' | 'backlog';
+export type ActorActivity = 'none' | 'busy' | 'backlog';
 
 /** The simulation: its clock, its network and its processes. */
-export class Simulation implements Medium<Process> {
-  readonly agenda: Agenda = createAgenda();
-  readonly random: Random;
+export class Simulation implements Medium<SimulatedProcess> {
+  readonly agenda: EventQueue = createAgenda();
+  readonly random: SimulationRandom;
   readonly network: Network;
-  readonly processes: Process[] = [];
-  readonly options: Medium<Process>['options'];
+  readonly processes: SimulatedProcess[] = [];
+  readonly options: Medium<SimulatedProcess>['options'];
   readonly counters = { packets: 0, datagrams: 0, streams: 0, bytes: 0 };
-  readonly onSend: Medium<Process>['onSend'] = new Set();
+  readonly onSend: Medium<SimulatedProcess>['onSend'] = new Set();
   now = 0;
-  readonly #preemptions: Random;
+  readonly #preemptions: SimulationRandom;
   #worked = 0;
   #stepping: Promise<boolean> | undefined;
   #sides: readonly (readonly string[])[] = [];
@@ -63,7 +62,7 @@ export class Simulation implements Medium<Process> {
   constructor(
     seed: number,
     conditions: NetworkConditions,
-    private readonly activity: () => Activity,
+    private readonly activity: () => ActorActivity,
   ) {
     this.random = createRandom(seed);
     this.#preemptions = fork(createRandom(seed));
@@ -76,7 +75,7 @@ export class Simulation implements Medium<Process> {
   /** The clock of the nodes' budgets. Work takes no simulated time, so the seed decides where a turn is cut short. */
   readonly workClock = (): number => (this.#worked += chance(this.#preemptions, preemptionChance) ? budgetMillis : 0);
 
-  post(process: Process, event: Parameters<typeof post>[1]): void {
+  post(process: SimulatedProcess, event: Parameters<typeof post>[1]): void {
     post(process, event);
   }
 
@@ -127,7 +126,7 @@ export class Simulation implements Medium<Process> {
     resumeStreams(this);
   }
 
-  /** Replaces all separation by cuts of these directions, between names. They also hold for processes that come later. */
+  /** Replaces all separation by partitions of these directions, between names. They also hold for processes that come later. */
   cutOnly(directions: readonly (readonly [from: string, to: string])[]): void {
     const cuts = directions.map(([from, to]) => [addressOf(from), addressOf(to)] as const);
     // these come first, so that a stream which stays cut does not go on for a moment
@@ -137,14 +136,14 @@ export class Simulation implements Medium<Process> {
   }
 
   /** Adds a process, on its side of the separation. */
-  add(process: Process): void {
+  add(process: SimulatedProcess): void {
     this.processes.push(process);
     this.#cutOff(process, this.processes.length - 1);
   }
 
   /** Cuts a process off from the processes before it that are on another side. */
-  #cutOff(process: Process, before: number): void {
-    const sideOf = ({ name }: Process): number => this.#sides.findIndex((side) => side.includes(name));
+  #cutOff(process: SimulatedProcess, before: number): void {
+    const sideOf = ({ name }: SimulatedProcess): number => this.#sides.findIndex((side) => side.includes(name));
     for (const other of this.processes.slice(0, before)) {
       if (sideOf(other) === sideOf(process)) continue;
       for (const [from, to] of [
@@ -158,7 +157,7 @@ export class Simulation implements Medium<Process> {
   }
 }
 
-function rule(conditions: NetworkConditions, random: Random, delayMax: number): Rule {
+function rule(conditions: NetworkConditions, random: SimulationRandom, delayMax: number): NetworkRule {
   return ({ kind }) => {
     if (kind === 'stream') return undefined;
     if (conditions.loss > 0 && chance(random, conditions.loss)) return { kind: 'drop' };

@@ -6,7 +6,7 @@
  */
 import type { Found, NodeEvent } from '../../lib/events.js';
 import type { Transport, TransportFactory, TransportHandlers } from '../../transport/transport.js';
-import { schedule } from '../../transport/simulation/agenda.js';
+import { schedule } from '../../transport/simulation/event-queue.js';
 import {
   dropStreams,
   look,
@@ -17,19 +17,19 @@ import {
   type Medium,
   type Station,
 } from '../../transport/simulation/medium.js';
-import { integer, type Random } from '../../transport/simulation/random.js';
+import { integer, type SimulationRandom } from '../../transport/simulation/random.js';
 import type { FileSystem } from '../disk/file-system.js';
 import { afterCallback } from '../host/run-loop.js';
 import type { Runtime, Timer } from '../host/runtime.js';
 
 /** A process with all its mutable state. */
-export interface Process extends Station {
+export interface SimulatedProcess extends Station {
   readonly name: string;
   node: object | null;
-  life: number;
+  incarnation: number;
   paused: boolean;
   inbox: NodeEvent[];
-  tethers: readonly string[];
+  livenessConnections: readonly string[];
   /** True if it has a machine to itself, so that only the network tells it anything about the others. */
   isApart: boolean;
   handlers: TransportHandlers | undefined;
@@ -45,21 +45,21 @@ const receiveBufferBytes = 8 * 1024 * 1024;
 /** The wall clock at the start of a simulation: 2023-11-14T22:13:20Z. */
 const wallTime = 1_700_000_000_000;
 
-/** The address of the process with this name, in all its lives. */
+/** The address of the process with this name, in all its incarnations. */
 export function addressOf(name: string): string {
   return `simulated:${name}`;
 }
 
 /** A process that does not run yet. */
-export function createProcess(name: string): Process {
+export function createProcess(name: string): SimulatedProcess {
   return {
     name,
     address: addressOf(name),
     node: null,
-    life: 0,
+    incarnation: 0,
     paused: false,
     inbox: [],
-    tethers: [],
+    livenessConnections: [],
     machineGone: false,
     isApart: false,
     handlers: undefined,
@@ -68,17 +68,17 @@ export function createProcess(name: string): Process {
   };
 }
 
-/** Starts a life of the process. */
-export function begin(process: Process): void {
+/** Starts an incarnation of the process. */
+export function begin(process: SimulatedProcess): void {
   process.node = process;
-  process.life += 1;
+  process.incarnation += 1;
 }
 
-/** Ends a life. Its connections break, as when a process ends. */
-export function end(medium: Medium<Process>, process: Process): void {
+/** Ends an incarnation. Its connections break, as when a process ends. */
+export function end(medium: Medium<SimulatedProcess>, process: SimulatedProcess): void {
   if (process.node === null) return;
   process.node = null;
-  process.life += 1;
+  process.incarnation += 1;
   process.paused = false;
   process.inbox = [];
   process.overdue = [];
@@ -88,13 +88,13 @@ export function end(medium: Medium<Process>, process: Process): void {
 }
 
 /** Passes an event of the network to the process. */
-export function post(process: Process, event: NodeEvent): void {
+export function post(process: SimulatedProcess, event: NodeEvent): void {
   if (process.node === null) return;
   if (process.paused) process.inbox.push(event);
   else take(process, event);
 }
 
-function take({ handlers, probes }: Process, event: NodeEvent): void {
+function take({ handlers, probes }: SimulatedProcess, event: NodeEvent): void {
   if (event.kind === 'datagram') handlers?.datagram(event.bytes, event.from);
   else if (event.kind === 'stream') handlers?.stream(event.bytes, event.from);
   else if (event.kind === 'stream-down') handlers?.streamDown(event.to, 'the connection broke', event.wasUp ?? false);
@@ -105,19 +105,19 @@ function take({ handlers, probes }: Process, event: NodeEvent): void {
 }
 
 /** Continues after a pause. */
-export function goOn(process: Process): void {
+export function goOn(process: SimulatedProcess): void {
   process.paused = false;
   for (const run of process.overdue.splice(0)) run();
   for (const event of process.inbox.splice(0)) take(process, event);
 }
 
 /** The transport of a process. */
-export function transportOf(medium: Medium<Process>, process: Process): TransportFactory {
+export function transportOf(medium: Medium<SimulatedProcess>, process: SimulatedProcess): TransportFactory {
   return async (_domain, handlers) => {
     process.handlers = handlers;
-    const { life } = process;
-    /** false for an earlier life: nothing that it sends is heard */
-    const lives = (): boolean => process.life === life;
+    const { incarnation } = process;
+    /** false for an earlier incarnation: nothing that it sends is heard */
+    const incarnations = (): boolean => process.incarnation === incarnation;
     const transport: Transport = {
       address: process.address,
       isLocal: !process.isApart,
@@ -126,23 +126,23 @@ export function transportOf(medium: Medium<Process>, process: Process): Transpor
       receiveBufferBytes,
       description: `simulated ${process.address}`,
       multicast(bytes) {
-        if (lives()) sendMulticast(medium, process, bytes);
+        if (incarnations()) sendMulticast(medium, process, bytes);
         return false;
       },
       unicast(to, bytes) {
-        if (lives()) sendUnicast(medium, process, to, bytes);
+        if (incarnations()) sendUnicast(medium, process, to, bytes);
       },
       stream(to, bytes) {
-        if (lives()) sendStream(medium, process, to, bytes);
+        if (incarnations()) sendStream(medium, process, to, bytes);
       },
       tether(to) {
-        if (lives()) process.tethers = to;
+        if (incarnations()) process.livenessConnections = to;
       },
       look: () => (process.isApart ? 'silence' : look(medium, process)),
       probe: (to) =>
         new Promise((resolve) => {
           process.probes.set(to, [...(process.probes.get(to) ?? []), resolve]);
-          if (lives()) probe(medium, process, to);
+          if (incarnations()) probe(medium, process, to);
         }),
       streamBacklog: () => 0,
       // multicasts reach all processes without a list
@@ -151,10 +151,10 @@ export function transportOf(medium: Medium<Process>, process: Process): Transpor
       statistics: () => ({}),
       close: () =>
         new Promise((resolve) => {
-          if (!lives()) return resolve();
+          if (!incarnations()) return resolve();
           // deliver what was written before
           schedule(medium.agenda, medium.now + 2 * medium.options.delayMax, () => {
-            if (lives()) end(medium, process);
+            if (incarnations()) end(medium, process);
             resolve();
           });
         }),
@@ -163,24 +163,24 @@ export function transportOf(medium: Medium<Process>, process: Process): Transpor
   };
 }
 
-/** Identifies this life of the process for others that ask whether it has ended. */
-function identityOf({ name, life }: Process): string {
-  return `${name} ${life}`;
+/** Identifies this incarnation of the process for others that ask whether it has ended. */
+function identityOf({ name, incarnation }: SimulatedProcess): string {
+  return `${name} ${incarnation}`;
 }
 
 /**
- * The scheduler, the clock and the random numbers of one life, and what the shared machine reports about other processes.
- * Budgets go by `clock`.
+ * The scheduler, the clock and the random numbers of one incarnation, and what the shared machine reports about other
+ * processes. Budgets go by `clock`.
  */
 export function runtimeOf(
-  medium: Medium<Process>,
-  process: Process,
-  random: Random,
+  medium: Medium<SimulatedProcess>,
+  process: SimulatedProcess,
+  random: SimulationRandom,
   incarnation: () => number,
   files: FileSystem,
   clock: () => number,
 ): Runtime {
-  const { life } = process;
+  const { incarnation: otherIncarnation } = process;
   const inline = (run: () => void): void =>
     afterCallback(() => (process.paused ? process.overdue.push(() => inline(run)) : run()));
   const runtime: Runtime = {
@@ -192,7 +192,7 @@ export function runtimeOf(
     after(millis, run) {
       const timer: VirtualTimer = { cancelled: false };
       const goOff = (): void => {
-        if (timer.cancelled || process.life !== life) return;
+        if (timer.cancelled || process.incarnation !== otherIncarnation) return;
         if (process.paused) process.overdue.push(goOff);
         else run();
       };

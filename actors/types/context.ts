@@ -21,7 +21,7 @@ import type { Member, View } from './views.js';
 export interface Client {
   /** The node's name. */
   readonly name: string;
-  /** `name#incarnation`: this life of that node. */
+  /** `name#incarnation`: this incarnation of that node. */
   readonly id: string;
 }
 

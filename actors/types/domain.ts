@@ -1,6 +1,6 @@
 /** The domain as users see it: its nodes and groups, and the reasons why something waits. */
 import type { GroupStatus } from '../../lib/events.js';
-import type { Order } from '../../lib/membership/state.js';
+import type { Order } from '../../lib/membership/configuration.js';
 import type { ShownTable } from './summary.js';
 
 /**
@@ -21,7 +21,7 @@ export interface DomainNode {
 }
 
 /**
- * A state of the domain on which its nodes have agreed.
+ * A configuration of the domain on which its nodes have agreed.
  *
  * @example
  * ```ts

@@ -1,6 +1,6 @@
 /** The events that a group's streams emit. */
 import type { GroupStatus } from '../../lib/events.js';
-import type { Order } from '../../lib/membership/state.js';
+import type { Order } from '../../lib/membership/configuration.js';
 import type { Member, View } from './views.js';
 
 /**

@@ -1,5 +1,5 @@
 /** Options of a multicast, and the receipt that its sender gets. */
-import type { Order } from '../../lib/membership/state.js';
+import type { Order } from '../../lib/membership/configuration.js';
 
 /**
  * Options of {@link multicast}.
@@ -35,7 +35,7 @@ export interface MulticastOptions {
 export interface Receipt {
   /**
    * Identifies the multicast within its group: the node's id and a number. The id is final once the multicast is
-   * `accepted`. Until then it changes if the node begins a new life.
+   * `accepted`. Until then it changes if the node begins a new incarnation.
    */
   readonly id: string;
   /**

@@ -27,8 +27,8 @@ export interface DetectorOptions {
    */
   readonly timeoutMax?: number | undefined;
   /**
-   * How long a starting node looks for its domain before it founds one. Default: 400 if the operating system shows that
-   * no other node is there, else 1.5 times `timeout`.
+   * How long a starting node looks for its domain before it bootstraps one. Default: 400 if the operating system shows
+   * that no other node is there, else 1.5 times `timeout`.
    */
   readonly discovery?: number | undefined;
 }
@@ -206,7 +206,7 @@ export interface GroupsOptions {
   readonly groups?: readonly string[] | undefined;
   /**
    * How many processes of the deployment vote: one for each machine, as a rule three or five. Give it to all nodes of a
-   * domain that spans machines. A majority of this number founds the domain and goes on, and a minority never does.
+   * domain that spans machines. A majority of this number bootstraps the domain and goes on, and a minority never does.
    * Restarted processes take their old places. A node with `weights: 0` takes part without a vote.
    *
    * To change the number, restart the nodes with the new one, one after the other. Implies `quorum: 'majority'`.
@@ -222,8 +222,8 @@ export interface GroupsOptions {
    * No group forms before the nodes of the domain together weigh more than `minimumWeight`. No node may leave or be
    * excluded if the rest would not weigh more than that: the rest then wedges instead.
    *
-   * Example: give each of k servers weight 1, all other nodes weight 0, and set the minimum to k / 2. Then every state
-   * of the domain has a majority of the servers.
+   * Example: give each of k servers weight 1, all other nodes weight 0, and set the minimum to k / 2. Then every
+   * configuration of the domain has a majority of the servers.
    */
   readonly weights?: number | Readonly<Record<string, number>> | undefined;
   /** See `weights`. A whole number of halves, the same at all nodes. Default 0. */
@@ -242,8 +242,8 @@ export interface GroupsOptions {
   /** Default: writes warnings and errors to the console. */
   readonly logger?: Logger | undefined;
   /**
-   * Where the protocol trace goes: to a file, or to a function. The file has the trace of the node's first life; the
-   * files of later lives have a number in their names.
+   * Where the protocol trace goes: to a file, or to a function. The file has the trace of the node's first incarnation;
+   * the files of later incarnations have a number in their names.
    */
   readonly trace?: string | ((record: Traced) => void) | undefined;
   readonly limits?: LimitOptions | undefined;

@@ -1,6 +1,6 @@
 /** The props with which users spawn a member of a group. */
 import type { Ref } from 'nact';
-import type { GroupOrder } from '../../lib/membership/state.js';
+import type { GroupOrder } from '../../lib/membership/configuration.js';
 import type { SummaryTable } from './summary.js';
 import type { View } from './views.js';
 import type { Client, Context, SupervisionContext } from './context.js';
@@ -133,7 +133,7 @@ export interface CommonProps<State, Msg> {
    * - `refuse`: they throw {@link GroupWedged}, so the sender knows at once. A `dispatch` is dropped.
    * - `queue`: they wait until enough nodes are back. If this node is excluded first, they fail.
    *
-   * By default they wait while a process of this machine merely stands still, as at a breakpoint, and throw otherwise. A
+   * By default they wait while a process of this machine merely stalls, as at a breakpoint, and throw otherwise. A
    * `dispatch` cannot tell its caller, so by default it always waits, up to `queueLengthMax`.
    */
   readonly whileWedged?: 'refuse' | 'queue' | undefined;
@@ -151,7 +151,7 @@ export interface CommonProps<State, Msg> {
 }
 
 /**
- * What a replica had before its node was excluded and began a new life.
+ * What a replica had before its node was excluded and began a new incarnation.
  *
  * @example
  * ```ts
@@ -164,8 +164,8 @@ export interface CommonProps<State, Msg> {
  */
 export interface Earlier<State, Msg> {
   /**
-   * The last state of this replica. Undefined if it had none, or if this is the first life of its node. The others have
-   * gone on without this state.
+   * The last state of this replica. Undefined if it had none, or if this is the first incarnation of its node. The
+   * others have gone on without this state.
    */
   readonly previous: State | undefined;
   /** The multicasts that this member never sent, oldest first, as you passed them. No member has delivered them. */
@@ -293,8 +293,8 @@ export interface ReplicatedProps<State, Msg> extends CommonProps<State, Msg> {
   /**
    * Returns one state for two sides that meet again. All members call it at the same position, once for each other side.
    *
-   * Both states contain what happened before the cut, so take unions and maxima, not sums. If the actor has a `restore`,
-   * that function makes `other`, and must leave the present state alone.
+   * Both states contain what happened before the partition, so take unions and maxima, not sums. If the actor has a
+   * `restore`, that function makes `other`, and must leave the present state alone.
    */
   readonly merge?: ((state: State, other: State, ctx: Context<Msg>) => State | Promise<State>) | undefined;
   /**

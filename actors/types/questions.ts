@@ -1,6 +1,6 @@
 /** The types of `ask`: questions to a group, and the replies. */
 import type { Observable } from 'rxjs';
-import type { Order } from '../../lib/membership/state.js';
+import type { Order } from '../../lib/membership/configuration.js';
 import type { Member } from './views.js';
 
 /**
@@ -15,7 +15,7 @@ import type { Member } from './views.js';
 export interface AskOptions {
   /** How many members must reply: one, more than half of them, all of them, or this number. `one` is the same as 1. */
   readonly replies: 'one' | 'majority' | 'all' | number;
-  /** How long to wait for the replies, in milliseconds. Default: 5000, not counting a wait for a process of this machine that stands still. */
+  /** How long to wait for the replies, in milliseconds. Default: 5000, not counting a wait for a process of this machine that stalls. */
   readonly timeout?: number | undefined;
   /** The order of the question among the group's messages. Default: the group's order. */
   readonly order?: Order | undefined;

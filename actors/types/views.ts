@@ -1,6 +1,6 @@
 /** Views of a group, and the members in them. */
 import type { Ref } from 'nact';
-import type { LeaveCause } from '../../lib/membership/state.js';
+import type { LeaveCause } from '../../lib/membership/configuration.js';
 
 /**
  * One member of a view.
@@ -15,7 +15,7 @@ import type { LeaveCause } from '../../lib/membership/state.js';
 export interface Member {
   /** The node's name. */
   readonly name: string;
-  /** `name#incarnation`. It names one life of the node and is never used again. */
+  /** `name#incarnation`. It names one incarnation of the node and is never used again. */
   readonly id: string;
   /** Sends messages to this member alone, in order. They go to the member's `onDirect`. */
   readonly ref: Ref<unknown>;
@@ -62,13 +62,13 @@ export interface View {
    */
   readonly cause: string;
   /**
-   * False at a side of a cut that has no quorum. Only a group with `whenCut: 'both'` has such views. The members of other
-   * groups have the status `wedged` there.
+   * False at a side of a partition that has no quorum. Only a group with `whenCut: 'both'` has such views. The members of
+   * other groups have the status `wedged` there.
    */
   readonly primary: boolean;
   /**
    * Only with `whenCut: 'both'`: the names of the members that were lost and have not come back. If there are any, this
-   * view may be only one part of the group, since nobody can tell a crash from a cut.
+   * view may be only one part of the group, since nobody can tell a crash from a partition.
    */
   readonly missing?: readonly string[];
   /** The id of this member's view before this one; null for its first view. */

@@ -22,7 +22,7 @@ export interface Joined {
   readonly bytes: number;
 }
 
-/** Starts members one after the other. The first founds the group with a state of this size. */
+/** Starts members one after the other. The first bootstraps the group with a state of this size. */
 export async function assemble(members: number, stateBytes: number): Promise<Crew> {
   const crew: Crew = { network: privateNetwork(), nodes: new Map() };
   try {

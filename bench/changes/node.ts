@@ -20,7 +20,7 @@ import { serve } from '../remote.js';
 /** The assignment of the process. */
 export interface NodeAssignment extends Network {
   readonly name: string;
-  /** Size of the state with which a founder begins. */
+  /** Size of the state with which a bootstrapper begins. */
   readonly stateBytes: number;
 }
 

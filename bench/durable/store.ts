@@ -11,7 +11,7 @@ export interface StoreOptions {
   readonly directory: string;
   /** The member is open once its view has so many. */
   readonly members: number;
-  /** A founder begins with so many values of 1,000 bytes. */
+  /** A bootstrapper begins with so many values of 1,000 bytes. */
   readonly entries?: number;
   readonly snapshotEvery?: number;
 }

@@ -25,7 +25,7 @@ export interface Figures {
   readonly megabytesPerSecond: number;
   /** All bytes that the nodes gave their transports, for each byte of multicasts and state. */
   readonly bytesPerByte: number;
-  /** Before the kill: suspicions, and nodes that were excluded or had founded a second domain. */
+  /** Before the kill: suspicions, and nodes that were excluded or had bootstrapped a second domain. */
   readonly suspicions: number;
   readonly restarts: number;
 }

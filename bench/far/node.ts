@@ -44,9 +44,9 @@ const ref: GroupRef<Uint8Array | 'count', number> = spawnReplicated(
   'load',
   { initialState: 0 },
 );
-const lives = new Set<string>();
+const incarnations = new Set<string>();
 views(ref).subscribe(({ members }) => {
-  for (const member of members) if (member.name === name) lives.add(member.id);
+  for (const member of members) if (member.name === name) incarnations.add(member.id);
 });
 
 /** Multicasts as fast as flow control allows, until that time. Returns the bytes that were sent. */
@@ -78,16 +78,16 @@ const served = {
     await multicast(ref, message).stable;
     return rate;
   },
-  /** Founds a second group with a state of this size, or joins it. Returns the size of the state that it then has. */
+  /** Bootstraps a second group with a state of this size, or joins it. Returns the size of the state that it then has. */
   hold(bytes: number): Promise<number> {
     const props = { initialState: new Uint8Array(bytes), immutable: true };
     const holder = spawnReplicated(system, (state: Uint8Array) => state, 'state', props);
     return read(holder, (state) => state.length);
   },
-  /** The node's counters, and how often it had to begin a new life. */
+  /** The node's counters, and how often it had to begin a new incarnation. */
   counts(_: null): { bytesOut: number; payloadBytesOut: number; suspicions: number; restarts: number } {
     const { bytesOut = NaN, payloadBytesOut = NaN, suspicions = NaN } = domain(system).statistics();
-    return { bytesOut, payloadBytesOut, suspicions, restarts: lives.size - 1 };
+    return { bytesOut, payloadBytesOut, suspicions, restarts: incarnations.size - 1 };
   },
 };
 

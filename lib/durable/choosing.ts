@@ -5,14 +5,14 @@
  * only when all members of that view have it on disk (P2). So a member's log holds all that was confirmed up to that
  * member's last view. And nothing was confirmed in a later view if all its members are here and none has a state (P4).
  *
- * The ledger cannot speak for a log from another founding of the domain. Such a log counts only if all members of its
+ * The ledger cannot speak for a log from another lineage of the domain. Such a log counts only if all members of its
  * own last view are here (P9). Any later state went through one of them, which wrote that down first.
  */
 import { incarnationOf, type DomainId, type NodeId } from '../ids.js';
 import { logsShownMax } from '../limits.js';
-import { founderOf } from '../membership/domain-ids.js';
-import type { FormerMember, Roll } from '../membership/restart/ledger.js';
-import type { Copy, History, Holdings, Obstacle } from '../wire/durable-messages.js';
+import { bootstrapperOf } from '../membership/domain-ids.js';
+import type { FormerMember, GroupRecord } from '../membership/restart/ledger.js';
+import type { StateCopy, HistoryId, Holdings, Obstacle } from '../wire/durable-messages.js';
 
 /** What the logs that are here allow. */
 export type Choice =
@@ -20,7 +20,7 @@ export type Choice =
   | {
       readonly kind: 'begin';
       /** Null: the group has never had a state. */
-      readonly copy: Copy | null;
+      readonly copy: StateCopy | null;
       /** True if the group begins only because an operator has given up other logs. */
       readonly isForced: boolean;
       /** True if a member of the same last view is missing, whose log may be longer. */
@@ -28,65 +28,71 @@ export type Choice =
     };
 
 /** Negative if history `a` began before `b`; 0 if they are the same history. */
-export function compareOrigins(a: History, b: History): number {
-  return founderOf(a.domain) - founderOf(b.domain) || a.view - b.view;
+export function compareOrigins(a: HistoryId, b: HistoryId): number {
+  return bootstrapperOf(a.domain) - bootstrapperOf(b.domain) || a.view - b.view;
 }
 
 /** The last view of the member that wrote a log; 0 if the ledger does not know it. A log is of one membership only (P3). */
-function lastViewOf({ owner }: Copy, { former }: Roll): number {
+function lastViewOf({ owner }: StateCopy, { former }: GroupRecord): number {
   return former.findLast(({ node, joined }) => node === owner.node && joined === owner.joined)?.last ?? 0;
 }
 
-/** True if a later founding went on from a state that this founding had. */
-function isSequel({ end, history }: Copy, domain: DomainId): boolean {
-  return founderOf(end.domain) > founderOf(domain) && founderOf(history.domain) <= founderOf(domain);
+/** True if a later lineage went on from a state that this lineage had. */
+function isSequel({ end, history }: StateCopy, domain: DomainId): boolean {
+  return (
+    bootstrapperOf(end.domain) > bootstrapperOf(domain) && bootstrapperOf(history.domain) <= bootstrapperOf(domain)
+  );
 }
 
 /**
- * The log that has come furthest. Logs of this founding's history go before others, of which the oldest history wins.
+ * The log that has come furthest. Logs of this lineage's history go before others, of which the oldest history wins.
  * An operator's latest choice goes before the logs that it gave up.
  */
-export function bestOf(copies: readonly Copy[], roll: Roll, domain: DomainId): Copy | null {
-  const isOurs = (copy: Copy) => copy.end.domain === domain || isSequel(copy, domain);
-  const compare = (a: Copy, b: Copy) =>
+export function bestOf(copies: readonly StateCopy[], groupRecord: GroupRecord, domain: DomainId): StateCopy | null {
+  const isOurs = (copy: StateCopy) => copy.end.domain === domain || isSequel(copy, domain);
+  const compare = (a: StateCopy, b: StateCopy) =>
     Number(isOurs(a)) - Number(isOurs(b)) ||
     a.history.forced - b.history.forced ||
     compareOrigins(a.history, b.history) * (isOurs(a) ? 1 : -1) ||
     a.history.generation - b.history.generation ||
-    lastViewOf(a, roll) - lastViewOf(b, roll) ||
+    lastViewOf(a, groupRecord) - lastViewOf(b, groupRecord) ||
     a.end.view - b.end.view ||
     a.end.position - b.end.position;
-  return copies.reduce<Copy | null>((best, copy) => (best === null || compare(copy, best) > 0 ? copy : best), null);
+  return copies.reduce<StateCopy | null>(
+    (best, copy) => (best === null || compare(copy, best) > 0 ? copy : best),
+    null,
+  );
 }
 
 /** The former members whose logs have to be here before the group may begin with this one, or with none. */
-function witnessesOf(copy: Copy | null, roll: Roll, domain: DomainId): readonly FormerMember[] {
-  if (copy === null) return roll.former;
-  const own = lastViewOf(copy, roll);
-  const later = roll.former.filter(({ last }) => last > own);
+function witnessesOf(copy: StateCopy | null, groupRecord: GroupRecord, domain: DomainId): readonly FormerMember[] {
+  if (copy === null) return groupRecord.former;
+  const own = lastViewOf(copy, groupRecord);
+  const later = groupRecord.former.filter(({ last }) => last > own);
   if (own > 0 && !copy.hasTravelled) return later;
   const fellows = copy.members.filter(({ node }) => node !== copy.owner.node).map((one) => ({ ...one, last: own }));
   return isSequel(copy, domain) ? fellows : [...fellows, ...later];
 }
 
 /** Judges what the members of a view have on disk. */
-export function choose(all: readonly Holdings[], roll: Roll, domain: DomainId): Choice {
+export function choose(all: readonly Holdings[], groupRecord: GroupRecord, domain: DomainId): Choice {
   const copy = bestOf(
     all.flatMap(({ best }) => best ?? []),
-    roll,
+    groupRecord,
     domain,
   );
-  const read = new Set(all.flatMap(({ lives }) => lives));
+  const read = new Set(all.flatMap(({ incarnations }) => incarnations));
   const damaged = new Set(all.flatMap((holdings) => holdings.damaged));
   const isDamaged = ({ node }: FormerMember) => damaged.has(incarnationOf(node));
   const isAbsent = (member: FormerMember) => isDamaged(member) || !read.has(incarnationOf(member.node));
   const forcedAt = Math.max(...all.map((holdings) => holdings.forcedAt));
-  const absent = witnessesOf(copy, roll, domain).filter(isAbsent);
+  const absent = witnessesOf(copy, groupRecord, domain).filter(isAbsent);
   const needed = absent.filter(({ last }) => forcedAt === 0 || last >= forcedAt);
   const hadState = copy === null && (all.some(({ hasPast }) => hasPast) || damaged.size > 0);
   if (needed.length === 0 && (!hadState || (forcedAt > 0 && damaged.size === 0))) {
-    const own = copy === null ? 0 : lastViewOf(copy, roll);
-    const mayBeBetter = own > 0 && roll.former.some((one) => one.last === own && isAbsent(one) && !isDamaged(one));
+    const own = copy === null ? 0 : lastViewOf(copy, groupRecord);
+    const mayBeBetter =
+      own > 0 && groupRecord.former.some((one) => one.last === own && isAbsent(one) && !isDamaged(one));
     return { kind: 'begin', copy, isForced: absent.length > 0 || hadState, mayBeBetter };
   }
   const missing = needed.filter((member) => !isDamaged(member));

@@ -2,21 +2,21 @@
 import type { FoundLog, ServedRequests } from '../events.js';
 import type { DomainId, Incarnation, NodeId, Position, WallTime } from '../ids.js';
 import { assertNever } from '../assert.js';
-import type { GroupMember } from '../membership/state.js';
+import type { GroupMember } from '../membership/configuration.js';
 import { Malformed } from '../wire/bytes.js';
-import type { Point } from '../wire/durable-messages.js';
+import type { LogPoint } from '../wire/durable-messages.js';
 import type { LoggedView, LogRecord, LogRecordOf } from './records.js';
 
 /** What a log holds up to some record. */
 export interface Cursor {
-  /** The founding in which the log's writer was last. */
+  /** The lineage in which the log's writer was last. */
   domain: DomainId | null;
   codec: string;
   owner: GroupMember | null;
   view: LoggedView | null;
   position: Position;
   time: WallTime;
-  /** See `Point`. */
+  /** See `LogPoint`. */
   order: number;
   /** True once the snapshot's last chunk has come. */
   hasSnapshot: boolean;
@@ -126,7 +126,7 @@ export function orderAfter(order: number, rank: number, count: number): number {
 }
 
 /** The point at the cursor; null before the first view. */
-export function pointOf({ view, position, order }: Cursor): Point | null {
+export function pointOf({ view, position, order }: Cursor): LogPoint | null {
   return view && { domain: view.domain, view: view.id, position, order };
 }
 
@@ -136,11 +136,11 @@ export function servedAt({ served }: Cursor): readonly ServedRequests[] {
 }
 
 /** What the core has to know of a log that ends at the cursor. Throws {@link Malformed} if it holds half a state. */
-export function foundAt(cursor: Cursor, life: Incarnation): FoundLog {
+export function foundAt(cursor: Cursor, incarnation: Incarnation): FoundLog {
   const { domain, owner, view, time, hasSnapshot, records } = cursor;
   const end = pointOf(cursor);
-  const found = { life, domain, isDamaged: false, served: servedAt(cursor) };
+  const found = { incarnation, domain, isDamaged: false, served: servedAt(cursor) };
   if (records === 1 && domain !== null && view === null) return { ...found, copy: null };
   if (!hasSnapshot || !owner || !view || !end) throw new Malformed('it ends before its state is whole');
-  return { ...found, copy: { life, owner, history: view.history, end, time, members: view.members } };
+  return { ...found, copy: { incarnation, owner, history: view.history, end, time, members: view.members } };
 }

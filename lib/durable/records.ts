@@ -16,11 +16,11 @@ import {
   type WallTime,
 } from '../ids.js';
 import { groupNameBytesMax, membersMax } from '../limits.js';
-import type { GroupMember } from '../membership/state.js';
+import type { GroupMember } from '../membership/configuration.js';
 import { locate } from '../multicasts/record.js';
 import type { RequestHead } from '../multicasts/request-head.js';
 import { Malformed, Reader, Writer } from '../wire/bytes.js';
-import { historyForm, memberForm, type History } from '../wire/durable-messages.js';
+import { historyForm, memberForm, type HistoryId } from '../wire/durable-messages.js';
 import { bool, list, nullable, oneOf, struct, text, uint, union, type Of } from '../wire/schema.js';
 
 const client = text<NodeId>(512);
@@ -47,7 +47,7 @@ const view = struct({
 export type LoggedView = Of<typeof view>;
 
 const logRecord = union({
-  /** This life wants to join the group in this founding of the domain, and has no state yet. */
+  /** This incarnation wants to join the group in this lineage of the domain, and has no state yet. */
   blank: struct({ domain }),
   start: struct({
     codec: text(groupNameBytesMax),
@@ -105,7 +105,7 @@ function checkPayloads({ count, firstBytes }: LogRecordOf<'messages'>, body: Uin
 }
 
 /** A view as a log keeps it. */
-export function loggedView(info: ViewInfo, history: History): LoggedView {
+export function loggedView(info: ViewInfo, history: HistoryId): LoggedView {
   const memberOf = ({ id, joined }: MemberInfo): GroupMember => ({ node: id, joined });
   const left = info.left.map(({ member, cause }) => ({ member: memberOf(member), cause }));
   return { ...info, history, members: info.members.map(memberOf), joined: info.joined.map(memberOf), left };

@@ -2,27 +2,28 @@
  * Resuming: a durable group in which no member has the state installs no view until the right log is here.
  *
  * A member looks at its logs before it asks to join, and tells the coordinator of them in its report. The coordinator
- * makes the holder of the chosen log the founder. The other members get the state from the founder as joiners do.
+ * makes the holder of the chosen log the bootstrapper. The other members get the state from the bootstrapper as joiners
+ * do.
  */
 import { must } from '../assert.js';
 import { incarnationOf, type DomainId, type NodeId } from '../ids.js';
 import { inheritEvery, logsShownMax, restartToldEvery, resumeToldAfter } from '../limits.js';
 import { lastResort } from '../membership/control.js';
-import { emptyRoll, type Roll } from '../membership/restart/ledger.js';
-import { hasFolder, keepsLedger } from '../membership/state.js';
+import { emptyGroupRecord, type GroupRecord } from '../membership/restart/ledger.js';
+import { hasFolder, keepsLedger } from '../membership/configuration.js';
 import { restartWait, startThem } from '../membership/restart/presence.js';
 import type { Group } from '../state/group.js';
-import type { Keeping } from '../state/keeping.js';
+import type { Durability } from '../state/durability.js';
 import { log, type Node } from '../state/node.js';
-import type { View } from '../state/view.js';
-import type { Copy, DurableInstall, Holdings, Obstacle } from '../wire/durable-messages.js';
-import type { InstallRecord, Report } from '../wire/flush-messages.js';
+import type { AgreedView } from '../state/view.js';
+import type { StateCopy, DurableInstall, Holdings, Obstacle } from '../wire/durable-messages.js';
+import type { InstallRecord, FlushReport } from '../wire/flush-messages.js';
 import { bestOf, choose, type Choice } from './choosing.js';
 import { grown } from '../lists.js';
 
 /** The past of a durable group, as this node's ledger has it. */
-export function rollOf(node: Node, group: Group): Roll {
-  return node.membership.ledger.rolls.get(group.name) ?? emptyRoll;
+export function groupRecordOf(node: Node, group: Group): GroupRecord {
+  return node.membership.ledger.groupRecords.get(group.name) ?? emptyGroupRecord;
 }
 
 function domainOf(node: Node): DomainId {
@@ -30,68 +31,68 @@ function domainOf(node: Node): DomainId {
 }
 
 /** Asks the runner to look at the logs: once when the node is in its domain, and again while the group cannot resume. */
-export function askForLogs(node: Node, group: Group, keeping: Keeping): void {
-  const { askedAt, obstacle } = keeping;
+export function askForLogs(node: Node, group: Group, durability: Durability): void {
+  const { askedAt, obstacle } = durability;
   if (node.domain === null) return;
   if (askedAt !== null && (obstacle === null || node.now < askedAt + inheritEvery)) return;
-  keeping.askedAt = node.now;
-  const { estate, ledger } = node.membership;
+  durability.askedAt = node.now;
+  const { recovered, ledger } = node.membership;
   // the damaged votes may have known this group, so it must not begin from nothing
-  if (estate?.hasLostVotes) ledger.rolls.set(group.name, { ...rollOf(node, group), isWhole: false });
+  if (recovered?.hasLostVotes) ledger.groupRecords.set(group.name, { ...groupRecordOf(node, group), isWhole: false });
   group.items = grown(group.items, { kind: 'survey', domain: node.domain.id, isFirst: askedAt === null });
 }
 
 /** What this member has on disk, for its report. Null once it has the state. */
-export function holdingsOf(node: Node, group: Group, { logs }: Keeping): Holdings | null {
+export function holdingsOf(node: Node, group: Group, { logs }: Durability): Holdings | null {
   if (logs === null || group.replica.kind === 'present') return null;
-  const roll = rollOf(node, group);
+  const groupRecord = groupRecordOf(node, group);
   const domain = domainOf(node);
   const hasTravelled = logs.some((found) => found.domain !== null && found.domain !== domain);
   const copies = logs.flatMap(({ copy }) => (copy === null ? [] : [{ ...copy, hasTravelled }]));
-  const livesOf = (isDamaged: boolean) =>
+  const incarnationsOf = (isDamaged: boolean) =>
     logs
       .filter((found) => found.isDamaged === isDamaged)
-      .map(({ life }) => life)
+      .map(({ incarnation }) => incarnation)
       .sort((a, b) => a - b)
       .slice(-logsShownMax);
   return {
-    lives: livesOf(false),
-    damaged: livesOf(true),
-    best: bestOf(copies, roll, domain),
-    hasPast: !roll.isWhole,
-    forcedAt: roll.forcedAt,
+    incarnations: incarnationsOf(false),
+    damaged: incarnationsOf(true),
+    best: bestOf(copies, groupRecord, domain),
+    hasPast: !groupRecord.isWhole,
+    forcedAt: groupRecord.forcedAt,
   };
 }
 
 /**
  * At the coordinator: the install of a durable group, made from the one that a group in memory would get. Null if the
- * group has to wait; `keeping.obstacle` then says why, unless it waits only for a moment.
+ * group has to wait; `durability.obstacle` then says why, unless it waits only for a moment.
  */
 export function durableInstall(
   node: Node,
   group: Group,
-  target: View,
+  target: AgreedView,
   record: InstallRecord,
-  reports: ReadonlyMap<NodeId, Report>,
+  reports: ReadonlyMap<NodeId, FlushReport>,
 ): InstallRecord | null {
-  const keeping = must(group.keeping, 'a durable group');
+  const durability = must(group.durability, 'a durable group');
   const held = target.members.map((member) => reports.get(member.node)?.holdings ?? null);
   const older = olderOf(target, held);
-  if (record.founder === null) {
+  if (record.bootstrapper === null) {
     const { history } = must(group.lastInstall?.durable, 'the history of the base view');
     return { ...record, durable: { history, resumed: null, older } };
   }
   const choice = choose(
     held.flatMap((one) => one ?? []),
-    rollOf(node, group),
+    groupRecordOf(node, group),
     domainOf(node),
   );
   noteObstacle(node, group, choice.kind === 'wait' ? choice : null);
-  if (choice.kind === 'wait' || isTooSoon(node, keeping, target, choice)) return null;
+  if (choice.kind === 'wait' || isTooSoon(node, durability, target, choice)) return null;
   const { copy, isForced } = choice;
-  const founder = copy === null ? 0 : held.findIndex((one) => one?.best === copy);
+  const bootstrapper = copy === null ? 0 : held.findIndex((one) => one?.best === copy);
   const transfers = target.members.flatMap((_, joiner) =>
-    joiner === founder ? [] : [{ joiner, donor: founder, view: target.id }],
+    joiner === bootstrapper ? [] : [{ joiner, donor: bootstrapper, view: target.id }],
   );
   const before = copy?.history ?? { domain: domainOf(node), view: target.id, generation: 0, forced: 0 };
   // the logs that are given up may be any number of generations ahead, but none is ahead of the clock
@@ -102,22 +103,35 @@ export function durableInstall(
     forced: isForced ? generation : before.forced,
     resumedAt: copy?.end.position ?? 0,
   };
-  return { ...record, founder, loud: isForced && copy === null, transfers, durable: { history, resumed: copy, older } };
+  return {
+    ...record,
+    bootstrapper,
+    loud: isForced && copy === null,
+    transfers,
+    durable: { history, resumed: copy, older },
+  };
 }
 
 /** The members that may go on from a log of theirs. One that has left to fetch the state anew does not trust its own. */
-function olderOf(target: View, held: readonly (Holdings | null)[]): DurableInstall['older'] {
+function olderOf(target: AgreedView, held: readonly (Holdings | null)[]): DurableInstall['older'] {
   return target.members.flatMap(({ node }, rank) => {
-    const copy: Copy | null = held[rank]?.best ?? null;
-    return copy === null || copy.life === incarnationOf(node) ? [] : [{ node, life: copy.life, end: copy.end }];
+    const copy: StateCopy | null = held[rank]?.best ?? null;
+    return copy === null || copy.incarnation === incarnationOf(node)
+      ? []
+      : [{ node, incarnation: copy.incarnation, end: copy.end }];
   });
 }
 
 /** True while nodes that were started together may still bring a longer log. */
-function isTooSoon(node: Node, keeping: Keeping, target: View, choice: Choice & { kind: 'begin' }): boolean {
+function isTooSoon(
+  node: Node,
+  durability: Durability,
+  target: AgreedView,
+  choice: Choice & { kind: 'begin' },
+): boolean {
   const nodes = node.domain?.nodes ?? [];
-  const waited = node.now - (keeping.readySince ?? node.now);
-  // no ledger tells whether an operator has given up a log of another founding in favour of one that is about to come
+  const waited = node.now - (durability.readySince ?? node.now);
+  // no ledger tells whether an operator has given up a log of another lineage in favour of one that is about to come
   const isInherited = choice.copy !== null && choice.copy.end.domain !== node.domain?.id;
   if (!choice.isForced && !choice.mayBeBetter && !isInherited) {
     // if a node of release 0.1.0 has let this one in, the ledger is still on its way from the others
@@ -129,14 +143,15 @@ function isTooSoon(node: Node, keeping: Keeping, target: View, choice: Choice & 
 
 /** Notes why the group cannot resume, or that it can. Tells the runner if a damaged log cannot be replaced. */
 export function noteObstacle(node: Node, group: Group, obstacle: Obstacle | null): void {
-  const keeping = must(group.keeping, 'a durable group');
-  if (keeping.obstacle === null) keeping.warnAt = node.now + resumeToldAfter;
-  keeping.obstacle = obstacle;
-  keeping.readySince = obstacle === null ? (keeping.readySince ?? node.now) : null;
+  const durability = must(group.durability, 'a durable group');
+  if (durability.obstacle === null) durability.warnAt = node.now + resumeToldAfter;
+  durability.obstacle = obstacle;
+  durability.readySince = obstacle === null ? (durability.readySince ?? node.now) : null;
   if (obstacle === null) return;
-  if (obstacle.lost.length > 0) group.items = grown(group.items, { kind: 'irreplaceable', lives: obstacle.lost });
-  if (node.now < keeping.warnAt) return;
-  keeping.warnAt = node.now + restartToldEvery;
+  if (obstacle.lost.length > 0)
+    group.items = grown(group.items, { kind: 'irreplaceable', incarnations: obstacle.lost });
+  if (node.now < durability.warnAt) return;
+  durability.warnAt = node.now + restartToldEvery;
   const remedy =
     obstacle.missing.length > 0
       ? `${startThem}. If one runs already, let it spawn the group. If their logs are lost, restore a backup`
@@ -147,9 +162,9 @@ export function noteObstacle(node: Node, group: Group, obstacle: Obstacle | null
 }
 
 /** The folders or logs for which a member waits before it can have a state; null if there are none. */
-export function diskWait(node: Node, keeping: Keeping | null): { what: string; who: readonly NodeId[] } | null {
-  if (keeping?.obstacle) return resumeWait(node, keeping.obstacle);
-  if (keeping === null || keeping.readySince === null) return restartWait(node.membership);
+export function diskWait(node: Node, durability: Durability | null): { what: string; who: readonly NodeId[] } | null {
+  if (durability?.obstacle) return resumeWait(node, durability.obstacle);
+  if (durability === null || durability.readySince === null) return restartWait(node.membership);
   const who = node.domain?.nodes.map(({ id }) => id) ?? [];
   return { what: 'a moment, in case a node that is starting brings a longer log; here', who };
 }

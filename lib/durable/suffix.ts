@@ -1,29 +1,29 @@
 /** Finds the part of a member's log that a joiner with an older log lacks (rule P5). */
 import type { ViewId } from '../ids.js';
 import { skipOne } from '../multicasts/deliveries.js';
-import type { Point } from '../wire/durable-messages.js';
+import type { LogPoint } from '../wire/durable-messages.js';
 import { advance, createCursor, orderAfter, type Cursor } from './cursor.js';
 import { deliveriesOf, messagesOf, viewInfoOf, type LogRecord } from './records.js';
 
 /** A search for the records from a point up to the beginning of a view. */
 export interface Suffix {
-  readonly from: Point;
-  readonly until: { readonly domain: Point['domain']; readonly view: ViewId };
+  readonly from: LogPoint;
+  readonly until: { readonly domain: LogPoint['domain']; readonly view: ViewId };
   readonly cursor: Cursor;
   /** `absent`: the log does not pass through the point. */
-  phase: 'seeking' | 'collecting' | 'found' | 'absent';
+  phase: 'discovering' | 'collecting' | 'found' | 'absent';
   readonly records: LogRecord[];
   bytes: number;
 }
 
 /** A search before the log's first record. */
-export function createSuffix(from: Point, until: Suffix['until']): Suffix {
-  return { from, until, cursor: createCursor(), phase: 'seeking', records: [], bytes: 0 };
+export function createSuffix(from: LogPoint, until: Suffix['until']): Suffix {
+  return { from, until, cursor: createCursor(), phase: 'discovering', records: [], bytes: 0 };
 }
 
 /** Takes in the log's next record. */
 export function seekSuffix(suffix: Suffix, record: LogRecord): void {
-  if (suffix.phase === 'seeking') seek(suffix, record);
+  if (suffix.phase === 'discovering') seek(suffix, record);
   else if (suffix.phase === 'collecting') collect(suffix, record);
 }
 

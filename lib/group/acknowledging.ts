@@ -5,44 +5,50 @@
  * A member that sends frames piggybacks the vector on them. Any other member sends it alone, after a short delay. While
  * something is unstable and nothing moves, a member repeats its vector with backoff, as a *reminder* that names the
  * members that lag. Once everything is stable and everybody knows it, the group is silent. In a large view most vectors go
- * to the sequencer alone (`gathering.ts`).
+ * to the sequencer alone (`ack-aggregation.ts`).
  */
 import type { Millis, Rank } from '../ids.js';
 import { must } from '../assert.js';
-import { ackDelay, ackDelayMax, repeatDelay, repeatDelayMax, repeatEveryWay, rowsAskedFor } from '../limits.js';
+import { ackDelay, ackDelayMax, repeatDelay, repeatDelayMax, repeatEveryWay, ackVectorsAskedFor } from '../limits.js';
 import { measureAgain } from '../links/distances.js';
 import { addBesides, addSection, toNode } from '../links/outbox.js';
 import { incarnationOf } from '../ids.js';
 import type { Node } from '../state/node.js';
 import { Section } from '../wire/packet.js';
-import { countRow, gatheringOf, isForSequencer, noteReminder } from './gathering.js';
-import { gatheredFlag, inVainFlag, isPaused, noteRowSent, urgentFlag, writeFlags } from './rows.js';
+import { countAckVector, aggregationOf, isForSequencer, noteReminder } from './ack-aggregation.js';
+import { gatheredFlag, inVainFlag, isPaused, noteAckVectorSent, urgentFlag, writeFlags } from './ack-vectors.js';
 import type { Group, ViewState } from '../state/group.js';
 import { acknowledgeWithData } from './transmit.js';
 import { acknowledgedAfter } from './window.js';
 import { Writer } from '../wire/bytes.js';
 import { hasSyncedLess } from '../durable/confirming.js';
-import { crowdDelay, ackStretch, rowPause, fewOf } from './crowding.js';
-import type { Keeping } from '../state/keeping.js';
+import { crowdDelay, ackStretch, ackVectorPause, fewOf } from './load-backoff.js';
+import type { Durability } from '../state/durability.js';
 
 const scratch = new Writer();
 
 /**
- * Sends this member's whole row to all. The row names the members that seem to lack something, so that they answer with
- * their own rows.
+ * Sends this member's whole ack vector to all. The ack vector names the members that seem to lack something, so that
+ * they answer with their own ack vectors.
  */
-function sendRow(node: Node, group: Group, state: ViewState, lagging: readonly Rank[]): void {
+function sendAckVector(node: Node, group: Group, state: ViewState, lagging: readonly Rank[]): void {
   state.pausedSent = isPaused(node, group);
-  addSection(node.out, node.out.all, Section.row, rowOf(node, group, state, lagging, 0));
-  state.rowAsked = false;
-  noteWholeRow(node, state);
+  addSection(node.out, node.out.all, Section.ackVector, ackVectorOf(node, group, state, lagging, 0));
+  state.ackVectorAsked = false;
+  noteWholeAckVector(node, state);
 }
 
-/** Sends this member's whole row to those who need it. All need it if one has asked, or if this member's actor is behind. */
+/** Sends this member's whole ack vector to those who need it. All need it if one has asked, or if this member's actor is behind. */
 function sendAcknowledgement(node: Node, group: Group, state: ViewState, isUrgent: boolean): void {
-  const gathering = gatheringOf(node, group, state);
-  if (!gathering || countRow(node, gathering, state) || state.rowAsked || state.pausedSent || isPaused(node, group))
-    sendRow(node, group, state, []);
+  const aggregation = aggregationOf(node, group, state);
+  if (
+    !aggregation ||
+    countAckVector(node, aggregation, state) ||
+    state.ackVectorAsked ||
+    state.pausedSent ||
+    isPaused(node, group)
+  )
+    sendAckVector(node, group, state, []);
   else sendToSequencer(node, group, state, [], isUrgent ? urgentFlag : 0);
 }
 
@@ -50,54 +56,66 @@ function sendToSequencer(node: Node, group: Group, state: ViewState, asked: read
   const { node: peer } = must(state.view.members[state.sequencer], 'sequencer');
   const address = node.addresses.get(peer);
   if (address !== undefined) {
-    const row = rowOf(node, group, state, asked, gatheredFlag | flags);
-    addSection(node.out, toNode(node.out, incarnationOf(peer), address), Section.row, row);
+    const ackVector = ackVectorOf(node, group, state, asked, gatheredFlag | flags);
+    addSection(node.out, toNode(node.out, incarnationOf(peer), address), Section.ackVector, ackVector);
   }
-  noteWholeRow(node, state);
+  noteWholeAckVector(node, state);
 }
 
-function noteWholeRow(node: Node, state: ViewState): void {
-  for (let rank = 0; rank < state.size; rank++) state.rowSent[rank] = state.stability.received(state.rank, rank);
-  if (state.gathering) state.gathering.isAsked = false;
-  const pause = rowPause(node, state.view);
-  if (pause > 0) state.nextRowAt = node.now + pause;
-  noteRowSent(state);
+function noteWholeAckVector(node: Node, state: ViewState): void {
+  for (let rank = 0; rank < state.size; rank++) state.ackVectorSent[rank] = state.stability.received(state.rank, rank);
+  if (state.aggregation) state.aggregation.isAsked = false;
+  const pause = ackVectorPause(node, state.view);
+  if (pause > 0) state.nextAckVectorAt = node.now + pause;
+  noteAckVectorSent(state);
 }
 
-/** Sends the row to one member by all ways but multicast: the path of that member, or of this one, may lose multicasts. */
-function sendRowTo(node: Node, group: Group, state: ViewState, to: Rank, flags: number): void {
+/** Sends the ack vector to one member by all ways but multicast: the path of that member, or of this one, may lose multicasts. */
+function sendAckVectorTo(node: Node, group: Group, state: ViewState, to: Rank, flags: number): void {
   const { node: peer } = must(state.view.members[to], 'member');
   const address = node.addresses.get(peer);
   if (address === undefined) return;
-  const row = rowOf(node, group, state, [to], flags);
-  addBesides(node.out, incarnationOf(peer), address, Section.row, row);
+  const ackVector = ackVectorOf(node, group, state, [to], flags);
+  addBesides(node.out, incarnationOf(peer), address, Section.ackVector, ackVector);
 }
 
 /** Tells the one sender that waits how far this member has synced, unless all have just been told. */
-export function tellWaiter(node: Node, group: Group, keeping: Keeping, state: ViewState): void {
-  if (keeping.owedTo === null) return;
-  const peer = state.view.members[keeping.owedTo]?.node;
-  keeping.owedTo = null;
+export function tellWaiter(node: Node, group: Group, durability: Durability, state: ViewState): void {
+  if (durability.owedTo === null) return;
+  const peer = state.view.members[durability.owedTo]?.node;
+  durability.owedTo = null;
   const address = peer && node.addresses.get(peer);
   if (!state.owesSynced || !peer || address === undefined) return;
-  addSection(node.out, toNode(node.out, incarnationOf(peer), address), Section.row, rowOf(node, group, state, [], 0));
+  addSection(
+    node.out,
+    toNode(node.out, incarnationOf(peer), address),
+    Section.ackVector,
+    ackVectorOf(node, group, state, [], 0),
+  );
 }
 
-/** Asks for rows if a flush or an answer waits here, while the others may tell only a busy sender of their syncs. */
-export function askForSyncs(node: Node, group: Group, keeping: Keeping, state: ViewState): void {
-  if (group.settling.length + keeping.answers.length === 0) return;
-  if (keeping.waiter === null || keeping.awaited <= keeping.durable) return;
-  if (node.now >= keeping.syncedAt + ackDelay || node.now < keeping.rowsAskedAt + rowsAskedFor / 2) return;
-  const behind = [...keeping.synced.keys()].filter(
-    (rank) => rank !== state.rank && (keeping.synced[rank] as number) <= keeping.awaited,
+/** Asks for ack vectors if a flush or an answer waits here, while the others may tell only a busy sender of their syncs. */
+export function askForSyncs(node: Node, group: Group, durability: Durability, state: ViewState): void {
+  if (group.settling.length + durability.answers.length === 0) return;
+  if (durability.waiter === null || durability.awaited <= durability.durable) return;
+  if (node.now >= durability.syncedAt + ackDelay || node.now < durability.ackVectorsAskedAt + ackVectorsAskedFor / 2)
+    return;
+  const behind = [...durability.synced.keys()].filter(
+    (rank) => rank !== state.rank && (durability.synced[rank] as number) <= durability.awaited,
   );
   if (behind.length === 0) return;
-  keeping.rowsAskedAt = node.now;
-  sendRow(node, group, state, behind);
+  durability.ackVectorsAskedAt = node.now;
+  sendAckVector(node, group, state, behind);
 }
 
-/** This member's row. The bytes are valid until the next call. */
-export function rowOf(node: Node, group: Group, state: ViewState, lagging: readonly Rank[], flags: number): Uint8Array {
+/** This member's ack vector. The bytes are valid until the next call. */
+export function ackVectorOf(
+  node: Node,
+  group: Group,
+  state: ViewState,
+  lagging: readonly Rank[],
+  flags: number,
+): Uint8Array {
   scratch.clear();
   scratch.varint(group.id);
   scratch.varint(state.view.id);
@@ -116,30 +134,30 @@ export function acknowledge(node: Node, group: Group, state: ViewState): void {
   let owed = state.owesSynced || isPaused(node, group) !== state.pausedSent;
   let isMuch = false;
   for (let rank = 0; rank < state.size; rank++) {
-    owed ||= state.stability.received(state.rank, rank) !== state.rowSent[rank];
-    const bytes = state.bytesSinceRow[rank] as number;
+    owed ||= state.stability.received(state.rank, rank) !== state.ackVectorSent[rank];
+    const bytes = state.bytesSinceAckVector[rank] as number;
     isMuch ||= bytes > 0 && bytes >= acknowledgedAfter(node, state.windows[rank] as number);
   }
-  const isAskedBySequencer = state.gathering?.isAsked === true;
-  const isAsked = state.rowAsked || isAskedBySequencer;
+  const isAskedBySequencer = state.aggregation?.isAsked === true;
+  const isAsked = state.ackVectorAsked || isAskedBySequencer;
   if (!owed && !state.ackNow && !isAsked) {
     // a pause may end before the others were told of it
     state.ackAt = Infinity;
     return;
   }
   const isUrgent = state.ackNow || isMuch || isAskedBySequencer;
-  if (isUrgent || (isAsked && node.now >= state.nextRowAt) || node.now >= state.ackAt) {
+  if (isUrgent || (isAsked && node.now >= state.nextAckVectorAt) || node.now >= state.ackAt) {
     if (isAsked) sendAcknowledgement(node, group, state, isUrgent);
-    // small multicasts that wait go out with the whole row as well
+    // small multicasts that wait go out with the whole ack vector as well
     if (!acknowledgeWithData(node, group, state) && !isAsked) sendAcknowledgement(node, group, state, isUrgent);
-    for (const rank of state.askedInVain) sendRowTo(node, group, state, rank, 0);
+    for (const rank of state.askedInVain) sendAckVectorTo(node, group, state, rank, 0);
     state.askedInVain.clear();
   } else {
     if (state.ackAt === Infinity) state.owesSince = node.now;
     const last = Math.max(state.receivedAt, state.owesSince);
     const stretch = ackStretch(state.view);
     const at = Math.min(last + stretch * ackDelay, state.owesSince + stretch * ackDelayMax);
-    state.ackAt = Math.max(at, state.nextRowAt);
+    state.ackAt = Math.max(at, state.nextAckVectorAt);
   }
 }
 
@@ -185,9 +203,9 @@ export function remind(node: Node, group: Group, state: ViewState): void {
     state.repeatAt =
       node.now + state.repeatDelay + reminderDelay(node, state) + (isSender ? 0 : node.distances.longest);
   } else if (node.now >= state.repeatAt) {
-    const gathering = gatheringOf(node, group, state);
-    if (gathering && isForSequencer(node, gathering, state)) {
-      noteReminder(gathering, state);
+    const aggregation = aggregationOf(node, group, state);
+    if (aggregation && isForSequencer(node, aggregation, state)) {
+      noteReminder(aggregation, state);
       sendToSequencer(node, group, state, [state.sequencer], 0);
     } else remindAll(node, group, state, behind);
     state.repeatDelay = Math.min(state.repeatDelay * 2, repeatDelayMax);
@@ -196,16 +214,16 @@ export function remind(node: Node, group: Group, state: ViewState): void {
 }
 
 /** The answers to a sequencer that gathers go to it alone. So it need not spare the members while a sender waits. */
-function reminderDelay(node: Node, { floor, view }: ViewState): Millis {
-  return crowdDelay(node, view) - (floor?.isUrgent ? 2 * rowPause(node, view) : 0);
+function reminderDelay(node: Node, { watermark, view }: ViewState): Millis {
+  return crowdDelay(node, view) - (watermark?.isUrgent ? 2 * ackVectorPause(node, view) : 0);
 }
 
 function remindAll(node: Node, group: Group, state: ViewState, behind: readonly Rank[]): void {
   // the answers will show who is behind
-  state.gathering?.slowest.splice(0);
+  state.aggregation?.slowest.splice(0);
   for (const rank of behind) measureAgain(node.distances, must(state.view.members[rank], 'member').node);
-  sendRow(node, group, state, behind);
+  sendAckVector(node, group, state, behind);
   acknowledgeWithData(node, group, state);
   if (state.repeatDelay < repeatEveryWay) return;
-  for (const rank of fewOf(node, state.view, behind)) sendRowTo(node, group, state, rank, inVainFlag);
+  for (const rank of fewOf(node, state.view, behind)) sendAckVectorTo(node, group, state, rank, inVainFlag);
 }

@@ -25,7 +25,7 @@ import { ReceivedMulticasts } from '../multicasts/pending.js';
 import type { Group, ViewState } from '../state/group.js';
 import type { QueuedMulticast } from '../multicasts/queued.js';
 import type { Stream } from '../multicasts/stream.js';
-import { isDivisible } from '../wire/capabilities.js';
+import { isPartitionable } from '../wire/capabilities.js';
 import { carriedBytesMax } from '../limits.js';
 
 const place = { start: 0, end: 0 };
@@ -88,8 +88,8 @@ function takeFragment(
   fragment: Uint8Array,
 ): void {
   if (stream.partial !== null) return addFragment(stream.partial, fragment);
-  // the states of a side travel as one multicast
-  const bytesMax = Math.max(messageBytesMax, isDivisible(group.settings) ? 2 * carriedBytesMax : 0);
+  // the states of a component travel as one multicast
+  const bytesMax = Math.max(messageBytesMax, isPartitionable(group.settings) ? 2 * carriedBytesMax : 0);
   stream.partial = beginAssembly(fragment, bytesMax);
 }
 

@@ -1,7 +1,7 @@
 /**
  * The clock by which a member stamps its multicasts (rule O7).
  *
- * A group's time never goes back. So it would stand still for as long as all wall clocks are behind it: after a
+ * A group's time never goes back. So it would stall for as long as all wall clocks are behind it: after a
  * clock was set back, or when the member whose clock was ahead has gone. Instead, a member adds a *lead* to its wall
  * clock, and the group's time runs on from where it is. Only the stamps change. The rule that turns stamps into the
  * agreed time is the same in all releases, and so are the replicas.
@@ -49,19 +49,19 @@ export function resumeTime(node: Node, group: Group): void {
   if (group.lead > 0) logLead(node, group, 'its log on disk');
 }
 
-/** What the group's time was when the node's own time was zero. The node's next life can go on from it. */
+/** What the group's time was when the node's own time was zero. The node's next incarnation can go on from it. */
 export function timeOriginOf({ time, timeAt }: Group): WallTime {
   return timeAt === null ? -Infinity : time - timeAt;
 }
 
-/** Goes on from the time of an earlier life, in a group that this member founds with the state of that life. */
+/** Goes on from the time of an earlier incarnation, in a group that this member bootstraps with the state of that incarnation. */
 export function continueTime(node: Node, group: Group, origin: WallTime): void {
   group.timeAt = Math.floor(node.now);
   group.lead = leadTo(node, origin + node.now);
   group.isLeadOwn = true;
 }
 
-/** Counts the time for which a durable group has stood still. `lead` is the lead that the group had before. */
+/** Counts the time for which a durable group has stalled. `lead` is the lead that the group had before. */
 export function restoreLead(group: Group, lead: number): void {
   if (group.lead > 0 && group.isLeadOwn && isTimePassed(lead - group.lead, lead)) group.lead = lead;
 }

@@ -1,35 +1,35 @@
 /**
  * Copies in memory: a group that has no member with its state resumes from the best state that is left (rule H3).
  *
- * An excluded member's actor keeps its state into the node's next life. The member reports that copy when it joins
- * again. The coordinator makes the member with the best copy the founder, and waits while a holder that is cut off may
- * have a better one.
+ * An excluded member's actor keeps its state into the node's next incarnation. The member reports that copy when it
+ * joins again. The coordinator makes the member with the best copy the bootstrapper, and waits while a holder that is
+ * cut off may have a better one.
  *
  * Invariant: a copy holds every write that was confirmed while its node was in the domain. A write is confirmed only
  * when all members have received it, and a copy includes what its member had received and not yet delivered.
  */
 import { nameOf, type NodeId } from '../ids.js';
 import { flushRepeatMax, restartToldEvery } from '../limits.js';
-import { founderOf } from '../membership/domain-ids.js';
-import type { Wait } from '../membership/restart/presence.js';
+import { bootstrapperOf } from '../membership/domain-ids.js';
+import type { RecoveryWait } from '../membership/restart/presence.js';
 import { holdersOf, isVolatile } from '../membership/roster.js';
-import { succeeds } from '../membership/state.js';
-import { nodeOf, type DomainState, type Holder } from '../membership/state.js';
+import { succeeds } from '../membership/configuration.js';
+import { nodeOf, type Config, type Holder } from '../membership/configuration.js';
 import type { Group } from '../state/group.js';
 import { log, type Node } from '../state/node.js';
-import type { View } from '../state/view.js';
-import type { InstallRecord, MemoryCopy, Report } from '../wire/flush-messages.js';
+import type { AgreedView } from '../state/view.js';
+import type { InstallRecord, MemoryCopy, FlushReport } from '../wire/flush-messages.js';
 
 /** The copy that this member tells the coordinator of. A coordinator of an earlier release could not read it. */
-export function copyToReport(node: Node, group: Group, target: View): Pick<Report, 'copy'> {
+export function copyToReport(node: Node, group: Group, target: AgreedView): Pick<FlushReport, 'copy'> {
   const copy = node.copies.size > 0 ? node.copies.get(group.name) : undefined;
   const coordinator = copy && node.domain && target.members[0] && nodeOf(node.domain, target.members[0].node);
   return copy && coordinator?.capabilities.keepsRoster ? { copy } : {};
 }
 
 /** The holders that may have a state for which the group waits. */
-function holdersIn(state: DomainState | null, { name, settings, waitsForHolders }: Group): readonly Holder[] {
-  return waitsForHolders && isVolatile(settings) ? holdersOf(state).filter(({ groups }) => groups.includes(name)) : [];
+function holdersIn(config: Config | null, { name, settings, waitsForHolders }: Group): readonly Holder[] {
+  return waitsForHolders && isVolatile(settings) ? holdersOf(config).filter(({ groups }) => groups.includes(name)) : [];
 }
 
 /**
@@ -39,12 +39,12 @@ function holdersIn(state: DomainState | null, { name, settings, waitsForHolders 
 export function installFromCopies(
   node: Node,
   group: Group,
-  target: View,
+  target: AgreedView,
   record: InstallRecord,
-  reports: ReadonlyMap<NodeId, Report>,
+  reports: ReadonlyMap<NodeId, FlushReport>,
 ): InstallRecord | null {
   const { domain } = node;
-  if (record.founder === null || domain === null || !isVolatile(group.settings)) return record;
+  if (record.bootstrapper === null || domain === null || !isVolatile(group.settings)) return record;
   const holders = holdersIn(domain, group);
   const isReturning = domain.nodes.some((one) => target.ranks.has(one.id) && one.capabilities.isReturning);
   if (holders.length === 0 && !isReturning) return record;
@@ -54,32 +54,32 @@ export function installFromCopies(
   const isBack = (holder: Holder) => domain.nodes.some((one) => succeeds(one, holder));
   if (holders.some((holder) => isBack(holder) || !best || !covers(domain, best, holder))) return null;
   if (best === undefined) return record;
-  const founder = copies.indexOf(best);
+  const bootstrapper = copies.indexOf(best);
   const transfers = copies.flatMap((_, joiner) =>
-    joiner === founder ? [] : [{ joiner, donor: founder, view: target.id }],
+    joiner === bootstrapper ? [] : [{ joiner, donor: bootstrapper, view: target.id }],
   );
-  return { ...record, founder, transfers };
+  return { ...record, bootstrapper, transfers };
 }
 
-type Point = Pick<MemoryCopy, 'founder' | 'last'>;
+type CopyPoint = Pick<MemoryCopy, 'bootstrapper' | 'last'>;
 
-/** Positive if `a` is from a later state than `b`. The present founding is the latest, whatever the clocks said. */
-function compareStates({ id }: DomainState, a: Point, b: Point): number {
-  const isOurs = ({ founder }: Point) => Number(founder === founderOf(id));
-  return isOurs(a) - isOurs(b) || a.founder - b.founder || a.last - b.last;
+/** Positive if `a` is from a later state than `b`. The present lineage is the latest, whatever the clocks said. */
+function compareStates({ id }: Config, a: CopyPoint, b: CopyPoint): number {
+  const isOurs = ({ bootstrapper }: CopyPoint) => Number(bootstrapper === bootstrapperOf(id));
+  return isOurs(a) - isOurs(b) || a.bootstrapper - b.bootstrapper || a.last - b.last;
 }
 
-function compare(domain: DomainState, a: MemoryCopy, b: MemoryCopy): number {
+function compare(domain: Config, a: MemoryCopy, b: MemoryCopy): number {
   return compareStates(domain, a, b) || a.position - b.position;
 }
 
 /** True if a copy has every confirmed write that the holder has. */
-function covers(domain: DomainState, copy: MemoryCopy, holder: Holder): boolean {
+function covers(domain: Config, copy: MemoryCopy, holder: Holder): boolean {
   return compareStates(domain, copy, holder) >= 0;
 }
 
 /** The holders for which a member without a state has waited for a while; null if there are none. */
-export function holderWait(node: Node, group: Group): Wait | null {
+export function holderWait(node: Node, group: Group): RecoveryWait | null {
   if (group.replica.kind === 'present' || (group.flush?.repeatDelay ?? 0) < flushRepeatMax) return null;
   const who = holdersIn(node.domain, group).map(({ id }) => id);
   if (who.length === 0) return null;

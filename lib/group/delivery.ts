@@ -12,7 +12,7 @@
  *
  * Time follows the total order. The time of a multicast is its sender's clock, read off the sender's stream, but never
  * earlier than the time of the position before. So it is the same at every member that agrees on the order.
- * `clock.ts` keeps that time from standing still.
+ * `clock.ts` keeps that time from stalling.
  */
 import { questionDelivered } from '../requests/answers.js';
 import { type Node, log } from '../state/node.js';
@@ -23,7 +23,7 @@ import { followTime, nextUnorderedTime } from './clock.js';
 import { emit } from './replica.js';
 import { type ReceivedMulticasts, split } from '../multicasts/pending.js';
 import { type Group, type ViewState, selfIn } from '../state/group.js';
-import { type View, rankIn } from '../state/view.js';
+import { type AgreedView, rankIn } from '../state/view.js';
 
 /** The seqno of the last of multicasts that arrived together. */
 export function lastSeqno({ seqno, count }: ReceivedMulticasts): Seqno {
@@ -141,8 +141,8 @@ export function deliver(node: Node, group: Group, pending: ReceivedMulticasts): 
  * multicast and all that depend on it, and positions close up. This never happens to a multicast of a survivor, whose
  * past is in the cut.
  */
-export function deliverRest(node: Node, group: Group, state: ViewState, target: View): void {
-  bequeath(node, group, state, target);
+export function deliverRest(node: Node, group: Group, state: ViewState, target: AgreedView): void {
+  handOff(node, group, state, target);
   for (const stream of state.streams) {
     for (let head = stream.heldFifo.shift(); head; head = stream.heldFifo.shift()) deliver(node, group, head);
   }
@@ -181,7 +181,7 @@ export function deliverRest(node: Node, group: Group, state: ViewState, target: 
 }
 
 /** Rank 0 of the next view acts on multicasts of departed members that are delivered only now. */
-function bequeath(node: Node, group: Group, state: ViewState, target: View): void {
+function handOff(node: Node, group: Group, state: ViewState, target: AgreedView): void {
   if (rankIn(target, selfIn(node.self, group)) !== 0) return;
   state.streams.forEach((stream, rank) => {
     if (rankIn(target, must(state.view.members[rank], 'member')) !== undefined) return;

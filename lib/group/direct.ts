@@ -5,12 +5,12 @@
 import { type Node, log } from '../state/node.js';
 import type { NodeId } from '../ids.js';
 import { nameOf } from '../ids.js';
-import { postLetter } from '../letters/sending.js';
-import type { Letter } from '../links/messages.js';
+import { postP2pMessage } from '../p2p/sending.js';
+import type { P2pMessage } from '../links/messages.js';
 import { emit } from './replica.js';
 import type { Group } from '../state/group.js';
 
-type DirectLetter = Letter & { readonly kind: 'direct' };
+type DirectMessage = P2pMessage & { readonly kind: 'direct' };
 
 /** Sends a message to one member of the current view. */
 export function sendDirect(node: Node, group: Group, to: NodeId, payload: Uint8Array): void {
@@ -19,9 +19,10 @@ export function sendDirect(node: Node, group: Group, to: NodeId, payload: Uint8A
     logDropped(node, group, to, 'not a member');
     return;
   }
-  const letter = { kind: 'direct', group: group.name, from: group.joined, to: member.joined } as const;
-  if (to === node.self) receiveDirect(node, group, to, letter, payload);
-  else if (!postLetter(node, to, letter, payload)) logDropped(node, group, to, 'too much waits to be sent to it');
+  const p2pMessage = { kind: 'direct', group: group.name, from: group.joined, to: member.joined } as const;
+  if (to === node.self) receiveDirect(node, group, to, p2pMessage, payload);
+  else if (!postP2pMessage(node, to, p2pMessage, payload))
+    logDropped(node, group, to, 'too much waits to be sent to it');
 }
 
 function logDropped(node: Node, { name }: Group, to: NodeId, why: string): void {
@@ -29,8 +30,14 @@ function logDropped(node: Node, { name }: Group, to: NodeId, why: string): void 
 }
 
 /** Takes in a message for this node's member. A message to an earlier membership of this node is dropped. */
-export function receiveDirect(node: Node, group: Group, from: NodeId, letter: DirectLetter, payload: Uint8Array): void {
-  if (letter.to === group.joined) {
-    emit(node, group, { kind: 'direct', from: { id: from, name: nameOf(from), joined: letter.from }, payload });
+export function receiveDirect(
+  node: Node,
+  group: Group,
+  from: NodeId,
+  p2pMessage: DirectMessage,
+  payload: Uint8Array,
+): void {
+  if (p2pMessage.to === group.joined) {
+    emit(node, group, { kind: 'direct', from: { id: from, name: nameOf(from), joined: p2pMessage.from }, payload });
   } else log(node, 'info', 'a direct message to a member that has left is dropped', { group: group.name, from });
 }

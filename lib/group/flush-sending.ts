@@ -41,6 +41,6 @@ const scratch = new Writer();
 function encode(group: Group, message: FlushMessage): Uint8Array {
   scratch.clear();
   scratch.varint(group.id);
-  flushFormOf(group.keeping !== null).write(scratch, message);
+  flushFormOf(group.durability !== null).write(scratch, message);
   return scratch.bytes.subarray(0, scratch.length);
 }

@@ -6,11 +6,12 @@
  * member of the target that could know of an earlier view, joiners of earlier targets included. Then:
  *
  * - If one of them has installed a view that others lack, those finish that view first, in the context of this target.
- * - Otherwise the cut is the most that any of them has received of each sender. If all rows are equal, the coordinator
- *   installs the target at once. If not, it sends the cut, every member fetches what it lacks and says when it has all,
- *   and then the coordinator sends the install.
+ * - Otherwise the cut is the most that any of them has received of each sender. If all ack vectors are equal, the
+ *   coordinator installs the target at once. If not, it sends the cut, every member fetches what it lacks and says when
+ *   it has all, and then the coordinator sends the install.
  *
- * A failure during the flush leads to a new decree and so to a new target, and the flush starts again for that one.
+ * A failure during the flush leads to a new configuration change and so to a new target, and the flush starts again for
+ * that one.
  *
  * Invariants, each found necessary by model checking:
  * - To report for a target is a promise: the member ignores cuts and installs of earlier targets from then on.
@@ -24,25 +25,25 @@ import { checkReport, holderOf, isNewer, participants, wasIn } from './reports.j
 import { type Node, trace } from '../state/node.js';
 import type { NodeId, Seqno, ViewId } from '../ids.js';
 import { assert, assertNever, must } from '../assert.js';
-import { flushRepeat, flushRepeatEveryWay, flushRepeatMax, groupIdsPerDecree } from '../limits.js';
+import { flushRepeat, flushRepeatEveryWay, flushRepeatMax, groupIdsPerConfig } from '../limits.js';
 import { Malformed } from '../wire/bytes.js';
 import { install } from './install.js';
-import type { FlushMessage, InstallRecord, Report } from '../wire/flush-messages.js';
+import type { FlushMessage, InstallRecord, FlushReport } from '../wire/flush-messages.js';
 import { holdersOf } from '../membership/roster.js';
 import { updateStatus } from './replica.js';
 import { fetchFrom } from './repair.js';
 import { type Coordination, type Flush, type Group, selfIn } from '../state/group.js';
 import { freeze } from '../multicasts/stream.js';
 import { assignTransfers } from './transfer.js';
-import { type View, rankIn } from '../state/view.js';
+import { type AgreedView, rankIn } from '../state/view.js';
 import { durableInstall, holdingsOf, noteObstacle } from '../durable/resuming.js';
 import { copyToReport, installFromCopies, tellHolderWait } from './copies.js';
-import { crowdDelay, firstReportAt } from './crowding.js';
+import { crowdDelay, firstReportAt } from './load-backoff.js';
 import { createViewState } from './view-state.js';
 import { grown } from '../lists.js';
 
-/** A decree has made a new view of the group: it is the target from now on. */
-export function addTarget(node: Node, group: Group, view: View): void {
+/** A configuration change has made a new view of the group: it is the target from now on. */
+export function addTarget(node: Node, group: Group, view: AgreedView): void {
   group.targets = grown(group.targets, view);
   startFlush(node, group);
 }
@@ -78,7 +79,7 @@ export function startFlush(node: Node, group: Group): void {
  * Freezes the streams of members that the target lacks. This happens again for every target: what was fetched for an
  * older target and still lies behind a gap goes too, because it may be above this target's cut.
  */
-function freezeDeparted(group: Group, target: View): void {
+function freezeDeparted(group: Group, target: AgreedView): void {
   const { current } = group;
   if (!current || current.isQuiet) return;
   current.view.members.forEach((member, rank) => {
@@ -87,7 +88,7 @@ function freezeDeparted(group: Group, target: View): void {
 }
 
 /** Replaces a quiet view by one with its own data plane. Must come before anything is sent or received in the view. */
-export function stir(node: Node, group: Group): void {
+export function activateView(node: Node, group: Group): void {
   const { current, flush } = group;
   if (!current?.isQuiet) return;
   group.current = createViewState(current.view, current.info, current.rank, node.arena);
@@ -109,17 +110,17 @@ export function continueFlush(node: Node, group: Group): void {
   } else sendToCoordinator(node, group, { kind: 'report', ...report(node, group, flush) });
 }
 
-function report(node: Node, group: Group, { target, repeatDelay }: Flush): Report {
+function report(node: Node, group: Group, { target, repeatDelay }: Flush): FlushReport {
   const { current, replica } = group;
   return {
     target: target.id,
     installed: current ? current.view.id : 0,
     install: group.lastInstall,
-    row: current ? current.streams.map((stream) => stream.received) : [],
+    ackVector: current ? current.streams.map((stream) => stream.received) : [],
     hasState: replica.kind === 'present',
     waitsFor: replica.kind === 'transferring' ? { donor: replica.token.donor, view: replica.token.view } : null,
     inVain: repeatDelay >= flushRepeatEveryWay,
-    ...(group.keeping ? { holdings: holdingsOf(node, group, group.keeping) } : copyToReport(node, group, target)),
+    ...(group.durability ? { holdings: holdingsOf(node, group, group.durability) } : copyToReport(node, group, target)),
   };
 }
 
@@ -144,7 +145,7 @@ export function receiveFlush(node: Node, group: Group, source: NodeId, message: 
   }
 }
 
-function onReport(node: Node, group: Group, source: NodeId, message: Report): void {
+function onReport(node: Node, group: Group, source: NodeId, message: FlushReport): void {
   const coordination = group.flush?.coordination;
   if (coordination && message.target === group.flush?.target.id) {
     checkReport(group, group.flush.target, source, message);
@@ -161,8 +162,8 @@ function coordinate(node: Node, group: Group): void {
   const flush = must(group.flush, 'flush');
   const coordination = must(flush.coordination, 'coordination');
   // the logs of the newest joiners count too
-  if (group.keeping && coordination.reports.size < flush.target.members.length) return;
-  const heard: [NodeId, Report][] = [];
+  if (group.durability && coordination.reports.size < flush.target.members.length) return;
+  const heard: [NodeId, FlushReport][] = [];
   for (const id of participants(flush.target)) {
     const report = coordination.reports.get(id);
     if (!report) return;
@@ -170,7 +171,7 @@ function coordinate(node: Node, group: Group): void {
   }
   const newest = heard.reduce((max, [, { installed }]) => Math.max(max, installed), 0);
   if (newest === 0) {
-    foundGroup(node, group, flush.target);
+    bootstrapGroup(node, group, flush.target);
     return;
   }
   const record = must(heard.find(([, { installed }]) => installed === newest)?.[1].install, 'install record');
@@ -197,22 +198,22 @@ function coordinate(node: Node, group: Group): void {
  * Has a node finish an earlier target before anything else. Another member has installed that target, and the node `to`
  * has not.
  */
-function finishAt(node: Node, group: Group, to: NodeId, target: View, record: InstallRecord): void {
+function finishAt(node: Node, group: Group, to: NodeId, target: AgreedView, record: InstallRecord): void {
   const message = { kind: 'finish', target: target.id, record } as const;
   if (to === node.self) onFinish(node, group, node.self, message);
   else sendTo(node, group, to, message);
 }
 
-/** Founds the group: nobody in the target has ever installed a view. The oldest member's initial state becomes the group's. */
-function foundGroup(node: Node, group: Group, target: View): void {
-  const first = Math.floor(group.id / groupIdsPerDecree) === target.id;
+/** Bootstraps the group: nobody in the target has ever installed a view. The oldest member's initial state becomes the group's. */
+function bootstrapGroup(node: Node, group: Group, target: AgreedView): void {
+  const first = Math.floor(group.id / groupIdsPerConfig) === target.id;
   sendInstall(node, group, target, {
     target: target.id,
     base: 0,
     cut: [],
     position: 0,
     time: 0,
-    founder: 0,
+    bootstrapper: 0,
     loud: !first,
     transfers: target.members.slice(1).map((_, i) => ({ joiner: i + 1, donor: 0, view: target.id })),
   });
@@ -221,17 +222,17 @@ function foundGroup(node: Node, group: Group, target: View): void {
 function settleCut(
   node: Node,
   group: Group,
-  target: View,
+  target: AgreedView,
   coordination: Coordination,
   base: ViewId,
-  survivors: readonly [NodeId, Report][],
+  survivors: readonly [NodeId, FlushReport][],
 ): void {
   const current = must(group.current, 'the coordinator is in the base');
   assert(current.view.id === base, 'the coordinator is in the base');
   const cut = current.streams.map((_, rank) =>
-    survivors.reduce((max, [, { row }]) => Math.max(max, row[rank] ?? 0), 0),
+    survivors.reduce((max, [, { ackVector }]) => Math.max(max, ackVector[rank] ?? 0), 0),
   );
-  const allEqual = survivors.every(([, { row }]) => cut.every((seqno, rank) => row[rank] === seqno));
+  const allEqual = survivors.every(([, { ackVector }]) => cut.every((seqno, rank) => ackVector[rank] === seqno));
   if (allEqual) {
     installFrom(node, group, target, base, cut, survivors);
     return;
@@ -266,7 +267,7 @@ function onCut(node: Node, group: Group, source: NodeId, message: FlushMessage &
   if (!flush || !current || flush.cut || message.target !== flush.target.id || message.base !== current.view.id) return;
   if (source !== flush.target.members[0]?.node || message.cut.length !== current.size) return;
   if (message.holders.length !== current.size || message.holders.some((rank) => rank >= current.size)) return;
-  stir(node, group);
+  activateView(node, group);
   flush.cut = message;
   flush.repeatDelay = flushRepeat;
   flush.repeatAt = node.now + flushRepeat + crowdDelay(node, flush.target);
@@ -317,34 +318,34 @@ function onHaveAll(node: Node, group: Group, source: NodeId, message: FlushMessa
 function installFrom(
   node: Node,
   group: Group,
-  target: View,
+  target: AgreedView,
   base: ViewId,
   cut: readonly Seqno[],
-  survivors: readonly [NodeId, Report][],
+  survivors: readonly [NodeId, FlushReport][],
 ): void {
-  const { founder, transfers } = assignTransfers(group, target, new Map(survivors));
+  const { bootstrapper, transfers } = assignTransfers(group, target, new Map(survivors));
   sendInstall(node, group, target, {
     target: target.id,
     base,
     cut,
     position: 0,
     time: 0,
-    founder,
-    loud: founder !== null,
+    bootstrapper,
+    loud: bootstrapper !== null,
     transfers,
   });
 }
 
 /** Installs the target here first, which shows at which position the cut ends, and then everywhere. */
-function sendInstall(node: Node, group: Group, target: View, planned: InstallRecord): void {
+function sendInstall(node: Node, group: Group, target: AgreedView, planned: InstallRecord): void {
   const { reports } = must(group.flush?.coordination, 'coordination');
-  const record = (group.keeping ? durableInstall : installFromCopies)(node, group, target, planned, reports);
+  const record = (group.durability ? durableInstall : installFromCopies)(node, group, target, planned, reports);
   if (record === null) {
-    if (!group.keeping) return tellHolderWait(node, group);
-    return sendToAll(node, group, { kind: 'waiting', target: target.id, obstacle: group.keeping.obstacle });
+    if (!group.durability) return tellHolderWait(node, group);
+    return sendToAll(node, group, { kind: 'waiting', target: target.id, obstacle: group.durability.obstacle });
   }
-  const isFounding = record.base === 0 && !group.keeping;
-  install(node, group, target, record, isFounding ? 0 : null);
+  const isBootstrapping = record.base === 0 && !group.durability;
+  install(node, group, target, record, isBootstrapping ? 0 : null);
   sendToAll(node, group, { kind: 'install', record: must(group.lastInstall, 'install record') });
   startFlush(node, group);
 }
@@ -367,9 +368,9 @@ function onFinish(node: Node, group: Group, source: NodeId, message: FlushMessag
 }
 
 /** True if an install starts from where this member is: from its view, or, at a joiner, from none. */
-function fits(group: Group, view: View, record: InstallRecord): boolean {
+function fits(group: Group, view: AgreedView, record: InstallRecord): boolean {
   const size = view.members.length;
-  const ranks = [record.founder ?? 0, ...record.transfers.flatMap(({ joiner, donor }) => [joiner, donor])];
+  const ranks = [record.bootstrapper ?? 0, ...record.transfers.flatMap(({ joiner, donor }) => [joiner, donor])];
   if (ranks.some((rank) => rank >= size)) throw new Malformed(`install of ${view.id}: rank above ${size}`);
   if (group.current === null) return true;
   return group.current.view.id === record.base && group.current.size === record.cut.length;

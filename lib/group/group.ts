@@ -1,19 +1,19 @@
 /**
  * A group at one node: how it begins, how it takes in the user's multicasts, and what it does at the end of each batch
- * of steps. `following.ts` says what a new state of the domain means for the group, and `leaving.ts` how the membership
- * ends.
+ * of steps. `reconfiguration.ts` says what a new configuration of the domain means for the group, and `leaving.ts` how
+ * the membership ends.
  */
 import { acknowledge, remind, tellWaiter, askForSyncs } from './acknowledging.js';
 import { askToLeave, mayGo } from './leaving.js';
 import type { Node } from '../state/node.js';
 import type { NodeEvent } from '../events.js';
 import { assert } from '../assert.js';
-import type { GroupSettings } from '../membership/state.js';
+import type { GroupSettings } from '../membership/configuration.js';
 import { Queue } from '../queue.js';
 import { createBacklog } from '../multicasts/backlog.js';
 import { deliverReady } from './delivery.js';
-import { checkCut, continueFlush, stir } from './flush.js';
-import { tellFloor } from './gathering.js';
+import { checkCut, continueFlush, activateView } from './flush.js';
+import { tellWatermark } from './ack-aggregation.js';
 import { noteStable } from './install.js';
 import { askForGaps, repairDue } from './repair.js';
 import { pass, updateStatus } from './replica.js';
@@ -22,17 +22,17 @@ import { beginAsk } from '../requests/answers.js';
 import { QueuedMulticast } from '../multicasts/queued.js';
 import { withHead } from '../multicasts/request-head.js';
 import { admitRequest } from '../requests/serving.js';
-import { endSettling } from './settled.js';
+import { endSettling } from './user-flush.js';
 import { type Group, type ViewState, queueLengthOf } from '../state/group.js';
 import { continueGiving, giveChunk } from './transfer.js';
 import { traceQueued } from '../state/tracing.js';
 import { transmit } from './transmit.js';
-import { isDurable, isDivisible } from '../wire/capabilities.js';
-import { createKeeping, type Keeping } from '../state/keeping.js';
+import { isDurable, isPartitionable } from '../wire/capabilities.js';
+import { createDurability, type Durability } from '../state/durability.js';
 import { confirm } from '../durable/confirming.js';
 import { askForLogs } from '../durable/resuming.js';
 import { noEntries } from '../lazy-map.js';
-import { isPaused } from './rows.js';
+import { isPaused } from './ack-vectors.js';
 import { none } from '../lists.js';
 
 /** A group that this node wants to be in; `lastMessage` continues the numbers of an earlier membership. */
@@ -56,7 +56,7 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     unorderedTime: 0,
     unorderedAt: 0,
     replica: { kind: 'absent' },
-    keeping: isDurable(settings) ? createKeeping(lastMessage) : null,
+    durability: isDurable(settings) ? createDurability(lastMessage) : null,
     giving: noEntries,
     served: noEntries,
     repliesBytes: 0,
@@ -78,7 +78,7 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
     futureBytes: 0,
     early: none,
     earlyBytes: 0,
-    partedAt: 0,
+    splitOffAt: 0,
     items: none,
     status: null,
     why: '',
@@ -89,11 +89,11 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
 export function takeMulticast(node: Node, group: Group, event: NodeEvent & { kind: 'multicast' }): void {
   const { messageBytesMax, queueLengthMax } = node.options;
   assert(event.message === group.lastMessage + 1, 'multicasts are numbered without a gap');
-  assert(event.payload.length <= messageBytesMax || isDivisible(group.settings), 'a multicast is within its limit');
-  const { message, order, ask, request, train } = event;
-  assert(!train || (order !== 'barrier' && !ask && !request), 'only a plain multicast leads a train');
-  assert(queueLengthOf(group) + (train?.count ?? 0) <= queueLengthMax, 'the queue is within its limit');
-  group.lastMessage = message + (train?.count ?? 0);
+  assert(event.payload.length <= messageBytesMax || isPartitionable(group.settings), 'a multicast is within its limit');
+  const { message, order, ask, request, batch } = event;
+  assert(!batch || (order !== 'barrier' && !ask && !request), 'only a plain multicast leads a train');
+  assert(queueLengthOf(group) + (batch?.count ?? 0) <= queueLengthMax, 'the queue is within its limit');
+  group.lastMessage = message + (batch?.count ?? 0);
   if (order !== 'fifo') group.lastOrdered = group.lastMessage;
   let { payload } = event;
   if (ask) {
@@ -106,7 +106,7 @@ export function takeMulticast(node: Node, group: Group, event: NodeEvent & { kin
   const uniform = event.uniform || order === 'barrier';
   const carried = ask ? { client: node.self, number: ask.number } : (request ?? null);
   group.queue.push(
-    new QueuedMulticast(message, order, uniform, payload, carried, payload.length - event.payload.length, train),
+    new QueuedMulticast(message, order, uniform, payload, carried, payload.length - event.payload.length, batch),
   );
   node.dirty.add(group);
 }
@@ -116,25 +116,25 @@ export function serveGroup(node: Node, group: Group): void {
   if (group.ended) return;
   checkCut(node, group);
   continueFlush(node, group);
-  if (group.keeping) serveKeeping(node, group, group.keeping);
-  if (group.current?.isQuiet && (group.queue.length > 0 || isPaused(node, group))) stir(node, group);
+  if (group.durability) serveDurability(node, group, group.durability);
+  if (group.current?.isQuiet && (group.queue.length > 0 || isPaused(node, group))) activateView(node, group);
   const state = group.current;
   if (state?.isQuiet === false) serveView(node, group, state);
   if (node.options.trace) traceQueued(node, group);
   if (group.giving.size > 0) continueGiving(node, group);
   if (mayGo(node, group)) {
-    const hasHeirs = group.leaving === 'draining';
-    group.leaving = hasHeirs ? 'asked' : 'aborted';
-    askToLeave(node, group, hasHeirs);
+    const hasSuccessors = group.leaving === 'draining';
+    group.leaving = hasSuccessors ? 'asked' : 'aborted';
+    askToLeave(node, group, hasSuccessors);
   }
   tellProgress(node, group);
   endSettling(node, group);
 }
 
-function serveKeeping(node: Node, group: Group, keeping: Keeping): void {
-  askForLogs(node, group, keeping);
-  if (group.current) confirm(node, group, keeping, group.current);
-  for (const { token, chunk } of keeping.lastChunks.splice(0)) giveChunk(node, group, token, chunk, true);
+function serveDurability(node: Node, group: Group, durability: Durability): void {
+  askForLogs(node, group, durability);
+  if (group.current) confirm(node, group, durability, group.current);
+  for (const { token, chunk } of durability.lastChunks.splice(0)) giveChunk(node, group, token, chunk, true);
   updateStatus(node, group);
 }
 
@@ -154,10 +154,10 @@ function serveView(node: Node, group: Group, state: ViewState): void {
     endView(node.membership, group.name, state.view.id, node.now, node.outputs);
   }
   advanceStable(node, group, state);
-  if (group.keeping) askForSyncs(node, group, group.keeping, state);
+  if (group.durability) askForSyncs(node, group, group.durability, state);
   acknowledge(node, group, state);
-  tellFloor(node, group, state);
-  if (group.keeping) tellWaiter(node, group, group.keeping, state);
+  tellWatermark(node, group, state);
+  if (group.durability) tellWaiter(node, group, group.durability, state);
   askForGaps(node, group, state);
   remind(node, group, state);
 }

@@ -9,7 +9,7 @@ import { type Node, log, trace } from '../state/node.js';
 import type { ViewInfo } from '../events.js';
 import type { Position } from '../ids.js';
 import { assert, must } from '../assert.js';
-import type { GroupMember, LeaveCause } from '../membership/state.js';
+import type { GroupMember, LeaveCause } from '../membership/configuration.js';
 import { deliverRest } from './delivery.js';
 import type { InstallRecord } from '../wire/flush-messages.js';
 import { replayFuture } from './receive.js';
@@ -19,10 +19,10 @@ import { type Group, type ViewState, selfIn } from '../state/group.js';
 import { beginTransfers, replayEarly } from './transfer.js';
 import { createViewState, quietViewState } from './view-state.js';
 import { openWindow } from './window.js';
-import { type View, rankIn } from '../state/view.js';
-import { openKeeping } from '../durable/confirming.js';
+import { type AgreedView, rankIn } from '../state/view.js';
+import { openDurability } from '../durable/confirming.js';
 import { infoOf } from '../durable/records.js';
-import { isSide } from '../membership/domain-ids.js';
+import { isComponent } from '../membership/domain-ids.js';
 import { continueTime, resumeTime } from './clock.js';
 import { none, trimmed } from '../lists.js';
 
@@ -36,7 +36,7 @@ import { none, trimmed } from '../lists.js';
 export function install(
   node: Node,
   group: Group,
-  target: View,
+  target: AgreedView,
   record: InstallRecord,
   position: Position | null,
 ): void {
@@ -48,12 +48,12 @@ export function install(
     group.time = record.time;
   }
   const { durable } = record;
-  if (durable && record.founder !== null) {
+  if (durable && record.bootstrapper !== null) {
     group.position = durable.resumed?.end.position ?? 0;
     group.time = durable.resumed?.time ?? 0;
     if (durable.resumed) resumeTime(node, group);
   }
-  const origin = record.founder === rank ? node.copies.get(group.name)?.timeOrigin : undefined;
+  const origin = record.bootstrapper === rank ? node.copies.get(group.name)?.timeOrigin : undefined;
   if (origin !== undefined) continueTime(node, group, origin);
   const isSame = group.position === position && group.time === record.time;
   assert(position === null || isSame, 'members that go on together have delivered the same');
@@ -67,14 +67,14 @@ export function install(
   const view = describe(group, target, record, rank, isSequel ? before : null);
   // kept with the position and the time at which the cut has ended (F10)
   group.lastInstall = { ...record, position: group.position, time: group.time };
-  const isQuiet = group.future.length === 0 && group.keeping === null;
+  const isQuiet = group.future.length === 0 && group.durability === null;
   group.current = isQuiet ? quietViewState(target, view, rank) : createViewState(target, view, rank, node.arena);
   group.targets = trimmed(group.targets.filter(({ id }) => id > target.id));
   // the actor knows of those that left before this view; later departures belong to the next one
   group.departed = trimmed(group.departed.filter(({ member }) => rankIn(target, member) !== undefined));
   group.flush = null;
   group.wedged = false;
-  if (group.keeping) openKeeping(group.keeping, target);
+  if (group.durability) openDurability(group.durability, target);
   emit(node, group, { kind: 'view', view, snapshots, ...(durable ? { durable } : {}) });
   log(node, 'info', 'view', {
     group: group.name,
@@ -92,7 +92,7 @@ export function install(
  * Ends the old view with the cut. This member has received all of the cut, so it delivers all of it, and its own
  * multicasts are stable.
  */
-function closeView(node: Node, group: Group, state: ViewState, target: View, record: InstallRecord): void {
+function closeView(node: Node, group: Group, state: ViewState, target: AgreedView, record: InstallRecord): void {
   state.streams.forEach((stream, rank) => {
     assert(stream.received === record.cut[rank], `stream ${rank} is received up to the cut`);
   });
@@ -111,7 +111,13 @@ export function noteStable(node: Node, group: Group, message: number): void {
   group.stableMessage = Math.max(group.stableMessage, message);
 }
 
-function describe(group: Group, target: View, record: InstallRecord, rank: number, before: ViewState | null): ViewInfo {
+function describe(
+  group: Group,
+  target: AgreedView,
+  record: InstallRecord,
+  rank: number,
+  before: ViewState | null,
+): ViewInfo {
   const members = target.members.map(infoOf);
   // when a group resumes, all members of the log's last view have failed, and all members of this view are new
   const departed = record.durable?.resumed ? null : group.departed;
@@ -128,7 +134,7 @@ function describe(group: Group, target: View, record: InstallRecord, rank: numbe
         .filter((member) => rankIn(target, member) === undefined)
         .map((member) => ({ member: infoOf(member), cause: causeIn(departed ?? none, member) })),
     ),
-    primary: !isSide(target.domain),
+    primary: !isComponent(target.domain),
     previous: before ? before.view.id : null,
     position: group.position,
     time: group.time,

@@ -1,17 +1,17 @@
 /**
  * How a member leaves its group. It first sends all multicasts that it has taken in, and waits until they are stable.
  * The last member with the state also waits for a joiner to take the state over. Only then does the member ask for the
- * decree by which it leaves.
+ * configuration change by which it leaves.
  */
 import { type Node, trace } from '../state/node.js';
 import { must } from '../assert.js';
 import { pass } from './replica.js';
-import { mayHaveHeir } from '../membership/last-copy.js';
-import { leaveGroup as leaveGroupByDecree } from '../membership/requesting.js';
+import { mayHaveSuccessor } from '../membership/last-copy.js';
+import { leaveGroup as leaveGroupByConfigChange } from '../membership/requesting.js';
 import { endAsksOf } from '../requests/answers.js';
-import { heartbeatsToHearOfHeirs, timeoutsToHandOver } from '../limits.js';
+import { heartbeatsToHearOfSuccessors, timeoutsToHandOver } from '../limits.js';
 import type { Group } from '../state/group.js';
-import { unsettledSenders } from './settled.js';
+import { unsettledSenders } from './user-flush.js';
 import { holderWait } from './copies.js';
 import { openWindow } from './window.js';
 import { hasHandedOver } from '../durable/confirming.js';
@@ -31,7 +31,7 @@ export function leaveGroup(node: Node, group: Group, abort: boolean): void {
 
 /** True if a leaving member has sent everything and no joiner waits for its state. */
 function isDrained(node: Node, group: Group): boolean {
-  if (group.keeping?.obstacle || restartWait(node.membership) || holderWait(node, group)) return true;
+  if (group.durability?.obstacle || restartWait(node.membership) || holderWait(node, group)) return true;
   if (!group.current) return group.queue.length === 0 || group.leaving === 'aborting' || !mayGetIn(node);
   // this member has sent nothing, and takes in no state any more with which it could send
   if (group.leaving === 'aborting' && group.replica.kind !== 'present') return !group.wedged;
@@ -40,15 +40,15 @@ function isDrained(node: Node, group: Group): boolean {
 }
 
 /**
- * True if it is time to ask for the decree by which this member leaves. The last member of a group may have to hand
- * over its state first.
+ * True if it is time to ask for the configuration change by which this member leaves. The last member of a group may
+ * have to hand over its state first.
  */
 export function mayGo(node: Node, group: Group): boolean {
   const { leaving, settings, current, replica } = group;
   if ((leaving !== 'draining' && leaving !== 'aborting') || !isDrained(node, group)) return false;
   if (!hasHandedOver(group)) return false;
   const isLast = settings.kind === 'replicated' && replica.kind === 'present' && current?.size === 1;
-  return leaving === 'aborting' || !isLast || !mayBequeath(node, group);
+  return leaving === 'aborting' || !isLast || !mayHandOff(node, group);
 }
 
 /**
@@ -60,21 +60,21 @@ function mayGetIn({ leavingDomain, domain, membership }: Node): boolean {
 }
 
 /** True if a joiner may soon want the state of a group that this member is about to leave as its last. */
-function mayBequeath(node: Node, group: Group): boolean {
-  const since = node.bequeathing.get(group) ?? node.now;
-  node.bequeathing.set(group, since);
+function mayHandOff(node: Node, group: Group): boolean {
+  const since = node.handingOff.get(group) ?? node.now;
+  node.handingOff.set(group, since);
   const { heartbeat, timeout } = node.options;
   // a node that looks for a domain says so at least once a heartbeat, once its transport is open
-  if (node.now - since < heartbeatsToHearOfHeirs * heartbeat) return true;
-  return node.now - since < timeoutsToHandOver * timeout && mayHaveHeir(node.membership, group.name, node.now);
+  if (node.now - since < heartbeatsToHearOfSuccessors * heartbeat) return true;
+  return node.now - since < timeoutsToHandOver * timeout && mayHaveSuccessor(node.membership, group.name, node.now);
 }
 
-/** Asks for the decree by which this member leaves. The member has nothing left to do. */
-export function askToLeave(node: Node, group: Group, hasHeirs: boolean): void {
-  node.bequeathing.delete(group);
+/** Asks for the configuration change by which this member leaves. The member has nothing left to do. */
+export function askToLeave(node: Node, group: Group, hasSuccessors: boolean): void {
+  node.handingOff.delete(group);
   // a member that is not in yet has no state to hand over, and will not be there to ask again
-  const asksAgain = hasHeirs && group.id !== 0;
-  leaveGroupByDecree(node.membership, group.name, node.now, node.outputs, asksAgain);
+  const asksAgain = hasSuccessors && group.id !== 0;
+  leaveGroupByConfigChange(node.membership, group.name, node.now, node.outputs, asksAgain);
   if (group.id === 0) endGroup(node, group, 'left', 'left before it was in');
 }
 

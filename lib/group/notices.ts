@@ -12,24 +12,24 @@ import { addSection } from '../links/outbox.js';
 import type { Group, ViewState } from '../state/group.js';
 import type { Node } from '../state/node.js';
 import { Section } from '../wire/packet.js';
-import { rowOf } from './acknowledging.js';
+import { ackVectorOf } from './acknowledging.js';
 import { pass } from './replica.js';
 
-/** The two highest bits of a row's flags hold the place in this list. */
+/** The two highest bits of an ack vector's flags hold the place in this list. */
 const notices = [undefined, 'disk-stalls', 'disk-works', 'relief'] as const;
 const noticeShift = 6;
 
 /** Sends a notice to all members. Only a member whose disk has the present view speaks for that disk. */
 export function sendNotice(node: Node, group: Group, notice: Notice): void {
   const state = group.current;
-  if (!state || state.size === 1 || (notice === 'disk-works' && !group.keeping?.synced[state.rank])) return;
-  const row = rowOf(node, group, state, [], notices.indexOf(notice) << noticeShift);
-  addSection(node.out, node.out.all, Section.row, row);
+  if (!state || state.size === 1 || (notice === 'disk-works' && !group.durability?.synced[state.rank])) return;
+  const ackVector = ackVectorOf(node, group, state, [], notices.indexOf(notice) << noticeShift);
+  addSection(node.out, node.out.all, Section.ackVector, ackVector);
 }
 
-/** Hands the notice in the flags of a row to the runner. Relief counts only from the second oldest, at the oldest. */
+/** Hands the notice in the flags of an ack vector to the runner. Relief counts only from the second oldest, at the oldest. */
 export function takeNotice(node: Node, group: Group, state: ViewState, sender: Rank, flags: number): void {
   const notice = notices[flags >>> noticeShift];
-  if (notice === undefined || (notice === 'relief' ? sender !== 1 || state.rank !== 0 : !group.keeping)) return;
+  if (notice === undefined || (notice === 'relief' ? sender !== 1 || state.rank !== 0 : !group.durability)) return;
   pass(node, group, { kind: 'notice', notice, from: must(state.view.members[sender], 'sender').node });
 }

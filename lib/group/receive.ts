@@ -12,9 +12,18 @@ import { Malformed, Reader, countMalformed, owned } from '../wire/bytes.js';
 import { type Chunk, checkRecords, slice } from '../multicasts/record.js';
 import { scan } from './arriving.js';
 import { deliverReady } from './delivery.js';
-import { gatheringOf, noteGathered, receiveFloor } from './gathering.js';
+import { aggregationOf, noteGathered, receiveWatermark } from './ack-aggregation.js';
 import { takeNotice } from './notices.js';
-import { floorFlag, gatheredFlag, inVainFlag, mustBeSent, notePaused, noteWindow, raise, readSynced } from './rows.js';
+import {
+  watermarkFlag,
+  gatheredFlag,
+  inVainFlag,
+  mustBeSent,
+  notePaused,
+  noteWindow,
+  raise,
+  readSynced,
+} from './ack-vectors.js';
 import type { Group, ViewState } from '../state/group.js';
 import { takeIn } from '../multicasts/stream.js';
 import { noteSender } from './window.js';
@@ -68,7 +77,8 @@ function takeChunk(node: Node, group: Group, state: ViewState, rank: Rank, tag: 
   if (!chunk) return;
   const fresh = takeIn(stream, chunk, node.options.windowBytes);
   for (const each of fresh) {
-    state.bytesSinceRow[rank] = (state.bytesSinceRow[rank] as number) + each.bytes.length + frameOverheadBytes;
+    state.bytesSinceAckVector[rank] =
+      (state.bytesSinceAckVector[rank] as number) + each.bytes.length + frameOverheadBytes;
     scan(node, group, state, rank, each);
   }
   if (fresh.length > 0) {
@@ -123,18 +133,18 @@ export function replayFuture(node: Node, group: Group, view: ViewId): void {
 }
 
 /** Takes in a row: what one member has received of all streams, and the members for which it waits. */
-export function receiveRow(node: Node, group: Group, source: NodeId, view: ViewId, r: Reader): void {
+export function receiveAckVector(node: Node, group: Group, source: NodeId, view: ViewId, r: Reader): void {
   const state = group.current;
   if (!state || view !== state.view.id) return;
   const observer = state.view.ranks.get(source);
   if (observer === undefined || observer === state.rank) return;
   const flags = r.u8();
   const synced = readSynced(r, flags);
-  if ((flags & floorFlag) !== 0) {
-    if (observer === state.sequencer) receiveFloor(node, group, state, r);
+  if ((flags & watermarkFlag) !== 0) {
+    if (observer === state.sequencer) receiveWatermark(node, group, state, r);
     return;
   }
-  const rowAt = r.at;
+  const ackVectorAt = r.at;
   for (let rank = 0; rank < state.size; rank++) mustBeSent(state, rank, r.varint());
   const lagging = r.varint();
   if (lagging > state.size) throw new Malformed(`${lagging} lag in a view of ${state.size}`);
@@ -144,17 +154,17 @@ export function receiveRow(node: Node, group: Group, source: NodeId, view: ViewI
   // all of it is well formed
   notePaused(state, observer, flags);
   raiseSynced(node, group, observer, synced);
-  r.at = rowAt;
+  r.at = ackVectorAt;
   for (let rank = 0; rank < state.size; rank++) {
     const seqno = r.varint();
     if (seqno > state.stability.received(observer, rank)) raise(node, group, state, observer, rank, seqno);
   }
   const isBySequencer = observer === state.sequencer && (flags & inVainFlag) === 0;
-  const gathering = isAsked && isBySequencer ? gatheringOf(node, group, state) : null;
+  const aggregation = isAsked && isBySequencer ? aggregationOf(node, group, state) : null;
   if ((flags & gatheredFlag) !== 0 && state.rank === state.sequencer) noteGathered(state, flags, isAsked);
-  else if (gathering) gathering.isAsked = true;
-  else state.rowAsked ||= isAsked;
-  if (lagging > 0 && group.keeping) group.keeping.rowsAskedAt = node.now;
+  else if (aggregation) aggregation.isAsked = true;
+  else state.ackVectorAsked ||= isAsked;
+  if (lagging > 0 && group.durability) group.durability.ackVectorsAskedAt = node.now;
   if (isAsked && (flags & inVainFlag) !== 0) state.askedInVain.add(observer);
   takeNotice(node, group, state, observer, flags);
   node.dirty.add(group);

@@ -19,7 +19,7 @@ import {
 import { measureAgain, roundTripTo } from '../links/distances.js';
 import { type Packer, byMulticast, overStream, room, shrinkDatagrams, toNode } from '../links/outbox.js';
 import { incarnationOf } from '../ids.js';
-import { isSuspected } from '../membership/judging.js';
+import { isSuspected } from '../membership/suspicion.js';
 import { type Node, log } from '../state/node.js';
 import { Malformed, type Reader } from '../wire/bytes.js';
 import { Section, beginSection, endSection, sectionHeaderBytes } from '../wire/packet.js';
@@ -108,17 +108,17 @@ function whoHas(node: Node, state: ViewState, sender: Rank, seqno: Seqno, tries:
  */
 const AnswerBy = { anyDatagram: 0, stream: 1, multicast: 2, datagram: 3 } as const;
 const ways = [AnswerBy.stream, AnswerBy.multicast, AnswerBy.datagram] as const;
-type Way = (typeof AnswerBy)[keyof typeof AnswerBy];
+type RepairRoute = (typeof AnswerBy)[keyof typeof AnswerBy];
 
 /** The ways of the next request and of its answer. After some requests in vain, every pair of ways is tried in turn. */
-function waysOf(tries: number): { readonly ask: Way; readonly answer: Way } {
+function waysOf(tries: number): { readonly ask: RepairRoute; readonly answer: RepairRoute } {
   const turn = tries - nakTriesOverDatagrams;
   if (turn < 0) return { ask: AnswerBy.anyDatagram, answer: AnswerBy.anyDatagram };
   const { length } = ways;
   return { ask: wayAt(turn), answer: wayAt(turn + Math.floor(turn / length)) };
 }
 
-function wayAt(turn: number): Way {
+function wayAt(turn: number): RepairRoute {
   return must(ways[turn % ways.length], 'way');
 }
 
@@ -156,7 +156,7 @@ function requestFrom(
   endSection(w, section);
 }
 
-function packerOf(node: Node, to: NodeId, way: Way): Packer | undefined {
+function packerOf(node: Node, to: NodeId, way: RepairRoute): Packer | undefined {
   const address = node.addresses.get(to);
   if (address === undefined) return undefined;
   if (way === AnswerBy.multicast) return byMulticast(node.out, incarnationOf(to));
@@ -191,14 +191,14 @@ export function receiveNak(node: Node, group: Group, source: NodeId, view: ViewI
   state.answered = withEntry(state.answered, source, before + whole - budget);
 }
 
-function readWay(r: Reader): Way {
+function readWay(r: Reader): RepairRoute {
   const way = r.u8();
   if (way > AnswerBy.datagram) throw new Malformed(`a way of answering ${way}`);
-  return way as Way;
+  return way as RepairRoute;
 }
 
-interface Asked {
-  readonly way: Way;
+interface RepairRequest {
+  readonly way: RepairRoute;
   readonly rank: Rank;
   readonly from: Seqno;
   readonly to: Seqno;
@@ -211,7 +211,7 @@ function answer(
   state: ViewState,
   source: NodeId,
   packer: Packer,
-  asked: Asked,
+  asked: RepairRequest,
   budget: number,
 ): number {
   for (const chunk of must(state.streams[asked.rank], 'stream').chunks) {
@@ -234,9 +234,9 @@ function answer(
   return budget;
 }
 
-/** The earliest time at which an acknowledgement, a floor, a reminder or a request for a gap is due. */
+/** The earliest time at which an acknowledgement, a stable watermark, a reminder or a request for a gap is due. */
 export function repairDue(state: ViewState): number {
-  let due = Math.min(state.ackAt, state.repeatAt, state.floor?.dueAt ?? Infinity);
+  let due = Math.min(state.ackAt, state.repeatAt, state.watermark?.dueAt ?? Infinity);
   for (const stream of state.streams) due = Math.min(due, stream.nakAt);
   return due;
 }

@@ -4,7 +4,7 @@
  * A joiner buffers this sequence until its state transfer is complete. What was delivered since the snapshot's view then
  * follows the state, in order.
  */
-import { lackOf } from '../membership/judging.js';
+import { lackOf } from '../membership/suspicion.js';
 import { type Node, trace } from '../state/node.js';
 import { eachOf } from '../multicasts/deliveries.js';
 import type { Deliveries, GroupItem, GroupStatus, ViewInfo } from '../events.js';
@@ -14,7 +14,7 @@ import { serve } from '../requests/serving.js';
 import type { Group } from '../state/group.js';
 import { noteUnsynced } from '../durable/confirming.js';
 import { diskWait, spellWait } from '../durable/resuming.js';
-import { isDivisible } from '../wire/capabilities.js';
+import { isPartitionable } from '../wire/capabilities.js';
 import { holderWait } from './copies.js';
 import { grown } from '../lists.js';
 
@@ -36,7 +36,7 @@ export function emit(node: Node, group: Group, item: GroupItem): void {
 export function pass(node: Node, group: Group, item: GroupItem): void {
   if (item.kind === 'deliveries') {
     hand(group.backlog, item.payloadBytes);
-    if (group.keeping) noteUnsynced(group.keeping, item);
+    if (group.durability) noteUnsynced(group.durability, item);
     if (item.request) serve(node, group, item);
     if (node.options.trace) traceDeliveries(node, group, item);
   } else if (item.kind === 'view' && node.options.trace) traceView(node, group, item.view);
@@ -56,7 +56,7 @@ function traceView(node: Node, group: Group, view: ViewInfo): void {
     joined: view.joined.map(({ id }) => id),
     left: view.left.map(({ member, cause }) => [member.id, cause]),
     dom: view.domain,
-    ...(isDivisible(group.settings) ? { divisible: true } : {}),
+    ...(isPartitionable(group.settings) ? { divisible: true } : {}),
   });
 }
 
@@ -89,10 +89,10 @@ export function setStatus(node: Node, group: Group, status: GroupStatus, why: st
 /** Works out the member's status and tells the actor of a change. */
 export function updateStatus(node: Node, group: Group): void {
   if (group.ended) return;
-  const wait = diskWait(node, group.keeping) ?? holderWait(node, group);
+  const wait = diskWait(node, group.durability) ?? holderWait(node, group);
   if (wait) setStatus(node, group, 'joining', `waits for ${spellWait(wait)}`);
   else if (!group.current) setStatus(node, group, 'joining', 'waits for its first view');
-  else if (!node.quorate && isDivisible(group.settings)) {
+  else if (!node.quorate && isPartitionable(group.settings)) {
     const status = group.replica.kind === 'present' ? 'changing' : 'transferring';
     setStatus(node, group, status, 'the network is cut, and this side is about to go on by itself');
   } else if (!node.quorate) setStatus(node, group, 'wedged', lackOf(node.membership));

@@ -11,7 +11,7 @@
  * If the donor goes, the install of the view that removes it names another donor, which takes its snapshot at that
  * view. The joiner then forgets what it held back for earlier views.
  */
-import { linkHasRoom, linkIsIdle, sendState } from '../letters/sending.js';
+import { linkHasRoom, linkIsIdle, sendState } from '../p2p/sending.js';
 import type { LinkMessage } from '../links/messages.js';
 import { type Node, trace } from '../state/node.js';
 import type { TransferToken } from '../events.js';
@@ -19,13 +19,13 @@ import type { NodeId, Rank } from '../ids.js';
 import { must } from '../assert.js';
 import { earlyBytesMax, earlyOverheadBytes, stateChunksMax, stateChunksTold } from '../limits.js';
 import { type Digest, createDigest, spellDigest, update } from '../wire/digest.js';
-import type { InstallRecord, Report } from '../wire/flush-messages.js';
+import type { InstallRecord, FlushReport } from '../wire/flush-messages.js';
 import { pass, updateStatus } from './replica.js';
 import { forgetGone, forgetServed, servedMessages, servedNow, takeServed, servedNumbers } from '../requests/serving.js';
-import type { Giving, Group, Held } from '../state/group.js';
-import type { View } from '../state/view.js';
-import { founding } from '../durable/founding.js';
-import { isDivisible } from '../wire/capabilities.js';
+import type { DonorTransfer, Group, HeldItem } from '../state/group.js';
+import type { AgreedView } from '../state/view.js';
+import { lineage } from '../durable/bootstrap.js';
+import { isPartitionable } from '../wire/capabilities.js';
 import { grown, none } from '../lists.js';
 import { withEntry } from '../lazy-map.js';
 
@@ -37,25 +37,25 @@ const present = { kind: 'present' } as const;
  */
 export function assignTransfers(
   group: Group,
-  target: View,
-  reports: ReadonlyMap<NodeId, Report>,
-): Pick<InstallRecord, 'founder' | 'transfers'> {
+  target: AgreedView,
+  reports: ReadonlyMap<NodeId, FlushReport>,
+): Pick<InstallRecord, 'bootstrapper' | 'transfers'> {
   const ranks = target.members.map((_, rank) => rank);
   const has = (rank: Rank): boolean => reports.get(must(target.members[rank], 'member').node)?.hasState ?? false;
   const donors = ranks.filter(has);
-  const founder = donors.length === 0 ? 0 : null;
-  if (founder !== null) donors.push(founder);
+  const bootstrapper = donors.length === 0 ? 0 : null;
+  if (bootstrapper !== null) donors.push(bootstrapper);
   const transfers = ranks
-    .filter((rank) => rank !== founder && !has(rank))
+    .filter((rank) => rank !== bootstrapper && !has(rank))
     .map((joiner) => {
       const waitsFor = reports.get(must(target.members[joiner], 'member').node)?.waitsFor;
-      const donor = waitsFor && waitsFor.view > group.partedAt ? target.ranks.get(waitsFor.donor) : undefined;
-      if (waitsFor && donor !== undefined && donors.includes(donor) && founder === null) {
+      const donor = waitsFor && waitsFor.view > group.splitOffAt ? target.ranks.get(waitsFor.donor) : undefined;
+      if (waitsFor && donor !== undefined && donors.includes(donor) && bootstrapper === null) {
         return { joiner, donor, view: waitsFor.view };
       }
       return { joiner, donor: must(donors[joiner % donors.length], 'donor'), view: target.id };
     });
-  return { founder, transfers };
+  return { bootstrapper, transfers };
 }
 
 /**
@@ -63,12 +63,12 @@ export function assignTransfers(
  * actor must take at the view.
  *
  * A transfer may have been completed after this member reported it as under way. The transfer then stays complete,
- * unless the group is founded anew.
+ * unless the group is bootstrapped anew.
  */
 export function beginTransfers(
   node: Node,
   group: Group,
-  target: View,
+  target: AgreedView,
   record: InstallRecord,
   rank: Rank,
 ): TransferToken[] {
@@ -78,12 +78,12 @@ export function beginTransfers(
     donor: must(target.members[donor], 'donor').node,
   }));
   const mine = tokens.find((token) => token.joiner === node.self);
-  const isComplete = group.replica.kind === 'present' && record.founder === null;
+  const isComplete = group.replica.kind === 'present' && record.bootstrapper === null;
   if (mine && !isComplete) awaitState(group, mine);
   else if (group.replica.kind !== 'present') {
     group.replica = present;
     forgetServed(group);
-    if (record.founder === rank) pass(node, group, founding(node, group, target, record));
+    if (record.bootstrapper === rank) pass(node, group, lineage(node, group, target, record));
   }
   for (const { token } of [...group.giving.values()]) {
     if (tokens.some(({ joiner, view }) => joiner === token.joiner && view === token.view)) continue;
@@ -95,7 +95,7 @@ export function beginTransfers(
   return given;
 }
 
-function createGiving(group: Group, token: TransferToken): Giving {
+function createGiving(group: Group, token: TransferToken): DonorTransfer {
   return {
     token,
     waiting: false,
@@ -123,8 +123,8 @@ export function giveChunk(node: Node, group: Group, token: TransferToken, chunk:
   const giving = group.giving.get(token.joiner);
   if (giving?.token.view !== token.view || giving.complete) return;
   // a state leaves only when this member's disk says who gets it (P9)
-  if (last && group.keeping && group.keeping.syncedView < token.view) {
-    group.keeping.lastChunks.push({ token, chunk });
+  if (last && group.durability && group.durability.syncedView < token.view) {
+    group.durability.lastChunks.push({ token, chunk });
     return;
   }
   const first = giving.sent === 0;
@@ -205,7 +205,7 @@ export function receiveState(
     receiveTaken(node, group, from, message);
     return true;
   }
-  if (message.view <= group.partedAt) return true;
+  if (message.view <= group.splitOffAt) return true;
   if (message.view > (group.current?.view.id ?? 0)) {
     if (group.earlyBytes >= earlyBytesMax) return false;
     group.early = grown(group.early, { from, message, payload });
@@ -218,8 +218,8 @@ export function receiveState(
   // with the state this member would send what waits in its queue, and it may be out of the group before that is stable
   if (group.leaving === 'aborted') return true;
   // this member has reported that it lacks the state, and the group may resume from a log on the strength of that,
-  // or be founded anew, which would replace a state that the member owes to a merge (X9)
-  if ((group.keeping || isDivisible(group.settings)) && group.targets.some(({ ranks }) => !ranks.has(from)))
+  // or be bootstrapped anew, which would replace a state that the member owes to a merge (X9)
+  if ((group.durability || isPartitionable(group.settings)) && group.targets.some(({ ranks }) => !ranks.has(from)))
     return true;
   if (message.kind === 'served') {
     takeServed(group, message.pieces);
@@ -246,7 +246,7 @@ export function replayEarly(node: Node, group: Group): void {
   for (const { from, message, payload } of early) receiveState(node, group, from, message, payload);
 }
 
-function completeTransfer(node: Node, group: Group, held: readonly Held[]): void {
+function completeTransfer(node: Node, group: Group, held: readonly HeldItem[]): void {
   group.replica = present;
   for (const item of held) {
     if (item.kind === 'nodes') forgetGone(group, item.nodes);

@@ -3,10 +3,10 @@
  * dependencies go along.
  *
  * A frame is: group, view, tag, rank of the stream, first seqno, first message number, flags, what changed in the
- * sender's row of the stability matrix, count, records. The tag is 0, or names the target for which a flush fetched the
- * frame.
+ * sender's ack vector of the stability matrix, count, records. The tag is 0, or names the target for which a flush
+ * fetched the frame.
  *
- * A member sends nothing while its group is wedged, so the row that it has reported to a flush stays true.
+ * A member sends nothing while its group is wedged, so the ack vector that it has reported to a flush stays true.
  */
 import { stampOf } from './clock.js';
 import { traceQueuedOne, traceSent } from '../state/tracing.js';
@@ -34,22 +34,22 @@ import {
 } from '../multicasts/record.js';
 import { scan } from './arriving.js';
 import { deliverReady } from './delivery.js';
-import { isPaused, noteRowSent, writeFlags, raise, windowFlags } from './rows.js';
+import { isPaused, noteAckVectorSent, writeFlags, raise, windowFlags } from './ack-vectors.js';
 import { makeVoid } from '../multicasts/request-head.js';
 import type { Group, ViewState } from '../state/group.js';
-import { QueuedMulticast, followersOf } from '../multicasts/queued.js';
-import { type Train, behind, frontOf, payloadBytesOf } from '../multicasts/train.js';
+import { QueuedMulticast, entriesOf } from '../multicasts/queued.js';
+import { type MulticastBatch, behind, frontOf, payloadBytesOf } from '../multicasts/batch.js';
 import { append } from '../multicasts/stream.js';
 import { fillWindow, hasRest, hasWindow, ownWindow, updateWindow } from './window.js';
 
 const countBytes = 2;
 const countMax = 0xffff;
-/** A frame's header without its row entries; each varint may have 8 bytes, but tag and rank have 8 together. */
+/** A frame's header without its ack vector entries; each varint may have 8 bytes, but tag and rank have 8 together. */
 const frameHeaderBytesMax = 6 * 8 + 1 + countBytes;
 /** A rank and a seqno, the latter below 2^42. */
 const pairBytesMax = 2 + 6;
-/** Row entries in one frame. The rest goes with the next frame. */
-const rowEntriesMax = 32;
+/** Ack vector entries in one frame. The rest goes with the next frame. */
+const ackVectorEntriesMax = 32;
 /** Spreads seqnos, however far apart those of frames are, over the ranks (Knuth's multiplicative hashing). */
 const turnFactor = 0x9e3779b1;
 const none: readonly RankCount[] = [];
@@ -57,7 +57,7 @@ const scratch = new Writer();
 
 /** Bytes of a frame before its records, at most. */
 function overheadMax(state: ViewState): number {
-  return sectionHeaderBytes + frameHeaderBytesMax + 1 + Math.min(state.size, rowEntriesMax) * pairBytesMax;
+  return sectionHeaderBytes + frameHeaderBytesMax + 1 + Math.min(state.size, ackVectorEntriesMax) * pairBytesMax;
 }
 
 /** Sends what may be sent: assignments always, and multicasts as the window and the slowest member allow. */
@@ -114,7 +114,7 @@ function sendFrame(node: Node, group: Group, state: ViewState): void {
   const first = stream.received + 1;
   const firstMessage = group.acceptedMessage + 1;
   writeFrameHeader(w, node, group, state, 0, state.rank, first, firstMessage, windowFlags(ownWindow(node)));
-  writeChangedRow(w, state);
+  writeChangedAckVector(w, state);
   const countAt = w.length;
   w.u8(0);
   w.u8(0);
@@ -131,7 +131,7 @@ function sendFrame(node: Node, group: Group, state: ViewState): void {
   append(stream, chunk);
   fillWindow(node, chunk.bytes.length + frameOverheadBytes);
   raise(node, group, state, state.rank, state.rank, stream.received);
-  state.rowSent[state.rank] = stream.received;
+  state.ackVectorSent[state.rank] = stream.received;
   if (group.acceptedMessage >= firstMessage) {
     state.sent.push({ seqno: lastOf(chunk), message: group.acceptedMessage, past: pastOf(state) });
   }
@@ -202,25 +202,25 @@ function writeRecords(
     if (end < next.payload.length) break;
     if (next.offset > 0 || end >= largeMulticastBytes) wholes.push(next);
     if (next.order === 'barrier') break;
-    if (!next.train) continue;
-    // after the rest of a fragmented leader, the dependencies have to come before its train
+    if (!next.batch) continue;
+    // after the rest of a fragmented head, the dependencies have to come before its batch
     const bytesLeft = next.order === 'fifo' || untold.length === 0 ? bytesMax - w.length : 0;
-    const front = frontOf(next.train, bytesLeft, countMax - 1 - count);
+    const front = frontOf(next.batch, bytesLeft, countMax - 1 - count);
     writeFront(node, group, state, w, next, front);
-    requeueRest(group, next, next.train, front);
+    requeueRest(group, next, next.batch, front);
     count += front.count;
   }
   return count;
 }
 
-/** Writes the front of the train whose leader was just written. */
+/** Writes the front of the batch whose head was just written. */
 function writeFront(
   node: Node,
   group: Group,
   state: ViewState,
   w: Writer,
   leader: QueuedMulticast,
-  front: Train,
+  front: MulticastBatch,
 ): void {
   if (front.count === 0) return;
   w.raw(front.bytes.subarray(front.start, front.end));
@@ -228,14 +228,19 @@ function writeFront(
   group.acceptedMessage += front.count;
   group.undelivered += front.count;
   if (!node.options.trace) return;
-  for (const each of followersOf(leader, front)) traceSent(node, group, each, leader.traced, state.view.id);
+  for (const each of entriesOf(leader, front)) traceSent(node, group, each, leader.traced, state.view.id);
 }
 
-/** Puts what is left of a train back to the head of the queue, with a new leader. */
-function requeueRest(group: Group, { order, uniform, traced }: QueuedMulticast, train: Train, front: Train): void {
-  const rest = behind(train, front);
+/** Puts what is left of a batch back to the head of the queue, with a new head. */
+function requeueRest(
+  group: Group,
+  { order, uniform, traced }: QueuedMulticast,
+  batch: MulticastBatch,
+  front: MulticastBatch,
+): void {
+  const rest = behind(batch, front);
   if (!rest) return;
-  const leader = new QueuedMulticast(group.acceptedMessage + 1, order, uniform, rest.payload, null, 0, rest.train);
+  const leader = new QueuedMulticast(group.acceptedMessage + 1, order, uniform, rest.payload, null, 0, rest.batch);
   leader.traced = traced;
   group.queue.unshift(leader);
 }
@@ -304,35 +309,35 @@ function writeFrameHeader(
   writeFlags(w, node, group, state, flags);
 }
 
-/** Writes the entries of this member's row that have changed since it last told all, so that the frame acknowledges as well. */
-function writeChangedRow(w: Writer, state: ViewState): void {
+/** Writes the entries of this member's ack vector that have changed since it last told all, so that the frame acknowledges as well. */
+function writeChangedAckVector(w: Writer, state: ViewState): void {
   const at = w.length;
   w.u8(0);
   let entries = 0;
-  const from = state.rowFrom;
+  const from = state.ackVectorFrom;
   for (let i = 0; i < state.size; i++) {
     const rank = (from + i) % state.size;
     const seqno = state.stability.received(state.rank, rank);
-    if (rank === state.rank || seqno === state.rowSent[rank]) continue;
-    if (entries === rowEntriesMax) {
+    if (rank === state.rank || seqno === state.ackVectorSent[rank]) continue;
+    if (entries === ackVectorEntriesMax) {
       // the next frame goes on here, or the others would never be told of the ranks behind
-      state.rowFrom = rank;
+      state.ackVectorFrom = rank;
       break;
     }
-    state.rowSent[rank] = seqno;
+    state.ackVectorSent[rank] = seqno;
     w.varint(rank);
     w.varint(seqno);
     entries++;
   }
   // and one entry in turn: an earlier one may be lost, and would not be told again while there is nothing new
   const again = (Math.imul(state.stability.received(state.rank, state.rank), turnFactor) >>> 16) % state.size;
-  if (again !== state.rank && entries < rowEntriesMax) {
+  if (again !== state.rank && entries < ackVectorEntriesMax) {
     w.varint(again);
     w.varint(state.stability.received(state.rank, again));
     entries++;
   }
   w.bytes[at] = entries;
-  noteRowSent(state);
+  noteAckVectorSent(state);
 }
 
 /** Sends a chunk of any stream again, to one member or to all. A chunk that is larger than `bytesMax` goes in pieces. */

@@ -12,12 +12,12 @@ import { Queue } from '../queue.js';
 import { Stability } from '../multicasts/stability.js';
 import type { ViewState } from '../state/group.js';
 import { createStream } from '../multicasts/stream.js';
-import type { View } from '../state/view.js';
+import type { AgreedView } from '../state/view.js';
 import { noEntries } from '../lazy-map.js';
 import { zeros } from '../lists.js';
 
 /** A view as it starts. The coordinator is the sequencer. */
-export function createViewState(view: View, info: ViewInfo, rank: Rank, arena: Arena): ViewState {
+export function createViewState(view: AgreedView, info: ViewInfo, rank: Rank, arena: Arena): ViewState {
   const size = view.members.length;
   return {
     view,
@@ -39,19 +39,19 @@ export function createViewState(view: View, info: ViewInfo, rank: Rank, arena: A
     causalPending: 0,
     sent: new Queue(),
     past: zeros(size),
-    rowSent: zeros(size),
-    rowFrom: 0,
-    bytesSinceRow: zeros(size),
+    ackVectorSent: zeros(size),
+    ackVectorFrom: 0,
+    bytesSinceAckVector: zeros(size),
     windows: zeros(size),
     owesSince: Infinity,
     receivedAt: -Infinity,
     ackAt: Infinity,
     ackNow: false,
-    nextRowAt: -Infinity,
+    nextAckVectorAt: -Infinity,
     owesSynced: false,
-    rowAsked: false,
-    gathering: null,
-    floor: null,
+    ackVectorAsked: false,
+    aggregation: null,
+    watermark: null,
     askedInVain: new Set(),
     paused: zeros(size),
     pausedSent: false,
@@ -69,10 +69,11 @@ const models = new Map<number, ViewState>();
 const modelsMax = 16;
 
 /**
- * A view that has no data plane of its own until `stir` gives it one. Of thousands of groups, most see no multicast in
- * most views. It inherits the rest from a model, whose parts are frozen, so a write to them before `stir` throws.
+ * A view that has no data plane of its own until `activateView` gives it one. Of thousands of groups, most see no
+ * multicast in most views. It inherits the rest from a model, whose parts are frozen, so a write to them before
+ * `activateView` throws.
  */
-export function quietViewState(view: View, info: ViewInfo, rank: Rank): ViewState {
+export function quietViewState(view: AgreedView, info: ViewInfo, rank: Rank): ViewState {
   let model = models.get(view.members.length);
   if (model === undefined) {
     model = createViewState(view, info, rank, createArena(0));

@@ -10,21 +10,21 @@
  * A sender renews its key before the usage limit. The number of renewals travels in the high bits of the epoch. Nodes
  * of the first release do not understand them: while one is in the domain, no sender renews its key.
  */
-import type { DecreeNumber, Millis } from '../ids.js';
+import type { ConfigNumber, Millis } from '../ids.js';
 import { assert } from '../assert.js';
 import { formerKeyMillis, formerKeysMax } from '../limits.js';
 import { Reader, Writer } from '../wire/bytes.js';
 import { beginSection, endSection, Section, sectionHeaderBytes } from '../wire/packet.js';
-import { sealTagBytes, type Cipher } from './cipher.js';
+import { authTagBytes, type Cipher } from './cipher.js';
 
-/** The number of the state of the domain with which an epoch begins; 0 before the first. */
-export type Epoch = DecreeNumber;
+/** The number of the configuration of the domain with which an epoch begins; 0 before the first. */
+export type Epoch = ConfigNumber;
 
 const counterBytes = 6;
 const epochBytesMax = 8;
 
-/** Sealing makes a packet longer by at most so many bytes. */
-export const sealedSectionBytes = sectionHeaderBytes + epochBytesMax + counterBytes + sealTagBytes;
+/** Encryption makes a packet longer by at most so many bytes. */
+export const encryptedSectionBytes = sectionHeaderBytes + epochBytesMax + counterBytes + authTagBytes;
 
 /** Epochs are below this number. Its multiples count the renewals of the sender's key. */
 const renewalUnit = 2 ** 40;
@@ -45,19 +45,19 @@ interface HeldKey {
   until: Millis;
 }
 
-/** The group keys that one life of a node holds. */
+/** The group keys that one incarnation of a node holds. */
 export interface GroupKeys {
   readonly cipher: Cipher;
-  /** What one key may seal, in blocks. */
+  /** What one key may encrypt, in blocks. */
   readonly blocksMax: number;
   /** The latest first. */
   held: readonly HeldKey[];
-  /** Packets that this life has sealed. */
+  /** Packets that this incarnation has encrypted. */
   counter: number;
-  /** How often this life has renewed its own key in the present epoch, and what the key has sealed since, in blocks. */
+  /** How often this incarnation has renewed its own key in the present epoch, and what the key has encrypted since, in blocks. */
   renewals: number;
   blocks: number;
-  /** True if every node of the domain can open what is sealed under a renewed key. */
+  /** True if every node of the domain can open what is encrypted under a renewed key. */
   canRenew: boolean;
 }
 
@@ -71,7 +71,7 @@ export function latestEpoch({ held }: GroupKeys): Epoch {
   return held[0]?.epoch ?? 0;
 }
 
-/** True if the domain needs a new epoch because this life cannot renew its key, and has used it up or has renewed it before. */
+/** True if the domain needs a new epoch because this incarnation cannot renew its key, and has used it up or has renewed it before. */
 export function isWorn({ canRenew, renewals, blocks, blocksMax }: GroupKeys): boolean {
   return !canRenew && (renewals > 0 || blocks >= blocksMax);
 }
@@ -95,19 +95,19 @@ export function forgetSenders({ held }: GroupKeys, publicKeys: ReadonlySet<strin
 }
 
 /** Makes a packet of this head, the sections in the clear, and the payload under the latest key. */
-export function seal(keys: GroupKeys, head: Uint8Array, plain: Uint8Array, payload: Uint8Array): Uint8Array {
+export function encrypt(keys: GroupKeys, head: Uint8Array, plain: Uint8Array, payload: Uint8Array): Uint8Array {
   const { cipher } = keys;
   const latest = keys.held[0];
   assert(latest !== undefined, 'a node seals nothing before it has a key');
-  const w = new Writer(head.length + plain.length + sealedSectionBytes + payload.length);
+  const w = new Writer(head.length + plain.length + encryptedSectionBytes + payload.length);
   w.raw(head);
   w.raw(plain);
-  const section = beginSection(w, Section.sealed);
+  const section = beginSection(w, Section.encrypted);
   wear(keys, cipher.blocksOf(payload.length, head.length));
   w.varint(latest.epoch + keys.renewals * renewalUnit);
   writeCounter(w, keys.counter);
   const tagAt = w.length;
-  w.length += sealTagBytes;
+  w.length += authTagBytes;
   const own = senderKeyOf(keys, latest, cipher.publicKey, keys.renewals);
   latest.senders.set(cipher.publicKey, own);
   w.raw(cipher.encrypt(own.key, keys.counter, payload, head, w.bytes, tagAt));
@@ -116,7 +116,7 @@ export function seal(keys: GroupKeys, head: Uint8Array, plain: Uint8Array, paylo
   return w.bytes.subarray(0, w.length);
 }
 
-/** This life is about to seal so many blocks. It renews its key first if the key may not seal so many more. */
+/** This incarnation is about to encrypt so many blocks. It renews its key first if the key may not encrypt so many more. */
 function wear(keys: GroupKeys, blocks: number): void {
   if (keys.canRenew && keys.blocks + blocks > keys.blocksMax && keys.renewals < renewalsMax) {
     keys.renewals += 1;
@@ -139,7 +139,7 @@ export function open(
   const r = new Reader(section, sectionHeaderBytes);
   const { epoch, renewals } = readEpoch(r);
   const counter = readCounter(r);
-  const tag = r.raw(sealTagBytes);
+  const tag = r.raw(authTagBytes);
   forgetFormer(keys, now);
   const held = keys.held.find((each) => each.epoch === epoch);
   if (held === undefined) return null;
@@ -155,11 +155,11 @@ function forgetFormer(keys: GroupKeys, now: Millis): void {
   keys.held = keys.held.filter(({ until }) => until > now);
 }
 
-/** The epoch that a sealed section names. Throws `Malformed` if the section is too short for any key. */
+/** The epoch that an encrypted section names. Throws `Malformed` if the section is too short for any key. */
 export function epochOf(section: Uint8Array): Epoch {
   const r = new Reader(section, sectionHeaderBytes);
   const { epoch } = readEpoch(r);
-  r.skip(counterBytes + sealTagBytes);
+  r.skip(counterBytes + authTagBytes);
   return epoch;
 }
 

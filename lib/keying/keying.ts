@@ -11,8 +11,8 @@
  *
  * - An *epoch* begins with each configuration that drops a node (K1), and has that configuration's number. So all nodes
  *   agree on it.
- * - The oldest node draws the key and sends it to each other node (K2, K3), in `giving.ts`. A node that lacks it asks
- *   (K5).
+ * - The oldest node draws the key and sends it to each other node (K2, K3), in `distribution.ts`. A node that lacks it
+ *   asks (K5).
  * - Until it has the key, a node queues outgoing payloads and those that it cannot decrypt yet (K4), in `sending.ts`
  *   and `receiving.ts`. No payload travels outside the group key (K9).
  * - The usage limit and the lifetime of a key (K6 to K8) are in `group-keys.ts`.
@@ -24,8 +24,8 @@
  */
 import { assertNever } from '../assert.js';
 import type { Millis } from '../ids.js';
-import type { DomainState } from '../membership/state.js';
-import { askIfDue, askLater, begin, give, isOldest, takeOffered } from './giving.js';
+import type { Config } from '../membership/configuration.js';
+import { askIfDue, askLater, begin, give, isOldest, takeOffered } from './distribution.js';
 import { createGroupKeys, forgetSenders, isWorn, latestEpoch } from './group-keys.js';
 import { openWaiting, receive } from './receiving.js';
 import { send } from './sending.js';
@@ -39,9 +39,9 @@ import {
   type KeyingOptions,
 } from './state.js';
 
-export type { Keying, KeyingEffect, KeyingEvent, KeyingOptions, Way } from './state.js';
+export type { Keying, KeyingEffect, KeyingEvent, KeyingOptions, PacketRoute } from './state.js';
 
-/** The group keys of a node at the start of one life. */
+/** The group keys of a node at the start of one incarnation. */
 export function createKeying(options: KeyingOptions): Keying {
   return createState(options, createGroupKeys(options.cipher, options.blocksMax));
 }
@@ -50,7 +50,7 @@ export function createKeying(options: KeyingOptions): Keying {
 export function step(keying: Keying, event: KeyingEvent, now: Millis): void {
   switch (event.kind) {
     case 'state':
-      return follow(keying, event.state, event.key, now);
+      return follow(keying, event.config, event.key, now);
     case 'send':
       return send(keying, event.bytes, event.way);
     case 'receive':
@@ -74,52 +74,52 @@ export function nextTick({ askAt }: Keying): Millis {
   return askAt;
 }
 
-/** This life is over: frees what waits. */
+/** This incarnation is over: frees what waits. */
 export function end(keying: Keying): void {
   keying.held = [];
   keying.waiting.clear();
   keying.askAt = Infinity;
 }
 
-function follow(keying: Keying, state: DomainState, key: Uint8Array, now: Millis): void {
-  const before = keying.state;
-  keying.state = state;
-  keying.nodes = new Map(state.nodes.map((node) => [node.incarnation, node]));
-  if (before === null) keying.entered = state.number;
-  else noteChanges(keying, before, state);
-  keying.keys.canRenew = canAllRenew(keying, state);
-  if (isOldest(keying, state)) {
+function follow(keying: Keying, config: Config, key: Uint8Array, now: Millis): void {
+  const before = keying.config;
+  keying.config = config;
+  keying.nodes = new Map(config.nodes.map((node) => [node.incarnation, node]));
+  if (before === null) keying.entered = config.number;
+  else noteChanges(keying, before, config);
+  keying.keys.canRenew = canAllRenew(keying, config);
+  if (isOldest(keying, config)) {
     const isNew = !isReady(keying) || isWorn(keying.keys);
-    if (isNew) begin(keying, state.number, key, now);
-    for (const node of state.nodes) if (isNew || node.joined === state.number) give(keying, state, node, false);
+    if (isNew) begin(keying, config.number, key, now);
+    for (const node of config.nodes) if (isNew || node.joined === config.number) give(keying, config, node, false);
   } else takeOffered(keying, now);
   if (!isReady(keying)) askLater(keying, now);
   openWaiting(keying, now);
 }
 
-/** Sees whether this state begins an epoch (K1, K8). */
-function noteChanges(keying: Keying, before: DomainState, state: DomainState): void {
+/** Sees whether this configuration begins an epoch (K1, K8). */
+function noteChanges(keying: Keying, before: Config, config: Config): void {
   const { keys, options } = keying;
   // a node that cannot follow renewals could open nothing of a sender that has renewed its key in the present epoch
-  if (keys.canRenew && !canAllRenew(keying, state)) keying.needed = state.number;
-  const present = new Set(state.nodes.map(({ id }) => id));
+  if (keys.canRenew && !canAllRenew(keying, config)) keying.needed = config.number;
+  const present = new Set(config.nodes.map(({ id }) => id));
   if (before.nodes.every(({ id }) => present.has(id))) return;
-  keying.needed = state.number;
-  const publicKeys = new Set(state.nodes.map(({ publicKey }) => publicKey));
+  keying.needed = config.number;
+  const publicKeys = new Set(config.nodes.map(({ publicKey }) => publicKey));
   forgetSenders(keys, publicKeys);
   options.cipher.keepOnly(publicKeys);
 }
 
-function canAllRenew({ options }: Keying, { nodes }: DomainState): boolean {
+function canAllRenew({ options }: Keying, { nodes }: Config): boolean {
   return nodes.every(({ publicKey }) => options.cipher.knowsRenewal(publicKey));
 }
 
 /** Why this node holds back what users say, in words; null if it does not. */
 export function obstacleOf(keying: Keying): string | null {
-  return isReady(keying) || keying.state === null ? null : waitingFor(keying.state);
+  return isReady(keying) || keying.config === null ? null : waitingFor(keying.config);
 }
 
-/** Counters of this life, and the number of the latest epoch of which this node has the key. */
+/** Counters of this incarnation, and the number of the latest epoch of which this node has the key. */
 export function statisticsOf({ counts, keys }: Keying): Readonly<Record<string, number>> {
   return { ...counts, groupKeyEpoch: latestEpoch(keys) };
 }

@@ -1,6 +1,6 @@
 /** What nodes tell each other about group keys. Each message is a section of its own, which never gets to the core. */
 import type { NodeId } from '../ids.js';
-import type { DomainState } from '../membership/state.js';
+import type { Config } from '../membership/configuration.js';
 import { blob, bool, struct, uint, union, type Of } from '../wire/schema.js';
 import { givenBytes } from './cipher.js';
 import type { Epoch } from './group-keys.js';
@@ -9,14 +9,14 @@ import type { Epoch } from './group-keys.js';
 export const groupKeyMessage = union({
   /** To the oldest node: please give me the group key. `again`: earlier questions were in vain, so answer by every way. */
   ask: struct({ again: bool }),
-  /** The key of an epoch, sealed for one node. `at` is the number of the state in which the giver gives it. */
+  /** The key of an epoch, encrypted for one node. `at` is the number of the configuration in which the giver gives it. */
   give: struct({ at: uint(), epoch: uint(), given: blob(givenBytes) }),
 });
 
 /** One of these messages. */
 export type GroupKeyMessage = Of<typeof groupKeyMessage>;
 
-/** Binds a sealed key to its epoch and to both nodes. No two keys share a context, because an epoch has one key. */
-export function contextOf({ id }: Pick<DomainState, 'id'>, epoch: Epoch, at: number, from: NodeId, to: NodeId): string {
+/** Binds an encrypted key to its epoch and to both nodes. No two keys share a context, because an epoch has one key. */
+export function contextOf({ id }: Pick<Config, 'id'>, epoch: Epoch, at: number, from: NodeId, to: NodeId): string {
   return JSON.stringify([id, epoch, at, from, to]);
 }

@@ -6,16 +6,16 @@ import { incarnationOf, type Millis } from '../ids.js';
 import { frameOverheadBytes, waitingForKeyBytesMax } from '../limits.js';
 import { concat, Malformed, owned, Reader } from '../wire/bytes.js';
 import { sectionHeaderBytes } from '../wire/packet.js';
-import { takeApart, type Parts } from '../wire/parts.js';
-import { hear, missKey, showLatest } from './giving.js';
+import { takeApart, type PacketParts } from '../wire/parts.js';
+import { hear, missKey, showLatest } from './distribution.js';
 import { epochOf, latestEpoch, open } from './group-keys.js';
 import { groupKeyMessage, type GroupKeyMessage } from './messages.js';
-import type { Arrival, Keying, Sealed } from './state.js';
+import type { ReceivedPacket, Keying, Encrypted } from './state.js';
 
 const nothing = new Uint8Array(0);
 
 /** Takes in a packet. */
-export function receive(keying: Keying, arrival: Arrival, now: Millis): void {
+export function receive(keying: Keying, arrival: ReceivedPacket, now: Millis): void {
   unlessMalformed(keying, () => takeIn(keying, arrival, now));
 }
 
@@ -29,7 +29,7 @@ function unlessMalformed({ counts }: Keying, take: () => void): void {
   }
 }
 
-function takeIn(keying: Keying, { by, bytes, from }: Arrival, now: Millis): void {
+function takeIn(keying: Keying, { by, bytes, from }: ReceivedPacket, now: Millis): void {
   const whole = takeApart(bytes);
   const { header, head, parts } = whole;
   if (parts.every(({ purpose }) => purpose === 'plain')) {
@@ -49,7 +49,7 @@ function takeIn(keying: Keying, { by, bytes, from }: Arrival, now: Millis): void
   if (opened.length > 0) keying.effects.push({ kind: 'take', by, bytes: concat([head, ...opened], nothing), from });
 }
 
-function hearAll(keying: Keying, { header, parts }: Parts, now: Millis): void {
+function hearAll(keying: Keying, { header, parts }: PacketParts, now: Millis): void {
   if (header.destination !== incarnationOf(keying.options.self)) return;
   const source = keying.nodes.get(header.source);
   const said = parts.filter(({ purpose }) => purpose === 'keys').map(({ bytes }) => read(bytes));
@@ -65,16 +65,16 @@ function read(section: Uint8Array): GroupKeyMessage {
   return said;
 }
 
-/** What is sealed. Null if the section waits, or if this node refuses it. */
-function openOrWait(keying: Keying, sealed: Sealed, now: Millis): Uint8Array | null {
-  const { header, head, section } = sealed;
+/** What is encrypted. Null if the section waits, or if this node refuses it. */
+function openOrWait(keying: Keying, encrypted: Encrypted, now: Millis): Uint8Array | null {
+  const { header, head, section } = encrypted;
   // a node that is in no domain has no part in what others say in one
-  if (keying.state === null) return null;
+  if (keying.config === null) return null;
   const sender = keying.nodes.get(header.source);
   const epoch = epochOf(section);
-  // an unknown sender is gone, unless it names a state that this node does not know yet
-  if (sender === undefined ? header.number > keying.state.number : epoch > latestEpoch(keying.keys)) {
-    wait(keying, sealed);
+  // an unknown sender is gone, unless it names a configuration that this node does not know yet
+  if (sender === undefined ? header.number > keying.config.number : epoch > latestEpoch(keying.keys)) {
+    wait(keying, encrypted);
     if (sender !== undefined) missKey(keying, epoch, now);
     return null;
   }
@@ -82,14 +82,14 @@ function openOrWait(keying: Keying, sealed: Sealed, now: Millis): Uint8Array | n
   if (plain !== null) return plain;
   keying.counts.payloadsRefused += 1;
   const latest = latestEpoch(keying.keys);
-  // the sender knows the state with which the latest epoch began
-  if (sender !== undefined && epoch < latest && header.number >= latest) showLatest(keying, keying.state, sender, now);
+  // the sender knows the configuration with which the latest epoch began
+  if (sender !== undefined && epoch < latest && header.number >= latest) showLatest(keying, keying.config, sender, now);
   return null;
 }
 
-function wait(keying: Keying, sealed: Sealed): void {
-  keying.waiting.add({ ...sealed, head: owned(sealed.head), section: owned(sealed.section) });
-  keying.waitingBytes += sealed.section.length + frameOverheadBytes;
+function wait(keying: Keying, encrypted: Encrypted): void {
+  keying.waiting.add({ ...encrypted, head: owned(encrypted.head), section: owned(encrypted.section) });
+  keying.waitingBytes += encrypted.section.length + frameOverheadBytes;
   for (const oldest of keying.waiting) {
     if (keying.waitingBytes <= waitingForKeyBytesMax) return;
     forget(keying, oldest);
@@ -97,18 +97,18 @@ function wait(keying: Keying, sealed: Sealed): void {
   }
 }
 
-function forget(keying: Keying, sealed: Sealed): void {
-  if (keying.waiting.delete(sealed)) keying.waitingBytes -= sealed.section.length + frameOverheadBytes;
+function forget(keying: Keying, encrypted: Encrypted): void {
+  if (keying.waiting.delete(encrypted)) keying.waitingBytes -= encrypted.section.length + frameOverheadBytes;
 }
 
 /** Tries again to open what waits: this node has a new key, or knows a new node. */
 export function openWaiting(keying: Keying, now: Millis): void {
-  for (const sealed of [...keying.waiting]) {
-    forget(keying, sealed);
+  for (const encrypted of [...keying.waiting]) {
+    forget(keying, encrypted);
     unlessMalformed(keying, () => {
-      const plain = openOrWait(keying, sealed, now);
+      const plain = openOrWait(keying, encrypted, now);
       if (plain === null) return;
-      const { by, from, head } = sealed;
+      const { by, from, head } = encrypted;
       keying.effects.push({ kind: 'take', by, bytes: concat([head], plain), from });
     });
   }

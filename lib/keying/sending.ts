@@ -5,40 +5,40 @@
 import { datagramBacklogBytesMax, streamBacklogBytesMax } from '../limits.js';
 import { concat } from '../wire/bytes.js';
 import { stampHeader } from '../wire/packet.js';
-import { takeApart, type Parts } from '../wire/parts.js';
-import { seal } from './group-keys.js';
-import { isReady, stampOf, type Keying, type Way } from './state.js';
+import { takeApart, type PacketParts } from '../wire/parts.js';
+import { encrypt } from './group-keys.js';
+import { isReady, stampOf, type Keying, type PacketRoute } from './state.js';
 
 const nothing = new Uint8Array(0);
 
 /** Sends a packet of the core. */
-export function send(keying: Keying, bytes: Uint8Array, way: Way): void {
+export function send(keying: Keying, bytes: Uint8Array, way: PacketRoute): void {
   const parts = takeApart(bytes);
   if (!parts.parts.some(({ purpose }) => purpose === 'payload')) keying.effects.push({ kind: 'send', way, bytes });
-  else if (isReady(keying)) sealAndSend(keying, parts, way);
+  else if (isReady(keying)) encryptAndSend(keying, parts, way);
   else hold(keying, parts, way);
 }
 
 /** Sends what was held back: there is a key. */
 export function sendHeld(keying: Keying): void {
-  const { held, state } = keying;
+  const { held, config } = keying;
   keying.held = [];
   keying.heldDatagramBytes = 0;
   keying.heldStreamBytes = 0;
   for (const { way, bytes } of held) {
-    // a packet shows the state in which it leaves
-    if (state !== null) stampHeader(bytes, stampOf(state));
-    sealAndSend(keying, takeApart(bytes), way);
+    // a packet shows the configuration in which it leaves
+    if (config !== null) stampHeader(bytes, stampOf(config));
+    encryptAndSend(keying, takeApart(bytes), way);
   }
 }
 
-function sealAndSend(keying: Keying, { head, parts }: Parts, way: Way): void {
-  const bytes = seal(keying.keys, head, together(parts, 'plain'), together(parts, 'payload'));
+function encryptAndSend(keying: Keying, { head, parts }: PacketParts, way: PacketRoute): void {
+  const bytes = encrypt(keying.keys, head, together(parts, 'plain'), together(parts, 'payload'));
   keying.effects.push({ kind: 'send', way, bytes });
 }
 
 /** Sends the rest of a packet at once. A multicast leaves even if nothing is left of it, as a sign of life. */
-function hold(keying: Keying, { head, parts }: Parts, way: Way): void {
+function hold(keying: Keying, { head, parts }: PacketParts, way: PacketRoute): void {
   const plain = together(parts, 'plain');
   if (plain.length > 0 || way.kind === 'multicast') {
     keying.effects.push({ kind: 'send', way, bytes: concat([head], plain) });
@@ -63,7 +63,7 @@ function hold(keying: Keying, { head, parts }: Parts, way: Way): void {
 
 /** Too much waits for a stream. Transports then break the stream, so this does the same. */
 function breakStream(keying: Keying, to: string): void {
-  const isOfStream = ({ way }: { readonly way: Way }): boolean => way.kind === 'stream' && way.to === to;
+  const isOfStream = ({ way }: { readonly way: PacketRoute }): boolean => way.kind === 'stream' && way.to === to;
   for (const { bytes } of keying.held.filter(isOfStream)) keying.heldStreamBytes -= bytes.length;
   keying.held = keying.held.filter((each) => !isOfStream(each));
   keying.counts.payloadsDropped += 1;
@@ -72,7 +72,7 @@ function breakStream(keying: Keying, to: string): void {
 }
 
 /** The parts for one purpose, one behind the other. */
-function together(parts: Parts['parts'], purpose: Parts['parts'][number]['purpose']): Uint8Array {
+function together(parts: PacketParts['parts'], purpose: PacketParts['parts'][number]['purpose']): Uint8Array {
   const [first, ...others] = parts.filter((part) => part.purpose === purpose).map(({ bytes }) => bytes);
   if (first === undefined) return nothing;
   return others.length === 0 ? first : concat([first], concat(others, nothing));

@@ -1,16 +1,16 @@
 /** The state, events and effects of group rekeying at one incarnation of a node. */
-import type { DecreeNumber, Incarnation, Millis, NodeId } from '../ids.js';
+import type { ConfigNumber, Incarnation, Millis, NodeId } from '../ids.js';
 import { domainTag } from '../membership/membership.js';
-import type { DomainState, NodeInfo } from '../membership/state.js';
+import type { Config, NodeInfo } from '../membership/configuration.js';
 import { type PacketHeader, tagOf } from '../wire/packet.js';
 import type { Cipher } from './cipher.js';
 import { type Epoch, type GroupKeys, latestEpoch } from './group-keys.js';
 
 /** How a packet travels. `to`: an address. */
-export type Way = { readonly kind: 'multicast' } | { readonly kind: 'unicast' | 'stream'; readonly to: string };
+export type PacketRoute = { readonly kind: 'multicast' } | { readonly kind: 'unicast' | 'stream'; readonly to: string };
 
 /** A packet as it came, from an address. */
-export interface Arrival {
+export interface ReceivedPacket {
   readonly by: 'datagram' | 'stream';
   readonly bytes: Uint8Array;
   readonly from: string;
@@ -19,87 +19,87 @@ export interface Arrival {
 /** What happens to a node. */
 export type KeyingEvent =
   /**
-   * The domain has a new state, which this node is in. The runner tells the node of each state, before it sends anything that follows from
-   * the state. `key`: 32 random bytes, which become the group key if this node begins an epoch.
+   * The domain has a new configuration, which this node is in. The runner tells the node of each configuration, before it sends anything
+   * that follows from the configuration. `key`: 32 random bytes, which become the group key if this node begins an epoch.
    */
-  | { readonly kind: 'state'; readonly state: DomainState; readonly key: Uint8Array }
+  | { readonly kind: 'state'; readonly config: Config; readonly key: Uint8Array }
   /** The core sends a packet. */
-  | { readonly kind: 'send'; readonly way: Way; readonly bytes: Uint8Array }
+  | { readonly kind: 'send'; readonly way: PacketRoute; readonly bytes: Uint8Array }
   /** A packet came. */
-  | ({ readonly kind: 'receive' } & Arrival)
+  | ({ readonly kind: 'receive' } & ReceivedPacket)
   /** It is time for what `nextTick` has announced. */
   | { readonly kind: 'tick' };
 
 /** What the runner has to do, in order. */
 export type KeyingEffect =
   /** Send a packet. One without users' messages has the very bytes that the core has given. */
-  | { readonly kind: 'send'; readonly way: Way; readonly bytes: Uint8Array }
+  | { readonly kind: 'send'; readonly way: PacketRoute; readonly bytes: Uint8Array }
   /** Hand a packet to the core, in the clear. */
-  | ({ readonly kind: 'take' } & Arrival)
+  | ({ readonly kind: 'take' } & ReceivedPacket)
   /** Tell the core that the stream to this address is down: what it was to carry is lost. */
   | { readonly kind: 'stream-down'; readonly to: string; readonly why: string }
   /** Tell the operator. */
   | { readonly kind: 'warn'; readonly message: string };
 
-/** What a node needs to know at the start of a life. */
+/** What a node needs to know at the start of an incarnation. */
 export interface KeyingOptions {
   /** The name of the domain. */
   readonly domain: string;
   readonly self: NodeId;
   readonly cipher: Cipher;
-  /** What one key may seal, in blocks of 16 bytes. */
+  /** What one key may encrypt, in blocks of 16 bytes. */
   readonly blocksMax: number;
 }
 
 /** A key that this node was given, until it can judge it. */
-export interface Offer {
-  readonly at: DecreeNumber;
+export interface KeyOffer {
+  readonly at: ConfigNumber;
   readonly epoch: Epoch;
   readonly given: Uint8Array;
 }
 
-/** A sealed section that this node cannot open yet, with the packet that it came in. */
-export interface Sealed extends Omit<Arrival, 'bytes'> {
+/** An encrypted section that this node cannot open yet, with the packet that it came in. */
+export interface Encrypted extends Omit<ReceivedPacket, 'bytes'> {
   readonly header: PacketHeader;
   readonly head: Uint8Array;
   readonly section: Uint8Array;
 }
 
-/** One life of a node. */
+/** One incarnation of a node. */
 export interface Keying {
   readonly options: KeyingOptions;
   /** The domain's name on the wire. */
   readonly domain: number;
   readonly keys: GroupKeys;
-  state: DomainState | null;
+  config: Config | null;
   nodes: ReadonlyMap<Incarnation, NodeInfo>;
-  /** The number of the first state that this life was in. */
-  entered: DecreeNumber;
-  /** This node seals nothing under a key of an epoch before this one. */
+  /** The number of the first configuration that this incarnation was in. */
+  entered: ConfigNumber;
+  /** This node encrypts nothing under a key of an epoch before this one. */
   needed: Epoch;
   /** The latest epoch under whose key this node was sent something. */
   heard: Epoch;
   /** The last key that this node was given and could not judge yet. */
-  offered: Offer | null;
+  offered: KeyOffer | null;
   /** When this node asks for the key; `Infinity` if it lacks none. */
   askAt: Millis;
   /** Questions since this node had a key last. */
   asks: number;
   /** The earliest time at which this node shows its latest key to a node that uses a former one. */
   showAt: Millis;
-  /** Packets that wait for a key to seal them, the oldest first. */
-  held: { readonly way: Way; readonly bytes: Uint8Array }[];
+  /** Packets that wait for a key to encrypt them, the oldest first. */
+  held: { readonly way: PacketRoute; readonly bytes: Uint8Array }[];
   heldDatagramBytes: number;
   heldStreamBytes: number;
   /** Sections that wait for a key to open them, the oldest first. */
-  readonly waiting: Set<Sealed>;
+  readonly waiting: Set<Encrypted>;
   waitingBytes: number;
   /** Keys that came into use, packets that waited for one, and packets that were refused, or dropped above a limit. */
   readonly counts: { groupKeysTaken: number; payloadsHeld: number; payloadsRefused: number; payloadsDropped: number };
   effects: KeyingEffect[];
 }
 
-/** True if this node may seal what users say. */
+/** True if this node may encrypt what users say. */
 export function isReady({ keys, needed }: Keying): boolean {
   return latestEpoch(keys) > 0 && latestEpoch(keys) >= needed;
 }
@@ -109,28 +109,28 @@ export function isCurrent(keying: Keying): boolean {
   return isReady(keying) && latestEpoch(keying.keys) >= keying.heard;
 }
 
-/** The node that draws the keys of this state. */
-export function oldestOf({ nodes }: DomainState): NodeInfo {
+/** The node that draws the keys of this configuration. */
+export function oldestOf({ nodes }: Config): NodeInfo {
   return nodes[0] as NodeInfo;
 }
 
-/** What the header of a packet says of a state. */
-export function stampOf({ id, number }: DomainState): Pick<PacketHeader, 'founding' | 'number'> {
-  return { founding: domainTag(id), number };
+/** What the header of a packet says of a configuration. */
+export function stampOf({ id, number }: Config): Pick<PacketHeader, 'lineage' | 'number'> {
+  return { lineage: domainTag(id), number };
 }
 
 /** The beginning of a log line, and what `obstacle` says. */
-export function waitingFor(state: DomainState): string {
-  return `this node waits for the group key of ${oldestOf(state).id}`;
+export function waitingFor(config: Config): string {
+  return `this node waits for the group key of ${oldestOf(config).id}`;
 }
 
-/** A life at its start: it holds no keys. */
+/** An incarnation at its start: it holds no keys. */
 export function createState(options: KeyingOptions, keys: GroupKeys): Keying {
   return {
     options,
     domain: tagOf(options.domain),
     keys,
-    state: null,
+    config: null,
     nodes: new Map(),
     entered: 0,
     needed: 0,

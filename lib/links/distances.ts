@@ -117,7 +117,7 @@ export function receiveEcho(out: PacketOutbox, distances: Distances, peer: NodeI
   const distance = distances.to.get(peer);
   if (!distance) return false;
   if (kind === 0) send(out, distance, true, askedAt);
-  // a process that stood still answers many questions at once: they are one sample
+  // a process that stalled answers many questions at once: they are one sample
   if (kind === 0 || askedAt < Math.floor(distance.sampledAt) || askedAt > now) return false;
   takeSample(distances, distance, now - askedAt, now);
   return true;

@@ -9,7 +9,7 @@
 import type { Millis, NodeId } from '../ids.js';
 import { must } from '../assert.js';
 import { incarnationOf } from '../ids.js';
-import { type Letters, createLetters } from './letter-box.js';
+import { type P2pQueues, createP2pQueues } from './p2p-queues.js';
 import {
   linkDatagramsBytesMax,
   linkReopenDelay,
@@ -48,7 +48,7 @@ const acksEveryWay = 64;
 
 const ways = ['stream', 'datagram', 'multicast'] as const;
 /** The way by which a link sends its messages at present. */
-export type Way = (typeof ways)[number];
+export type LinkRoute = (typeof ways)[number];
 
 /** Both directions of a link, at one end. */
 export interface Link {
@@ -62,7 +62,7 @@ export interface Link {
   sent: number;
   /** When this node sends again what is not acknowledged. */
   repeatAt: Millis;
-  way: Way;
+  way: LinkRoute;
   /** How often this node has repeated messages, and how often the stream broke, since anything was acknowledged. */
   repeats: number;
   breaks: number;
@@ -76,7 +76,7 @@ export interface Link {
   owesAck: boolean;
   /** This many acknowledgements still go by every way, since some seem to have been lost. */
   acksEveryWay: number;
-  readonly letters: Letters;
+  readonly p2pMessages: P2pQueues;
 }
 
 /** A link over which nothing has gone yet. */
@@ -98,7 +98,7 @@ export function createLink(peer: NodeId, address: string, roundTrip: Millis = 0)
     received: 0,
     owesAck: false,
     acksEveryWay: 0,
-    letters: createLetters(),
+    p2pMessages: createP2pQueues(),
   };
 }
 
@@ -251,7 +251,7 @@ function repeat(link: Link, now: Millis): void {
   link.repeatAt = now + repeatOf(link);
 }
 
-function beginAnew(link: Link, way: Way): void {
+function beginAnew(link: Link, way: LinkRoute): void {
   link.way = way;
   link.written = (link.unacknowledged.first?.number ?? link.sent + 1) - 1;
 }

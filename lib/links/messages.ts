@@ -1,5 +1,5 @@
-/** What goes over the link between two nodes: letters, and pieces of state. */
-import type { DecreeNumber, GroupId, NodeId, Rank, Seqno, ViewId } from '../ids.js';
+/** What goes over the link between two nodes: point-to-point messages, and pieces of state. */
+import type { ConfigNumber, GroupId, NodeId, Rank, Seqno, ViewId } from '../ids.js';
 import { groupsMax, membersMax, replyBytesMax, servedPerMessageMax } from '../limits.js';
 import { type Of, blob, bool, list, nullable, struct, text, uint, union } from '../wire/schema.js';
 
@@ -7,7 +7,7 @@ const viewId = uint<ViewId>();
 const rank = uint<Rank>(membersMax);
 const groupName = text(512);
 const nodeName = text<NodeId>(512);
-const decree = uint<DecreeNumber>();
+const configChange = uint<ConfigNumber>();
 
 /** Requests of one client that were served, from the lowest that the client still waits for, with the donor's replies. */
 const servedPiece = struct({
@@ -24,8 +24,8 @@ export const linkMessage = union({
   state: struct({ group: groupName, view: viewId, first: bool, last: bool }),
   /** Goes ahead of the state: the requests that the state contains. */
   served: struct({ group: groupName, view: viewId, pieces: list(servedPiece, servedPerMessageMax) }),
-  /** A message from one member to another. `from` and `to` are the decrees that let them in. */
-  direct: struct({ group: groupName, from: decree, to: decree }),
+  /** A message from one member to another. `from` and `to` are the configuration changes that let them in. */
+  direct: struct({ group: groupName, from: configChange, to: configChange }),
   /** The next bytes of a message that follows. */
   piece: struct({}),
   /**
@@ -36,7 +36,7 @@ export const linkMessage = union({
   /** The contact's answer: it refuses the request. */
   refused: struct({ number: uint(), why: text(4096), again: bool }),
   /** The contact's answer: it has delivered the request, in a view with these members. */
-  shown: struct({ number: uint(), members: list(struct({ node: nodeName, joined: decree }), membersMax) }),
+  shown: struct({ number: uint(), members: list(struct({ node: nodeName, joined: configChange }), membersMax) }),
   /** A member's reply, or the reason why there is none (`silent`). */
   reply: struct({ number: uint(), silent: nullable(text(4096)) }),
   /** Bytes for the program that runs the other node. */
@@ -46,13 +46,13 @@ export const linkMessage = union({
 });
 /** See {@link linkMessage}. */
 export type LinkMessage = Of<typeof linkMessage>;
-/** The messages that are sent as letters: neither state nor pieces. */
-export type Letter = Exclude<LinkMessage, { kind: 'state' | 'served' | 'taken' | 'piece' }>;
+/** The messages that are sent as point-to-point messages: neither state nor pieces. */
+export type P2pMessage = Exclude<LinkMessage, { kind: 'state' | 'served' | 'taken' | 'piece' }>;
 
-/** What a letter's writer had sent and delivered before, as far as that is new to the reader. */
+/** What a point-to-point message's writer had sent and delivered before, as far as that is new to the reader. */
 export const linkContext = struct({
-  /** The state of the domain. */
-  state: decree,
+  /** The configuration. */
+  state: configChange,
   groups: list(
     struct({
       group: uint<GroupId>(),
@@ -64,4 +64,4 @@ export const linkContext = struct({
   ),
 });
 /** See {@link linkContext}. */
-export type Context = Of<typeof linkContext>;
+export type CausalContext = Of<typeof linkContext>;

@@ -1,6 +1,6 @@
 /** Coalesces sections into packets: all that is ready for one destination at the end of a batch of steps shares packets. */
 import type { Effect } from '../events.js';
-import type { DecreeNumber, Incarnation, Millis } from '../ids.js';
+import type { ConfigNumber, Incarnation, Millis } from '../ids.js';
 import { safeDatagramBytes, smallDatagramsFor, smallDatagramsForMax } from '../limits.js';
 import { Writer } from '../wire/bytes.js';
 import {
@@ -21,7 +21,7 @@ export interface Packer {
   readonly destination: Incarnation;
   bytesMax: number;
   writer: Writer | null;
-  /** Bytes of multicasts, states and letters that the next packet carries for the first time. */
+  /** Bytes of multicasts, states and point-to-point messages that the next packet carries for the first time. */
   payloadBytes: number;
   /** A bit for each kind of section that was added to the next packet by {@link addSection}. */
   kinds: number;
@@ -51,9 +51,9 @@ export interface PacketOutbox {
   /** Until when datagrams stay small, and for how long the next time. */
   smallUntil: Millis;
   smallFor: Millis;
-  /** The founding tag and the state number for the headers. */
-  founding: number;
-  number: DecreeNumber;
+  /** The lineage tag and the configuration number for the headers. */
+  lineage: number;
+  number: ConfigNumber;
   /** The version in which sections are written; see {@link speak}. */
   version: number;
   readonly all: Packer;
@@ -67,13 +67,13 @@ export interface PacketOutbox {
 
 /**
  * The largest packet on a stream. No section but a data frame is larger than a fraction of this, so packets need not be
- * split below it. The rest of what a message of a stream may have is room for what seals the packet.
+ * split below it. The rest of what a message of a stream may have is room for what encrypts the packet.
  */
 const streamPacketBytesMax = 1024 * 1024 - 1024;
 
-/** Kinds of sections that carry multicasts, states and letters, also when they are sent again or in pieces. */
+/** Kinds of sections that carry multicasts, states and point-to-point messages, also when they are sent again or in pieces. */
 const dataKinds = (1 << Section.data) | (1 << Section.link) | (1 << Section.piece);
-const ackKinds = (1 << Section.row) | (1 << Section.linkAck);
+const ackKinds = (1 << Section.ackVector) | (1 << Section.linkAck);
 
 /** An empty outbox. */
 export function createPacketOutbox(domain: number, source: Incarnation, datagramBytesMax: number): PacketOutbox {
@@ -84,7 +84,7 @@ export function createPacketOutbox(domain: number, source: Incarnation, datagram
     datagramBytesMost: datagramBytesMax,
     smallUntil: -Infinity,
     smallFor: smallDatagramsFor,
-    founding: 0,
+    lineage: 0,
     number: 0,
     version: 1,
     all: createPacker('multicast', 0, '', datagramBytesMax),
@@ -169,7 +169,7 @@ export function room(out: PacketOutbox, packer: Packer, bytes: number): Writer {
       domain: out.domain,
       source: out.source,
       destination: packer.destination,
-      founding: out.founding,
+      lineage: out.lineage,
       number: out.number,
     });
   }

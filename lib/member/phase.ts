@@ -42,7 +42,7 @@ interface Fault {
 }
 
 /** Where a member stands. It holds its multicasts back while it is `waiting`, `merging` or `rejoining`. */
-export type Phase =
+export type MemberPhase =
   /** Out of the group, until its predecessor on this node has gone or its back-off is over. */
   | (At<'waiting', Replica, 0> & OwesMerge)
   /** In the group, without a state that it can use. */
@@ -115,17 +115,17 @@ export type MemberEffect =
 
 /** The result of a step. */
 export interface Stepped {
-  readonly phase: Phase;
+  readonly phase: MemberPhase;
   readonly effects: readonly MemberEffect[];
 }
 
 /** The phase of a member that was just spawned. */
-export function firstPhase(hasState: boolean): Phase {
+export function firstPhase(hasState: boolean): MemberPhase {
   return { kind: 'waiting', replica: hasState ? 'usable' : 'awaited', behind: 0, owesMerge: false };
 }
 
 /** Takes one event. An event that comes too late for the phase changes nothing. */
-export function stepMember(phase: Phase, event: MemberEvent): Stepped {
+export function stepMember(phase: MemberPhase, event: MemberEvent): Stepped {
   if (phase.kind === 'gone') return to(phase);
   switch (event.kind) {
     case 'state-installed':
@@ -168,7 +168,7 @@ export function stepMember(phase: Phase, event: MemberEvent): Stepped {
   }
 }
 
-type Living = Exclude<Phase, { kind: 'gone' }>;
+type Living = Exclude<MemberPhase, { kind: 'gone' }>;
 
 function stepHealed(phase: Living, why: string): Stepped {
   if (phase.kind === 'leaving') return to(phase, { kind: 'finish', why: phase.fault ?? 'it has left' });
@@ -213,12 +213,12 @@ function stepLeave(phase: Living, { fault, dropsTransfer, isWithNode }: MemberEv
 
 function stepEnd(phase: Living, { error, status, fault }: MemberEvent & { kind: 'end' }): Stepped {
   const replica = fault === undefined ? phase.replica : 'discarded';
-  const gone: Phase = { kind: 'gone', replica, behind: 0, error, fault: fault ?? faultOf({ phase }) };
+  const gone: MemberPhase = { kind: 'gone', replica, behind: 0, error, fault: fault ?? faultOf({ phase }) };
   const aborting: MemberEffect[] = fault === undefined ? [] : [{ kind: 'leave-group', abort: true }];
   return to(gone, ...aborting, { kind: 'detach' }, { kind: 'clean-up', error, status });
 }
 
-function to(phase: Phase, ...effects: MemberEffect[]): Stepped {
+function to(phase: MemberPhase, ...effects: MemberEffect[]): Stepped {
   return { phase, effects };
 }
 
@@ -228,11 +228,11 @@ function joined(replica: Replica, behind: number, isMerging = false): Living {
   return replica === 'usable' ? { kind: 'active', replica, behind } : { kind: 'transferring', replica, behind };
 }
 
-function rejoining({ kind, behind }: Phase, replica: Replica): Phase {
+function rejoining({ kind, behind }: MemberPhase, replica: Replica): MemberPhase {
   return { kind: 'rejoining', replica, behind, owesMerge: kind === 'merging' };
 }
 
-function waiting({ replica, owesMerge }: Phase & OwesMerge): Phase {
+function waiting({ replica, owesMerge }: MemberPhase & OwesMerge): MemberPhase {
   return { kind: 'waiting', replica, behind: 0, owesMerge };
 }
 
@@ -246,62 +246,62 @@ function withoutState(phase: Living): Living {
 }
 
 /** The replica at the beginning of a membership. */
-function renewed({ kind, replica }: Phase, ownsState: boolean): Replica {
+function renewed({ kind, replica }: MemberPhase, ownsState: boolean): Replica {
   if (kind === 'leaving' && replica === 'discarded') return replica;
   return ownsState && replica === 'usable' ? replica : 'awaited';
 }
 
 /** A member, as far as its phase goes. */
-interface Phased {
-  readonly phase: Phase;
+interface PhasedMember {
+  readonly phase: MemberPhase;
 }
 
 /** True if the member has asked to be in its group, and means to stay. */
-export function isJoined({ phase: { kind } }: Phased): boolean {
+export function isJoined({ phase: { kind } }: PhasedMember): boolean {
   return kind === 'active' || kind === 'transferring' || kind === 'merging';
 }
 
 /** True if a new multicast goes to the core at once. */
-export function isSending({ phase: { kind } }: Phased): boolean {
+export function isSending({ phase: { kind } }: PhasedMember): boolean {
   return kind === 'active' || kind === 'transferring';
 }
 
 /** True if the member has a state that it can use. */
-export function hasState({ phase }: Phased): boolean {
+export function hasState({ phase }: PhasedMember): boolean {
   return phase.replica === 'usable';
 }
 
 /** True if the actor drops what is delivered. */
-export function isDiscarding({ phase }: Phased): boolean {
+export function isDiscarding({ phase }: PhasedMember): boolean {
   return phase.replica === 'discarded';
 }
 
 /** True if the items that the actor takes belong to the node's present incarnation. */
-export function isCurrent({ phase }: Phased): boolean {
+export function isCurrent({ phase }: PhasedMember): boolean {
   return phase.behind === 0;
 }
 
 /** True if the member can speak for its replica: it is in its group now, with a state that it can use. */
-export function isSettled(member: Phased): boolean {
+export function isSettled(member: PhasedMember): boolean {
   return isJoined(member) && hasState(member) && isCurrent(member);
 }
 
 /** True if the member leaves for good, and has not ended yet. */
-export function isLeaving({ phase }: Phased): boolean {
+export function isLeaving({ phase }: PhasedMember): boolean {
   return phase.kind === 'leaving';
 }
 
 /** True if the member has ended. */
-export function isGone({ phase }: Phased): boolean {
+export function isGone({ phase }: PhasedMember): boolean {
   return phase.kind === 'gone';
 }
 
 /** Why the member has ended; undefined if it has not. */
-export function endOf({ phase }: Phased): Error | undefined {
+export function endOf({ phase }: PhasedMember): Error | undefined {
   return phase.kind === 'gone' ? phase.error : undefined;
 }
 
 /** Why the member stops, unless its user has stopped it. */
-export function faultOf({ phase }: Phased): string | undefined {
+export function faultOf({ phase }: PhasedMember): string | undefined {
   return 'fault' in phase ? phase.fault : undefined;
 }

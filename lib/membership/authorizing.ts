@@ -12,7 +12,7 @@ import { reasonBytesMax } from '../limits.js';
 import { encodeUtf8 } from '../wire/utf8.js';
 
 /** What a node wants, and what it claims to be. `force`: it is an operator, who wants to force the domain on. */
-export type Claim = {
+export type AccessRequest = {
   readonly id: NodeId;
   readonly name: string;
   readonly address: string;
@@ -20,7 +20,7 @@ export type Claim = {
 } & ({ readonly kind: 'join'; readonly force?: true } | { readonly kind: 'group'; readonly group: string });
 
 /** The reason to refuse a node, or null to let it in. Must not throw, and must always answer the same question alike. */
-export type Authorize = (claim: Claim) => string | null;
+export type Authorize = (claim: AccessRequest) => string | null;
 
 /** Lets every node in. */
 export const letIn: Authorize = () => null;

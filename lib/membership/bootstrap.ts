@@ -21,43 +21,43 @@ import {
   smallDomainMax,
 } from '../limits.js';
 import { invitationOf, membersHeard } from './admitting.js';
-import { jittered, multicast, wake, type Membership } from './control.js';
+import { jittered, multicast, wake, type Control } from './control.js';
 import { noteFirstOffer } from './detector.js';
 import { domainTag } from './domain-ids.js';
 import type { Found } from './found.js';
-import { believedProposer } from './judging.js';
+import { believedProposer } from './suspicion.js';
 import { enter } from './learning.js';
-import { sight } from './meeting.js';
+import { noteDomain } from './meeting.js';
 import type { ControlMessageOf } from './messages.js';
 import { rulesOf } from './options.js';
-import type { Sighting } from './others.js';
+import type { DiscoveredDomain } from './peers.js';
 import { log, unicast, type Outputs, type Sender } from './outputs.js';
-import { becomeJoining, end, endOrLeave, isOutside, type Joining, type Seeking } from './phase.js';
+import { becomeJoining, end, endOrLeave, isOutside, type Joining, type Discovering } from './phase.js';
 import { versionMax } from './protocol.js';
 import { statedBy } from './quorum.js';
-import { takeLegacy } from './restart/answering.js';
+import { takeConfigSnapshot } from './restart/answering.js';
 import { createLedger } from './restart/ledger.js';
 import { keepsRoster, rosterOf } from './roster.js';
-import { isStronger, outranks } from './standing.js';
-import { isInGroup, nodeOf, type DomainState } from './state.js';
+import { isStronger, outranks } from './precedence.js';
+import { isInGroup, nodeOf, type Config } from './configuration.js';
 
 const nothing = new Uint8Array(0);
 const padding = new Uint8Array(helloPaddingBytes);
-/** In a throng, only one in so many offers goes by every way and comes with a hello. */
+/** In a mass start, only one in so many offers goes by every way and comes with a hello. */
 const crowdedOffers = 16;
 
 // Discovering -----------------------------------------------------------------------------------------------------
 
 /** The tick of a discovering node: it says hello, bootstraps a domain, or begins to join one. */
-export function seek(m: Membership, phase: Seeking, now: Millis, out: Outputs): void {
-  if ((m.options.founds || m.options.former?.founds) && !m.estate?.state) {
+export function discover(m: Control, phase: Discovering, now: Millis, out: Outputs): void {
+  if ((m.options.bootstraps || m.options.former?.bootstraps) && !m.recovered?.config) {
     // the operator knows which other nodes there are
-    m.complete = m.options.founds;
-    return foundDomain(m, now, out);
+    m.complete = m.options.bootstraps;
+    return bootstrapDomain(m, now, out);
   }
-  const found = bestSighting(m);
-  if (found !== null) return join(m, becomeJoining(m, phase, found.id, found.sighting.number, now), now, out);
-  // a process that stands still hears nobody, and nobody hears it: so that time does not count, and afterwards the
+  const found = bestDiscoveredDomain(m);
+  if (found !== null) return join(m, becomeJoining(m, phase, found.id, found.discoveredDomain.number, now), now, out);
+  // a process that stalls hears nobody, and nobody hears it: so that time does not count, and afterwards the
   // process first reads what it has missed
   const { heartbeat } = m.options;
   const discovery = discoveryOf(m, phase);
@@ -70,15 +70,16 @@ export function seek(m: Membership, phase: Seeking, now: Millis, out: Outputs): 
   const foundAt = Math.max(phase.since, heardAt) + discovery;
   const elderUntil = elderCandidateUntil(m, phase);
   // a node that knows of a domain waits for that one (J13, P8)
-  const isBound = m.estate !== null && (m.estate.state !== null || m.estate.heldElsewhereSince !== null);
+  const isBound = m.recovered !== null && (m.recovered.config !== null || m.recovered.heldElsewhereSince !== null);
   if (!isBound && now >= foundAt && now >= elderUntil && !isSomebodyThere(m, phase, now)) {
-    foundDomain(m, now, out);
-    inviteThrong(m, now, out);
+    bootstrapDomain(m, now, out);
+    inviteMassStart(m, now, out);
     return;
   }
   if (now >= phase.helloAt) {
-    // in a throng only the eldest speaks: otherwise some process always has a hello to read, and nobody founds (J3)
-    const listens = elderUntil > now + 3 * heartbeat && m.sightings.size === 0 && isThronged(m);
+    // in a mass start only the eldest speaks: otherwise some process always has a hello to read, and nobody bootstraps
+    // (J3)
+    const listens = elderUntil > now + 3 * heartbeat && m.discoveredDomains.size === 0 && isMassStart(m);
     if (!listens) {
       // probes the machine first: a process that has not read the last hello by now is stalled
       out.push({ kind: 'look' });
@@ -86,13 +87,13 @@ export function seek(m: Membership, phase: Seeking, now: Millis, out: Outputs): 
     }
     phase.helloAt = now + jittered(m, m.options.heartbeat / 2);
   }
-  const mayFoundAt = Math.max(foundAt, elderUntil);
-  phase.lookAt = mayFoundAt > now ? Math.min(phase.helloAt, mayFoundAt) : phase.helloAt;
+  const mayBootstrapAt = Math.max(foundAt, elderUntil);
+  phase.lookAt = mayBootstrapAt > now ? Math.min(phase.helloAt, mayBootstrapAt) : phase.helloAt;
   wake(m, phase.lookAt);
 }
 
-/** Until when this node takes a seeker with a smaller incarnation to be alive: for a few hellos. */
-function elderCandidateUntil(m: Membership, phase: Seeking): Millis {
+/** Until when this node takes a discovering node with a smaller incarnation to be alive: for a few hellos. */
+function elderCandidateUntil(m: Control, phase: Discovering): Millis {
   let until = -Infinity;
   for (const [incarnation, heardAt] of phase.candidates) {
     if (incarnation < m.options.incarnation) until = Math.max(until, heardAt + 5 * m.options.heartbeat);
@@ -102,88 +103,94 @@ function elderCandidateUntil(m: Membership, phase: Seeking): Millis {
 
 /**
  * How long a node that hears nothing looks for a domain. It looks for longer unless its machine shows that no process
- * merely stands still.
+ * merely stalls.
  */
-export function discoveryOf({ options }: Membership, { sight }: Seeking): Millis {
-  return sight.found === 'nobody' ? options.discovery : Math.max(options.discovery, options.discoveryMax);
+export function discoveryOf({ options }: Control, { localProbe }: Discovering): Millis {
+  return localProbe.found === 'nobody' ? options.discovery : Math.max(options.discovery, options.discoveryMax);
 }
 
 /** True if the machine may have a stalled process with the domain open. */
-function isSomebodyThere({ options }: Membership, { sight }: Seeking, now: Millis): boolean {
-  if (sight.found === 'somebody') return true;
-  // a process that read one hello and then stood still has not read the next
-  return sight.found === 'nobody' && now < sight.since + options.heartbeat;
+function isSomebodyThere({ options }: Control, { localProbe }: Discovering, now: Millis): boolean {
+  if (localProbe.found === 'somebody') return true;
+  // a process that read one hello and then stalled has not read the next
+  return localProbe.found === 'nobody' && now < localProbe.since + options.heartbeat;
 }
 
 /** Bootstraps a domain whose only node is this one. */
-function foundDomain(m: Membership, now: Millis, out: Outputs): void {
+function bootstrapDomain(m: Control, now: Millis, out: Outputs): void {
   const { version } = m.profile;
-  const founder = { id: m.id, ...m.profile, joined: 1 };
-  const id = m.options.founding ?? (m.id as string as DomainId);
-  const state: DomainState = { id, number: 1, rules: rulesOf(m), version, nodes: [founder], groups: new Map() };
-  const roster = keepsRoster(state)
-    ? rosterOf({ voters: statedBy(state.nodes, 0), vacant: [], holders: m.options.former?.holders ?? [] })
+  const bootstrapper = { id: m.id, ...m.profile, joined: 1 };
+  const id = m.options.lineage ?? (m.id as string as DomainId);
+  const config: Config = { id, number: 1, rules: rulesOf(m), version, nodes: [bootstrapper], groups: new Map() };
+  const roster = keepsRoster(config)
+    ? rosterOf({ voters: statedBy(config.nodes, 0), vacant: [], holders: m.options.former?.holders ?? [] })
     : undefined;
-  enter(m, roster ? { ...state, roster } : state, [], now, out);
+  enter(m, roster ? { ...config, roster } : config, [], now, out);
 }
 
-/** A founder invites all seekers of a throng. Otherwise each would say hello again, which all the others have to read. */
-function inviteThrong(m: Membership, now: Millis, out: Outputs): void {
-  if (m.state !== null && isThronged(m)) multicast(m, invitationOf(m, m.state, believedProposer(m, m.state)), now, out);
+/**
+ * A bootstrapper invites all discovering nodes of a mass start. Otherwise each would say hello again, which all the
+ * others have to read.
+ */
+function inviteMassStart(m: Control, now: Millis, out: Outputs): void {
+  if (m.config !== null && isMassStart(m))
+    multicast(m, invitationOf(m, m.config, believedProposer(m, m.config)), now, out);
 }
 
 /** Looks for members of a domain, and for other nodes that look for one. */
-function sayHello(m: Membership, now: Millis, out: Outputs): void {
+function sayHello(m: Control, now: Millis, out: Outputs): void {
   const { name, address, challenge } = m.options;
   multicast(m, { kind: 'hello', name, address, padding: challenge === null ? nothing : padding }, now, out);
 }
 
 /** True if this node has heard many others that are in no domain. Each hello then costs all of them time. */
-function isThronged({ peers }: Membership): boolean {
+function isMassStart({ peers }: Control): boolean {
   return peers.size > smallDomainMax && [...peers.values()].filter(({ tag }) => tag === 0).length > smallDomainMax;
 }
 
 /** The strongest domain whose proposer is known. */
-function bestSighting(m: Membership): { id: DomainId; sighting: Sighting } | null {
-  let best: { id: DomainId; sighting: Sighting } | null = null;
-  for (const [id, sighting] of m.sightings) {
-    if (sighting.contact === null || id !== (m.estate?.state?.id ?? id)) continue;
-    // a directory that is ahead of the running nodes could never enter their state
-    if (m.estate?.isOnDisk && sighting.strongerSince !== null && id === m.estate.state?.id) continue;
-    if (best === null || isBetter(id, sighting, best.id, best.sighting)) best = { id, sighting };
+function bestDiscoveredDomain(m: Control): { id: DomainId; discoveredDomain: DiscoveredDomain } | null {
+  let best: { id: DomainId; discoveredDomain: DiscoveredDomain } | null = null;
+  for (const [id, discoveredDomain] of m.discoveredDomains) {
+    if (discoveredDomain.contact === null || id !== (m.recovered?.config?.id ?? id)) continue;
+    // a directory that is ahead of the running nodes could never enter their configuration
+    if (m.recovered?.isOnDisk && discoveredDomain.strongerSince !== null && id === m.recovered.config?.id) continue;
+    if (best === null || isBetter(id, discoveredDomain, best.id, best.discoveredDomain))
+      best = { id, discoveredDomain };
   }
   return best;
 }
 
-function isBetter(a: DomainId, ofA: Sighting, b: DomainId, ofB: Sighting): boolean {
-  return ofA.standing && ofB.standing
-    ? outranks(a, ofA.standing, b, ofB.standing)
+function isBetter(a: DomainId, ofA: DiscoveredDomain, b: DomainId, ofB: DiscoveredDomain): boolean {
+  return ofA.precedence && ofB.precedence
+    ? outranks(a, ofA.precedence, b, ofB.precedence)
     : isStronger(a, ofA.size, b, ofB.size);
 }
 
 /**
  * True if this node is a voter, and all domains that it hears have never had their majority. Such a domain may be a single
- * node that hears nobody. It has nothing to lose, so it must not keep a majority from founding (Q6).
+ * node that hears nobody. It has nothing to lose, so it must not keep a majority from bootstrapping (Q6).
  */
-function hearsOnlyForming({ profile, sightings }: Membership): boolean {
-  if (!profile.capabilities.voters || sightings.size === 0) return false;
-  return [...sightings.values()].every(
-    ({ standing }) => standing !== null && !standing.isMajority && !standing.isComplete && !standing.isWritten,
+function hearsOnlyForming({ profile, discoveredDomains }: Control): boolean {
+  if (!profile.capabilities.voters || discoveredDomains.size === 0) return false;
+  return [...discoveredDomains.values()].every(
+    ({ precedence }) =>
+      precedence !== null && !precedence.isMajority && !precedence.isComplete && !precedence.isWritten,
   );
 }
 
 /** Another node looks for a domain too. */
-export function noteCandidate({ candidates }: Seeking, { incarnation }: Sender, now: Millis): void {
+export function noteCandidate({ candidates }: Discovering, { incarnation }: Sender, now: Millis): void {
   candidates.delete(incarnation);
   if (candidates.size < nodesMax) candidates.set(incarnation, now);
 }
 
 /** Takes in a probe of the machine. `somebody`: a process has the domain open and has not read the earlier packets. */
-export function noteLocalProbe(m: Membership, phase: Seeking, found: Found, now: Millis, out: Outputs): void {
-  const { sight } = phase;
-  if (sight.found !== found) phase.sight = { found, since: now, isTold: false };
-  else if (found === 'somebody' && !sight.isTold && now - sight.since >= m.options.timeoutMax) {
-    sight.isTold = true;
+export function noteLocalProbe(m: Control, phase: Discovering, found: Found, now: Millis, out: Outputs): void {
+  const { localProbe } = phase;
+  if (localProbe.found !== found) phase.localProbe = { found, since: now, isTold: false };
+  else if (found === 'somebody' && !localProbe.isTold && now - localProbe.since >= m.options.timeoutMax) {
+    localProbe.isTold = true;
     log(
       out,
       'warn',
@@ -194,10 +201,10 @@ export function noteLocalProbe(m: Membership, phase: Seeking, found: Found, now:
 }
 
 /** A domain has answered this node's hello. */
-export function onInvitation(m: Membership, message: ControlMessageOf<'invitation'>, now: Millis): void {
-  const sighting = isOutside(m) ? sight(m, message, now) : null;
-  if (sighting === null) return;
-  sighting.contact = { id: message.proposer, address: message.address };
+export function onInvitation(m: Control, message: ControlMessageOf<'invitation'>, now: Millis): void {
+  const discoveredDomain = isOutside(m) ? noteDomain(m, message, now) : null;
+  if (discoveredDomain === null) return;
+  discoveredDomain.contact = { id: message.proposer, address: message.address };
   // leaves others a moment to answer: there may be a stronger domain
   wake(m, now + m.options.heartbeat / 4);
 }
@@ -205,11 +212,11 @@ export function onInvitation(m: Membership, message: ControlMessageOf<'invitatio
 // Joining ---------------------------------------------------------------------------------------------------------
 
 /** The tick of a joining node: it repeats its offer, until it is admitted or the domain has gone. */
-export function join(m: Membership, phase: Joining, now: Millis, out: Outputs): void {
+export function join(m: Control, phase: Joining, now: Millis, out: Outputs): void {
   if (m.leavingSince !== null) return withdraw(m, phase, m.leavingSince, now, out);
-  const sighting = m.sightings.get(phase.domain);
-  const deadline = sighting === undefined ? -Infinity : goneFrom(m, phase, sighting);
-  if (sighting === undefined || now >= deadline) {
+  const discoveredDomain = m.discoveredDomains.get(phase.domain);
+  const deadline = discoveredDomain === undefined ? -Infinity : goneFrom(m, phase, discoveredDomain);
+  if (discoveredDomain === undefined || now >= deadline) {
     end(m, { kind: 'restart', why: `the domain that this node was joining fell silent` }, out);
     return;
   }
@@ -217,54 +224,54 @@ export function join(m: Membership, phase: Joining, now: Millis, out: Outputs): 
     end(m, { kind: 'restart', why: 'the domain that this node was joining has no majority, and does not answer' }, out);
     return;
   }
-  lookAtContact(m, phase, sighting, now, out);
+  lookAtContact(m, phase, discoveredDomain, now, out);
   if (now >= phase.offerAt) {
-    if (phase.offers === 0) noteFirstOffer(m.detector, m.estate === null, now);
+    if (phase.offers === 0) noteFirstOffer(m.detector, m.recovered === null, now);
     phase.offers += 1;
-    const crowding = isThronged(m) ? crowdedOffers : 1;
+    const crowding = isMassStart(m) ? crowdedOffers : 1;
     // a hello now and then: the answers name the current proposer
     if (phase.offers % 4 === 0 && (phase.offers % crowding === 0 || phase.contact.found === 'nobody'))
       sayHello(m, now, out);
-    if (sighting.contact !== null) {
-      // among many seekers an offer waits for its turn, and each one by every way would wake all of them
+    if (discoveredDomain.contact !== null) {
+      // among many discovering nodes an offer waits for its turn, and each one by every way would wake all of them
       const isAgain = phase.offers > datagramsInVain && phase.offers % crowding === 0;
       // and the proposer has to read them all
       if (isAgain || crowding === 1 || phase.offers % 2 === 1)
-        unicast(sighting.contact, offerOf(m, phase, now), out, isAgain);
+        unicast(discoveredDomain.contact, offerOf(m, phase, now), out, isAgain);
     }
     const pause = m.options.heartbeat / 2;
     phase.offerAt = now + jittered(m, pause);
     if (phase.offers === Math.ceil(joiningToldAfter / pause)) {
       log(out, 'warn', whyNotIn(m, phase), {
         founding: phase.domain,
-        peer: sighting.contact?.id ?? '',
+        peer: discoveredDomain.contact?.id ?? '',
       });
     }
   }
   wake(m, Math.min(phase.offerAt, deadline));
 }
 
-/** A node never enters an earlier state than its folder has voted in. */
-function whyNotIn({ estate }: Membership, { domain, seen }: Joining): string {
-  return estate?.state?.id === domain && estate.state.number > seen
+/** A node never enters an earlier configuration than its folder has voted in. */
+function whyNotIn({ recovered }: Control, { domain, seen }: Joining): string {
+  return recovered?.config?.id === domain && recovered.config.number > seen
     ? 'not let in yet: the running nodes are behind this directory. If they run on a copy of it, such as a backup, stop them'
     : 'not let in yet: the domain may have no quorum';
 }
 
-function offerOf(m: Membership, { domain, seen, proof }: Joining, now: Millis): ControlMessageOf<'offer'> {
+function offerOf(m: Control, { domain, seen, proof }: Joining, now: Millis): ControlMessageOf<'offer'> {
   const who = { ...m.profile, least: m.options.versions.least };
   return { kind: 'offer', domain, ...who, rules: rulesOf(m), seen, hears: membersHeard(m, domain, now), proof };
 }
 
 /**
  * The time from which a silent domain counts as gone. That is soon if nobody listens at its proposer's address, and
- * later while the proposer's process merely stands still. The process does not stand still if another life speaks from
+ * later while the proposer's process merely stalls. The process does not stall if another incarnation speaks from
  * its address, or if this node hears of another domain.
  */
 function goneFrom(
-  m: Membership,
+  m: Control,
   { contact, domainHeardAt }: Joining,
-  { heardAt, contact: proposer }: Sighting,
+  { heardAt, contact: proposer }: DiscoveredDomain,
 ): Millis {
   const { heartbeat, timeout } = m.options;
   const usual = heardAt + 3 * timeout;
@@ -275,17 +282,23 @@ function goneFrom(
 }
 
 /** Probes the proposer of a silent domain, to tell a dead process from a stalled one. */
-function lookAtContact(m: Membership, { contact }: Joining, sighting: Sighting, now: Millis, out: Outputs): void {
-  const due = Math.max(sighting.heardAt + heartbeatsHeardFor * m.options.heartbeat, contact.probeAt);
-  if (sighting.contact === null || now < due) {
+function lookAtContact(
+  m: Control,
+  { contact }: Joining,
+  discoveredDomain: DiscoveredDomain,
+  now: Millis,
+  out: Outputs,
+): void {
+  const due = Math.max(discoveredDomain.heardAt + heartbeatsHeardFor * m.options.heartbeat, contact.probeAt);
+  if (discoveredDomain.contact === null || now < due) {
     wake(m, due);
     return;
   }
-  contact.address = sighting.contact.address;
+  contact.address = discoveredDomain.contact.address;
   contact.probeAt = now + m.options.timeout;
   if (contact.address !== m.options.address) out.push({ kind: 'probe', to: contact.address });
   else {
-    // the proposer was an earlier life at this node's own address
+    // the proposer was an earlier incarnation at this node's own address
     contact.found = 'nobody';
     contact.at = now;
     wake(m, now);
@@ -293,7 +306,7 @@ function lookAtContact(m: Membership, { contact }: Joining, sighting: Sighting, 
 }
 
 /** Takes in whether a process listens at the address of the domain's proposer. */
-export function noteContact(m: Membership, phase: Joining, address: string, found: Found, now: Millis): void {
+export function noteContact(m: Control, phase: Joining, address: string, found: Found, now: Millis): void {
   if (phase.contact.address !== address) return;
   phase.contact.found = found;
   phase.contact.at = now;
@@ -309,8 +322,8 @@ export function noteContact(m: Membership, phase: Joining, address: string, foun
  * forget the node, and the refusal tells the node so. If the domain has let the node in meanwhile, the node leaves as a
  * member does.
  */
-function withdraw(m: Membership, phase: Joining, since: Millis, now: Millis, out: Outputs): void {
-  const contact = m.sightings.get(phase.domain)?.contact ?? null;
+function withdraw(m: Control, phase: Joining, since: Millis, now: Millis, out: Outputs): void {
+  const contact = m.discoveredDomains.get(phase.domain)?.contact ?? null;
   // after that time no proposer counts the offer any more
   const until = since + m.options.timeout;
   if (phase.offers === 0 || contact === null || now >= until) {
@@ -327,13 +340,13 @@ function withdraw(m: Membership, phase: Joining, since: Millis, now: Millis, out
 
 /** Takes in the domain's answer to an offer. */
 export function onReply(
-  m: Membership,
+  m: Control,
   reply: ControlMessageOf<'challenge' | 'refusal' | 'expired' | 'welcome'>,
   now: Millis,
   out: Outputs,
 ): void {
   const { phase } = m;
-  if (phase.kind !== 'joining' || phase.domain !== (reply.kind === 'welcome' ? reply.state.id : reply.domain)) return;
+  if (phase.kind !== 'joining' || phase.domain !== (reply.kind === 'welcome' ? reply.config.id : reply.domain)) return;
   switch (reply.kind) {
     case 'challenge':
       if (phase.proof === reply.number) return;
@@ -346,15 +359,15 @@ export function onReply(
       return endOrLeave(m, { kind: 'restart', why: 'this incarnation may have been in the domain already' }, out);
     case 'welcome':
       // a configuration without this node is an old one
-      if (isOfEarlierStay(m, reply.state) || nodeOf(reply.state, m.id) === undefined) return;
-      return takeLegacy(m, { ...reply, ledger: createLedger() }, now, out);
+      if (isOfEarlierStay(m, reply.config) || nodeOf(reply.config, m.id) === undefined) return;
+      return takeConfigSnapshot(m, { ...reply, ledger: createLedger() }, now, out);
     default:
       assertNever(reply);
   }
 }
 
-/** True if the state of a side names this node for a stay that is over, whose promises it has forgotten (X2). */
-function isOfEarlierStay({ options: { stays }, id }: Membership, state: DomainState): boolean {
+/** True if the configuration of a component names this node for a stay that is over, whose promises it has forgotten (X2). */
+function isOfEarlierStay({ options: { stays }, id }: Control, config: Config): boolean {
   if (stays === undefined) return false;
-  return isInGroup(state, id) || (nodeOf(state, id)?.joined ?? 0) <= (stays.get(domainTag(state.id)) ?? 0);
+  return isInGroup(config, id) || (nodeOf(config, id)?.joined ?? 0) <= (stays.get(domainTag(config.id)) ?? 0);
 }

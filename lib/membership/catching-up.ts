@@ -6,30 +6,30 @@
  * A joiner may know the change that admitted it before the older nodes do, if the proposer died after telling it alone.
  * Then the joiner pushes the change to them. So does a node that learns of its own exclusion.
  */
-import type { DecreeNumber, Millis } from '../ids.js';
+import type { ConfigNumber, Millis } from '../ids.js';
 import { answersPerHeartbeat, datagramsInVain } from '../limits.js';
-import { isMember, jittered, lastResort, peerOf, replyTo, wake, type Membership } from './control.js';
-import { decreesAfter, tail } from './decree-log.js';
+import { isMember, jittered, lastResort, peerOf, replyTo, wake, type Control } from './control.js';
+import { configChangesAfter, tail } from './config-change-log.js';
 import { domainTag } from './domain-ids.js';
-import { believedProposer } from './judging.js';
+import { believedProposer } from './suspicion.js';
 import { learn } from './learning.js';
 import type { ControlMessageOf } from './messages.js';
-import type { Peer } from './others.js';
-import { isOldExclusion } from './outliving.js';
+import type { Peer } from './peers.js';
+import { isOldExclusion } from './sole-survivor.js';
 import { log, unicast, type Outputs, type Sender } from './outputs.js';
 import { endOrLeave } from './phase.js';
 import { draw } from './random.js';
 import { isBlank } from './restart/ledger.js';
-import { isLarge, nodeByIncarnation, type Decree, type DomainState } from './state.js';
+import { isLarge, nodeByIncarnation, type ConfigChange, type Config } from './configuration.js';
 
 const pushersInLargeDomain = 3;
 
-/** Notes which state a packet shows its sender to be in. */
+/** Notes which configuration a packet shows its sender to be in. */
 export function noteNumber(
-  m: Membership,
+  m: Control,
   peer: Peer,
   from: Sender,
-  shown: { tag: number; number: DecreeNumber },
+  shown: { tag: number; number: ConfigNumber },
   now: Millis,
 ): void {
   // a joiner may have known the node only from polls
@@ -43,30 +43,30 @@ export function noteNumber(
     peer.number = shown.number;
     peer.pushes = 0;
   }
-  const state = m.state;
-  if (state === null || peer.number === state.number) {
+  const config = m.config;
+  if (config === null || peer.number === config.number) {
     peer.pushAt = null;
     peer.pushes = 0;
     return;
   }
-  if (isBehind(peer, state, from)) {
-    peer.pushAt ??= Math.max(now + patienceToPush(m, state), peer.pushFrom);
+  if (isBehind(peer, config, from)) {
+    peer.pushAt ??= Math.max(now + patienceToPush(m, config), peer.pushFrom);
     wake(m, peer.pushAt);
-  } else if (peer.tag === domainTag(state.id) && m.phase.kind === 'member') askSoon(m, from, now);
+  } else if (peer.tag === domainTag(config.id) && m.phase.kind === 'member') askSoon(m, from, now);
 }
 
-/** True if a node lacks decrees or, when it was just let in, the whole state. */
-function isBehind(peer: Peer, state: DomainState, from: Pick<Sender, 'incarnation'>): boolean {
-  if (peer.tag === 0) return nodeByIncarnation(state, from.incarnation) !== undefined;
-  return peer.number < state.number && peer.tag === domainTag(state.id);
+/** True if a node lacks configuration changes or, when it was just let in, the whole configuration. */
+function isBehind(peer: Peer, config: Config, from: Pick<Sender, 'incarnation'>): boolean {
+  if (peer.tag === 0) return nodeByIncarnation(config, from.incarnation) !== undefined;
+  return peer.number < config.number && peer.tag === domainTag(config.id);
 }
 
 /**
- * How long this node waits before it sends missing decrees. The proposer sends them first. If that does not help, the
- * others do, but not all at once.
+ * How long this node waits before it sends missing configuration changes. The proposer sends them first. If that does
+ * not help, the others do, but not all at once.
  */
-function patienceToPush(m: Membership, state: DomainState): Millis {
-  const first = m.phase.kind === 'member' && believedProposer(m, state).id === m.id;
+function patienceToPush(m: Control, config: Config): Millis {
+  const first = m.phase.kind === 'member' && believedProposer(m, config).id === m.id;
   return first ? m.options.heartbeat / 2 : 1.5 * jittered(m, m.options.heartbeat);
 }
 
@@ -74,130 +74,128 @@ function patienceToPush(m: Membership, state: DomainState): Millis {
  * True if this node sends what another lacks. In a large domain the proposer does, and a few others by lot. A node that
  * is behind is most often only slow, and a copy from every node would make it slower.
  */
-function isTurnToPush(m: Membership, state: DomainState): boolean {
-  if (!isLarge(state) || m.phase.kind !== 'member' || believedProposer(m, state).id === m.id) return true;
-  return draw(m.random) * state.nodes.length < pushersInLargeDomain;
+function isTurnToPush(m: Control, config: Config): boolean {
+  if (!isLarge(config) || m.phase.kind !== 'member' || believedProposer(m, config).id === m.id) return true;
+  return draw(m.random) * config.nodes.length < pushersInLargeDomain;
 }
 
-function askSoon(m: Membership, from: Sender, now: Millis): void {
+function askSoon(m: Control, from: Sender, now: Millis): void {
   m.learner.behindSince ??= now;
   if (m.learner.ask === null) m.learner.ask = { to: from.incarnation, at: now + jittered(m, m.options.heartbeat / 8) };
   else m.learner.ask.to = from.incarnation;
   wake(m, m.learner.ask.at);
 }
 
-/** Sends missing decrees to the nodes that are behind, and requests those that this node lacks. */
-export function catchUp(m: Membership, now: Millis, out: Outputs): void {
-  if (m.state === null) return;
+/** Sends missing configuration changes to the nodes that are behind, and requests those that this node lacks. */
+export function catchUp(m: Control, now: Millis, out: Outputs): void {
+  if (m.config === null) return;
   for (const [incarnation, peer] of m.peers) {
     if (peer.pushAt === null) continue;
-    if (!isBehind(peer, m.state, { incarnation })) peer.pushAt = null;
+    if (!isBehind(peer, m.config, { incarnation })) peer.pushAt = null;
     else if (peer.pushAt > now) wake(m, peer.pushAt);
     else {
-      if (isTurnToPush(m, m.state)) supply(m, m.state, { incarnation, address: peer.address }, peer, out);
+      if (isTurnToPush(m, m.config)) supply(m, m.config, { incarnation, address: peer.address }, peer, out);
       peer.pushAt = null;
       peer.pushFrom = now + 2 * m.options.heartbeat;
     }
   }
-  askWhenDue(m, m.state, now, out);
+  askWhenDue(m, m.config, now, out);
 }
 
-function askWhenDue(m: Membership, state: DomainState, now: Millis, out: Outputs): void {
+function askWhenDue(m: Control, config: Config, now: Millis, out: Outputs): void {
   if (m.learner.ask === null || m.phase.kind !== 'member') return;
   const peer = m.peers.get(m.learner.ask.to);
-  // a dead node cannot send its decrees; a quorum has to find out whether another node has them
-  if (peer === undefined || peer.number <= state.number || peer.heardAt < now - m.options.timeout) {
+  // a dead node cannot send its configuration changes; a quorum has to find out whether another node has them
+  if (peer === undefined || peer.number <= config.number || peer.heardAt < now - m.options.timeout) {
     m.learner.ask = null;
     m.learner.behindSince = null;
     return;
   }
   if (m.learner.behindSince !== null && now - m.learner.behindSince >= lastResort(m)) {
-    giveUp(m, state, 'nobody has the decrees that this node lacks', out);
+    giveUp(m, config, 'nobody has the decrees that this node lacks', out);
     return;
   }
   if (now >= m.learner.ask.at) {
     m.learner.ask.at = now + m.options.heartbeat;
     const to = replyTo(m, { incarnation: m.learner.ask.to, address: peer.address });
-    unicast(to, { kind: 'ask', domain: state.id, after: state.number }, out);
+    unicast(to, { kind: 'ask', domain: config.id, after: config.number }, out);
   }
   wake(m, m.learner.ask.at);
 }
 
-/** Sends one node the decrees or the state that it lacks. */
-function supply(m: Membership, state: DomainState, to: Sender, peer: Peer, out: Outputs): void {
-  const member = nodeByIncarnation(state, to.incarnation) !== undefined;
+/** Sends one node the configuration changes or the configuration that it lacks. */
+function supply(m: Control, config: Config, to: Sender, peer: Peer, out: Outputs): void {
+  const member = nodeByIncarnation(config, to.incarnation) !== undefined;
   peer.pushes += 1;
   const isAgain = peer.pushes > datagramsInVain;
-  if (peer.tag === 0 && member) unicast(replyTo(m, to), welcomeOf(m, state, to), out, isAgain);
-  else answer(m, state, to, peer.number, out, isAgain);
+  if (peer.tag === 0 && member) unicast(replyTo(m, to), welcomeOf(m, config, to), out, isAgain);
+  else answer(m, config, to, peer.number, out, isAgain);
 }
 
 /** True if a node may have a large answer now. Its requests are small, and must not cause a flood. It asks again later. */
-export function mayAnswer(m: Membership, to: Sender, now: Millis): boolean {
+export function mayAnswer(m: Control, to: Sender, now: Millis): boolean {
   const peer = peerOf(m, to, now);
   if (now < peer.answerFrom) return false;
   peer.answerFrom = now + m.options.heartbeat / answersPerHeartbeat;
   return true;
 }
 
-/** Sends the decrees after a number, or says that this node has forgotten them. */
-function answer(
-  m: Membership,
-  state: DomainState,
-  to: Sender,
-  after: DecreeNumber,
-  out: Outputs,
-  isAgain = false,
-): void {
-  // the decree that the other has already shows it whether a copy of a directory has taken the domain another way
-  const withLast = m.ledger.rolls.size > 0 ? decreesAfter(m.log, after - 1) : [];
-  const decrees = withLast.length > 1 ? withLast : decreesAfter(m.log, after);
-  const member = nodeByIncarnation(state, to.incarnation) !== undefined ? 'in' : 'out';
-  if (decrees.length > 0) unicast(replyTo(m, to), { kind: 'decrees', domain: state.id, decrees }, out, isAgain);
-  else unicast(replyTo(m, to), { kind: 'forgotten', domain: state.id, number: state.number, member }, out, isAgain);
+/** Sends the configuration changes after a number, or says that this node has forgotten them. */
+function answer(m: Control, config: Config, to: Sender, after: ConfigNumber, out: Outputs, isAgain = false): void {
+  // the configuration change that the other has already shows it whether a copy of a directory has taken the domain
+  // another way
+  const withLast = m.ledger.groupRecords.size > 0 ? configChangesAfter(m.log, after - 1) : [];
+  const configChanges = withLast.length > 1 ? withLast : configChangesAfter(m.log, after);
+  const member = nodeByIncarnation(config, to.incarnation) !== undefined ? 'in' : 'out';
+  if (configChanges.length > 0)
+    unicast(replyTo(m, to), { kind: 'config-changes', domain: config.id, configChanges }, out, isAgain);
+  else unicast(replyTo(m, to), { kind: 'forgotten', domain: config.id, number: config.number, member }, out, isAgain);
 }
 
-/** The state for a node that was just let in, with the decrees that led to it, and the ledger if the node can read it. */
-export function welcomeOf(m: Membership, state: DomainState, to: Sender): ControlMessageOf<'welcome' | 'legacy'> {
+/**
+ * The configuration for a node that was just let in, with the configuration changes that led to it, and the ledger if
+ * the node can read it.
+ */
+export function welcomeOf(m: Control, config: Config, to: Sender): ControlMessageOf<'welcome' | 'config-snapshot'> {
   const { ledger } = m;
-  const isLater = nodeByIncarnation(state, to.incarnation)?.capabilities.keepsLedger;
-  if (isLater && !isBlank(ledger)) return { kind: 'legacy', state, decrees: tail(m.log), ledger };
-  return { kind: 'welcome', state, decrees: tail(m.log) };
+  const isLater = nodeByIncarnation(config, to.incarnation)?.capabilities.keepsLedger;
+  if (isLater && !isBlank(ledger)) return { kind: 'config-snapshot', config, configChanges: tail(m.log), ledger };
+  return { kind: 'welcome', config, configChanges: tail(m.log) };
 }
 
-/** A node requests decrees. */
-export function onAsk(m: Membership, from: Sender, message: ControlMessageOf<'ask'>, now: Millis, out: Outputs): void {
-  if (m.state !== null && message.after < m.state.number && mayAnswer(m, from, now))
-    answer(m, m.state, from, message.after, out);
+/** A node requests configuration changes. */
+export function onAsk(m: Control, from: Sender, message: ControlMessageOf<'ask'>, now: Millis, out: Outputs): void {
+  if (m.config !== null && message.after < m.config.number && mayAnswer(m, from, now))
+    answer(m, m.config, from, message.after, out);
 }
 
 /** A proposer sends a ballot for a change that is decided already. Sends it the decision at once. */
-export function correct(m: Membership, from: Sender, wanted: DecreeNumber, now: Millis, out: Outputs): void {
-  if (m.state === null || peerOf(m, from, now).number >= m.state.number) return;
-  if (mayAnswer(m, from, now)) answer(m, m.state, from, wanted - 1, out);
+export function correct(m: Control, from: Sender, wanted: ConfigNumber, now: Millis, out: Outputs): void {
+  if (m.config === null || peerOf(m, from, now).number >= m.config.number) return;
+  if (mayAnswer(m, from, now)) answer(m, m.config, from, wanted - 1, out);
 }
 
-/** Takes in those of the decided decrees that come next. */
-export function onDecrees(m: Membership, decrees: readonly Decree[], now: Millis, out: Outputs): void {
-  for (const decree of decrees) {
-    if (isOldExclusion(m, decree, now)) return;
-    if (isMember(m) && decree.number === m.state.number + 1) learn(m, decree, now, out);
+/** Takes in those of the decided configuration changes that come next. */
+export function onConfigChanges(m: Control, configChanges: readonly ConfigChange[], now: Millis, out: Outputs): void {
+  for (const configChange of configChanges) {
+    if (isOldExclusion(m, configChange, now)) return;
+    if (isMember(m) && configChange.number === m.config.number + 1) learn(m, configChange, now, out);
   }
 }
 
 /**
- * Another node has forgotten the decrees that this one lacks. If that node is in a later state and this one is not in
- * it, this node is out for good: an identity that is out never comes back in. Otherwise other nodes may still have the
- * decrees.
+ * Another node has forgotten the configuration changes that this one lacks. If that node is in a later configuration
+ * and this one is not in it, this node is out for good: an identity that is out never comes back in. Otherwise other
+ * nodes may still have the changes.
  */
-export function onForgotten(m: Membership, message: ControlMessageOf<'forgotten'>, out: Outputs): void {
-  if (!isMember(m) || message.number <= m.state.number) return;
-  if (message.member === 'out') giveUp(m, m.state, 'excluded, so long ago that the decree is forgotten', out);
+export function onForgotten(m: Control, message: ControlMessageOf<'forgotten'>, out: Outputs): void {
+  if (!isMember(m) || message.number <= m.config.number) return;
+  if (message.member === 'out') giveUp(m, m.config, 'excluded, so long ago that the decree is forgotten', out);
 }
 
-/** Ends this incarnation at once. Without the missing decree it has nothing to serve to others. */
-function giveUp(m: Membership, state: DomainState, why: string, out: Outputs): void {
-  log(out, 'warn', why, { founding: state.id, number: state.number });
-  out.push({ kind: 'excluded', why, state });
+/** Ends this incarnation at once. Without the missing configuration change it has nothing to serve to others. */
+function giveUp(m: Control, config: Config, why: string, out: Outputs): void {
+  log(out, 'warn', why, { founding: config.id, number: config.number });
+  out.push({ kind: 'excluded', why, config });
   endOrLeave(m, { kind: 'restart', why }, out);
 }

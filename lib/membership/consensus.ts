@@ -1,19 +1,19 @@
 /**
- * Agreement on one decree: single-decree Paxos (Lamport, "Paxos Made Simple"). There is one instance for each state
- * number. Its acceptors are the nodes of the state before it.
+ * Agreement on one configuration change: single-decree Paxos (Lamport, "Paxos Made Simple"). There is one instance for
+ * each configuration number. Its acceptors are the nodes of the configuration before it.
  *
  * A ballot is a round and the proposer's rank. Round 0 belongs to the oldest node, which needs no first phase: nobody
  * can have voted before. Hence in round 0:
  *
- * - The oldest node proposes one value, and changes that arrive later wait for the next decree.
+ * - The oldest node proposes one value, and changes that arrive later wait for the next configuration change.
  * - An acceptor that has promised a higher ballot refuses. An oldest node that has promised one does not even propose.
  *
  * Any other node takes over with a higher round and both phases. It carries on the value of the highest ballot that it
  * finds, unchanged, since that value may be decided already. It does so even if the value excludes the proposer itself
  * or a node that can be heard.
  */
-import type { DecreeNumber, NodeId } from '../ids.js';
-import type { Decree } from './state.js';
+import type { ConfigNumber, NodeId } from '../ids.js';
+import type { ConfigChange } from './configuration.js';
 
 /** Ballots are ordered by round, then by rank. */
 export interface Ballot {
@@ -24,7 +24,7 @@ export interface Ballot {
 /** A vote: the value of a ballot. */
 export interface Vote {
   readonly ballot: Ballot;
-  readonly decree: Decree;
+  readonly configChange: ConfigChange;
 }
 
 /** What an acceptor must never forget. A node that forgets it comes back under a new identity. */
@@ -46,13 +46,13 @@ export type Proposer =
   | {
       readonly kind: 'proposing';
       readonly ballot: Ballot;
-      readonly decree: Decree;
+      readonly configChange: ConfigChange;
       readonly votes: Set<NodeId>;
     };
 
-/** One node's part in the agreement on one decree. */
+/** One node's part in the agreement on one configuration change. */
 export interface Instance {
-  readonly number: DecreeNumber;
+  readonly number: ConfigNumber;
   readonly acceptor: Acceptor;
   proposer: Proposer;
   /** The highest round of which this node has heard. */
@@ -63,7 +63,7 @@ export interface Instance {
 export const firstBallot: Ballot = { round: 0, rank: 0 };
 
 /** An instance in which nothing has happened yet. */
-export function createInstance(number: DecreeNumber): Instance {
+export function createInstance(number: ConfigNumber): Instance {
   return { number, acceptor: { promised: firstBallot, accepted: null }, proposer: { kind: 'idle' }, round: 0 };
 }
 
@@ -81,9 +81,9 @@ export function promise(instance: Instance, ballot: Ballot): boolean {
 }
 
 /** Phase two at an acceptor: true if it accepts. */
-export function accept(instance: Instance, { ballot, decree }: Vote): boolean {
+export function accept(instance: Instance, { ballot, configChange }: Vote): boolean {
   if (!promise(instance, ballot)) return false;
-  instance.acceptor.accepted = { ballot, decree };
+  instance.acceptor.accepted = { ballot, configChange };
   return true;
 }
 
@@ -98,12 +98,12 @@ export function nextBallot(instance: Instance, rank: number): Ballot {
 }
 
 /** The value that a proposer must carry on, null if it is free to choose. */
-export function valueToCarry(promises: ReadonlyMap<NodeId, Vote | null>): Decree | null {
+export function valueToCarry(promises: ReadonlyMap<NodeId, Vote | null>): ConfigChange | null {
   let highest: Vote | null = null;
   for (const vote of promises.values()) {
     if (vote !== null && (highest === null || compareBallots(vote.ballot, highest.ballot) > 0)) highest = vote;
   }
-  return highest?.decree ?? null;
+  return highest?.configChange ?? null;
 }
 
 /**

@@ -7,16 +7,16 @@ import { nodeId, type DomainId, type Incarnation, type Millis, type NodeId } fro
 import { peersMax } from '../limits.js';
 import { capabilitiesOf } from '../wire/capabilities.js';
 import { createInstance, type Instance } from './consensus.js';
-import type { DecreeLog } from './decree-log.js';
+import type { ConfigChangeLog } from './config-change-log.js';
 import { createDetector, never, type Detector } from './detector.js';
 import type { ControlMessage } from './messages.js';
-import type { MembershipOptions } from './options.js';
-import type { DecreeRequest, Peer, Sighting } from './others.js';
+import type { ControlOptions } from './options.js';
+import type { ChangeRequest, Peer, DiscoveredDomain } from './peers.js';
 import type { Outputs, Sender } from './outputs.js';
 import { createRelay } from './parts.js';
 import type {
   Admission,
-  Backoff,
+  BallotBackoff,
   Beats,
   Deaths,
   LastCopy,
@@ -24,19 +24,19 @@ import type {
   Probing,
   Relay,
   Suspicion,
-  Wishes,
+  PendingChanges,
 } from './parts.js';
 import { firstPhase, type InDomain, type Phase } from './phase.js';
 import { createRandom, draw, type Random } from './random.js';
-import type { Estate } from './restart/estate.js';
+import type { RecoveredState } from './restart/recovered-state.js';
 import { createLedger, type Ledger } from './restart/ledger.js';
-import { isLarge, nodeByIncarnation, profileOf } from './state.js';
-import type { DomainState, NodeInfo, Profile, Seat } from './state.js';
+import { isLarge, nodeByIncarnation, profileOf } from './configuration.js';
+import type { Config, NodeInfo, Profile, Seat } from './configuration.js';
 
 /** The control plane of one node. */
-export interface Membership {
+export interface Control {
   /** `heartbeat` is the shortest of the configuration's nodes: see `timing.ts`. */
-  options: MembershipOptions;
+  options: ControlOptions;
   readonly id: NodeId;
   readonly profile: Profile;
   readonly phase: Phase;
@@ -44,9 +44,9 @@ export interface Membership {
   leavingSince: Millis | null;
 
   // what is agreed
-  /** The domain as this node knows it. For a departing node, the first state without it. */
-  state: DomainState | null;
-  readonly log: DecreeLog;
+  /** The domain as this node knows it. For a departing node, the first configuration without it. */
+  config: Config | null;
+  readonly log: ConfigChangeLog;
   /** The past of the domain's durable groups. The groups' own part of the node reads and shortens it. */
   ledger: Ledger;
   /** True if this node knows that the domain has had its minimum of nodes. */
@@ -56,23 +56,23 @@ export interface Membership {
   readonly learner: Learner;
 
   // agreeing on the next change
-  /** The agreement on the next decree. */
+  /** The agreement on the next configuration change. */
   instance: Instance;
-  readonly backoff: Backoff;
-  /** What this node has inherited; null in the first life of a process that has no folder and is no voter. */
-  estate: Estate | null;
+  readonly backoff: BallotBackoff;
+  /** What this node has inherited; null in the first incarnation of a process that has no folder and is no voter. */
+  recovered: RecoveredState | null;
 
   // what waits for a change
-  readonly wishes: Wishes;
+  readonly pendingChanges: PendingChanges;
   /** At the proposer: the latest request of each node (`batch.ts`). */
-  readonly requests: Map<NodeId, DecreeRequest>;
+  readonly requests: Map<NodeId, ChangeRequest>;
   readonly admission: Admission;
   readonly lastCopy: LastCopy;
 
   // who is there
   readonly peers: Map<Incarnation, Peer>;
   readonly detector: Detector;
-  /** The nodes of the configuration that this node suspects (`judging.ts`). */
+  /** The nodes of the configuration that this node suspects (`suspicion.ts`). */
   readonly suspects: Set<NodeId>;
   readonly suspicion: Suspicion;
   readonly deaths: Deaths;
@@ -80,7 +80,7 @@ export interface Membership {
   readonly beats: Beats;
   readonly relay: Relay;
   /** The other domains of this name that this node hears (`meeting.ts`). */
-  readonly sightings: Map<DomainId, Sighting>;
+  readonly discoveredDomains: Map<DomainId, DiscoveredDomain>;
 
   readonly random: Random;
   /** When `tick` is due next. */
@@ -89,7 +89,7 @@ export interface Membership {
 }
 
 /** A control plane that is about to look for a domain. */
-export function createControl(options: MembershipOptions, now: Millis): Membership {
+export function createControl(options: ControlOptions, now: Millis): Control {
   const { heartbeat, timeout, timeoutMax } = options;
   // with verified deaths, a suspected node must be one that did not run: so a node that is merely mute is no suspect
   const judgesMute = options.quorum === 'majority';
@@ -99,16 +99,16 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
     profile: profileOf({ ...options, capabilities: capabilitiesOf(options.metadata), version: options.versions.most }),
     phase: firstPhase(now),
     leavingSince: null,
-    state: null,
+    config: null,
     log: [],
     ledger: createLedger(),
     complete: false,
     isWritten: false,
-    learner: { movedAt: now, seasonedFrom: Infinity, ask: null, behindSince: null },
+    learner: { movedAt: now, establishedFrom: Infinity, ask: null, behindSince: null },
     instance: createInstance(0),
     backoff: { quietUntil: now, attempts: 0, retryAt: now },
-    estate: null,
-    wishes: {
+    recovered: null,
+    pendingChanges: {
       wanted: new Map(),
       left: new Map(),
       barriers: new Map(),
@@ -134,10 +134,10 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
     suspects: new Set(),
     suspicion: { reports: new Map(), quorate: true },
     deaths: { confirmed: new Set(), confirmAt: now, lookAt: -Infinity, lastLook: null },
-    probing: { tethered: [], probes: new Map() },
+    probing: { livenessAddresses: [], probes: new Map() },
     beats: { lastMulticast: now, lastHeartbeat: now, toldLag: 0, news: false },
     relay: createRelay(now),
-    sightings: new Map(),
+    discoveredDomains: new Map(),
     random: createRandom(options.seed),
     wakeAt: now,
     lastPruned: now,
@@ -145,17 +145,17 @@ export function createControl(options: MembershipOptions, now: Millis): Membersh
 }
 
 /** True while the node is in its configuration, and so has a vote. */
-export function isMember(m: Membership): m is Membership & { readonly phase: InDomain; state: DomainState } {
+export function isMember(m: Control): m is Control & { readonly phase: InDomain; config: Config } {
   return m.phase.kind === 'member';
 }
 
 /** Makes the next `tick` due at the given time at the latest. */
-export function wake(m: Membership, at: Millis): void {
+export function wake(m: Control, at: Millis): void {
   if (at < m.wakeAt) m.wakeAt = at;
 }
 
 /** A span between one and two times this long, so that nodes do not act in step. */
-export function jittered(m: Membership, span: Millis): Millis {
+export function jittered(m: Control, span: Millis): Millis {
   return span * (1 + draw(m.random));
 }
 
@@ -163,24 +163,24 @@ export function jittered(m: Membership, span: Millis): Millis {
  * True if a retry may use every route: datagram, stream and multicast (W1). The multicast reaches all nodes, so in a
  * large domain only a random few do that at a time.
  */
-export function mayTryEveryWay({ random }: Membership, state: DomainState): boolean {
-  return !isLarge(state) || draw(random) < 1 / 8;
+export function mayTryEveryWay({ random }: Control, config: Config): boolean {
+  return !isLarge(config) || draw(random) < 1 / 8;
 }
 
 /** Sends to everybody. */
-export function multicast(m: Membership, message: ControlMessage, now: Millis, out: Outputs, again = false): void {
+export function multicast(m: Control, message: ControlMessage, now: Millis, out: Outputs, again = false): void {
   m.beats.lastMulticast = now;
   out.push({ kind: 'send', to: { kind: 'all', again }, message });
 }
 
-/** The way back to a sender. If the sender is not in the state, its name is unknown, and the reply does not need it. */
-export function replyTo(m: Membership, from: Sender): Seat {
-  const known = m.state === null ? undefined : nodeByIncarnation(m.state, from.incarnation);
+/** The way back to a sender. If the sender is not in the configuration, its name is unknown, and the reply does not need it. */
+export function replyTo(m: Control, from: Sender): Seat {
+  const known = m.config === null ? undefined : nodeByIncarnation(m.config, from.incarnation);
   return known ?? { id: nodeId('', from.incarnation), address: from.address };
 }
 
 /** What this node knows of another one. If it knows nothing, it begins to keep a record. */
-export function peerOf(m: Membership, from: Sender, now: Millis): Peer {
+export function peerOf(m: Control, from: Sender, now: Millis): Peer {
   let peer = m.peers.get(from.incarnation);
   if (peer === undefined) {
     if (m.peers.size >= peersMax) forgetOneStranger(m);
@@ -203,7 +203,7 @@ export function peerOf(m: Membership, from: Sender, now: Millis): Peer {
       reached: false,
       reachAt: -Infinity,
       polls: undefined,
-      excusedUntil: -Infinity,
+      exemptUntil: -Infinity,
       accusedUntil: -Infinity,
     };
     m.peers.set(from.incarnation, peer);
@@ -212,23 +212,23 @@ export function peerOf(m: Membership, from: Sender, now: Millis): Peer {
 }
 
 /** Forgets the node outside the domain that this node has known for longest, to make room. */
-function forgetOneStranger(m: Membership): void {
+function forgetOneStranger(m: Control): void {
   for (const incarnation of m.peers.keys()) {
-    if (m.state !== null && nodeByIncarnation(m.state, incarnation) !== undefined) continue;
+    if (m.config !== null && nodeByIncarnation(m.config, incarnation) !== undefined) continue;
     m.peers.delete(incarnation);
     return;
   }
 }
 
 /**
- * How long a node waits before it goes on without the others: for a quorum to know of its departure, for decrees, for a
- * silent node.
+ * How long a node waits before it goes on without the others: for a quorum to know of its departure, for configuration
+ * changes, for a silent node.
  */
-export function lastResort({ options }: Membership): Millis {
+export function lastResort({ options }: Control): Millis {
   return 10 * options.timeout;
 }
 
 /** What this node knows of a node of its configuration. */
-export function signalsOf(m: Membership, node: NodeInfo): Peer {
+export function signalsOf(m: Control, node: NodeInfo): Peer {
   return must(m.peers.get(node.incarnation), 'everybody in the state is watched');
 }

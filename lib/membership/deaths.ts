@@ -5,66 +5,67 @@
  * nodes die at once. But a survivor may not simply go on: before they died, the dead may have decided something that
  * the survivor does not know. Above all, they may have decided to go on without it. So two rules hold:
  *
- * - A proposer decides a decree, or has prepared a ballot, once a majority has answered *and so has every node that the
- *   proposer does not suspect*. It also does once all nodes have answered except those whose deaths count.
- * - A death counts at a node that last heard the dead one in no later state than its own (or in the next state, if it
- *   has voted for that). The node must have been awake for long enough by then, *and ever since*. Then any suspicion
- *   against it is older than that, and it would have heard of anything that was decided without it.
+ * - A proposer decides a configuration change, or has prepared a ballot, once a majority has answered *and so has every
+ *   node that the proposer does not suspect*. It also does once all nodes have answered except those whose deaths
+ *   count.
+ * - A death counts at a node that last heard the dead one in no later configuration than its own (or in the next
+ *   configuration, if it has voted for that). The node must have been awake for long enough by then, *and ever since*.
+ *   Then any suspicion against it is older than that, and it would have heard of anything that was decided without it.
  *
  * The rules rest on one assumption: of two running processes of the machine, each hears the other within the shortest
- * timeout of their nodes. So a node that another one suspects stood still, or is dead. It has noticed that, since all
+ * timeout of their nodes. So a node that another one suspects stalled, or is dead. It has noticed that, since all
  * wait for it at least for its own timeout (`timing.ts`). Among many nodes, the timeout begins only when a node is no
- * longer excused from heartbeats (`excuses.ts`).
+ * longer exempt from heartbeats (`exemptions.ts`).
  *
- * The dead one may have stood still for any time before it died. That time gave it no suspicion: a process that resumes
+ * The dead one may have stalled for any time before it died. That time gave it no suspicion: a process that resumes
  * first reads its packets, and hears all who run (`detector.ts`). But a long silence may also mean that the assumption
- * is broken. So the death does not count if the machine showed meanwhile that nobody stood still.
+ * is broken. So the death does not count if the machine showed meanwhile that nobody stalled.
  *
- * Then two proposers never decide differently about one decree. Say p decided in a lower ballot, with the answers of
- * the nodes A, and q in a higher one, with the answers of the nodes B. If A and B share a node, q learns the value of
- * the lower ballot and proposes it again. They always share one:
+ * Then two proposers never decide differently about one configuration change. Say p decided in a lower ballot, with the
+ * answers of the nodes A, and q in a higher one, with the answers of the nodes B. If A and B share a node, q learns the
+ * value of the lower ballot and proposes it again. They always share one:
  *
  * - If A and B are both majorities, they do.
  * - If both decided because all who did not answer were dead, neither p nor q was dead to the other. So both are in A
  *   and in B.
  * - If A is a majority without q, and q decided because all who did not answer were dead, then p suspected q when p
- *   decided. Let t be the last time at which q heard p in that state: p decided after t. But p's death counts at q. So
- *   q was awake for so long before t that p had heard q and given up any suspicion. From then until p's death q was
- *   awake, so p came to no new one. That is a contradiction.
+ *   decided. Let t be the last time at which q heard p in that configuration: p decided after t. But p's death counts
+ *   at q. So q was awake for so long before t that p had heard q and given up any suspicion. From then until p's death
+ *   q was awake, so p came to no new one. That is a contradiction.
  * - The same holds with p and q exchanged.
  *
  * `quorum: 'majority'` needs no such assumption. `npm run verify -- explore --verified-deaths` tries the rules in every order
- * of events. `outliving.ts` says what becomes of a node at which deaths do not count.
+ * of events. `sole-survivor.ts` says what becomes of a node at which deaths do not count.
  */
 import type { Millis, NodeId } from '../ids.js';
-import { isMember, wake, type Membership } from './control.js';
+import { isMember, wake, type Control } from './control.js';
 import { hasStalled } from './detector.js';
 import { domainTag } from './domain-ids.js';
 import type { Found } from './found.js';
-import type { Peer } from './others.js';
+import type { Peer } from './peers.js';
 import { log, type Outputs } from './outputs.js';
 import { canDoWithout, confirmsDeaths } from './quorum.js';
-import { nodeOf, type DomainState, type NodeInfo } from './state.js';
+import { nodeOf, type Config, type NodeInfo } from './configuration.js';
 
 /** Begins the identity of a process that has only its id to go by. In another container that id means another process. */
 export const bareIdMark = 'pid only ';
 
 /** Asks the system about the nodes that have been silent for longer than living nodes are. */
-export function askForDeaths(m: Membership, now: Millis, out: Outputs): void {
-  if (!isMember(m) || !confirmsDeaths(m.state)) return;
+export function askForDeaths(m: Control, now: Millis, out: Outputs): void {
+  if (!isMember(m) || !confirmsDeaths(m.config)) return;
   if (now < m.deaths.confirmAt) {
     wake(m, m.deaths.confirmAt);
     return;
   }
   const { heartbeat, timeout } = m.options;
   let pause = Infinity;
-  for (const { id, incarnation, process } of m.state.nodes) {
+  for (const { id, incarnation, process } of m.config.nodes) {
     const peer = m.peers.get(incarnation);
     if (id === m.id || peer === undefined || process === '' || m.deaths.confirmed.has(id)) continue;
     const silence = now - Math.max(peer.heardAt, peer.watchedAt);
-    // after one crash there may be more, of nodes that are excused from heartbeats
-    const isExcused = peer.excusedUntil === Infinity && m.suspects.size === 0;
-    if ((isExcused || silence < 2.5 * heartbeat) && !m.suspects.has(id) && peer.goneAt === null) continue;
+    // after one crash there may be more, of nodes that are exempt from heartbeats
+    const isExempt = peer.exemptUntil === Infinity && m.suspects.size === 0;
+    if ((isExempt || silence < 2.5 * heartbeat) && !m.suspects.has(id) && peer.goneAt === null) continue;
     pause = Math.min(pause, silence > 2 * timeout ? heartbeat : heartbeat / 4);
     if (silence >= timeout / 2 && peer.death === undefined) lookSoon(m, now, out);
     out.push({ kind: 'confirm', who: id, process });
@@ -79,25 +80,25 @@ export function askForDeaths(m: Membership, now: Millis, out: Outputs): void {
  * waits up to a heartbeat, since the system may confirm the death a moment later, which gives the quorum back. A killed
  * process closes its sockets some milliseconds before it is dead.
  */
-export function mournedFrom(m: Membership, state: DomainState, { id, process }: NodeInfo, peer: Peer): Millis {
-  if (peer.goneAt === null || !confirmsDeaths(state) || process === '') return -Infinity;
-  return canDoWithout(m, state, new Set([id, ...m.suspects])) ? -Infinity : peer.goneAt + m.options.heartbeat;
+export function suspectedFrom(m: Control, config: Config, { id, process }: NodeInfo, peer: Peer): Millis {
+  if (peer.goneAt === null || !confirmsDeaths(config) || process === '') return -Infinity;
+  return canDoWithout(m, config, new Set([id, ...m.suspects])) ? -Infinity : peer.goneAt + m.options.heartbeat;
 }
 
 /** The system says that a node's process is dead. So the node has crashed, whether or not its death counts. */
-export function noteDeath(m: Membership, id: NodeId, now: Millis, out: Outputs): void {
+export function noteDeath(m: Control, id: NodeId, now: Millis, out: Outputs): void {
   if (!isMember(m)) return;
-  const node = nodeOf(m.state, id);
+  const node = nodeOf(m.config, id);
   const peer = node && m.peers.get(node.incarnation);
   if (peer === undefined || id === m.id || m.deaths.confirmed.has(id)) return;
   // the answer may be from after a stall that the detector has not seen yet: this node asks again
-  if (!confirmsDeaths(m.state) || hasStalled(m.detector, now)) return;
+  if (!confirmsDeaths(m.config) || hasStalled(m.detector, now)) return;
   const isBare = [m.options.process, node?.process].some((process) => process?.startsWith(bareIdMark));
   if (isBare && peer.goneAt === null) return seekWitness(m, peer, now);
   peer.goneAt ??= now;
   peer.death ??= { at: now, isExplained: isExplained(m, peer, now) };
   wake(m, now);
-  const why = whyNot(m, m.state, peer, now);
+  const why = whyNot(m, m.config, peer, now);
   if (why === null) m.deaths.confirmed.add(id);
   else if (!peer.isDeathLogged) {
     peer.isDeathLogged = true;
@@ -106,7 +107,7 @@ export function noteDeath(m: Membership, id: NodeId, now: Millis, out: Outputs):
 }
 
 /** A process id that nobody has here proves a death only once nobody listens at the node's address either. */
-function seekWitness(m: Membership, peer: Peer, now: Millis): void {
+function seekWitness(m: Control, peer: Peer, now: Millis): void {
   // on one machine every living node can be connected to (E4)
   peer.reached = true;
   if (peer.probes > 0) return;
@@ -116,26 +117,26 @@ function seekWitness(m: Membership, peer: Peer, now: Millis): void {
 }
 
 /** Why a death does not count, or null if it does. */
-function whyNot(m: Membership, state: DomainState, peer: Peer, now: Millis): string | null {
+function whyNot(m: Control, config: Config, peer: Peer, now: Millis): string | null {
   const { timeout } = m.options;
-  // the dead node may have been in the next state already, if this node has voted for that state
+  // the dead node may have been in the next configuration already, if this node has voted for that configuration
   const ahead = m.instance.acceptor.accepted === null ? 0 : 1;
-  // a newcomer may have died before it showed that it is in the domain: it was in no state then, and has decided
-  // nothing since
-  const isHere = (peer.tag === 0 || peer.tag === domainTag(state.id)) && peer.number <= state.number + ahead;
+  // a newcomer may have died before it showed that it is in the domain: it was in no configuration then, and has
+  // decided nothing since
+  const isHere = (peer.tag === 0 || peer.tag === domainTag(config.id)) && peer.number <= config.number + ahead;
   if (!isHere) return 'it was not heard in this state';
   // for a timeout after its first offer nobody can suspect this node, so nothing was decided without its vote: a node
   // that died unheard has decided nothing either
   const isNewHere = now <= m.detector.offeredAt + timeout && m.detector.awakeSince === -Infinity;
   if (isNewHere && peer.heardAt === -Infinity) return null;
   if (!isExplained(m, peer, now)) return 'it had not been heard for longer than the timeout';
-  const sameAt = peer.number <= state.number ? peer.heardAt : peer.sameAt;
+  const sameAt = peer.number <= config.number ? peer.heardAt : peer.sameAt;
   const isAwake = sameAt >= m.detector.awakeSince + 1.5 * timeout;
   return isAwake ? null : 'this process had stood still, or others did not hear it';
 }
 
 /** Looks at the machine, at most once a heartbeat. */
-export function lookSoon(m: Membership, now: Millis, out: Outputs): void {
+export function lookSoon(m: Control, now: Millis, out: Outputs): void {
   const { deaths, options } = m;
   if (now < deaths.lookAt) return wake(m, deaths.lookAt);
   deaths.lookAt = now + options.heartbeat;
@@ -147,10 +148,10 @@ export function lookSoon(m: Membership, now: Millis, out: Outputs): void {
  * its packets unread. If all have read theirs for a timeout, the silent node runs and is not heard. Its silence is then
  * *unexplained*, and this node never goes on by itself without it. `silence`: the machine cannot tell.
  */
-export function noteStandstill(m: Membership, found: Found, now: Millis): void {
-  if (!isMember(m) || !confirmsDeaths(m.state)) return;
+export function noteStall(m: Control, found: Found, now: Millis): void {
+  if (!isMember(m) || !confirmsDeaths(m.config)) return;
   m.deaths.lastLook = { found, at: now };
-  for (const { incarnation } of m.state.nodes) {
+  for (const { incarnation } of m.config.nodes) {
     const peer = m.peers.get(incarnation);
     if (peer === undefined) continue;
     // a later stall of this process must not explain it
@@ -159,8 +160,8 @@ export function noteStandstill(m: Membership, found: Found, now: Millis): void {
   }
 }
 
-/** True if the node was heard within the timeout, or if one of the two processes stood still since it was. */
-export function isExplained({ detector, options }: Membership, peer: Peer, now: Millis): boolean {
+/** True if the node was heard within the timeout, or if one of the two processes stalled since it was. */
+export function isExplained({ detector, options }: Control, peer: Peer, now: Millis): boolean {
   if (peer.lostAfter === peer.heardAt) return false;
   return now - Math.max(peer.heardAt, peer.stillAt ?? -Infinity, detector.awakeSince) <= options.timeout;
 }

@@ -3,8 +3,9 @@
  *
  * Suspicion is a function of signals and time. Any packet is a sign of life, and silence counts from the last one. If a
  * newer incarnation claims a node's address, the node is most likely dead already, so three heartbeats of silence are
- * enough. The detector need not wait for a crash at all: a crash breaks the node's tethers (see `tether.ts`).
- * While nodes are excused from heartbeats, their silence does not count (see `excuses.ts`).
+ * enough. The detector need not wait for a crash at all: a crash breaks the node's liveness connections (see
+ * `liveness-connections.ts`). While nodes are exempt from heartbeats, their silence does not count (see
+ * `exemptions.ts`).
  *
  * Patience adapts, between two bounds. A node that came back from a long silence may fall silent again, whatever held
  * up the node or its packets. So the detector grants it twice the longest silence from which it came back lately. If a
@@ -19,13 +20,13 @@
  * Silence that this process has slept through proves nothing. A process that was stopped finds its timers overdue
  * before it has read its queued packets. So after a stall the detector judges nobody until the process has read them.
  * After a stall that was longer than the timeout, others may have gone on without this node: it has to hear a quorum
- * before it goes on itself (see `judging.ts`).
+ * before it goes on itself (see `suspicion.ts`).
  */
 import type { Millis } from '../ids.js';
 import { linkRoundTrips, queueRoundTrips, stallRoundTrips } from '../limits.js';
 
 /** How patient a detector is. */
-export interface Patience {
+export interface DetectorTimeouts {
   /** A living node sends a packet at least this often. */
   readonly heartbeat: Millis;
   /** A node that is silent for this long becomes a suspect. */
@@ -44,7 +45,7 @@ export interface Worst {
 
 /** What the detector knows of its own process. */
 export interface Detector {
-  readonly patience: Patience;
+  readonly patience: DetectorTimeouts;
   /** When this incarnation began, and when it first offered itself to a domain; -Infinity if it has not. */
   readonly bornAt: Millis;
   offeredAt: Millis;
@@ -59,14 +60,14 @@ export interface Detector {
   /** Since when the process has run without a stall, as far as it or another node has noticed; -Infinity: always. */
   awakeSince: Millis;
   /**
-   * If the process stood still for long and has not heard a quorum since: when it had resumed and read its queued
+   * If the process stalled for long and has not heard a quorum since: when it had resumed and read its queued
    * packets. Otherwise null.
    */
   resumedAt: Millis | null;
 }
 
 /** What the detector knows of one node. */
-export interface Signals {
+export interface LivenessSignals {
   /** The node's last sign of life; -Infinity if there was none. */
   heardAt: Millis;
   /** The node's last packet to all; -Infinity if there was none. */
@@ -75,8 +76,8 @@ export interface Signals {
   streamedAt: Millis;
   /** When the detector began to expect packets from the node. */
   watchedAt: Millis;
-  /** The node's silence does not count before this time (`excuses.ts`). */
-  excusedUntil: Millis;
+  /** The node's silence does not count before this time (`exemptions.ts`). */
+  exemptUntil: Millis;
   /** When a newer incarnation last claimed the node's address, or null. */
   claimedAt: Millis | null;
   /** When this process found out that the node has crashed, or null. */
@@ -89,14 +90,14 @@ export interface Signals {
   roundTrip: Millis | null;
   /** How long after `watchedAt` a probe first reached the node; 0 if none has. */
   reachedAfter: Millis;
-  /** Until when the node is known to have stood still since it was last heard (`deaths.ts`). */
+  /** Until when the node is known to have stalled since it was last heard (`deaths.ts`). */
   stillAt?: Millis;
   /** The `heardAt` that an unexplained silence has followed. */
   lostAfter?: Millis;
   /** When the system first confirmed the node's death, and whether its silence until then was explained. */
   death?: { readonly at: Millis; readonly isExplained: boolean };
   /** The node's own heartbeat and timeout, if it states them (`timing.ts`). */
-  times?: Pick<Patience, 'heartbeat' | 'timeout'> | undefined;
+  times?: Pick<DetectorTimeouts, 'heartbeat' | 'timeout'> | undefined;
 }
 
 /** The detector suspects a node after this many timeouts without a packet to all. */
@@ -106,7 +107,7 @@ const muteTimeouts = 3;
 export const never: Worst = { millis: 0, at: 0 };
 
 /** A detector of a process that is awake. */
-export function createDetector(patience: Patience, now: Millis): Detector {
+export function createDetector(patience: DetectorTimeouts, now: Millis): Detector {
   return {
     patience,
     bornAt: now,
@@ -120,7 +121,7 @@ export function createDetector(patience: Patience, now: Millis): Detector {
   };
 }
 
-/** Notes that this process runs. True if it had stood still for so long that silence until now proves nothing. */
+/** Notes that this process runs. True if it had stalled for so long that silence until now proves nothing. */
 export function awake(detector: Detector, now: Millis): boolean {
   const { patience } = detector;
   const late = now - detector.awakeAt - patience.heartbeat;
@@ -155,7 +156,7 @@ export function noteDoubt(detector: Detector, now: Millis): void {
   detector.awakeSince = Math.max(detector.awakeSince, now);
 }
 
-/** True if this process has stood still since it last noted that it runs. */
+/** True if this process has stalled since it last noted that it runs. */
 export function hasStalled({ awakeAt, patience }: Detector, now: Millis): boolean {
   return now - awakeAt > stallOf(patience);
 }
@@ -167,7 +168,7 @@ export function lagOf(detector: Detector, now: Millis): Millis {
 }
 
 /** Takes in a node's sign of life, sent to all or to this node alone. */
-export function hear(detector: Detector, signals: Signals, now: Millis, isToAll: boolean): void {
+export function hear(detector: Detector, signals: LivenessSignals, now: Millis, isToAll: boolean): void {
   const { patience } = detector;
   const silence = now - silentSince(signals);
   signals.heardAt = now;
@@ -179,7 +180,7 @@ export function hear(detector: Detector, signals: Signals, now: Millis, isToAll:
 }
 
 /** The round trip to a node, or a guess. A slow probe tells of a new node whose first echo is held up. */
-export function roundTripOf({ farthest, patience }: Detector, signals: Signals): Millis {
+export function roundTripOf({ farthest, patience }: Detector, signals: LivenessSignals): Millis {
   const { roundTrip, reachedAfter, heardAt, watchedAt } = signals;
   if (roundTrip !== null) return roundTrip;
   const isTelling = reachedAfter > patience.heartbeat && heardAt < watchedAt + patience.timeout;
@@ -187,22 +188,22 @@ export function roundTripOf({ farthest, patience }: Detector, signals: Signals):
 }
 
 /** Until when a new node may still be connecting to far nodes. */
-export function connectedBy({ farthest }: Detector, { watchedAt }: Signals): Millis {
+export function connectedBy({ farthest }: Detector, { watchedAt }: LivenessSignals): Millis {
   return watchedAt + linkRoundTrips * farthest;
 }
 
 /** Since when a node is silent. */
-export function silentSince({ heardAt, watchedAt }: Signals): Millis {
+export function silentSince({ heardAt, watchedAt }: LivenessSignals): Millis {
   return Math.max(heardAt, watchedAt);
 }
 
 /** Since when the silence of a node counts. */
-function dueSince(signals: Signals): Millis {
-  return Math.max(silentSince(signals), signals.excusedUntil);
+function dueSince(signals: LivenessSignals): Millis {
+  return Math.max(silentSince(signals), signals.exemptUntil);
 }
 
 /** When a node becomes a suspect if it stays silent. */
-export function suspectAt(detector: Detector, signals: Signals): Millis {
+export function suspectAt(detector: Detector, signals: LivenessSignals): Millis {
   // a crash is evidence, not silence: it counts even if this process has just woken up
   if (signals.goneAt !== null) return signals.goneAt;
   const { patience } = detector;
@@ -213,12 +214,12 @@ export function suspectAt(detector: Detector, signals: Signals): Millis {
 }
 
 /** Since when no packet to all has arrived from a node. */
-export function unheardSince({ heardToAllAt, watchedAt }: Signals): Millis {
+export function unheardSince({ heardToAllAt, watchedAt }: LivenessSignals): Millis {
   return Math.max(heardToAllAt, watchedAt);
 }
 
 /** When a node becomes a suspect if no packet to all arrives from it. */
-export function muteFrom(detector: Detector, signals: Signals): Millis {
+export function muteFrom(detector: Detector, signals: LivenessSignals): Millis {
   if (!detector.patience.judgesMute) return Infinity;
   const { timeout } = detector.patience;
   const isQueued = signals.streamedAt >= unheardSince(signals);
@@ -230,7 +231,7 @@ export function muteFrom(detector: Detector, signals: Signals): Millis {
  * How much silence the detector grants a node. It looks at the time of the node's last sign of life, so that patience
  * does not change with the silence that tries it.
  */
-function patienceWith(detector: Detector, signals: Signals): Millis {
+function patienceWith(detector: Detector, signals: LivenessSignals): Millis {
   const { patience } = detector;
   const since = silentSince(signals);
   const stall = stallRoundTrips * roundTripOf(detector, signals);
@@ -240,11 +241,11 @@ function patienceWith(detector: Detector, signals: Signals): Millis {
   return patience.judgesMute ? span : Math.max(span, signals.times?.timeout ?? 0);
 }
 
-function worse(patience: Patience, before: Worst, millis: Millis, at: Millis): Worst {
+function worse(patience: DetectorTimeouts, before: Worst, millis: Millis, at: Millis): Worst {
   return millis >= faded(patience, before, at) ? { millis, at } : before;
 }
 
-function faded({ timeout }: Patience, { millis, at }: Worst, now: Millis): Millis {
+function faded({ timeout }: DetectorTimeouts, { millis, at }: Worst, now: Millis): Millis {
   return millis === 0 ? 0 : millis * 2 ** (-(now - at) / (20 * timeout));
 }
 
@@ -252,6 +253,6 @@ function faded({ timeout }: Patience, { millis, at }: Worst, now: Millis): Milli
  * The length from which a pause of this process is a stall, too long for mere scheduling. After a stall, the process
  * needs this long to hear all nodes again.
  */
-function stallOf({ heartbeat, timeout }: Patience): Millis {
+function stallOf({ heartbeat, timeout }: DetectorTimeouts): Millis {
   return 2 * heartbeat + timeout / 4;
 }

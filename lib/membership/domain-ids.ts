@@ -1,4 +1,4 @@
-/** A domain's id is that of its founder. This file has what follows from an id, and the ids of sides. */
+/** A domain's id is that of its bootstrapper. This file has what follows from an id, and the ids of components. */
 import { incarnationOf, type DomainId, type Incarnation, type NodeId } from '../ids.js';
 import { digest } from '../wire/digest.js';
 import { encodeUtf8 } from '../wire/utf8.js';
@@ -10,22 +10,22 @@ export function domainTag(id: DomainId): number {
   return hash >>> 0 || 1;
 }
 
-/** The incarnation of a domain's founder. The smaller it is, the older is the domain. */
-export function founderOf(domain: DomainId): Incarnation {
+/** The incarnation of a domain's bootstrapper. The smaller it is, the older is the domain. */
+export function bootstrapperOf(domain: DomainId): Incarnation {
   return incarnationOf(domain as string as NodeId);
 }
 
-/** The id of the side that has this origin. It is that of a founder without a name, which no node is. */
-export function sideId(origin: string): DomainId {
+/** The id of the component that has this origin. It is that of a bootstrapper without a name, which no node is. */
+export function componentId(origin: string): DomainId {
   return `#${1 + Number.parseInt(digest(encodeUtf8(origin)).slice(2, 15), 16)}` as DomainId;
 }
 
-/** True if the id is that of a side without a quorum, and not that of a domain. */
-export function isSide(id: string): boolean {
+/** True if the id is that of a component without a quorum, and not that of a domain. */
+export function isComponent(id: string): boolean {
   return id.startsWith('#');
 }
 
-/** The name under which the sides of a domain speak. The domain's own cores take their packets for foreign ones. */
-export function sidesName(domain: string): string {
+/** The name under which the components of a domain speak. The domain's own cores take their packets for foreign ones. */
+export function componentsName(domain: string): string {
   return `${domain}\u0000sides`;
 }

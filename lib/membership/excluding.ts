@@ -11,29 +11,29 @@
  * A proposer that seems to have stopped hearing the others excludes only nodes that have surely crashed (E10).
  */
 import type { Millis, NodeId } from '../ids.js';
-import { signalsOf, type Membership } from './control.js';
+import { signalsOf, type Control } from './control.js';
 import { silentSince, unheardSince } from './detector.js';
-import { isSurelyGone } from './judging.js';
+import { isSurelyGone } from './suspicion.js';
 import { isQuorum, votersOf } from './quorum.js';
-import { ageRank, nodeOf, type DomainState, type Exclusion, type NodeInfo } from './state.js';
+import { ageRank, nodeOf, type Config, type Exclusion, type NodeInfo } from './configuration.js';
 
 /**
  * True if this node may propose: it suspects every older node, and so do most of the nodes that it hears. If they do
  * not, the fault may lie between this node and the older one alone. Then the older node gets the time to notice the
  * fault and to exclude this one. A death that the system has confirmed needs no other witness.
  */
-export function mayPropose(m: Membership, state: DomainState, now: Millis): boolean {
-  if (state.nodes.find((node) => node.id === m.id || isFit(m, state, node))?.id !== m.id) return false;
-  return state.nodes.slice(0, ageRank(state, m.id)).every((older) => {
-    if (m.deaths.confirmed.has(older.id) || isDeaf(m, state, older)) return true;
-    const heard = heardBy(m, state, older.id);
+export function mayPropose(m: Control, config: Config, now: Millis): boolean {
+  if (config.nodes.find((node) => node.id === m.id || isFit(m, config, node))?.id !== m.id) return false;
+  return config.nodes.slice(0, ageRank(config, m.id)).every((older) => {
+    if (m.deaths.confirmed.has(older.id) || isDeaf(m, config, older)) return true;
+    const heard = heardBy(m, config, older.id);
     if (2 * (reportersOf(m, heard, older.id) + 1) > heard.length) return true;
     return now - silentSince(signalsOf(m, older)) >= 6 * m.options.timeout;
   });
 }
 
-function isFit(m: Membership, state: DomainState, node: NodeInfo): boolean {
-  return !m.suspects.has(node.id) && !isDeaf(m, state, node);
+function isFit(m: Control, config: Config, node: NodeInfo): boolean {
+  return !m.suspects.has(node.id) && !isDeaf(m, config, node);
 }
 
 /**
@@ -43,22 +43,22 @@ function isFit(m: Membership, state: DomainState, node: NodeInfo): boolean {
  * This node does not suspect it for being deaf. If nodes reported such suspicions in turn, they could come to take each
  * other for deaf.
  */
-function isDeaf(m: Membership, state: DomainState, node: NodeInfo): boolean {
+function isDeaf(m: Control, config: Config, node: NodeInfo): boolean {
   const report = m.suspicion.reports.get(node.id);
   if (report === undefined || node.id === m.id) return false;
   const { reportedAt, number } = signalsOf(m, node);
   const long = reportedAt - m.options.timeout;
-  // a roll call may have let in nodes of which a deaf voter has never learned, so it cannot report them
-  const isStuck = votersOf(state) > 0 && number < state.number && m.learner.movedAt <= long;
-  if (!isStuck && 2 * report.size < state.nodes.length) return false;
-  const isUnknown = (id: NodeId) => isStuck && (nodeOf(state, id)?.joined ?? 0) > number;
-  return !isQuorum(state, (other) => (report.get(other) ?? Infinity) > long && !isUnknown(other));
+  // a recovery round may have let in nodes of which a deaf voter has never learned, so it cannot report them
+  const isStuck = votersOf(config) > 0 && number < config.number && m.learner.movedAt <= long;
+  if (!isStuck && 2 * report.size < config.nodes.length) return false;
+  const isUnknown = (id: NodeId) => isStuck && (nodeOf(config, id)?.joined ?? 0) > number;
+  return !isQuorum(config, (other) => (report.get(other) ?? Infinity) > long && !isUnknown(other));
 }
 
 /** The exclusions that the proposer ought to propose: the dead first, then living nodes that others do not hear. */
-export function exclusions(m: Membership, state: DomainState, now: Millis): readonly Exclusion[] {
-  const suspects = state.nodes.filter((node) => m.suspects.has(node.id));
-  const isDeafItself = !hearsMost(m, state, now);
+export function exclusions(m: Control, config: Config, now: Millis): readonly Exclusion[] {
+  const suspects = config.nodes.filter((node) => m.suspects.has(node.id));
+  const isDeafItself = !hearsMost(m, config, now);
   const dead = isDeafItself ? suspects.filter(({ id }) => isSurelyGone(m, id)) : suspects;
   const failed = dead.map(({ id }): Exclusion => ({
     kind: 'exclude',
@@ -69,13 +69,13 @@ export function exclusions(m: Membership, state: DomainState, now: Millis): read
   const accused = new Set<NodeId>();
   for (const report of m.suspicion.reports.values()) for (const id of report.keys()) accused.add(id);
   if (accused.size === 0 || isDeafItself) return failed;
-  const outvoted = state.nodes.filter(
+  const outvoted = config.nodes.filter(
     (node) =>
       node.id !== m.id &&
       !dead.includes(node) &&
-      (isDeaf(m, state, node) || (accused.has(node.id) && isOutvoted(m, state, node))),
+      (isDeaf(m, config, node) || (accused.has(node.id) && isOutvoted(m, config, node))),
   );
-  const rest = state.nodes.filter((node) => !dead.includes(node) && !outvoted.includes(node));
+  const rest = config.nodes.filter((node) => !dead.includes(node) && !outvoted.includes(node));
   const unlucky = rest.some(({ id }) => accused.has(id)) ? losers(m, rest, now) : [];
   return [
     ...failed,
@@ -94,9 +94,9 @@ export function exclusions(m: Membership, state: DomainState, now: Millis): read
  * itself has most likely stopped hearing, and will suspect one node after the other. Then it leaves the judgement to
  * the others.
  */
-function hearsMost(m: Membership, state: DomainState, now: Millis): boolean {
+function hearsMost(m: Control, config: Config, now: Millis): boolean {
   const { heartbeat, timeout } = m.options;
-  const others = state.nodes.filter(({ id }) => id !== m.id && !m.suspects.has(id));
+  const others = config.nodes.filter(({ id }) => id !== m.id && !m.suspects.has(id));
   const lately = now - Math.max(3 * heartbeat, timeout / 2);
   return 2 * others.filter((node) => unheardSince(signalsOf(m, node)) >= lately).length >= others.length;
 }
@@ -106,23 +106,23 @@ function hearsMost(m: Membership, state: DomainState, now: Millis): boolean {
  * it. `failed`: the node has fallen silent here too or has broken its connection, and this node merely does not suspect
  * it yet.
  */
-function causeOf(m: Membership, node: NodeInfo, now: Millis): 'failed' | 'excluded' {
+function causeOf(m: Control, node: NodeInfo, now: Millis): 'failed' | 'excluded' {
   if ((m.peers.get(node.incarnation)?.probes ?? 0) > 0) return 'failed';
   return now - silentSince(signalsOf(m, node)) > 2 * m.options.heartbeat ? 'failed' : 'excluded';
 }
 
 /** True if most of the nodes that this node hears, itself included, report that they do not hear the given node. */
-function isOutvoted(m: Membership, state: DomainState, node: NodeInfo): boolean {
-  const heard = heardBy(m, state, node.id);
+function isOutvoted(m: Control, config: Config, node: NodeInfo): boolean {
+  const heard = heardBy(m, config, node.id);
   return 2 * reportersOf(m, heard, node.id) > heard.length;
 }
 
 /** The nodes that this node hears, itself included, without the given one. */
-function heardBy(m: Membership, state: DomainState, except: NodeId): readonly NodeInfo[] {
-  return state.nodes.filter((node) => node.id !== except && !m.suspects.has(node.id));
+function heardBy(m: Control, config: Config, except: NodeId): readonly NodeInfo[] {
+  return config.nodes.filter((node) => node.id !== except && !m.suspects.has(node.id));
 }
 
-function reportersOf(m: Membership, reporters: readonly NodeInfo[], who: NodeId): number {
+function reportersOf(m: Control, reporters: readonly NodeInfo[], who: NodeId): number {
   return reporters.filter((node) => m.suspicion.reports.get(node.id)?.has(who)).length;
 }
 
@@ -130,7 +130,7 @@ function reportersOf(m: Membership, reporters: readonly NodeInfo[], who: NodeId)
  * The nodes that have to go, until none of the given nodes has reported another for a timeout. The node in most such
  * pairs goes first. By then all nodes have reported one that has failed, so the pairs that are left are broken links.
  */
-function losers(m: Membership, nodes: readonly NodeInfo[], now: Millis): readonly NodeInfo[] {
+function losers(m: Control, nodes: readonly NodeInfo[], now: Millis): readonly NodeInfo[] {
   const long = now - m.options.timeout;
   const deaf = (a: NodeInfo, b: NodeInfo) => (m.suspicion.reports.get(a.id)?.get(b.id) ?? Infinity) <= long;
   const lost: NodeInfo[] = [];

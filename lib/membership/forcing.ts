@@ -13,35 +13,41 @@
  */
 import { must } from '../assert.js';
 import { nameOf, type Millis, type NodeId } from '../ids.js';
-import { isMember, wake, type Membership } from './control.js';
-import { isQuorate } from './judging.js';
+import { isMember, wake, type Control } from './control.js';
+import { isQuorate } from './suspicion.js';
 import type { ControlMessageOf } from './messages.js';
 import { log, unicast, type Forced, type Outputs, type Sender } from './outputs.js';
 import { isOutside } from './phase.js';
 import { absentFrom } from './quorum.js';
 import { giveUp, holdersAtEnd } from './restart/ending.js';
-import type { Estate } from './restart/estate.js';
+import type { RecoveredState } from './restart/recovered-state.js';
 import { allPresent } from './restart/presence.js';
-import type { DomainState, NodeInfo } from './state.js';
+import type { Config, NodeInfo } from './configuration.js';
 
 /** An operator says that these nodes, by name, go on by themselves. */
-export function force(m: Membership, nodes: readonly string[], now: Millis, out: Outputs): void {
-  if (m.estate?.state && isOutside(m)) return forceRestart(m, m.estate, m.estate.state, nodes, out);
+export function force(m: Control, nodes: readonly string[], now: Millis, out: Outputs): void {
+  if (m.recovered?.config && isOutside(m)) return forceRestart(m, m.recovered, m.recovered.config, nodes, out);
   const why = whyNot(m, nodes);
   if (why !== null || !isMember(m)) {
     out.push({ kind: 'force-refused', why: why ?? '' });
     return;
   }
-  const founder = oldestOf(m.state, nodes);
-  log(out, 'error', 'an operator forces the domain on', { number: m.state.number, nodes: nodes.join(' ') });
-  m.phase.forcing = { nodes, founder, at: now, until: now + 5 * m.options.timeout };
-  if (founder.id === m.id) begin(m, m.state, nodes, out);
+  const bootstrapper = oldestOf(m.config, nodes);
+  log(out, 'error', 'an operator forces the domain on', { number: m.config.number, nodes: nodes.join(' ') });
+  m.phase.forcing = { nodes, bootstrapper, at: now, until: now + 5 * m.options.timeout };
+  if (bootstrapper.id === m.id) begin(m, m.config, nodes, out);
   else wake(m, now);
 }
 
-/** Ends a restart's wait for missing folders. This node founds the domain anew, and the other callers follow it. */
-function forceRestart(m: Membership, estate: Estate, state: DomainState, nodes: readonly string[], out: Outputs): void {
-  const answers = allPresent(m, estate, state);
+/** Ends a restart's wait for missing folders. This node bootstraps the domain anew, and the other callers follow it. */
+function forceRestart(
+  m: Control,
+  recovered: RecoveredState,
+  config: Config,
+  nodes: readonly string[],
+  out: Outputs,
+): void {
+  const answers = allPresent(m, recovered, config);
   const why =
     m.phase.kind === 'joining'
       ? 'a node of the domain still runs: force it on there'
@@ -53,30 +59,30 @@ function forceRestart(m: Membership, estate: Estate, state: DomainState, nodes: 
     out.push({ kind: 'force-refused', why });
     return;
   }
-  const absent = absentFrom(state, answers).map(({ id }) => id);
-  obey(m, state, nodes, absent, 'found', out);
+  const absent = absentFrom(config, answers).map(({ id }) => id);
+  carryOutOrder(m, config, nodes, absent, 'found', out);
 }
 
-/** Gives the founding up. The next one waits only for the states of the nodes that the operator has named. */
-function obey(
-  m: Membership,
-  state: DomainState,
+/** Gives the lineage up. The next one waits only for the states of the nodes that the operator has named. */
+function carryOutOrder(
+  m: Control,
+  config: Config,
   nodes: readonly string[],
   missing: readonly NodeId[],
   forced: Forced,
   out: Outputs,
 ): void {
   const why = `an operator has forced ${nodes.join(', ')} on, without ${missing.join(', ')}`;
-  log(out, 'error', why, { founding: state.id, number: state.number });
-  const sequel = { holders: holdersAtEnd(state).filter(({ id }) => nodes.includes(nameOf(id))), founds: false };
-  giveUp(m, state, { why, isFinal: true, forced, sequel }, out);
+  log(out, 'error', why, { founding: config.id, number: config.number });
+  const sequel = { holders: holdersAtEnd(config).filter(({ id }) => nodes.includes(nameOf(id))), bootstraps: false };
+  giveUp(m, config, { why, isFinal: true, forced, sequel }, out);
 }
 
 /** Why the domain cannot be forced on with these nodes, or null if it can. */
-function whyNot(m: Membership, nodes: readonly string[]): string | null {
+function whyNot(m: Control, nodes: readonly string[]): string | null {
   if (!isMember(m)) return 'this node is in no domain';
   if (isQuorate(m)) return 'the domain goes on by itself: there is nothing to force';
-  const heard = m.state.nodes.filter(({ id }) => !m.suspects.has(id)).map(({ name }) => name);
+  const heard = m.config.nodes.filter(({ id }) => !m.suspects.has(id)).map(({ name }) => name);
   return misnamed(nodes, heard);
 }
 
@@ -90,64 +96,66 @@ export function misnamed(nodes: readonly string[], heard: readonly string[]): st
   return null;
 }
 
-function oldestOf(state: DomainState, nodes: readonly string[]): NodeInfo {
+function oldestOf(config: Config, nodes: readonly string[]): NodeInfo {
   return must(
-    state.nodes.find(({ name }) => nodes.includes(name)),
+    config.nodes.find(({ name }) => nodes.includes(name)),
     'a node that is named',
   );
 }
 
 /**
- * Tells the other named nodes once, and founds the domain anew. A node that misses the message gives way to the new
+ * Tells the other named nodes once, and bootstraps the domain anew. A node that misses the message gives way to the new
  * domain, which is stronger.
  */
-function begin(m: Membership, state: DomainState, nodes: readonly string[], out: Outputs): void {
-  for (const node of state.nodes) if (node.id !== m.id && nodes.includes(node.name)) tell(state, nodes, node, out);
-  obey(m, state, nodes, missingOf(state, nodes), 'found', out);
+function begin(m: Control, config: Config, nodes: readonly string[], out: Outputs): void {
+  for (const node of config.nodes) if (node.id !== m.id && nodes.includes(node.name)) tell(config, nodes, node, out);
+  carryOutOrder(m, config, nodes, missingOf(config, nodes), 'found', out);
 }
 
-function missingOf(state: DomainState, nodes: readonly string[]): NodeId[] {
-  return state.nodes.filter(({ name }) => !nodes.includes(name)).map(({ id }) => id);
+function missingOf(config: Config, nodes: readonly string[]): NodeId[] {
+  return config.nodes.filter(({ name }) => !nodes.includes(name)).map(({ id }) => id);
 }
 
-function tell(state: DomainState, nodes: readonly string[], to: NodeInfo, out: Outputs): void {
-  const founder = oldestOf(state, nodes).id;
-  unicast(to, { kind: 'force', domain: state.id, number: state.number, nodes, founder }, out);
+function tell(config: Config, nodes: readonly string[], to: NodeInfo, out: Outputs): void {
+  const bootstrapper = oldestOf(config, nodes).id;
+  unicast(to, { kind: 'force', domain: config.id, number: config.number, nodes, bootstrapper }, out);
 }
 
 /**
- * Tells the founder of the new domain again and again. The founder refuses while it still hears some of the nodes that
- * this one misses.
+ * Tells the bootstrapper of the new domain again and again. The bootstrapper refuses while it still hears some of the
+ * nodes that this one misses.
  */
-export function keepForcing(m: Membership, now: Millis, out: Outputs): void {
+export function keepForcing(m: Control, now: Millis, out: Outputs): void {
   if (!isMember(m) || m.phase.forcing === null) return;
   const { forcing } = m.phase;
   if (now >= forcing.until || isQuorate(m)) {
     m.phase.forcing = null;
     const why = isQuorate(m)
       ? 'a quorum can be heard again'
-      : `${nameOf(forcing.founder.id)}, the oldest of them, does not do it: force it on there, its log says why`;
+      : `${nameOf(forcing.bootstrapper.id)}, the oldest of them, does not do it: force it on there, its log says why`;
     out.push({ kind: 'force-refused', why });
     return;
   }
   if (now >= forcing.at) {
-    tell(m.state, forcing.nodes, forcing.founder, out);
+    tell(m.config, forcing.nodes, forcing.bootstrapper, out);
     forcing.at = now + m.options.heartbeat;
   }
   wake(m, Math.min(forcing.at, forcing.until));
 }
 
 /** An operator has forced the domain on at another node. */
-export function onForce(m: Membership, from: Sender, message: ControlMessageOf<'force'>, out: Outputs): void {
-  const { nodes, founder } = message;
+export function onForce(m: Control, from: Sender, message: ControlMessageOf<'force'>, out: Outputs): void {
+  const { nodes, bootstrapper } = message;
   if (!isMember(m) || isQuorate(m)) return;
-  if (founder === m.id) {
+  if (bootstrapper === m.id) {
     const why = whyNot(m, nodes);
-    if (why === null) begin(m, m.state, nodes, out);
+    if (why === null) begin(m, m.config, nodes, out);
     else log(out, 'warn', 'not forced on, as another node is told to by an operator', { why });
     return;
   }
-  const isFounder = m.state.nodes.some(({ id, incarnation }) => id === founder && incarnation === from.incarnation);
-  if (!isFounder || !nodes.includes(m.options.name)) return;
-  obey(m, m.state, nodes, missingOf(m.state, nodes), 'join', out);
+  const isBootstrapper = m.config.nodes.some(
+    ({ id, incarnation }) => id === bootstrapper && incarnation === from.incarnation,
+  );
+  if (!isBootstrapper || !nodes.includes(m.options.name)) return;
+  carryOutOrder(m, m.config, nodes, missingOf(m.config, nodes), 'join', out);
 }

@@ -2,10 +2,10 @@
  * The binary forms of configurations, their changes, ballots and ledgers. Messages and the votes on disk consist of them.
  */
 import { incarnationOf, nameOf, nodeId } from '../ids.js';
-import type { DecreeNumber, DomainId, GroupId, Incarnation, NodeId, ViewId } from '../ids.js';
+import type { ConfigNumber, DomainId, GroupId, Incarnation, NodeId, ViewId } from '../ids.js';
 import {
   addressBytesMax,
-  changesPerDecreeMax,
+  changesPerProposalMax,
   endedDomainsMax,
   formerMembersMax,
   groupNameBytesMax,
@@ -19,33 +19,33 @@ import {
 } from '../limits.js';
 import { Malformed, varintBytes, Writer, type Reader } from '../wire/bytes.js';
 import { withCapabilities } from '../wire/capabilities.js';
-import { bool, list, oneOf, recurring, struct, text, uint, union, type Codec, type Of } from '../wire/schema.js';
+import { bool, list, oneOf, recurring, struct, text, uint, union, type WireCodec, type Of } from '../wire/schema.js';
 import { utf8Length } from '../wire/utf8.js';
 import { versionMax } from './protocol.js';
 import type { Ledger } from './restart/ledger.js';
 import type {
   Change,
-  Decree,
-  DomainState,
+  ConfigChange,
+  Config,
   GroupMember,
   GroupSettings,
   GroupState,
   NodeInfo,
   Roster,
   Rules,
-} from './state.js';
+} from './configuration.js';
 
 const name = text(nameBytesMax);
 const address = text(addressBytesMax);
 const groupName = text(groupNameBytesMax);
-const number = uint<DecreeNumber>();
+const number = uint<ConfigNumber>();
 
-const incarnation: Codec<Incarnation> = atLeastOne(uint<Incarnation>());
+const incarnation: WireCodec<Incarnation> = atLeastOne(uint<Incarnation>());
 
-/** A decree names the same few nodes and settings hundreds of times. */
+/** A configuration change names the same few nodes and settings hundreds of times. */
 const recurringMax = 8;
 
-const id: Codec<NodeId> = recurring(
+const id: WireCodec<NodeId> = recurring(
   {
     write: (w, value) => {
       name.write(w, nameOf(value));
@@ -56,13 +56,13 @@ const id: Codec<NodeId> = recurring(
   recurringMax,
 );
 
-/** A domain is named by its founder. */
-const domain: Codec<DomainId> = {
+/** A domain is named by its bootstrapper. */
+const domain: WireCodec<DomainId> = {
   write: (w, value) => id.write(w, value as string as NodeId),
   read: (r) => id.read(r) as string as DomainId,
 };
 
-const settings: Codec<GroupSettings> = recurring(
+const settings: WireCodec<GroupSettings> = recurring(
   struct({
     kind: oneOf('replicated', 'plain'),
     order: oneOf('fifo', 'causal', 'total'),
@@ -76,18 +76,18 @@ const process = text(processBytesMax);
 const metadata = text(metadataBytesMax);
 const publicKey = text(publicKeyBytesMax);
 /** A minimum weight, in halves. Weights are whole numbers, so a finer minimum would make no difference. */
-const halves: Codec<number> = {
+const halves: WireCodec<number> = {
   write: (w, value) => uint(2 * weightMax * nodesMax).write(w, 2 * value),
   read: (r) => uint(2 * weightMax * nodesMax).read(r) / 2,
 };
-const version: Codec<number> = atLeastOne(uint(versionMax));
+const version: WireCodec<number> = atLeastOne(uint(versionMax));
 const profileFields = { name, incarnation, address, weight, process, metadata, publicKey, version };
 const quorums = ['majority', 'verified-deaths'] as const;
 const otherRules = { minimumWeight: halves, heartbeat: uint(), timeout: uint() };
-const rules: Codec<Rules> = struct({ quorum: oneOf(...quorums), ...otherRules });
+const rules: WireCodec<Rules> = struct({ quorum: oneOf(...quorums), ...otherRules });
 
 /** Written and read by hand, since joins come by the thousand. */
-const groupJoin: Codec<Change & { kind: 'group-join' }> = {
+const groupJoin: WireCodec<Change & { kind: 'group-join' }> = {
   write: (w, value) => {
     groupName.write(w, value.group);
     id.write(w, value.node);
@@ -96,7 +96,7 @@ const groupJoin: Codec<Change & { kind: 'group-join' }> = {
   read: (r) => ({ kind: 'group-join', group: groupName.read(r), node: id.read(r), settings: settings.read(r) }),
 };
 
-const change: Codec<Change> = union({
+const change: WireCodec<Change> = union({
   join: withCapabilities(struct(profileFields)),
   leave: struct({ node: id }),
   exclude: struct({ node: id, cause: oneOf('failed', 'excluded'), dead: bool }),
@@ -105,8 +105,11 @@ const change: Codec<Change> = union({
   'group-barrier': struct({ group: groupName, node: id, view: uint<ViewId>() }),
 });
 
-/** A decree comes three times: in its ballot, as decided, and with the next ballot. */
-const decree: Codec<Decree> = recurring(struct({ number, changes: list(change, changesPerDecreeMax) }), 2);
+/** A configuration change comes three times: in its ballot, as decided, and with the next ballot. */
+const configChange: WireCodec<ConfigChange> = recurring(
+  struct({ number, changes: list(change, changesPerProposalMax) }),
+  2,
+);
 
 const node = withCapabilities(struct({ ...profileFields, joined: number }));
 /** A group. It names each member by the age rank of its node: groups are many, and names are long. */
@@ -117,7 +120,7 @@ const group = struct({
   view: uint<ViewId>(),
   members: list(struct({ rank: uint(nodesMax - 1), joined: number }), nodesMax),
 });
-/** A state. Its kind of quorum is 2 higher if a roster follows, which makes it malformed for releases that know none. */
+/** A configuration. Its kind of quorum is 2 higher if a roster follows, which makes it malformed for releases that know none. */
 const table = struct({
   id: domain,
   number,
@@ -128,7 +131,7 @@ const table = struct({
   groups: list(group, groupsMax),
 });
 
-/** A roster. It names the groups that the state has by their places there. */
+/** A roster. It names the groups that the configuration has by their places there. */
 const spelledRoster = struct({
   voters: uint(nodesMax),
   vacant: list(struct({ id, address }), nodesMax),
@@ -136,7 +139,7 @@ const spelledRoster = struct({
     struct({
       id,
       address,
-      founder: incarnation,
+      bootstrapper: incarnation,
       last: number,
       places: list(uint(groupsMax), groupsMax),
       others: list(groupName, groupsMax),
@@ -145,7 +148,7 @@ const spelledRoster = struct({
   ),
 });
 
-function writeRoster(w: Writer, roster: Roster, groups: DomainState['groups']): void {
+function writeRoster(w: Writer, roster: Roster, groups: Config['groups']): void {
   const places = new Map([...groups.keys()].map((group, place) => [group, place]));
   const holders = roster.holders.map((holder) => ({
     ...holder,
@@ -168,7 +171,7 @@ function readRoster(r: Reader, groups: readonly { readonly name: string }[]): Ro
   };
 }
 
-const state: Codec<DomainState> = {
+const config: WireCodec<Config> = {
   write: (w, value) => {
     const ranks = new Map(value.nodes.map((info, rank) => [info.id, rank]));
     const spell = (member: GroupMember) => ({ rank: ranks.get(member.node) ?? 0, joined: member.joined });
@@ -211,10 +214,10 @@ function readGroup(spelled: Of<typeof group>, nodes: readonly NodeInfo[]): Group
 }
 
 const ballot = struct({ round: uint(0x7fffffff), rank: uint(nodesMax - 1) });
-const vote = struct({ ballot, decree });
+const vote = struct({ ballot, configChange });
 
 const spelledLedger = struct({
-  rolls: list(
+  groupRecords: list(
     struct({
       name: groupName,
       former: list(struct({ node: id, joined: number, last: uint<ViewId>() }), formerMembersMax),
@@ -226,40 +229,43 @@ const spelledLedger = struct({
   ended: list(domain, endedDomainsMax),
 });
 
-const ledger: Codec<Ledger> = {
-  write: (w, { rolls, ended }) =>
-    spelledLedger.write(w, { rolls: [...rolls].map(([name, roll]) => ({ name, ...roll })), ended }),
+const ledger: WireCodec<Ledger> = {
+  write: (w, { groupRecords, ended }) =>
+    spelledLedger.write(w, {
+      groupRecords: [...groupRecords].map(([name, groupRecord]) => ({ name, ...groupRecord })),
+      ended,
+    }),
   read: (r) => {
-    const { rolls, ended } = spelledLedger.read(r);
-    return { rolls: new Map(rolls.map(({ name, ...roll }) => [name, roll])), ended };
+    const { groupRecords, ended } = spelledLedger.read(r);
+    return { groupRecords: new Map(groupRecords.map(({ name, ...groupRecord }) => [name, groupRecord])), ended };
   },
 };
 
 /** The forms, by the names that fields have in messages. */
 export const forms = {
   ...{ name, address, groupName, number, incarnation, id, domain, version, rules },
-  ...{ profileFields, change, decree, state, ballot, vote, ledger },
+  ...{ profileFields, change, configChange, config, ballot, vote, ledger },
 } as const;
 
 const scratch = new Writer();
 
 /** The size of a value on the wire. */
-export function bytesOf<T>(form: Codec<T>, value: T): number {
+export function bytesOf<T>(form: WireCodec<T>, value: T): number {
   scratch.clear();
   form.write(scratch, value);
   return scratch.length;
 }
 
-/** The size of a decree on the wire. */
-export function decreeBytes(value: Decree): number {
-  return bytesOf(decree, value);
+/** The size of a configuration change on the wire. */
+export function configChangeBytes(value: ConfigChange): number {
+  return bytesOf(configChange, value);
 }
 
-/** True if two decrees say the same. */
-export function isSameDecree(one: Decree, other: Decree): boolean {
-  const length = decreeBytes(one);
+/** True if two configuration changes say the same. */
+export function isSameConfigChange(one: ConfigChange, other: ConfigChange): boolean {
+  const length = configChangeBytes(one);
   const bytes = scratch.bytes.slice(0, length);
-  return decreeBytes(other) === length && bytes.every((byte, i) => byte === scratch.bytes[i]);
+  return configChangeBytes(other) === length && bytes.every((byte, i) => byte === scratch.bytes[i]);
 }
 
 /** The size of a change on the wire. */
@@ -270,7 +276,7 @@ export function changeBytes(value: Change): number {
 /** The bytes of each recent node's request to join a group, without the group's name. */
 const joinsWithoutName = new Map<NodeId, { readonly settings: GroupSettings; readonly bytes: number }>();
 
-/** Thousands of joins may wait, and are measured for each decree. They differ only in the group's name. */
+/** Thousands of joins may wait, and are measured for each configuration change. They differ only in the group's name. */
 function joinBytes(value: Change & { kind: 'group-join' }): number {
   let known = joinsWithoutName.get(value.node);
   if (known?.settings !== value.settings) {
@@ -282,7 +288,7 @@ function joinBytes(value: Change & { kind: 'group-join' }): number {
   return known.bytes + varintBytes(length) + length;
 }
 
-function atLeastOne<T extends number>(integer: Codec<T>): Codec<T> {
+function atLeastOne<T extends number>(integer: WireCodec<T>): WireCodec<T> {
   return {
     write: (w, value) => integer.write(w, value),
     read: (r: Reader) => {

@@ -7,37 +7,37 @@
  * polls take the place of most heartbeats (`relaying.ts`).
  */
 import { must } from '../assert.js';
-import type { DecreeNumber, Millis } from '../ids.js';
+import type { ConfigNumber, Millis } from '../ids.js';
 import { heartbeatsToConfirm, lagMax } from '../limits.js';
 import { strangersHeard } from './admitting.js';
-import { lastResort, multicast, replyTo, wake, type Membership } from './control.js';
+import { lastResort, multicast, replyTo, wake, type Control } from './control.js';
 import { lagOf } from './detector.js';
-import { isExcused } from './excuses.js';
+import { isExempt } from './exemptions.js';
 import { isNeeded } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
 import { unicast, type Outputs, type Sender } from './outputs.js';
-import { rankingOf, standingOf, strengthOf } from './standing.js';
-import type { DomainState } from './state.js';
+import { rankingOf, precedenceOf, oldPrecedenceOf } from './precedence.js';
+import type { Config } from './configuration.js';
 
 /** A heartbeat as of now. */
-export function heartbeatOf(m: Membership, now: Millis): ControlMessageOf<'heartbeat'> {
-  const state = must(m.state, 'a state to tell of');
-  const suspected = state.nodes
-    .filter(({ id }) => m.suspects.has(id) && !isNeeded(m, state, id))
+export function heartbeatOf(m: Control, now: Millis): ControlMessageOf<'heartbeat'> {
+  const config = must(m.config, 'a state to tell of');
+  const suspected = config.nodes
+    .filter(({ id }) => m.suspects.has(id) && !isNeeded(m, config, id))
     .map((node) => node.incarnation);
   const lag = Math.min(lagMax, lagOf(m.detector, now));
-  const said = { domain: state.id, number: state.number, size: strengthOf(m), suspected, lag };
-  return { kind: 'heartbeat', ...said, strangers: strangersHeard(m, now), ...rankingOf(m, state, now) };
+  const said = { domain: config.id, number: config.number, size: oldPrecedenceOf(m), suspected, lag };
+  return { kind: 'heartbeat', ...said, strangers: strangersHeard(m, now), ...rankingOf(m, config, now) };
 }
 
-/** A node that waits to get back into its domain sends no heartbeats. But it tells another founding of its own. */
-export function answerOtherFounding(m: Membership, state: DomainState, from: Sender, now: Millis, out: Outputs): void {
-  const said = { domain: state.id, number: state.number, size: 0, suspected: [], lag: 0, strangers: [] };
-  unicast(replyTo(m, from), { kind: 'heartbeat', ...said, standing: standingOf(m, state, now) ?? undefined }, out);
+/** A node that waits to get back into its domain sends no heartbeats. But it tells another lineage of its own. */
+export function answerOtherLineage(m: Control, config: Config, from: Sender, now: Millis, out: Outputs): void {
+  const said = { domain: config.id, number: config.number, size: 0, suspected: [], lag: 0, strangers: [] };
+  unicast(replyTo(m, from), { kind: 'heartbeat', ...said, precedence: precedenceOf(m, config, now) ?? undefined }, out);
 }
 
 /** Sends a heartbeat if one is due. */
-export function beat(m: Membership, now: Millis, out: Outputs): void {
+export function beat(m: Control, now: Millis, out: Outputs): void {
   if (m.phase.kind !== 'member' && m.phase.kind !== 'departing') return;
   if (now >= dueAt(m, now)) {
     const heartbeat = heartbeatOf(m, now);
@@ -53,30 +53,30 @@ export function beat(m: Membership, now: Millis, out: Outputs): void {
  * The oldest node of a large domain has sent its heartbeat. This node sends its own along if that is half due. A process
  * then wakes once for many heartbeats, which costs far less than waking for each.
  */
-export function beatAlong(m: Membership, now: Millis): void {
+export function beatAlong(m: Control, now: Millis): void {
   if (now - m.beats.lastMulticast < m.options.heartbeat / 2 || isSilent(m, now)) return;
   m.beats.news = true;
   wake(m, now);
 }
 
 /**
- * A node of this domain that is not in the state has sent its heartbeat. If it departs, it waits to see the state in the
- * packets of the others, and release 0.1.0 reads no polls.
+ * A node of this domain that is not in the configuration has sent its heartbeat. If it departs, it waits to see the
+ * configuration in the packets of the others, and release 0.1.0 reads no polls.
  */
-export function beatBack(m: Membership, from: Sender, number: DecreeNumber, now: Millis, out: Outputs): void {
-  if (number <= (m.state?.number ?? 0) && isSilent(m, now)) unicast(replyTo(m, from), heartbeatOf(m, now), out);
+export function beatBack(m: Control, from: Sender, number: ConfigNumber, now: Millis, out: Outputs): void {
+  if (number <= (m.config?.number ?? 0) && isSilent(m, now)) unicast(replyTo(m, from), heartbeatOf(m, now), out);
 }
 
 /** True if polls say all that a heartbeat would. They name no suspects, and no delay that has changed. */
-function isSilent(m: Membership, now: Millis): boolean {
-  if (m.suspects.size > 0 || !isExcused(m, now)) return false;
+function isSilent(m: Control, now: Millis): boolean {
+  if (m.suspects.size > 0 || !isExempt(m, now)) return false;
   const lag = Math.min(lagMax, lagOf(m.detector, now));
   // a process that was ever late repeats its delay now and then, as a heartbeat may be lost
   const isTold = m.detector.lag.millis === 0 || now < m.beats.lastHeartbeat + lastResort(m);
   return isTold && Math.abs(lag - m.beats.toldLag) < m.options.heartbeat;
 }
 
-function dueAt(m: Membership, now: Millis): Millis {
+function dueAt(m: Control, now: Millis): Millis {
   if (m.beats.news) return -Infinity;
   const { heartbeat, timeout } = m.options;
   // if polls are late, the others must still have heard this node lately enough for its death to count (D15)

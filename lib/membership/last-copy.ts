@@ -14,32 +14,32 @@
  * 3. **The group begins anew without it.** So an excluded node stays in the roster as a *holder*, and its groups wait for
  *    it (H1, `roster.ts`) until it is back or has ended (H2).
  *
- * If all other nodes of a machine die, the survivor goes on with its copy: see `outliving.ts`.
+ * If all other nodes of a machine die, the survivor goes on with its copy: see `sole-survivor.ts`.
  */
-import { incarnationOf, type DecreeNumber, type Millis, type NodeId } from '../ids.js';
+import { incarnationOf, type ConfigNumber, type Millis, type NodeId } from '../ids.js';
 import { heartbeatsHeardFor, heartbeatsToAsk } from '../limits.js';
 import { listsBy } from '../lists.js';
 import { isDurable } from '../wire/capabilities.js';
-import { isMember, lastResort, wake, type Membership } from './control.js';
-import { changedSince } from './decree-log.js';
+import { isMember, lastResort, wake, type Control } from './control.js';
+import { changedSince } from './config-change-log.js';
 import { silentSince } from './detector.js';
-import { believedProposer, isSurelyGone } from './judging.js';
-import type { DecreeRequest } from './others.js';
+import { believedProposer, isSurelyGone } from './suspicion.js';
+import type { ChangeRequest } from './peers.js';
 import type { Outputs } from './outputs.js';
 import { canGoOn, votersOf } from './quorum.js';
-import { membershipIn, succeeds } from './state.js';
-import type { Change, DomainState, Exclusion, GroupState, Holder } from './state.js';
-import { isDeserted } from './tether.js';
+import { membershipIn, succeeds } from './configuration.js';
+import type { Change, Config, Exclusion, GroupState, Holder } from './configuration.js';
+import { isUnattended } from './liveness-connections.js';
 
 // 1. Leaving ------------------------------------------------------------------------------------------------------
 
 /** J4: true if a group in which this node is the last member may soon have a successor. */
-export function mayHaveHeir(m: Membership, group: string, now: Millis): boolean {
+export function mayHaveSuccessor(m: Control, group: string, now: Millis): boolean {
   if (!isMember(m)) return false;
   const { heartbeat } = m.options;
   if (m.admission.offers.size > 0 || now - m.admission.soughtAt <= heartbeatsToAsk * heartbeat) return true;
-  const members = m.state.groups.get(group);
-  return m.state.nodes.some(({ id, incarnation }) => {
+  const members = m.config.groups.get(group);
+  return m.config.nodes.some(({ id, incarnation }) => {
     const peer = m.peers.get(incarnation);
     if (id === m.id || peer === undefined || m.suspects.has(id)) return false;
     // a newcomer asks for its groups only when it is in the domain
@@ -51,7 +51,7 @@ export function mayHaveHeir(m: Membership, group: string, now: Millis): boolean 
  * J5: the changes, without the leave that would take the last copy away. If all members leave at once, the oldest stays.
  * It asks again once it has handed the state off to the joiners, or if nobody comes.
  */
-export function sparingHeirs(state: DomainState, changes: readonly Change[]): readonly Change[] {
+export function sparingSuccessors(config: Config, changes: readonly Change[]): readonly Change[] {
   const leaves = changes.filter((change) => change.kind === 'group-leave');
   if (leaves.length === 0) return changes;
   const joins = listsBy(
@@ -60,7 +60,7 @@ export function sparingHeirs(state: DomainState, changes: readonly Change[]): re
   );
   const spared = new Set<Change>();
   for (const [name, gone] of listsBy(leaves, ({ group }) => group)) {
-    const group = state.groups.get(name);
+    const group = config.groups.get(name);
     if (group?.settings.kind !== 'replicated' || gone.length < group.members.length) continue;
     const joiners = (joins.get(name) ?? []).map(({ node }) => node);
     if (group.members.length === 1 && joiners.length === 0) continue;
@@ -76,7 +76,7 @@ export function sparingHeirs(state: DomainState, changes: readonly Change[]): re
  * J5: true if a member has asked to leave in a view that is over. In the new view it may have the last copy. It asks
  * again once it has finished the transfers that it owes.
  */
-export function isOutdated(group: GroupState | undefined, at: DecreeNumber): boolean {
+export function isOutdated(group: GroupState | undefined, at: ConfigNumber): boolean {
   return group?.settings.kind === 'replicated' && group.view > at;
 }
 
@@ -84,29 +84,29 @@ export function isOutdated(group: GroupState | undefined, at: DecreeNumber): boo
  * Q4: true if the stated voters would lose their majority without this node. The domain grants no leave of it. It stops
  * where it is, as a member of its durable groups.
  */
-export function isIndispensable({ id }: Membership, state: DomainState): boolean {
-  return votersOf(state) > 0 && !canGoOnWithout(state, (other) => other === id);
+export function isIndispensable({ id }: Control, config: Config): boolean {
+  return votersOf(config) > 0 && !canGoOnWithout(config, (other) => other === id);
 }
 
 /**
  * How long such a node stays before it stops. Others that stop at the same time may still need its acknowledgements, and
  * its vote to leave their groups in memory.
  */
-export function stopsAfter({ options }: Membership, state: DomainState): Millis {
-  const isNeeded = [...state.groups.keys()].some((name) => isInMemory(state, name));
+export function stopsAfter({ options }: Control, config: Config): Millis {
+  const isNeeded = [...config.groups.keys()].some((name) => isInMemory(config, name));
   return heartbeatsHeardFor * options.heartbeat + (isNeeded ? options.timeout : 0);
 }
 
 /** True if a group is not durable. A node that stops leaves such a group in any case, or it would pass for a holder. */
-export function isInMemory({ groups }: DomainState, name: string): boolean {
+export function isInMemory({ groups }: Config, name: string): boolean {
   const group = groups.get(name);
   return group !== undefined && !isDurable(group.settings);
 }
 
-function canGoOnWithout(state: DomainState, goes: (id: NodeId) => boolean): boolean {
+function canGoOnWithout(config: Config, goes: (id: NodeId) => boolean): boolean {
   return canGoOn(
-    state,
-    state.nodes.filter(({ id }) => !goes(id)),
+    config,
+    config.nodes.filter(({ id }) => !goes(id)),
   );
 }
 
@@ -117,19 +117,19 @@ function canGoOnWithout(state: DomainState, goes: (id: NodeId) => boolean): bool
  * this, and the proposer serves the announcements in turn. `asked` is the node's whole request.
  */
 export function inLeavingTurn(
-  { lastCopy: { leavers } }: Membership,
-  state: DomainState,
+  { lastCopy: { leavers } }: Control,
+  config: Config,
   id: NodeId,
   changes: readonly Change[],
   asked = changes,
 ): readonly Change[] {
   if (!changes.some(({ kind }) => kind === 'leave')) return changes;
-  const isTurn = votersOf(state) === 0 || canGoOnWithout(state, (other) => other === id || leavers.has(other));
+  const isTurn = votersOf(config) === 0 || canGoOnWithout(config, (other) => other === id || leavers.has(other));
   if (isTurn) leavers.add(id);
   else leavers.delete(id);
   if (isTurn && asked.length === 1) return changes;
   return changes.filter(
-    (one) => one.kind !== 'leave' && (isTurn || one.kind !== 'group-leave' || isInMemory(state, one.group)),
+    (one) => one.kind !== 'leave' && (isTurn || one.kind !== 'group-leave' || isInMemory(config, one.group)),
   );
 }
 
@@ -137,8 +137,8 @@ export function inLeavingTurn(
 
 /** J8: the exclusions, without silent members whose state no member that stays is known to have. */
 export function sparingHolders(
-  m: Membership,
-  state: DomainState,
+  m: Control,
+  config: Config,
   gone: readonly Exclusion[],
   now: Millis,
 ): readonly Exclusion[] {
@@ -147,13 +147,13 @@ export function sparingHolders(
     const silent = going.filter((id) => gone.some(({ node, cause }) => node === id && cause === 'failed'));
     return silent.filter((id) => !staying.some((other) => hasStateOf(m, group, other, id)));
   };
-  return sparing(m, state, gone, now, onlyHolders);
+  return sparing(m, config, gone, now, onlyHolders);
 }
 
 /** E11: the exclusions, without the members that would be the last of a group once the requested leaves are granted. */
 export function sparingLastMembers(
-  m: Membership,
-  state: DomainState,
+  m: Control,
+  config: Config,
   gone: readonly Exclusion[],
   requests: readonly Change[],
   now: Millis,
@@ -167,12 +167,12 @@ export function sparingLastMembers(
   const lastMembers = ({ name }: GroupState, going: readonly NodeId[], staying: readonly NodeId[]) => {
     const leaves = (id: NodeId) =>
       leavers.has(id) ||
-      (id === m.id && (m.wishes.isLeaving || m.wishes.leaves.has(name))) ||
+      (id === m.id && (m.pendingChanges.isLeaving || m.pendingChanges.leaves.has(name))) ||
       byGroup.get(name)?.some(({ node }) => node === id);
-    const isAnybodyLeaving = m.wishes.isLeaving || leavers.size > 0 || [...going, ...staying].some(leaves);
+    const isAnybodyLeaving = m.pendingChanges.isLeaving || leavers.size > 0 || [...going, ...staying].some(leaves);
     return isAnybodyLeaving && staying.every(leaves) ? going.filter((id) => !leaves(id)) : [];
   };
-  return sparing(m, state, gone, now, lastMembers);
+  return sparing(m, config, gone, now, lastMembers);
 }
 
 /**
@@ -180,15 +180,15 @@ export function sparingLastMembers(
  * ten timeouts. `lastCopies` picks them, from the members of a group that are to be excluded and those that are not.
  */
 function sparing(
-  m: Membership,
-  state: DomainState,
+  m: Control,
+  config: Config,
   gone: readonly Exclusion[],
   now: Millis,
   lastCopies: (group: GroupState, going: readonly NodeId[], staying: readonly NodeId[]) => readonly NodeId[],
 ): readonly Exclusion[] {
   if (gone.every(({ node }) => isSurelyGone(m, node))) return gone;
   const spared = new Set<NodeId>();
-  for (const group of state.groups.values()) {
+  for (const group of config.groups.values()) {
     const members = group.members.map(({ node }) => node);
     const going = members.filter((id) => gone.some(({ node }) => node === id));
     const staying = members.filter((id) => !going.includes(id));
@@ -201,7 +201,7 @@ function sparing(
  * True if a node has been silent for the longest time that a node waits for another. If not, this node looks again when
  * that time is over.
  */
-function isSilentForGood(m: Membership, id: NodeId, now: Millis): boolean {
+function isSilentForGood(m: Control, id: NodeId, now: Millis): boolean {
   const peer = m.peers.get(incarnationOf(id));
   if (!peer) return false;
   // silence that this process slept through does not count
@@ -214,23 +214,23 @@ function isSilentForGood(m: Membership, id: NodeId, now: Millis): boolean {
  * J8: true if this node may need a suspect's state, and so does not report the suspect. Among stated voters it does
  * report: the fault may be one broken link, and a group waits for an excluded holder anyway (H1).
  */
-export function isNeeded(m: Membership, state: DomainState, id: NodeId): boolean {
-  if (votersOf(state) > 0) return false;
+export function isNeeded(m: Control, config: Config, id: NodeId): boolean {
+  if (votersOf(config) > 0) return false;
   if (isSurelyGone(m, id)) return false;
-  const wanted = [...m.wishes.wanted.keys()].filter((name) => lacks(m, state.groups.get(name)));
-  return wanted.some((name) => membershipIn(state.groups.get(name), id) !== undefined);
+  const wanted = [...m.pendingChanges.wanted.keys()].filter((name) => lacks(m, config.groups.get(name)));
+  return wanted.some((name) => membershipIn(config.groups.get(name), id) !== undefined);
 }
 
 /** True if this node wants to be a member of a replicated group and does not have the group's state yet. */
-function lacks(m: Membership, group: GroupState | undefined): boolean {
-  if (group?.settings.kind !== 'replicated' || !m.wishes.wanted.has(group.name)) return false;
+function lacks(m: Control, group: GroupState | undefined): boolean {
+  if (group?.settings.kind !== 'replicated' || !m.pendingChanges.wanted.has(group.name)) return false;
   return m.lastCopy.lacking.has(group.name) || membershipIn(group, m.id) === undefined;
 }
 
 /** True if a node that stays has asked to join a group. */
-function isAskedFor(m: Membership, group: GroupState): boolean {
+function isAskedFor(m: Control, group: GroupState): boolean {
   const asks = (change: Change) => change.kind === 'group-join' && change.group === group.name;
-  const isOpen = ({ at, changes }: DecreeRequest) => changes.some(asks) && !changedSince(m.log, at, asks);
+  const isOpen = ({ at, changes }: ChangeRequest) => changes.some(asks) && !changedSince(m.log, at, asks);
   return lacks(m, group) || [...m.requests.values()].some(isOpen);
 }
 
@@ -238,7 +238,7 @@ function isAskedFor(m: Membership, group: GroupState): boolean {
  * True if a member is known to have the state that a silent member has. Either it has reported the silence, which
  * members without the state do not do, or it joined the group before the silent member.
  */
-function hasStateOf(m: Membership, group: GroupState, id: NodeId, silent: NodeId): boolean {
+function hasStateOf(m: Control, group: GroupState, id: NodeId, silent: NodeId): boolean {
   if (id === m.id) return !m.lastCopy.lacking.has(group.name);
   const joined = membershipIn(group, id)?.joined ?? Infinity;
   return m.suspicion.reports.get(id)?.has(silent) === true || joined < (membershipIn(group, silent)?.joined ?? 0);
@@ -247,9 +247,9 @@ function hasStateOf(m: Membership, group: GroupState, id: NodeId, silent: NodeId
 // 3. Beginning anew -----------------------------------------------------------------------------------------------
 
 /** H2: true if no group has to wait for a holder any more. Probes the holder's address. */
-export function isNeedless(m: Membership, state: DomainState, holder: Holder, now: Millis, out: Outputs): boolean {
+export function isNeedless(m: Control, config: Config, holder: Holder, now: Millis, out: Outputs): boolean {
   // this node brings whatever is left of the holder, once it is in its groups
-  if (succeeds(m.options, holder)) return m.wishes.joins.size === 0;
-  if (believedProposer(m, state).id !== m.id || state.nodes.some((node) => succeeds(node, holder))) return false;
-  return isDeserted(m, holder, now, out);
+  if (succeeds(m.options, holder)) return m.pendingChanges.joins.size === 0;
+  if (believedProposer(m, config).id !== m.id || config.nodes.some((node) => succeeds(node, holder))) return false;
+  return isUnattended(m, holder, now, out);
 }

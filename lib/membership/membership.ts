@@ -7,96 +7,103 @@
  *
  * | idea | files |
  * |---|---|
- * | a configuration, and what a change does to it | `state.ts`, `decree.ts`, `roster.ts` |
+ * | a configuration, and what a change does to it | `configuration.ts`, `config-change.ts`, `roster.ts` |
  * | the phases of an incarnation | `phase.ts`, `bootstrap.ts`, `admitting.ts` |
  * | quorums | `quorum.ts`, `deaths.ts` |
  * | agreeing on a change | `consensus.ts`, `proposing.ts`, `learning.ts`, `catching-up.ts` |
  * | what goes into a change | `requesting.ts`, `batch.ts`, `excluding.ts` |
  * | the last copy of a state survives | `last-copy.ts` |
- * | failure detection | `detector.ts`, `judging.ts`, `heartbeat.ts`, `tether.ts`, `relaying.ts` |
- * | going on without a quorum | `restart/`, `forcing.ts`, `outliving.ts` |
- * | two lineages of one domain | `meeting.ts`, `standing.ts` |
+ * | failure detection | `detector.ts`, `suspicion.ts`, `heartbeat.ts`, `liveness-connections.ts`, `relaying.ts` |
+ * | going on without a quorum | `restart/`, `forcing.ts`, `sole-survivor.ts` |
+ * | two lineages of one domain | `meeting.ts`, `precedence.ts` |
  */
 import { assert, assertNever } from '../assert.js';
-import { incarnationOf, type DecreeNumber, type Millis } from '../ids.js';
+import { incarnationOf, type ConfigNumber, type Millis } from '../ids.js';
 import { addressBytesMax, nameBytesMax, smallDomainMax } from '../limits.js';
 import { encodeUtf8 } from '../wire/utf8.js';
 import { forgetWithdrawals, noteSought, onHello, onOffer } from './admitting.js';
 import { takeRequest } from './batch.js';
-import { join, noteCandidate, noteContact, noteLocalProbe, onInvitation, onReply, seek } from './bootstrap.js';
-import { catchUp, noteNumber, onAsk, onDecrees, onForgotten } from './catching-up.js';
-import { createControl, lastResort, peerOf, wake, type Membership } from './control.js';
-import { askForDeaths, noteStandstill } from './deaths.js';
+import { join, noteCandidate, noteContact, noteLocalProbe, onInvitation, onReply, discover } from './bootstrap.js';
+import { catchUp, noteNumber, onAsk, onConfigChanges, onForgotten } from './catching-up.js';
+import { createControl, lastResort, peerOf, wake, type Control } from './control.js';
+import { askForDeaths, noteStall } from './deaths.js';
 import { awake, hear, muteFrom, noteBacklog, silentSince } from './detector.js';
-import { noteWanted } from './excuses.js';
+import { noteWanted } from './exemptions.js';
 import { keepForcing, onForce } from './forcing.js';
 import type { Found } from './found.js';
-import { answerOtherFounding, beat, beatAlong, beatBack } from './heartbeat.js';
-import { doubtOneself, judge, takeReport, unsuspect } from './judging.js';
+import { answerOtherLineage, beat, beatAlong, beatBack } from './heartbeat.js';
+import { doubtOneself, judge, takeReport, unsuspect } from './suspicion.js';
 import { departWhenKnown } from './learning.js';
-import { forgetSightings, refuseDirectory, sight, yieldToStronger } from './meeting.js';
+import { forgetDiscoveredDomains, refuseDirectory, noteDomain, yieldToStronger } from './meeting.js';
 import { isInward, isRelayed, isRestart } from './messages.js';
 import type { ControlMessage, ControlMessageOf, InwardMessage, OutwardMessage, RelayedMessage } from './messages.js';
-import type { MembershipOptions } from './options.js';
-import { outlive } from './outliving.js';
+import type { ControlOptions } from './options.js';
+import { surviveAlone } from './sole-survivor.js';
 import type { Outputs, Sender } from './outputs.js';
 import { noteDomainHeard } from './phase.js';
 import { onBallot, onVote, propose } from './proposing.js';
 import { alarm, answer, onAlarm, onAnswer, onPoll, poll } from './relaying.js';
 import { onGroupRefusal, request, reviewHolders } from './requesting.js';
 import { fetchSuccessor, receiveRestart, tellSurvivor } from './restart/answering.js';
-import { callRoll } from './restart/roll-call.js';
-import { hasForked, takeFormerLife, takeWritten } from './restart/votes.js';
+import { runRecoveryRound } from './restart/recovery-round.js';
+import { hasForked, takeFormerIncarnation, takeWritten } from './restart/votes.js';
 import { holdersOf } from './roster.js';
-import { isLarge, nodeByIncarnation } from './state.js';
-import { forgetProbes, isGone, noteDeserted, noteReach, probeDue } from './tether.js';
+import { isLarge, nodeByIncarnation } from './configuration.js';
+import { forgetProbes, isGone, noteDeserted, noteReach, probeDue } from './liveness-connections.js';
 
 export { domainTag } from './domain-ids.js';
-export type { Membership, MembershipOptions };
-export type { Destination, MembershipOutput } from './outputs.js';
+export type { Control, ControlOptions };
+export type { Destination, ControlOutput } from './outputs.js';
 export { noteDeath } from './deaths.js';
-export { isQuorate, lackOf, missedBy } from './judging.js';
+export { isQuorate, lackOf, missedBy } from './suspicion.js';
 export { controlMessage, isLasting, isWelcome } from './messages.js';
 export type { ControlMessage } from './messages.js';
-export { noteArriving, noteStreaming, tetherBroke } from './tether.js';
+export { noteArriving, noteStreaming, livenessConnectionBroke } from './liveness-connections.js';
 export { endView, joinGroup, leaveDomain, leaveGroup, prepareToLeave } from './requesting.js';
 
 /** A node that is about to look for its domain. */
-export function createMembership(options: MembershipOptions, now: Millis): Membership {
+export function createMembership(options: ControlOptions, now: Millis): Control {
   assert(encodeUtf8(options.name).length <= nameBytesMax, `a node's name has at most ${nameBytesMax} bytes`);
   assert(encodeUtf8(options.address).length <= addressBytesMax, `an address has at most ${addressBytesMax} bytes`);
   assert(Number.isSafeInteger(options.incarnation) && options.incarnation > 0, 'an incarnation is a positive integer');
   const m = createControl(options, now);
-  takeFormerLife(m, now);
+  takeFormerIncarnation(m, now);
   return m;
 }
 
 /**
- * What a packet shows besides its sender: the tag of the sender's domain, the number of its state, and whether the
- * packet went to all.
+ * What a packet shows besides its sender: the tag of the sender's domain, the number of its configuration, and whether
+ * the packet went to all.
  */
-export interface Shown {
+export interface PacketStamp {
   readonly tag: number;
-  readonly number: DecreeNumber;
+  readonly number: ConfigNumber;
   readonly isToAll: boolean;
 }
 
 /**
- * Takes in that a packet came from another node. It is a sign of life, and shows the number of the sender's state. The
- * caller calls this for every packet, before it takes in the content; the call is cheap.
+ * Takes in that a packet came from another node. It is a sign of life, and shows the number of the sender's
+ * configuration. The caller calls this for every packet, before it takes in the content; the call is cheap.
  */
-export function heard(m: Membership, from: Sender, { tag, number, isToAll }: Shown, now: Millis, out: Outputs): void {
+export function heard(
+  m: Control,
+  from: Sender,
+  { tag, number, isToAll }: PacketStamp,
+  now: Millis,
+  out: Outputs,
+): void {
   if (m.phase.kind === 'over' || from.incarnation === m.options.incarnation) return;
   awaken(m, now, out);
   const peer = peerOf(m, from, now);
   hear(m.detector, peer, now, isToAll);
-  // a busy node sends packets more often than it names its domain: while that domain lives, this node founds no other
+  // a busy node sends packets more often than it names its domain: while that domain lives, this node bootstraps no
+  // other
   if (tag !== 0) noteDomainHeard(m, now);
-  if (m.state !== null && number <= m.state.number) peer.sameAt = now;
+  if (m.config !== null && number <= m.config.number) peer.sameAt = now;
   // the node is alive beside the one that claims its address
   if (peer.claimedAt !== null && now > peer.claimedAt + 2 * m.options.heartbeat) peer.claimedAt = null;
   // in the steady state nothing is new, and this is all that a packet costs
-  const isNews = tag !== peer.tag || number !== peer.number || number !== m.state?.number || peer.pushAt !== null;
+  const isNews = tag !== peer.tag || number !== peer.number || number !== m.config?.number || peer.pushAt !== null;
   if (isNews) noteNumber(m, peer, from, { tag, number }, now);
   if (!isGone(m, peer, now) && now < muteFrom(m.detector, peer)) unsuspect(m, from.incarnation, now, out);
   if (m.beats.news || m.detector.resumedAt !== null) wake(m, now);
@@ -104,27 +111,27 @@ export function heard(m: Membership, from: Sender, { tag, number, isToAll }: Sho
 }
 
 /** Takes in a control message from another node. The caller has passed the message's packet to {@link heard} before. */
-export function receive(m: Membership, from: Sender, message: ControlMessage, now: Millis, out: Outputs): void {
+export function receive(m: Control, from: Sender, message: ControlMessage, now: Millis, out: Outputs): void {
   if (m.phase.kind === 'over' || from.incarnation === m.options.incarnation) return;
   awaken(m, now, out);
   if (isRestart(message)) receiveRestart(m, from, message, now, out);
   else if (isRelayed(message)) receiveRelayed(m, from, message, now, out);
   else if (!isInward(message)) receiveOutward(m, from, message, now, out);
-  else if (message.domain === m.state?.id) receiveInward(m, from, message, now, out);
+  else if (message.domain === m.config?.id) receiveInward(m, from, message, now, out);
 }
 
-function receiveRelayed(m: Membership, from: Sender, message: RelayedMessage, now: Millis, out: Outputs): void {
-  if (message.domain !== (m.phase.kind === 'joining' ? m.phase.domain : m.state?.id)) return;
+function receiveRelayed(m: Control, from: Sender, message: RelayedMessage, now: Millis, out: Outputs): void {
+  if (message.domain !== (m.phase.kind === 'joining' ? m.phase.domain : m.config?.id)) return;
   if (message.kind === 'poll') onPoll(m, from, message, now, out);
   else if (message.kind === 'answer') onAnswer(m, from, message, now);
   else onAlarm(m, from, message, now);
   if (m.beats.news) wake(m, now);
 }
 
-function receiveOutward(m: Membership, from: Sender, message: OutwardMessage, now: Millis, out: Outputs): void {
+function receiveOutward(m: Control, from: Sender, message: OutwardMessage, now: Millis, out: Outputs): void {
   switch (message.kind) {
     case 'hello':
-      return m.phase.kind === 'seeking' ? noteCandidate(m.phase, from, now) : onHello(m, from, message, now, out);
+      return m.phase.kind === 'discovering' ? noteCandidate(m.phase, from, now) : onHello(m, from, message, now, out);
     case 'invitation':
       return onInvitation(m, message, now);
     case 'challenge':
@@ -141,7 +148,7 @@ function receiveOutward(m: Membership, from: Sender, message: OutwardMessage, no
   }
 }
 
-function receiveInward(m: Membership, from: Sender, message: InwardMessage, now: Millis, out: Outputs): void {
+function receiveInward(m: Control, from: Sender, message: InwardMessage, now: Millis, out: Outputs): void {
   stepInward(m, from, message, now, out);
   // among many nodes, the next tick looks once at all that they want
   if ((message.kind === 'offer' || message.kind === 'request') && isCrowd(m)) wake(m, now);
@@ -149,11 +156,11 @@ function receiveInward(m: Membership, from: Sender, message: InwardMessage, now:
   else propose(m, now, out);
 }
 
-function isCrowd({ state, admission }: Membership): boolean {
-  return (state?.nodes.length ?? 0) + admission.offers.size > smallDomainMax;
+function isCrowd({ config, admission }: Control): boolean {
+  return (config?.nodes.length ?? 0) + admission.offers.size > smallDomainMax;
 }
 
-function stepInward(m: Membership, from: Sender, message: InwardMessage, now: Millis, out: Outputs): void {
+function stepInward(m: Control, from: Sender, message: InwardMessage, now: Millis, out: Outputs): void {
   switch (message.kind) {
     case 'offer':
       return onOffer(m, message, now, out);
@@ -169,14 +176,14 @@ function stepInward(m: Membership, from: Sender, message: InwardMessage, now: Mi
     case 'rejected':
       return onVote(m, from, message, now, out);
     case 'decided':
-      return onDecrees(m, [message.decree], now, out);
+      return onConfigChanges(m, [message.configChange], now, out);
     case 'force':
       return onForce(m, from, message, out);
     case 'ask':
       return onAsk(m, from, message, now, out);
-    case 'decrees':
-      if (m.state && hasForked(m, message.decrees)) return refuseDirectory(m, m.state, m.state.id, out);
-      return onDecrees(m, message.decrees, now, out);
+    case 'config-changes':
+      if (m.config && hasForked(m, message.configChanges)) return refuseDirectory(m, m.config, m.config.id, out);
+      return onConfigChanges(m, message.configChanges, now, out);
     case 'forgotten':
       return onForgotten(m, message, out);
     default:
@@ -186,28 +193,28 @@ function stepInward(m: Membership, from: Sender, message: InwardMessage, now: Mi
 
 /** Takes in a heartbeat. True if it reports a new suspect, so that there may be something to propose. */
 function onHeartbeat(
-  m: Membership,
+  m: Control,
   from: Sender,
   message: ControlMessageOf<'heartbeat'>,
   now: Millis,
   out: Outputs,
 ): boolean {
-  if (m.state === null || message.domain !== m.state.id) {
-    const sighting = sight(m, message, now);
-    const own = m.state === null ? m.estate?.state : null;
+  if (m.config === null || message.domain !== m.config.id) {
+    const discoveredDomain = noteDomain(m, message, now);
+    const own = m.config === null ? m.recovered?.config : null;
     const isOfMember = (m.peers.get(from.incarnation)?.tag ?? 0) !== 0;
-    if (own && own.id !== message.domain && sighting?.standing && isOfMember)
-      answerOtherFounding(m, own, from, now, out);
-    if (sighting) fetchSuccessor(m, from, message.domain, sighting, out);
+    if (own && own.id !== message.domain && discoveredDomain?.precedence && isOfMember)
+      answerOtherLineage(m, own, from, now, out);
+    if (discoveredDomain) fetchSuccessor(m, from, message.domain, discoveredDomain, out);
     return false;
   }
-  if (!m.isWritten && message.standing?.isWritten) takeWritten(m);
-  const node = nodeByIncarnation(m.state, from.incarnation);
+  if (!m.isWritten && message.precedence?.isWritten) takeWritten(m);
+  const node = nodeByIncarnation(m.config, from.incarnation);
   if (node !== undefined) {
     const peer = peerOf(m, node, now);
     peer.lag = message.lag;
     peer.strangers = message.strangers;
-    if (node === m.state.nodes[0] && isLarge(m.state) && message.suspected.length === 0) beatAlong(m, now);
+    if (node === m.config.nodes[0] && isLarge(m.config) && message.suspected.length === 0) beatAlong(m, now);
   } else beatBack(m, from, message.number, now, out);
   return node !== undefined && takeReport(m, node, message.suspected, now, out);
 }
@@ -215,7 +222,7 @@ function onHeartbeat(
 /**
  * Does what is due. The caller calls this at {@link nextTick} or later. `behind`: the caller still has packets to read.
  */
-export function tick(m: Membership, now: Millis, out: Outputs, behind = false): void {
+export function tick(m: Control, now: Millis, out: Outputs, behind = false): void {
   if (m.phase.kind === 'over') return;
   awaken(m, now, out);
   // a tick comes at least this often, so that this process can tell its own pauses from the silence of others
@@ -224,15 +231,15 @@ export function tick(m: Membership, now: Millis, out: Outputs, behind = false): 
     // the queued packets may also show a domain to join
     noteBacklog(m.detector, m.options.heartbeat, now);
     wake(m, m.detector.judgeFrom);
-  } else if (m.phase.kind === 'seeking') seek(m, m.phase, now, out);
+  } else if (m.phase.kind === 'discovering') discover(m, m.phase, now, out);
   else if (m.phase.kind === 'joining') join(m, m.phase, now, out);
-  if (!behind) callRoll(m, now, out);
+  if (!behind) runRecoveryRound(m, now, out);
   probeDue(m, now, out);
   judge(m, now, out);
   askForDeaths(m, now, out);
   yieldToStronger(m, now, out);
   keepForcing(m, now, out);
-  outlive(m, now, out);
+  surviveAlone(m, now, out);
   reviewHolders(m, now, out);
   request(m, now, out);
   propose(m, now, out);
@@ -246,21 +253,21 @@ export function tick(m: Membership, now: Millis, out: Outputs, behind = false): 
 }
 
 /** Takes in the result of a probe. */
-export function noteProbe(m: Membership, address: string, found: Found, now: Millis): void {
+export function noteProbe(m: Control, address: string, found: Found, now: Millis): void {
   noteDeserted(m, address, found, now);
   if (m.phase.kind === 'joining') noteContact(m, m.phase, address, found, now);
   else noteReach(m, address, found, now);
 }
 
 /** Takes in what the machine shows of other processes that have the domain open. */
-export function noteSight(m: Membership, found: Found, now: Millis, out: Outputs): void {
-  noteStandstill(m, found, now);
-  if (m.phase.kind === 'seeking') noteLocalProbe(m, m.phase, found, now, out);
+export function onLocalProbe(m: Control, found: Found, now: Millis, out: Outputs): void {
+  noteStall(m, found, now);
+  if (m.phase.kind === 'discovering') noteLocalProbe(m, m.phase, found, now, out);
   else if (m.phase.kind === 'member' && found === 'somebody') noteSought(m, now);
 }
 
 /** A member of this node has applied a write. The others hear of that at once, since it decides when domains meet. */
-export function noteWritten(m: Membership, now: Millis): void {
+export function noteWritten(m: Control, now: Millis): void {
   if (m.isWritten) return;
   takeWritten(m);
   m.beats.news = true;
@@ -268,16 +275,16 @@ export function noteWritten(m: Membership, now: Millis): void {
 }
 
 /** When `tick` is due. */
-export function nextTick(m: Membership): Millis {
+export function nextTick(m: Control): Millis {
   return m.wakeAt;
 }
 
 /** Notes that a packet to all went out, so that no heartbeat is due. */
-export function multicastSent(m: Membership, now: Millis): void {
+export function multicastSent(m: Control, now: Millis): void {
   m.beats.lastMulticast = now;
 }
 
-function awaken(m: Membership, now: Millis, out: Outputs): void {
+function awaken(m: Control, now: Millis, out: Outputs): void {
   if (!awake(m.detector, now)) return;
   if (m.detector.resumedAt === now) noteWanted(m, now);
   doubtOneself(m, now, out);
@@ -287,15 +294,15 @@ function awaken(m: Membership, now: Millis, out: Outputs): void {
 }
 
 /** Forgets the nodes that have nothing to do with this one any more. */
-function prune(m: Membership, now: Millis): void {
+function prune(m: Control, now: Millis): void {
   if (now - m.lastPruned < m.options.timeout) return;
   m.lastPruned = now;
-  if (m.phase.kind !== 'joining') forgetSightings(m, now);
+  if (m.phase.kind !== 'joining') forgetDiscoveredDomains(m, now);
   forgetWithdrawals(m, now);
   forgetProbes(m, now);
-  const holders = new Set(holdersOf(m.state).map(({ id }) => incarnationOf(id)));
+  const holders = new Set(holdersOf(m.config).map(({ id }) => incarnationOf(id)));
   for (const [incarnation, peer] of m.peers) {
     if (now - silentSince(peer) < lastResort(m) || holders.has(incarnation)) continue;
-    if (m.state === null || nodeByIncarnation(m.state, incarnation) === undefined) m.peers.delete(incarnation);
+    if (m.config === null || nodeByIncarnation(m.config, incarnation) === undefined) m.peers.delete(incarnation);
   }
 }

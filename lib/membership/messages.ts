@@ -2,11 +2,11 @@
  * The messages between control planes, and their binary form.
  *
  * Every message names its domain in full, since the packet header has only a tag of 32 bits. The header also tells the
- * sender's incarnation and the number of its state.
+ * sender's incarnation and the number of its configuration.
  */
 import {
-  changesPerDecreeMax,
-  decreesPerMessageMax,
+  changesPerProposalMax,
+  configChangesPerMessageMax,
   helloPaddingBytes,
   lagMax,
   nodesMax,
@@ -14,12 +14,24 @@ import {
 } from '../limits.js';
 import type { Reader } from '../wire/bytes.js';
 import { withCapabilities } from '../wire/capabilities.js';
-import { blob, bool, list, nullable, oneOf, struct, text, uint, union, type Codec, type Of } from '../wire/schema.js';
+import {
+  blob,
+  bool,
+  list,
+  nullable,
+  oneOf,
+  struct,
+  text,
+  uint,
+  union,
+  type WireCodec,
+  type Of,
+} from '../wire/schema.js';
 import { bytesOf, forms } from './forms.js';
-import { scoreMax, scoreOf, standingWith, type Standing } from './others.js';
+import { scoreMax, scoreOf, precedenceWith, type Precedence } from './peers.js';
 
 const { name, address, groupName, number, incarnation, id, domain, version, rules } = forms;
-const { profileFields, change, decree, state, ballot, vote, ledger } = forms;
+const { profileFields, change, configChange, config, ballot, vote, ledger } = forms;
 
 const spelledHeartbeat = struct({
   domain,
@@ -30,26 +42,26 @@ const spelledHeartbeat = struct({
   strangers: list(incarnation, nodesMax),
 });
 
-/** What a heartbeat says about the rank of its domain: see `standing.ts`. Earlier releases say less, or nothing. */
+/** What a heartbeat says about the rank of its domain: see `precedence.ts`. Earlier releases say less, or nothing. */
 export interface Ranking {
-  readonly standing?: Standing | undefined;
+  readonly precedence?: Precedence | undefined;
   /** True if the domain has lasted for a while. */
-  readonly isSeasoned?: boolean;
+  readonly isEstablished?: boolean;
   /** True if it has durable groups. */
-  readonly isKeeping?: boolean;
+  readonly hasDurableGroups?: boolean;
 }
 
 /** A heartbeat has one form for ever. So its ranking travels among the strangers, as numbers that no node has. */
-const unseasoned = Number.MAX_SAFE_INTEGER;
-const seasoned = unseasoned - 1;
-const keeping = unseasoned - 2;
-const firstScore = unseasoned - 2 ** 16;
+const unestablished = Number.MAX_SAFE_INTEGER;
+const established = unestablished - 1;
+const durability = unestablished - 2;
+const firstScore = unestablished - 2 ** 16;
 
-const heartbeat: Codec<Of<typeof spelledHeartbeat> & Ranking> = {
+const heartbeat: WireCodec<Of<typeof spelledHeartbeat> & Ranking> = {
   write: (w, value) => {
-    const ranking = value.standing ? [firstScore + scoreOf(value.standing)] : [];
-    if (value.isSeasoned !== undefined) ranking.push(value.isSeasoned ? seasoned : unseasoned);
-    if (value.isKeeping) ranking.push(keeping);
+    const ranking = value.precedence ? [firstScore + scoreOf(value.precedence)] : [];
+    if (value.isEstablished !== undefined) ranking.push(value.isEstablished ? established : unestablished);
+    if (value.hasDurableGroups) ranking.push(durability);
     spelledHeartbeat.write(w, { ...value, strangers: [...ranking, ...value.strangers].slice(0, nodesMax) });
   },
   read: (r) => {
@@ -59,9 +71,11 @@ const heartbeat: Codec<Of<typeof spelledHeartbeat> & Ranking> = {
     return {
       ...value,
       strangers: said.filter((one) => one < firstScore),
-      ...(score !== undefined && { standing: standingWith(score - firstScore) }),
-      ...((said.includes(seasoned) || said.includes(unseasoned)) && { isSeasoned: said.includes(seasoned) }),
-      ...(said.includes(keeping) && { isKeeping: true }),
+      ...(score !== undefined && { precedence: precedenceWith(score - firstScore) }),
+      ...((said.includes(established) || said.includes(unestablished)) && {
+        isEstablished: said.includes(established),
+      }),
+      ...(said.includes(durability) && { hasDurableGroups: true }),
     };
   },
 };
@@ -73,7 +87,7 @@ const heartbeat: Codec<Of<typeof spelledHeartbeat> & Ranking> = {
 const lasting = {
   /** To all: I look for a domain. The message is padded if an answer may not be larger than what it answers. */
   hello: struct({ name, address, padding: blob(helloPaddingBytes) }),
-  /** To a seeker: here is a domain; `size` as in a heartbeat. Offer yourself to its proposer. */
+  /** To a discovering node: here is a domain; `size` as in a heartbeat. Offer yourself to its proposer. */
   invitation: struct({ domain, number, size: uint(nodesMax), proposer: id, address }),
   /** To a joiner: this domain refuses you for good, and why. */
   refusal: struct({ domain, why: text(reasonBytesMax) }),
@@ -108,41 +122,42 @@ const lasting = {
 } as const;
 
 /**
- * To joiners, which are members from then on: the state, and the decrees that led to it. A joiner passes the decrees on
- * to nodes that know less.
+ * To joiners, which are members from then on: the configuration, and the configuration changes that led to it. A joiner
+ * passes the changes on to nodes that know less.
  */
-const entry = { welcome: struct({ state, decrees: list(decree, decreesPerMessageMax) }) } as const;
+const entry = { welcome: struct({ config, configChanges: list(configChange, configChangesPerMessageMax) }) } as const;
 
 /** The messages to the nodes of the domain that they name. */
 const inward = {
-  /** To the proposer: changes that concern me; `at` is the state that I see. */
-  request: struct({ domain, at: number, changes: list(change, changesPerDecreeMax) }),
+  /** To the proposer: changes that concern me; `at` is the configuration that I see. */
+  request: struct({ domain, at: number, changes: list(change, changesPerProposalMax) }),
   /** To a node: the domain does not let you into this group, and why. */
   'group-refusal': struct({ domain, group: groupName, why: text(reasonBytesMax) }),
   /**
-   * Phase one. Like `accept`, the message brings the previous decree. An acceptor learns that decree before it votes.
+   * Phase one. Like `accept`, the message brings the previous configuration change. An acceptor learns that change
+   * before it votes.
    */
-  prepare: struct({ domain, number, ballot, previous: nullable(decree) }),
+  prepare: struct({ domain, number, ballot, previous: nullable(configChange) }),
   promise: struct({ domain, number, ballot, accepted: nullable(vote) }),
   /** Phase two. */
-  accept: struct({ domain, number, ballot, decree, previous: nullable(decree) }),
+  accept: struct({ domain, number, ballot, configChange, previous: nullable(configChange) }),
   accepted: struct({ domain, number, ballot }),
   /** The answer to a ballot that is too low. It names the higher ballot that the acceptor has promised. */
   rejected: struct({ domain, number, ballot }),
   /** To all: this is decided. */
-  decided: struct({ domain, decree }),
+  decided: struct({ domain, configChange }),
   /**
-   * An operator says that these nodes go on by themselves. The message goes to the node that founds the domain anew,
-   * and from there to the others.
+   * An operator says that these nodes go on by themselves. The message goes to the node that bootstraps the domain
+   * anew, and from there to the others.
    */
-  force: struct({ domain, number, nodes: list(name, nodesMax), founder: id }),
-  /** Which decrees come after this number? */
+  force: struct({ domain, number, nodes: list(name, nodesMax), bootstrapper: id }),
+  /** Which configuration changes come after this number? */
   ask: struct({ domain, after: number }),
-  /** The decided decrees, in order. */
-  decrees: struct({ domain, decrees: list(decree, decreesPerMessageMax) }),
+  /** The decided configuration changes, in order. */
+  'config-changes': struct({ domain, configChanges: list(configChange, configChangesPerMessageMax) }),
   /**
-   * To a node that is behind: I have forgotten the decrees that you lack. `number` is the number of my state, and
-   * `member` tells whether you are in it.
+   * To a node that is behind: I have forgotten the configuration changes that you lack. `number` is the number of my
+   * configuration, and `member` tells whether you are in it.
    */
   forgotten: struct({ domain, number, member: oneOf('in', 'out') }),
 } as const;
@@ -151,31 +166,31 @@ const who = withCapabilities(struct({ ...profileFields, rules }));
 
 /** The messages of domains in which nodes have folders: see `restart/`. Release 0.1.0 drops them. */
 const restart = {
-  /** To all: I have restarted with this state; who is there? With an `attempt`, to one node: promise, or vote. */
-  call: struct({ domain, number, who, attempt: nullable(struct({ ballot, decree: nullable(decree) })) }),
-  /** The answer to a call: my state, the lives for which I vote, and my votes. */
+  /** To all: I have restarted with this configuration; who is there? With an `attempt`, to one node: promise, or vote. */
+  call: struct({ domain, number, who, attempt: nullable(struct({ ballot, configChange: nullable(configChange) })) }),
+  /** The answer to a call: my configuration, the incarnations for which I vote, and my votes. */
   present: struct({
     domain,
     number,
     who,
     isOutside: bool,
-    lives: list(incarnation, nodesMax),
+    incarnations: list(incarnation, nodesMax),
     promised: ballot,
     accepted: nullable(vote),
   }),
-  /** Send me your state. */
+  /** Send me your configuration. */
   fetch: struct({ domain, who, proof: uint() }),
   /** Fetch it again with this number. */
   prove: struct({ domain, proof: uint() }),
-  /** A state with its ledger. It also takes the place of a `welcome` where the ledger is not empty. */
-  legacy: struct({ state, decrees: list(decree, decreesPerMessageMax), ledger }),
-  /** To a caller or a survivor: nobody will bring this founding back. */
+  /** A configuration with its ledger. It also takes the place of a `welcome` where the ledger is not empty. */
+  'config-snapshot': struct({ config, configChanges: list(configChange, configChangesPerMessageMax), ledger }),
+  /** To a caller or a survivor: nobody will bring this lineage back. */
   ended: struct({ domain }),
 } as const;
 
 /** Signs of life that the oldest node relays: see `relaying.ts`. Nobody sends them beside a node of release 0.1.0. */
 const relayed = {
-  /** To all: who is there? These nodes have answered these polls, in these states. */
+  /** To all: who is there? These nodes have answered these polls, in these configurations. */
   poll: struct({
     domain,
     round: uint(),
@@ -187,7 +202,7 @@ const relayed = {
   alarm: struct({ domain, suspected: list(incarnation, nodesMax) }),
 } as const;
 
-type Spoken<T extends Readonly<Record<string, Codec<unknown>>>> = {
+type Spoken<T extends Readonly<Record<string, WireCodec<unknown>>>> = {
   [K in keyof T]: { readonly kind: K } & Of<T[K]>;
 }[keyof T];
 
@@ -203,7 +218,7 @@ export type ControlMessage =
   | RestartMessage
   | RelayedMessage;
 
-/** A message of a roll call. */
+/** A message of a recovery round. */
 export type RestartMessage = Spoken<typeof restart>;
 /** A message about signs of life among many nodes. */
 export type RelayedMessage = Spoken<typeof relayed>;
@@ -215,7 +230,7 @@ export function isInward(message: ControlMessage): message is InwardMessage {
   return message.kind in inward || message.kind === 'offer';
 }
 
-/** True if a message belongs to a roll call. */
+/** True if a message belongs to a recovery round. */
 export function isRestart(message: ControlMessage): message is RestartMessage {
   return message.kind in restart;
 }
@@ -226,7 +241,13 @@ export function isRelayed(message: ControlMessage): message is RelayedMessage {
 }
 
 /** How a control message is written, read and bounded. */
-export const controlMessage: Codec<ControlMessage> = union({ ...lasting, ...entry, ...inward, ...restart, ...relayed });
+export const controlMessage: WireCodec<ControlMessage> = union({
+  ...lasting,
+  ...entry,
+  ...inward,
+  ...restart,
+  ...relayed,
+});
 
 /** True if a node can read the next message whatever the version of its packet. */
 export function isLasting(r: Reader): boolean {

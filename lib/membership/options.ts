@@ -1,13 +1,13 @@
 /** The options of a node that the control plane reads. */
-import type { DecreeNumber, DomainId, Incarnation, Millis } from '../ids.js';
+import type { ConfigNumber, DomainId, Incarnation, Millis } from '../ids.js';
 import type { Authorize } from './authorizing.js';
 import type { Sequel } from './phase.js';
 import type { Versions } from './protocol.js';
 import type { Votes } from './restart/votes-form.js';
-import type { Rules } from './state.js';
+import type { Rules } from './configuration.js';
 
-/** What one life of a process passes to the next: see `restart/votes.ts`. */
-export interface FormerLife extends Sequel {
+/** What one incarnation of a process passes to the next: see `restart/votes.ts`. */
+export interface FormerIncarnation extends Sequel {
   /** Null if the folder keeps them. */
   readonly votes: Votes | null;
   /** True if the history that the process belongs to has confirmed writes. */
@@ -15,7 +15,7 @@ export interface FormerLife extends Sequel {
 }
 
 /** The identity of a node, and how long it waits for others. */
-export interface MembershipOptions {
+export interface ControlOptions {
   /** The node's name, unique among the living of the domain. */
   readonly name: string;
   readonly incarnation: Incarnation;
@@ -35,9 +35,9 @@ export interface MembershipOptions {
    * of more members than this, the sequencer gathers the acknowledgements.
    */
   readonly relayAbove: number;
-  /** How long a node looks for a domain before it founds one. */
+  /** How long a node looks for a domain before it bootstraps one. */
   readonly discovery: Millis;
-  /** How long it looks where the system cannot tell whether there is a process that merely stands still. */
+  /** How long it looks where the system cannot tell whether there is a process that merely stalls. */
   readonly discoveryMax: Millis;
   /** No group forms before this many nodes are in. */
   readonly minimumNodes: number;
@@ -73,20 +73,20 @@ export interface MembershipOptions {
    * all nodes.
    */
   readonly minimumWeight: number;
-  /** True if the node founds its domain at once, without a look at others, because an operator has forced it on. */
-  readonly founds: boolean;
-  /** What the last life of this process has passed on, if there was one. */
-  readonly former?: FormerLife | undefined;
-  /** Only for the core of a side: the id of the side, should this core found one. */
-  readonly founding?: DomainId;
-  /** Only for the core of a side: the last state of each founding that this incarnation was in before, by tag. */
-  readonly stays?: ReadonlyMap<number, DecreeNumber>;
+  /** True if the node bootstraps its domain at once, without a look at others, because an operator has forced it on. */
+  readonly bootstraps: boolean;
+  /** What the last incarnation of this process has passed on, if there was one. */
+  readonly former?: FormerIncarnation | undefined;
+  /** Only for the core of a component: the id of the component, should this core bootstrap one. */
+  readonly lineage?: DomainId;
+  /** Only for the core of a component: the last configuration of each lineage that this incarnation was in before, by tag. */
+  readonly stays?: ReadonlyMap<number, ConfigNumber>;
   /** The seed for the few things that the node draws by chance (who retries first). */
   readonly seed: number;
 }
 
 /** The rules that this node wants for its domain. */
-export function rulesOf({ options }: { readonly options: MembershipOptions }): Rules {
+export function rulesOf({ options }: { readonly options: ControlOptions }): Rules {
   const { quorum, minimumWeight, heartbeat, timeout } = options;
   return quorum === 'majority'
     ? { quorum, minimumWeight, heartbeat: 0, timeout: 0 }

@@ -1,11 +1,11 @@
 /** What the control plane asks of its caller: messages to send, probes to make, and news for the data plane. */
 import type { Incarnation, NodeId } from '../ids.js';
 import type { ControlMessage } from './messages.js';
-import type { Decree, DomainState, Seat } from './state.js';
+import type { ConfigChange, Config, Seat } from './configuration.js';
 
 /**
- * What the next life of a node does after an operator has ended this one: `found` founds the domain anew, `join` joins
- * the new domain. Both keep their states.
+ * What the next incarnation of a node does after an operator has ended this one: `found` bootstraps the domain anew,
+ * `join` joins the new domain. Both keep their states.
  */
 export type Forced = 'found' | 'join';
 
@@ -24,21 +24,22 @@ export interface Sender {
 }
 
 /** What the control plane wants its caller to do or to know, in order. */
-export type MembershipOutput =
+export type ControlOutput =
   | { readonly kind: 'send'; readonly to: Destination; readonly message: ControlMessage }
   /**
-   * The domain's next state, which always contains this node. There is one such output for each decree, in order and
-   * without a gap. For the first state of a node, which the node learns whole, `decree` is null.
+   * The domain's next configuration, which always contains this node. There is one such output for each configuration
+   * change, in order and without a gap. For the first configuration of a node, which the node learns whole,
+   * `configChange` is null.
    */
-  | { readonly kind: 'installed'; readonly state: DomainState; readonly decree: Decree | null }
+  | { readonly kind: 'installed'; readonly config: Config; readonly configChange: ConfigChange | null }
   /** This node is in the domain. Comes right after its first `installed`. */
   | { readonly kind: 'joined' }
   /**
-   * The domain goes on without this node, so the node's data plane stops at once. `state` is the first state without
-   * this node or, if the node cannot get that one any more, the last state with it. The control plane goes on serving
-   * until `restart`.
+   * The domain goes on without this node, so the node's data plane stops at once. `config` is the first configuration
+   * without this node or, if the node cannot get that one any more, the last configuration with it. The control plane
+   * goes on serving until `restart`.
    */
-  | { readonly kind: 'excluded'; readonly why: string; readonly state: DomainState }
+  | { readonly kind: 'excluded'; readonly why: string; readonly config: Config }
   /** A graceful leave is complete. */
   | { readonly kind: 'left' }
   /** This incarnation has ended. Another one may start. `isDisplaced`: its writes have lost against another history. */
@@ -59,7 +60,7 @@ export type MembershipOutput =
   /** Find out whether a process listens at this address. `noteProbe` takes the answer. */
   | { readonly kind: 'probe'; readonly to: string; readonly isKnown?: boolean }
   /**
-   * Find out whether a process of this machine has the domain open and has not read the earlier packets. `noteSight`
+   * Find out whether a process of this machine has the domain open and has not read the earlier packets. `onLocalProbe`
    * takes the answer.
    */
   | { readonly kind: 'look' }
@@ -71,7 +72,7 @@ export type MembershipOutput =
     };
 
 /** The list to which the functions of the control plane add their outputs. */
-export type Outputs = MembershipOutput[];
+export type Outputs = ControlOutput[];
 
 /** Sends to one node. */
 export function unicast(to: Seat, message: ControlMessage, out: Outputs, again = false): void {

@@ -1,40 +1,40 @@
 /** The parts of the control plane's record (`control.ts`), as plain data. Each names the file that assigns it. */
-import type { DecreeNumber, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
+import type { ConfigNumber, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
 import type { Found } from './found.js';
-import type { Offer, Poll } from './others.js';
-import type { GroupSettings } from './state.js';
+import type { JoinOffer, LivenessPoll } from './peers.js';
+import type { GroupSettings } from './configuration.js';
 
 /** This node's progress through the configurations: `learning.ts`, and `catching-up.ts` while it is behind. */
 export interface Learner {
-  /** When this node came into its state. */
+  /** When this node came into its configuration. */
   movedAt: Millis;
   /** When this node's domain begins to count as one that has lasted for a while. */
-  seasonedFrom: Millis;
-  /** The node that has shown a higher number, and when this node requests decrees from it. */
+  establishedFrom: Millis;
+  /** The node that has shown a higher number, and when this node requests configuration changes from it. */
   ask: { to: Incarnation; at: Millis } | null;
-  /** Since when this node has been behind without learning a decree; null if it is not behind. */
+  /** Since when this node has been behind without learning a configuration change; null if it is not behind. */
   behindSince: Millis | null;
 }
 
 /** The pace of this node's ballots: `backoff.ts`. */
-export interface Backoff {
+export interface BallotBackoff {
   /** This node starts no new ballot before this time, since another node is proposing or was faster. */
   quietUntil: Millis;
-  /** How often this node has proposed the next decree in vain. */
+  /** How often this node has proposed the next configuration change in vain. */
   attempts: number;
   /** When this node repeats its current proposal. */
   retryAt: Millis;
 }
 
 /** What this node wants from its domain: `requesting.ts`. */
-export interface Wishes {
+export interface PendingChanges {
   /** The groups that it wants to be in. */
   readonly wanted: Map<string, Want>;
   /**
-   * The groups that this node has asked to leave, each with the state in which it asked. Infinity: the node leaves even
-   * if the group's view changes.
+   * The groups that this node has asked to leave, each with the configuration in which it asked. Infinity: the node
+   * leaves even if the group's view changes.
    */
-  readonly left: Map<string, DecreeNumber>;
+  readonly left: Map<string, ConfigNumber>;
   /** The views in which this node has sent a barrier, by group. */
   readonly barriers: Map<string, ViewId>;
   /** The groups that it has to leave and to join for that, and the holders that it wants released. */
@@ -43,7 +43,7 @@ export interface Wishes {
   readonly releases: Set<NodeId>;
   /** True if this node will leave the domain once it is out of its groups. */
   isLeaving: boolean;
-  /** When this node sends its wishes again, and how often it has sent them. */
+  /** When this node sends its pending changes again, and how often it has sent them. */
   requestAt: Millis;
   requestTries: number;
 }
@@ -52,17 +52,17 @@ export interface Wishes {
 export interface Want {
   readonly settings: GroupSettings;
   /**
-   * A membership that began by this decree or an earlier one belongs to a previous life in the group. It has to end
-   * first.
+   * A membership that began by this configuration change or an earlier one belongs to a previous incarnation in the
+   * group. It has to end first.
    */
-  readonly after: DecreeNumber;
+  readonly after: ConfigNumber;
 }
 
 /** The nodes that want to join: `admitting.ts`. */
 export interface Admission {
   /** When this node last heard another one that looks for a domain. */
   soughtAt: Millis;
-  readonly offers: Map<Incarnation, Offer>;
+  readonly offers: Map<Incarnation, JoinOffer>;
   /** The nodes that have withdrawn their offers, and when. Earlier offers of theirs may still arrive. */
   readonly withdrawn: Map<Incarnation, Millis>;
   /** The numbers that this node has sent to the addresses of joiners. Insertion order is age. */
@@ -84,7 +84,7 @@ export interface LastCopy {
   readonly leavers: Set<NodeId>;
 }
 
-/** What the nodes say of each other: `judging.ts`. */
+/** What the nodes say of each other: `suspicion.ts`. */
 export interface Suspicion {
   /** The suspects that each node reports, and since when it does. */
   readonly reports: Map<NodeId, Map<NodeId, Millis>>;
@@ -94,7 +94,7 @@ export interface Suspicion {
 
 /** What the operating system has said: `deaths.ts`. */
 export interface Deaths {
-  /** The nodes of the state whose deaths are confirmed and count. */
+  /** The nodes of the configuration whose deaths are confirmed and count. */
   readonly confirmed: Set<NodeId>;
   /** When this node next asks the system about deaths. */
   confirmAt: Millis;
@@ -103,10 +103,10 @@ export interface Deaths {
   lastLook: { readonly found: Found; readonly at: Millis } | null;
 }
 
-/** The connections by which this node tests others: `tether.ts`. */
+/** The connections by which this node tests others: `liveness-connections.ts`. */
 export interface Probing {
-  /** The addresses to which this node wants tethers. */
-  tethered: readonly string[];
+  /** The addresses to which this node wants liveness connections. */
+  livenessAddresses: readonly string[];
   /** When this node next probes an absent node's address, and when it last found nobody there. */
   readonly probes: Map<string, { dueAt: Millis; desertedAt: Millis }>;
 }
@@ -121,11 +121,11 @@ export interface Beats {
   news: boolean;
 }
 
-/** This node's part in relaying signs of life: `relaying.ts` and `excuses.ts`. */
+/** This node's part in relaying signs of life: `relaying.ts` and `exemptions.ts`. */
 export interface Relay {
-  /** The first of the relayed states that this node has been in since it was in another; null in another. */
-  since: DecreeNumber | null;
-  /** True once no node that watches this one can be in a state before `since`. */
+  /** The first of the relayed configurations that this node has been in since it was in another; null in another. */
+  since: ConfigNumber | null;
+  /** True once no node that watches this one can be in a configuration before `since`. */
   isKnown: boolean;
   /** Another node may expect heartbeats until this time. */
   wantedUntil: Millis;
@@ -141,7 +141,7 @@ export interface Relay {
   unnamed: number;
   latestNamed: number;
   /** At the oldest node: its last polls, when the next is due, and the last poll that each node has answered since. */
-  readonly polls: Poll[];
+  readonly polls: LivenessPoll[];
   pollAt: Millis;
   readonly answers: Map<Incarnation, number>;
 }

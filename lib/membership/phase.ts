@@ -10,17 +10,17 @@
  * `bootstrap.ts` has the steps of the first two phases, and `learning.ts` those of the last two. A node that has recovered
  * acceptor state also runs recovery rounds (`restart/`), in any of the first three.
  */
-import type { DecreeNumber, DomainId, Incarnation, Millis } from '../ids.js';
+import type { ConfigNumber, DomainId, Incarnation, Millis } from '../ids.js';
 import type { Found } from './found.js';
-import type { MembershipOutput, Outputs } from './outputs.js';
-import type { Holder, NodeInfo } from './state.js';
+import type { ControlOutput, Outputs } from './outputs.js';
+import type { Holder, NodeInfo } from './configuration.js';
 
 /** The phase of an incarnation. */
-export type Phase = Seeking | Joining | InDomain | Departing | Over;
+export type Phase = Discovering | Joining | InDomain | Departing | Over;
 
 /** The node says hello, and listens for a domain. */
-export interface Seeking {
-  readonly kind: 'seeking';
+export interface Discovering {
+  readonly kind: 'discovering';
   /** When the node began to listen, moved on by the time that its process was stalled. */
   since: Millis;
   /** When this node last heard of a domain, or began to listen. */
@@ -30,14 +30,14 @@ export interface Seeking {
   helloAt: Millis;
   /** When this node last heard each of the others that look for a domain. */
   readonly candidates: Map<Incarnation, Millis>;
-  sight: Sight;
+  localProbe: LocalProbe;
 }
 
 /**
  * What this machine shows of other processes that have the domain open, and since when. `silence`: the machine cannot
  * tell.
  */
-interface Sight {
+interface LocalProbe {
   readonly found: Found;
   readonly since: Millis;
   /** True if the log already says that this node waits for such a process. */
@@ -52,7 +52,7 @@ export interface Joining {
   readonly kind: 'joining';
   readonly domain: DomainId;
   /** The number of the domain's configuration at the first offer. */
-  readonly seen: DecreeNumber;
+  readonly seen: ConfigNumber;
   /** When this node last heard of any domain. */
   domainHeardAt: Millis;
   /** When the next offer is due, and how many turns there have been. */
@@ -74,9 +74,9 @@ export interface InDomain {
 /** An operator's order to go on without a quorum, while it is being carried out. */
 interface Forcing {
   readonly nodes: readonly string[];
-  /** The node that has to found the domain anew. */
-  readonly founder: NodeInfo;
-  /** When this node tells the founder again. */
+  /** The node that has to bootstrap the domain anew. */
+  readonly bootstrapper: NodeInfo;
+  /** When this node tells the bootstrapper again. */
   at: Millis;
   readonly until: Millis;
 }
@@ -101,7 +101,7 @@ export interface Sequel {
   /** The next lineage waits for these holders. */
   readonly holders: readonly Holder[];
   /** True if this process bootstraps it. */
-  readonly founds: boolean;
+  readonly bootstraps: boolean;
 }
 
 /** What a transition needs of the control plane. For everybody else, `phase` is read-only. */
@@ -112,17 +112,25 @@ interface Phased {
 }
 
 /** The first phase. */
-export function firstPhase(now: Millis): Seeking {
-  const sight: Sight = { found: 'silence', since: now, isTold: false };
-  return { kind: 'seeking', since: now, domainHeardAt: now, lookAt: now, helloAt: now, candidates: new Map(), sight };
+export function firstPhase(now: Millis): Discovering {
+  const localProbe: LocalProbe = { found: 'silence', since: now, isTold: false };
+  return {
+    kind: 'discovering',
+    since: now,
+    domainHeardAt: now,
+    lookAt: now,
+    helloAt: now,
+    candidates: new Map(),
+    localProbe,
+  };
 }
 
 /** The node has chosen a domain, which it has heard in configuration `seen`. */
 export function becomeJoining(
   m: Phased,
-  { domainHeardAt }: Seeking,
+  { domainHeardAt }: Discovering,
   domain: DomainId,
-  seen: DecreeNumber,
+  seen: ConfigNumber,
   now: Millis,
 ): Joining {
   const contact = { address: '', probeAt: now, found: null, at: now };
@@ -140,7 +148,7 @@ export function becomeDeparting(m: Phased, cause: Departing['cause'], why: strin
 }
 
 /** How an incarnation ends. */
-type LastOutput = MembershipOutput & { kind: 'left' | 'restart' | 'refused' };
+type LastOutput = ControlOutput & { kind: 'left' | 'restart' | 'refused' };
 
 /** Ends this incarnation. */
 export function end(m: Phased, output: LastOutput, out: Outputs, sequel?: Sequel): void {
@@ -156,10 +164,10 @@ export function endOrLeave(m: Phased, output: LastOutput, out: Outputs, sequel?:
 
 /** True if the node is in no domain yet. Only then may it inherit votes. */
 export function isOutside({ phase }: Phased): boolean {
-  return phase.kind === 'seeking' || phase.kind === 'joining';
+  return phase.kind === 'discovering' || phase.kind === 'joining';
 }
 
 /** A domain of this name lives, or is about to recover. So a node outside bootstraps none for a while. */
 export function noteDomainHeard({ phase }: Phased, now: Millis): void {
-  if (phase.kind === 'seeking' || phase.kind === 'joining') phase.domainHeardAt = now;
+  if (phase.kind === 'discovering' || phase.kind === 'joining') phase.domainHeardAt = now;
 }

@@ -2,17 +2,17 @@
  * Versions of the protocol: how nodes of different releases can be in one domain.
  *
  * Each node can speak a range of versions, and names them when it offers itself. The domain speaks one version, which
- * is part of its state: the highest version that all its nodes can speak. So no node gets a message that it cannot
- * read. The domain's version only rises. The domain refuses a node that cannot speak it.
+ * is part of its configuration: the highest version that all its nodes can speak. So no node gets a message that it
+ * cannot read. The domain's version only rises. The domain refuses a node that cannot speak it.
  *
- * The version after a decree also counts the nodes of the state before it. So a node that a decree removes can read the
- * message that tells it so. And the other nodes speak a newer version only from a state on that a quorum has decided
- * without the old nodes.
+ * The version after a configuration change also counts the nodes of the configuration before it. So a node that a
+ * change removes can read the message that tells it so. And the other nodes speak a newer version only from a
+ * configuration on that a quorum has decided without the old nodes.
  *
  * Messages between nodes that need not be in one domain keep one form for ever, whatever the version in their packets:
  * see `messages.ts`.
  */
-import type { DomainState, NodeInfo } from './state.js';
+import type { Config, NodeInfo } from './configuration.js';
 
 /** The versions that a node can speak: these two, and all between. */
 export interface Versions {
@@ -31,13 +31,13 @@ export function speaks({ least, most }: Versions, version: number): boolean {
   return least <= version && version <= most;
 }
 
-/** The version that the domain speaks after a decree that turns the nodes `before` into the nodes `after`. */
+/** The version that the domain speaks after a configuration change that turns the nodes `before` into the nodes `after`. */
 export function versionAfter(before: readonly NodeInfo[], after: readonly NodeInfo[]): number {
   return Math.min(...before.map(({ version }) => version), ...after.map(({ version }) => version));
 }
 
 /** Why the domain cannot let in a node of these versions, or null if it can. */
-export function versionFault({ version }: Pick<DomainState, 'version'>, { least, most }: Versions): string | null {
+export function versionFault({ version }: Pick<Config, 'version'>, { least, most }: Versions): string | null {
   if (speaks({ least, most }, version)) return null;
   const own = least === most ? `version ${least}` : `versions ${least} to ${most}`;
   const remedy =

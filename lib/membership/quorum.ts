@@ -19,10 +19,18 @@
  *   that any two such quorums intersect.
  */
 import { incarnationOf, type Incarnation, type NodeId } from '../ids.js';
-import { hasFolder, succeeds, type Decree, type DomainState, type NodeInfo, type Profile, type Seat } from './state.js';
+import {
+  hasFolder,
+  succeeds,
+  type ConfigChange,
+  type Config,
+  type NodeInfo,
+  type Profile,
+  type Seat,
+} from './configuration.js';
 
 /** Nodes by age, and the number of voters that is in force among them. */
-export type Electorate = Pick<DomainState, 'nodes' | 'roster'>;
+export type Electorate = Pick<Config, 'nodes' | 'roster'>;
 
 /** What a node knows of failures. */
 interface Evidence {
@@ -34,14 +42,14 @@ interface Evidence {
 /** An answer in a recovery round: a process, and the incarnations for which it votes. */
 export interface Voice {
   readonly who: Profile;
-  readonly lives: readonly Incarnation[];
+  readonly incarnations: readonly Incarnation[];
 }
 
 // Who votes -------------------------------------------------------------------------------------------------------
 
 /** True if deaths that the operating system confirms count in this configuration. */
-export function confirmsDeaths(state: DomainState | null): boolean {
-  return state?.rules.quorum === 'verified-deaths';
+export function confirmsDeaths(config: Config | null): boolean {
+  return config?.rules.quorum === 'verified-deaths';
 }
 
 /** The smallest majority of so many voters. */
@@ -54,8 +62,8 @@ export function isVoter({ weight }: Pick<NodeInfo, 'weight'>): boolean {
   return weight > 0;
 }
 
-/** The number of voters that is in force in a state; 0 if none is. */
-export function votersOf({ roster }: Pick<DomainState, 'roster'>): number {
+/** The number of voters that is in force in a configuration; 0 if none is. */
+export function votersOf({ roster }: Pick<Config, 'roster'>): number {
   return roster?.voters ?? 0;
 }
 
@@ -75,8 +83,8 @@ export function votingIn(electorate: Electorate): readonly NodeInfo[] {
 }
 
 /** The seats that have a vote. */
-export function votingSeatsOf(state: DomainState): readonly Seat[] {
-  return [...votingIn(state), ...(state.roster?.vacant ?? [])];
+export function votingSeatsOf(config: Config): readonly Seat[] {
+  return [...votingIn(config), ...(config.roster?.vacant ?? [])];
 }
 
 /** How many more voters the domain needs before its first group forms, by the number that this node states. */
@@ -96,13 +104,13 @@ export function weightOf(nodes: readonly Pick<NodeInfo, 'weight'>[]): number {
 }
 
 /** True if nodes weigh enough for groups. */
-export function isHeavy({ rules }: DomainState, nodes: readonly NodeInfo[]): boolean {
+export function isHeavy({ rules }: Config, nodes: readonly NodeInfo[]): boolean {
   return weightOf(nodes) > rules.minimumWeight;
 }
 
 /** True if only these nodes weigh too little, while the whole configuration does not. A new domain may still be light. */
-export function areTooLight(state: DomainState, nodes: readonly NodeInfo[]): boolean {
-  return isHeavy(state, state.nodes) && !isHeavy(state, nodes);
+export function areTooLight(config: Config, nodes: readonly NodeInfo[]): boolean {
+  return isHeavy(config, config.nodes) && !isHeavy(config, nodes);
 }
 
 // Deciding --------------------------------------------------------------------------------------------------------
@@ -121,53 +129,53 @@ function isHalfOrMore(nodes: readonly NodeInfo[], among: (id: NodeId) => boolean
 }
 
 /** True if a phase of Paxos is complete with the nodes that have answered. */
-export function canDecide(m: Evidence, state: DomainState, hasAnswered: (id: NodeId) => boolean): boolean {
-  const isMajority = isQuorum(state, hasAnswered);
-  if (!confirmsDeaths(state)) return isMajority;
-  const missing = state.nodes.filter(({ id }) => !hasAnswered(id)).map(({ id }) => id);
-  return areDead(m, state, missing) || (isMajority && missing.every((id) => m.suspects.has(id)));
+export function canDecide(m: Evidence, config: Config, hasAnswered: (id: NodeId) => boolean): boolean {
+  const isMajority = isQuorum(config, hasAnswered);
+  if (!confirmsDeaths(config)) return isMajority;
+  const missing = config.nodes.filter(({ id }) => !hasAnswered(id)).map(({ id }) => id);
+  return areDead(m, config, missing) || (isMajority && missing.every((id) => m.suspects.has(id)));
 }
 
 /** True if the other nodes can decide without these: they are a quorum, or these are all dead. */
-export function canDoWithout(m: Evidence, state: DomainState, missing: ReadonlySet<NodeId>): boolean {
-  return isQuorum(state, (id) => !missing.has(id)) || areDead(m, state, [...missing]);
+export function canDoWithout(m: Evidence, config: Config, missing: ReadonlySet<NodeId>): boolean {
+  return isQuorum(config, (id) => !missing.has(id)) || areDead(m, config, [...missing]);
 }
 
-function areDead({ deaths }: Evidence, state: DomainState, ids: readonly NodeId[]): boolean {
-  return confirmsDeaths(state) && ids.every((id) => deaths.confirmed.has(id));
+function areDead({ deaths }: Evidence, config: Config, ids: readonly NodeId[]): boolean {
+  return confirmsDeaths(config) && ids.every((id) => deaths.confirmed.has(id));
 }
 
 // Changing the configuration --------------------------------------------------------------------------------------
 
 /**
- * True if the nodes that stay are a quorum of the state. Graceful leavers and the confirmed dead do not count.
+ * True if the nodes that stay are a quorum of the configuration. Graceful leavers and the confirmed dead do not count.
  *
  * A proposer that is free to choose checks this first, on top of the votes. Otherwise the younger node of a domain of
  * two could exclude the older *with the older's own vote*. If the older had only been slow, it could not contradict the
- * state in which the younger goes on.
+ * configuration in which the younger goes on.
  */
-export function keepsQuorum(state: DomainState, decree: Decree): boolean {
+export function keepsQuorum(config: Config, configChange: ConfigChange): boolean {
   const left = new Set<NodeId>();
   const excluded = new Set<NodeId>();
-  for (const change of decree.changes) {
+  for (const change of configChange.changes) {
     // a second change for a node only releases it as a holder
     if (!('node' in change) || excluded.has(change.node)) continue;
     // neither a leaver nor a dead node can go on by itself
     if (change.kind === 'leave' || (change.kind === 'exclude' && change.dead)) left.add(change.node);
     else if (change.kind === 'exclude') excluded.add(change.node);
   }
-  const base = votingIn(state).filter((node) => !left.has(node.id));
+  const base = votingIn(config).filter((node) => !left.has(node.id));
   return base.length > 0 && isHalfOrMore(base, (id) => !excluded.has(id), 1);
 }
 
 /** True if a change to these nodes does not take the weight from above the minimum to the minimum or below. */
-export function keepsWeight(state: DomainState, nodes: readonly NodeInfo[]): boolean {
-  return state.rules.minimumWeight === 0 || !areTooLight(state, nodes);
+export function keepsWeight(config: Config, nodes: readonly NodeInfo[]): boolean {
+  return config.rules.minimumWeight === 0 || !areTooLight(config, nodes);
 }
 
 /** True if the nodes for which `among` holds would be a quorum, should only `nodes` stay. */
-export function canGoOn(state: DomainState, nodes: readonly NodeInfo[], among = (_: NodeId) => true): boolean {
-  const { roster } = state;
+export function canGoOn(config: Config, nodes: readonly NodeInfo[], among = (_: NodeId) => true): boolean {
+  const { roster } = config;
   return isQuorum(
     { nodes, roster: roster?.voters ? { ...roster, voters: statedBy(nodes, roster.voters) } : undefined },
     among,
@@ -179,11 +187,11 @@ export function canGoOn(state: DomainState, nodes: readonly NodeInfo[], among = 
  * may be dead before they are in, and then nobody could exclude them. So each node that is heard makes room for one.
  */
 export function roomForJoiners(
-  state: DomainState,
+  config: Config,
   stays: (id: NodeId) => boolean,
   isHeard: (node: NodeInfo) => boolean,
 ): number {
-  const stay = votingIn(state).filter(({ id }) => stays(id));
+  const stay = votingIn(config).filter(({ id }) => stays(id));
   const heard = stay.filter(isHeard);
   const isOldestHeard = heard.length > 0 && heard[0] === stay[0];
   return Math.max(0, 2 * heard.length - stay.length - (isOldestHeard ? 0 : 1));
@@ -192,22 +200,22 @@ export function roomForJoiners(
 // Recovering ------------------------------------------------------------------------------------------------------
 
 /** The seats for which none of these answers speaks. */
-export function absentFrom(state: DomainState, answers: readonly Voice[]): readonly Seat[] {
-  const lives = new Set(answers.flatMap((answer) => answer.lives));
-  return votingSeatsOf(state).filter(({ id }) => !lives.has(incarnationOf(id)));
+export function absentFrom(config: Config, answers: readonly Voice[]): readonly Seat[] {
+  const incarnations = new Set(answers.flatMap((answer) => answer.incarnations));
+  return votingSeatsOf(config).filter(({ id }) => !incarnations.has(incarnationOf(id)));
 }
 
 /** The number of seats for which these answers speak. */
-function seatsHeldBy(state: DomainState, answers: readonly Voice[]): number {
-  return votingSeatsOf(state).length - absentFrom(state, answers).length;
+function seatsHeldBy(config: Config, answers: readonly Voice[]): number {
+  return votingSeatsOf(config).length - absentFrom(config, answers).length;
 }
 
 /** How many of these answers come from voters that can take a seat that nobody has had yet. */
-function newcomersAmong(state: DomainState, answers: readonly Voice[]): number {
-  const seats = votingSeatsOf(state);
-  const isNew = ({ who, lives }: Voice) =>
-    lives.length === 0 && isVoter(who) && !seats.some((seat) => succeeds(who, seat));
-  return Math.max(0, Math.min(votersOf(state) - seats.length, answers.filter(isNew).length));
+function newcomersAmong(config: Config, answers: readonly Voice[]): number {
+  const seats = votingSeatsOf(config);
+  const isNew = ({ who, incarnations }: Voice) =>
+    incarnations.length === 0 && isVoter(who) && !seats.some((seat) => succeeds(who, seat));
+  return Math.max(0, Math.min(votersOf(config) - seats.length, answers.filter(isNew).length));
 }
 
 /**
@@ -215,13 +223,13 @@ function newcomersAmong(state: DomainState, answers: readonly Voice[]): number {
  * gone on alone, so every node has to be accounted for (P7). Vacant seats vote too, and a new disk votes for a seat that
  * nobody has had yet (Q2).
  */
-export function canRecover(state: DomainState, answers: readonly Voice[]): boolean {
-  const absent = new Set(absentFrom(state, answers).map(({ id }) => id));
-  if (confirmsDeaths(state)) return absent.size === 0;
-  const voters = votersOf(state);
-  if (votingIn(state).length >= voters) return isQuorum(state, (id) => !absent.has(id));
+export function canRecover(config: Config, answers: readonly Voice[]): boolean {
+  const absent = new Set(absentFrom(config, answers).map(({ id }) => id));
+  if (confirmsDeaths(config)) return absent.size === 0;
+  const voters = votersOf(config);
+  if (votingIn(config).length >= voters) return isQuorum(config, (id) => !absent.has(id));
   const folders = answers.filter(({ who }) => hasFolder(who));
-  return seatsHeldBy(state, answers) + newcomersAmong(state, folders) >= majorityOf(voters);
+  return seatsHeldBy(config, answers) + newcomersAmong(config, folders) >= majorityOf(voters);
 }
 
 /**
@@ -230,15 +238,15 @@ export function canRecover(state: DomainState, answers: readonly Voice[]): boole
  * seats that are known to have decided nothing.
  */
 export function blocksAllQuorums(
-  state: DomainState,
+  config: Config,
   answers: readonly Voice[],
   ended: number | null,
   idle: number,
 ): boolean {
-  const voters = votersOf(state);
+  const voters = votersOf(config);
   const here = answers.filter(({ who }) => isVoter(who)).length;
   if (here < majorityOf(voters)) return false;
   if (ended !== null && here + ended >= voters) return true;
-  const accounted = seatsHeldBy(state, answers) + idle + newcomersAmong(state, answers);
-  return Math.max(voters, votingIn(state).length) - accounted < majorityOf(voters);
+  const accounted = seatsHeldBy(config, answers) + idle + newcomersAmong(config, answers);
+  return Math.max(voters, votingIn(config).length) - accounted < majorityOf(voters);
 }

@@ -3,7 +3,7 @@
  *
  * If each of a hundred nodes sent heartbeats to all, reading them would take most of a machine. So the oldest node polls
  * all each heartbeat. Each sends an answer to it alone each heartbeat, which names the last poll that it has read. The
- * others need no heartbeats meanwhile (`excuses.ts`).
+ * others need no heartbeats meanwhile (`exemptions.ts`).
  *
  * The next poll names who has answered which poll, since a confirmed death counts only at a node that has just heard the
  * dead one (`deaths.ts`). Invariant: an answer is a sign of life as of the poll that was answered, and not of the poll
@@ -13,25 +13,25 @@
  *
  * Between machines a link of two nodes may break, which only their own heartbeats show. So there nobody relays.
  */
-import type { DecreeNumber, DomainId, Incarnation, Millis } from '../ids.js';
+import type { ConfigNumber, DomainId, Incarnation, Millis } from '../ids.js';
 import { pollsKept } from '../limits.js';
-import { multicast, peerOf, wake, type Membership } from './control.js';
+import { multicast, peerOf, wake, type Control } from './control.js';
 import { hear, suspectAt } from './detector.js';
 import { domainTag } from './domain-ids.js';
-import { missesOldest, noteWanted } from './excuses.js';
+import { missesOldest, noteWanted } from './exemptions.js';
 import { beat } from './heartbeat.js';
-import { unsuspect } from './judging.js';
+import { unsuspect } from './suspicion.js';
 import { isNeeded } from './last-copy.js';
 import type { ControlMessageOf } from './messages.js';
-import type { Peer, Poll } from './others.js';
+import type { Peer, LivenessPoll } from './peers.js';
 import { unicast, type Outputs, type Sender } from './outputs.js';
-import { nodeByIncarnation, type DomainState } from './state.js';
-import { isGone } from './tether.js';
+import { nodeByIncarnation, type Config } from './configuration.js';
+import { isGone } from './liveness-connections.js';
 
 /** Polls all nodes, if that is this node's task and is due. */
-export function poll(m: Membership, now: Millis, out: Outputs): void {
-  const { state, relay } = m;
-  if (m.phase.kind !== 'member' || relay.since === null || state?.nodes[0]?.id !== m.id) return relay.answers.clear();
+export function poll(m: Control, now: Millis, out: Outputs): void {
+  const { config, relay } = m;
+  if (m.phase.kind !== 'member' || relay.since === null || config?.nodes[0]?.id !== m.id) return relay.answers.clear();
   if (now >= relay.pollAt) {
     relay.pollAt = now + m.options.heartbeat;
     const round = (relay.polls.at(-1)?.round ?? 0) + 1;
@@ -39,23 +39,23 @@ export function poll(m: Membership, now: Millis, out: Outputs): void {
     // nodes outside the domain need heartbeats, and those of release 0.1.0 read no further than the poll
     m.beats.news ||= m.beats.lastHeartbeat < now;
     beat(m, now, out);
-    multicast(m, { kind: 'poll', domain: state.id, round, answers: takeAnswers(m) }, now, out);
+    multicast(m, { kind: 'poll', domain: config.id, round, answers: takeAnswers(m) }, now, out);
   }
   wake(m, relay.pollAt);
 }
 
-function remember(polls: Poll[], latest: Poll): void {
+function remember(polls: LivenessPoll[], latest: LivenessPoll): void {
   if (polls.push(latest) > pollsKept) polls.shift();
 }
 
 /** The poll of this round or, if that was lost, the one before it. */
-function upTo(polls: readonly Poll[], round: number): Poll | undefined {
+function upTo(polls: readonly LivenessPoll[], round: number): LivenessPoll | undefined {
   return polls.findLast((each) => each.round <= round);
 }
 
 /** The answers since the last poll. Most often they are all alike, and make one entry. */
-function takeAnswers({ relay, peers }: Membership): ControlMessageOf<'poll'>['answers'] {
-  const entries: { round: number; number: DecreeNumber; nodes: Incarnation[] }[] = [];
+function takeAnswers({ relay, peers }: Control): ControlMessageOf<'poll'>['answers'] {
+  const entries: { round: number; number: ConfigNumber; nodes: Incarnation[] }[] = [];
   for (const [incarnation, round] of relay.answers) {
     const number = peers.get(incarnation)?.number;
     if (number === undefined) continue;
@@ -68,10 +68,10 @@ function takeAnswers({ relay, peers }: Membership): ControlMessageOf<'poll'>['an
 }
 
 /** A node answers a poll of this one. */
-export function onAnswer(m: Membership, from: Sender, message: ControlMessageOf<'answer'>, now: Millis): void {
-  const { state, relay } = m;
+export function onAnswer(m: Control, from: Sender, message: ControlMessageOf<'answer'>, now: Millis): void {
+  const { config, relay } = m;
   const { round } = message;
-  const node = state && nodeByIncarnation(state, from.incarnation);
+  const node = config && nodeByIncarnation(config, from.incarnation);
   const peer = m.peers.get(from.incarnation);
   if (!node || peer === undefined || round > (relay.polls.at(-1)?.round ?? 0)) return;
   peer.heardToAllAt = now;
@@ -81,20 +81,20 @@ export function onAnswer(m: Membership, from: Sender, message: ControlMessageOf<
 
 /** Takes in the signs of life that a poll names. A joiner does too, so that deaths count at it once it is in. */
 export function onPoll(
-  m: Membership,
+  m: Control,
   from: Sender,
   { domain, round, answers }: ControlMessageOf<'poll'>,
   now: Millis,
   out: Outputs,
 ): void {
-  const { state, relay } = m;
+  const { config, relay } = m;
   const poller = m.peers.get(from.incarnation);
   if (m.options.quorum !== 'verified-deaths' || poller === undefined) return;
   const polls = (poller.polls ??= []);
   if (round <= (polls.at(-1)?.round ?? 0)) return;
   // a busy oldest node reads answers late, but in order: this node's is missing only if later ones have come, or none
   const latest = Math.max(-1, ...answers.map((each) => each.round));
-  if (state !== null && (latest === -1 || latest > relay.latestNamed)) relay.unnamed += 1;
+  if (config !== null && (latest === -1 || latest > relay.latestNamed)) relay.unnamed += 1;
   relay.latestNamed = latest;
   for (const { round: answered, number, nodes } of answers) {
     const at = upTo(polls, answered)?.at;
@@ -107,78 +107,83 @@ export function onPoll(
 }
 
 /** Shows the oldest node that this one lives, if that is due. A node with suspects sends heartbeats instead. */
-export function answer(m: Membership, now: Millis, out: Outputs): void {
-  const { state, relay } = m;
-  const oldest = state?.nodes[0];
+export function answer(m: Control, now: Millis, out: Outputs): void {
+  const { config, relay } = m;
+  const oldest = config?.nodes[0];
   if (!oldest || relay.since === null || oldest.id === m.id || m.phase.kind !== 'member' || m.suspects.size > 0) return;
   if (now >= relay.answerAt) {
     relay.answerAt = now + m.options.heartbeat;
     const round = m.peers.get(oldest.incarnation)?.polls?.at(-1)?.round ?? 0;
-    unicast(oldest, { kind: 'answer', domain: state.id, round }, out);
+    unicast(oldest, { kind: 'answer', domain: config.id, round }, out);
   }
   wake(m, relay.answerAt);
 }
 
-/** As good as a heartbeat without suspects that came at this time, from this state or an earlier one. */
+/** As good as a heartbeat without suspects that came at this time, from this configuration or an earlier one. */
 interface Word {
   readonly incarnation: Incarnation;
-  readonly number: DecreeNumber;
+  readonly number: ConfigNumber;
   readonly at: Millis;
 }
 
-function hearOf(m: Membership, domain: DomainId, { incarnation, number, at }: Word, now: Millis, out: Outputs): void {
-  const { state } = m;
-  const peer = state === null ? peerOf(m, { incarnation, address: '' }, at) : m.peers.get(incarnation);
+function hearOf(m: Control, domain: DomainId, { incarnation, number, at }: Word, now: Millis, out: Outputs): void {
+  const { config } = m;
+  const peer = config === null ? peerOf(m, { incarnation, address: '' }, at) : m.peers.get(incarnation);
   if (peer === undefined) return;
   if (peer.tag === 0) peer.tag = domainTag(domain);
   if (number > peer.number) peer.number = number;
-  // a joiner on probation has to hear the members themselves (E8)
-  if (at > peer.heardAt) hear(m.detector, peer, at, state !== null);
-  if (state === null) return;
-  if (number <= state.number && at > peer.sameAt) peer.sameAt = at;
+  // a joiner on readmission check has to hear the members themselves (E8)
+  if (at > peer.heardAt) hear(m.detector, peer, at, config !== null);
+  if (config === null) return;
+  if (number <= config.number && at > peer.sameAt) peer.sameAt = at;
   if (peer.claimedAt !== null && at > peer.claimedAt + 2 * m.options.heartbeat) peer.claimedAt = null;
-  if (m.suspicion.reports.size > 0 && at > peer.reportedAt) forgetReport(m, state, incarnation);
+  if (m.suspicion.reports.size > 0 && at > peer.reportedAt) forgetReport(m, config, incarnation);
   if (isAlive(m, peer, at, now)) unsuspect(m, incarnation, now, out);
 }
 
 /** The heartbeat by which a node took its report back may be lost, and no other follows. */
-function forgetReport(m: Membership, state: DomainState, reporter: Incarnation): void {
-  const node = nodeByIncarnation(state, reporter);
+function forgetReport(m: Control, config: Config, reporter: Incarnation): void {
+  const node = nodeByIncarnation(config, reporter);
   if (node !== undefined) m.suspicion.reports.delete(node.id);
 }
 
-function isAlive(m: Membership, peer: Peer, at: Millis, now: Millis): boolean {
+function isAlive(m: Control, peer: Peer, at: Millis, now: Millis): boolean {
   return !isGone(m, peer, at) && m.suspects.size > 0 && suspectAt(m.detector, peer) > now;
 }
 
-/** Sends an alarm each heartbeat while there is a reason. The first one waits: after a crash, a decree mostly comes sooner. */
-export function alarm(m: Membership, now: Millis, out: Outputs): void {
-  const { relay, state } = m;
-  if (relay.since === null || state === null || m.phase.kind !== 'member' || !hasReason(m, state)) {
+/**
+ * Sends an alarm each heartbeat while there is a reason. The first one waits: after a crash, a configuration change
+ * mostly comes sooner.
+ */
+export function alarm(m: Control, now: Millis, out: Outputs): void {
+  const { relay, config } = m;
+  if (relay.since === null || config === null || m.phase.kind !== 'member' || !hasReason(m, config)) {
     relay.alarmAt = Infinity;
     return;
   }
   if (now >= relay.alarmAt) {
-    const suspected = state.nodes.filter(({ id }) => m.suspects.has(id)).map(({ incarnation }) => incarnation);
-    multicast(m, { kind: 'alarm', domain: state.id, suspected }, now, out);
+    const suspected = config.nodes.filter(({ id }) => m.suspects.has(id)).map(({ incarnation }) => incarnation);
+    multicast(m, { kind: 'alarm', domain: config.id, suspected }, now, out);
   }
   if (now >= relay.alarmAt || relay.alarmAt === Infinity) relay.alarmAt = now + m.options.heartbeat;
   wake(m, relay.alarmAt);
 }
 
 /**
- * True if this node misses the oldest. The oldest itself has two reasons: a node on probation has to hear all (E8), or
- * others have to watch a suspect that it does not report (J8).
+ * True if this node misses the oldest. The oldest itself has two reasons: a node on readmission check has to hear all
+ * (E8), or others have to watch a suspect that it does not report (J8).
  */
-function hasReason(m: Membership, state: DomainState): boolean {
-  if (state.nodes[0]?.id !== m.id) return missesOldest(m);
-  const hasProbationer = [...m.admission.offers.values()].some(({ address }) => m.admission.excludedFrom.has(address));
-  return hasProbationer || [...m.suspects].some((id) => isNeeded(m, state, id));
+function hasReason(m: Control, config: Config): boolean {
+  if (config.nodes[0]?.id !== m.id) return missesOldest(m);
+  const hasPendingReadmission = [...m.admission.offers.values()].some(({ address }) =>
+    m.admission.excludedFrom.has(address),
+  );
+  return hasPendingReadmission || [...m.suspects].some((id) => isNeeded(m, config, id));
 }
 
 /** Another node wants heartbeats. */
-export function onAlarm(m: Membership, from: Sender, { suspected }: ControlMessageOf<'alarm'>, now: Millis): void {
-  if (m.state === null || !nodeByIncarnation(m.state, from.incarnation)) return;
+export function onAlarm(m: Control, from: Sender, { suspected }: ControlMessageOf<'alarm'>, now: Millis): void {
+  if (m.config === null || !nodeByIncarnation(m.config, from.incarnation)) return;
   noteWanted(m, now);
   for (const incarnation of suspected) {
     const peer = m.peers.get(incarnation);

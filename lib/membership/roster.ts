@@ -12,42 +12,42 @@
  */
 import type { NodeId } from '../ids.js';
 import { nodesMax } from '../limits.js';
-import { isDivisible, isDurable } from '../wire/capabilities.js';
-import { isSide } from './domain-ids.js';
+import { isPartitionable, isDurable } from '../wire/capabilities.js';
+import { isComponent } from './domain-ids.js';
 import { isVoter, statedBy, votersOf } from './quorum.js';
-import { succeeds } from './state.js';
-import type { DomainState, Exclusion, GroupSettings, GroupState, Holder, NodeInfo, Roster, Seat } from './state.js';
+import { succeeds } from './configuration.js';
+import type { Config, Exclusion, GroupSettings, GroupState, Holder, NodeInfo, Roster, Seat } from './configuration.js';
 
-/** The holders that a state knows of. */
-export function holdersOf(state: DomainState | null): readonly Holder[] {
-  return state?.roster?.holders ?? [];
+/** The holders that a configuration knows of. */
+export function holdersOf(config: Config | null): readonly Holder[] {
+  return config?.roster?.holders ?? [];
 }
 
-/** The seats whose votes count in a state, by rank: its nodes, then the vacant ones. */
-export function seatsOf({ nodes, roster }: DomainState): readonly Seat[] {
+/** The seats whose votes count in a configuration, by rank: its nodes, then the vacant ones. */
+export function seatsOf({ nodes, roster }: Config): readonly Seat[] {
   return roster === undefined ? nodes : [...nodes, ...roster.vacant];
 }
 
-/** True if all nodes of a domain can keep a roster. A side of a cut keeps none. */
-export function keepsRoster({ id, nodes }: Pick<DomainState, 'id' | 'nodes'>): boolean {
-  return !isSide(id) && nodes.every(({ capabilities }) => capabilities.keepsRoster);
+/** True if all nodes of a domain can keep a roster. A component keeps none. */
+export function keepsRoster({ id, nodes }: Pick<Config, 'id' | 'nodes'>): boolean {
+  return !isComponent(id) && nodes.every(({ capabilities }) => capabilities.keepsRoster);
 }
 
 /** True if a group's state exists only in the memory of its members, and is never merged with another. */
 export function isVolatile(settings: GroupSettings): boolean {
-  return settings.kind === 'replicated' && !isDurable(settings) && !isDivisible(settings);
+  return settings.kind === 'replicated' && !isDurable(settings) && !isPartitionable(settings);
 }
 
-/** A node of a state as a holder; none if it is in no group whose state could be lost with it. */
+/** A node of a configuration as a holder; none if it is in no group whose state could be lost with it. */
 export function asHolder(
   { id, address }: Seat,
   groups: ReadonlyMap<string, GroupState>,
-  { founder, last }: Pick<Holder, 'founder' | 'last'>,
+  { bootstrapper, last }: Pick<Holder, 'bootstrapper' | 'last'>,
 ): readonly Holder[] {
   const names = [...groups.values()]
     .filter(({ settings, members }) => isVolatile(settings) && members.some(({ node }) => node === id))
     .map(({ name }) => name);
-  return names.length === 0 ? [] : [{ id, address, founder, last, groups: names }];
+  return names.length === 0 ? [] : [{ id, address, bootstrapper, last, groups: names }];
 }
 
 /** The change that releases a holder: the exclusion of a node that is out already. Earlier releases ignore it. */
@@ -55,9 +55,9 @@ export function releaseOf(node: NodeId): Exclusion {
   return { kind: 'exclude', node, cause: 'failed', dead: true };
 }
 
-/** The roster of the state that follows `before`, and has these nodes and holders. */
+/** The roster of the configuration that follows `before`, and has these nodes and holders. */
 export function rosterAfter(
-  before: DomainState,
+  before: Config,
   nodes: readonly NodeInfo[],
   holders: readonly Holder[],
 ): Roster | undefined {
@@ -68,12 +68,12 @@ export function rosterAfter(
   return rosterOf({ voters, vacant, holders: holders.slice(-nodesMax) });
 }
 
-/** A roster, or none if it says nothing. A state without one has the form that all releases read. */
+/** A roster, or none if it says nothing. A configuration without one has the form that all releases read. */
 export function rosterOf(roster: Roster): Roster | undefined {
   return roster.voters > 0 || roster.holders.length > 0 ? roster : undefined;
 }
 
-function vacantAfter(before: DomainState, nodes: readonly NodeInfo[]): readonly Seat[] {
+function vacantAfter(before: Config, nodes: readonly NodeInfo[]): readonly Seat[] {
   const voters = nodes.filter(isVoter);
   const departed = before.nodes.filter((node) => isVoter(node) && !voters.includes(node));
   return [...(before.roster?.vacant ?? []), ...departed.map(({ id, address }) => ({ id, address }))].filter(

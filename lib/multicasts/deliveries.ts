@@ -7,7 +7,7 @@
  */
 import type { Deliveries, DeliveredRequest, Delivery, MemberInfo, ViewInfo } from '../events.js';
 import type { MessageNumber, Position, Rank, WallTime } from '../ids.js';
-import type { Order } from '../membership/state.js';
+import type { Order } from '../membership/configuration.js';
 import { locate } from './record.js';
 
 /** Its fields are only declared: as class fields they would be written twice, in a call of their own. */

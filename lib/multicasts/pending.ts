@@ -5,7 +5,7 @@
 import { skipOne } from './deliveries.js';
 import type { Deliveries, MemberInfo, ViewInfo } from '../events.js';
 import type { MessageNumber, Position, Rank, Seqno, WallTime } from '../ids.js';
-import type { Order } from '../membership/state.js';
+import type { Order } from '../membership/configuration.js';
 import type { RequestHead } from './request-head.js';
 import type { RankCount } from './record.js';
 

@@ -1,8 +1,8 @@
 /** A multicast of this member that waits to be sent. */
 import type { RequestId } from '../events.js';
 import type { MessageNumber } from '../ids.js';
-import type { Order } from '../membership/state.js';
-import { type Train, payloadsOf } from './train.js';
+import type { Order } from '../membership/configuration.js';
+import { type MulticastBatch, payloadsOf } from './batch.js';
 
 /**
  * A class and no literal: after a burst V8 would make the objects of a literal in its old generation. There each would
@@ -11,7 +11,7 @@ import { type Train, payloadsOf } from './train.js';
 export class QueuedMulticast {
   /** Bytes already sent as fragments in this view. */
   offset = 0;
-  /** True if the trace has its `send` record, and those of its train. */
+  /** True if the trace has its `send` record, and those of its batch. */
   traced = false;
 
   constructor(
@@ -23,11 +23,11 @@ export class QueuedMulticast {
     readonly request: RequestId | null,
     readonly headBytes: number,
     /** The multicasts that follow it in the same place of the queue. */
-    readonly train?: Train,
+    readonly batch?: MulticastBatch,
   ) {}
 }
 
-/** The multicasts of a leader's train, or of its front, one by one. */
-export function followersOf({ message, order, uniform }: QueuedMulticast, train: Train): QueuedMulticast[] {
-  return payloadsOf(train).map((payload, i) => new QueuedMulticast(message + 1 + i, order, uniform, payload, null, 0));
+/** The multicasts of a head's batch, or of its front, one by one. */
+export function entriesOf({ message, order, uniform }: QueuedMulticast, batch: MulticastBatch): QueuedMulticast[] {
+  return payloadsOf(batch).map((payload, i) => new QueuedMulticast(message + 1 + i, order, uniform, payload, null, 0));
 }

@@ -6,7 +6,7 @@
  * Form: one byte (kind, flags), length, payload.
  */
 import type { Rank, Seqno, WallTime } from '../ids.js';
-import type { Order } from '../membership/state.js';
+import type { Order } from '../membership/configuration.js';
 import { type Writer, Malformed, Reader, varintBytes } from '../wire/bytes.js';
 
 /** Record kinds; those named after an order are multicasts. */
@@ -57,13 +57,13 @@ export function endsMulticast(first: number): boolean {
 }
 
 /** Where something lies in its bytes: `[start, end)`. */
-export interface Place {
+export interface ByteRange {
   start: number;
   end: number;
 }
 
 /** Finds the payload of the record that begins at `at`; its bytes are known to be well formed. */
-export function locate(bytes: Uint8Array, at: number, place: Place): void {
+export function locate(bytes: Uint8Array, at: number, place: ByteRange): void {
   let length = bytes[at + 1] as number;
   let start = at + 2;
   if (length >= 0x80) {

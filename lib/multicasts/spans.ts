@@ -13,8 +13,8 @@ import { type Span, type Stream, missing } from './stream.js';
 /**
  * Looks at a stream that lacks something, and returns the spans whose gaps have to be requested now.
  *
- * `shown` is how far the sender itself has shown its stream. The rows of others may tell of more. But their paths may
- * be quicker, so that counts only if the sender shows nothing for long.
+ * `shown` is how far the sender itself has shown its stream. The ack vectors of others may tell of more. But their
+ * paths may be quicker, so that counts only if the sender shows nothing for long.
  */
 export function dueSpans(stream: Stream, shown: Seqno, roundTrip: Millis, now: Millis): Span[] {
   stream.nakAt = now + roundTrip / looksPerRoundTrip;

@@ -3,9 +3,9 @@
  * of the sender that the observer is known to have received. A multicast is stable once it is in every row: then nobody
  * ever needs it again from this node.
  *
- * Invariant: entries only grow, and `stable[c]` is the least entry of column c. Rows may be lost, repeated or arrive in
- * any order. Merging them by maximum makes that harmless. A floor raises `stable[c]` alone, so an entry counts as at
- * least that.
+ * Invariant: entries only grow, and `stable[c]` is the least entry of column c. Ack vectors may be lost, repeated or
+ * arrive in any order. Merging them by maximum makes that harmless. A stable watermark raises `stable[c]` alone, so an
+ * entry counts as at least that.
  */
 import type { Rank, Seqno } from '../ids.js';
 import { zeros } from '../lists.js';
@@ -48,8 +48,8 @@ export class Stability {
     this.#entries[at] = seqno;
     if (before > stable) return false;
     let least = seqno;
-    for (let row = sender; row < this.#entries.length && least > stable; row += this.size) {
-      if ((this.#entries[row] as number) < least) least = this.#entries[row] as number;
+    for (let ackVector = sender; ackVector < this.#entries.length && least > stable; ackVector += this.size) {
+      if ((this.#entries[ackVector] as number) < least) least = this.#entries[ackVector] as number;
     }
     return this.raiseAll(sender, least);
   }

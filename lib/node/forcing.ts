@@ -1,5 +1,5 @@
 /** Carries out `forceOn`. What the order gives up depends on what this node waits for. */
-import { rollOf } from '../durable/resuming.js';
+import { groupRecordOf } from '../durable/resuming.js';
 import { holderWait } from '../group/copies.js';
 import { force, misnamed } from '../membership/forcing.js';
 import { release } from '../membership/requesting.js';
@@ -8,13 +8,13 @@ import { holdersOf } from '../membership/roster.js';
 import { log, type Node } from '../state/node.js';
 
 /**
- * Goes on with these nodes. A domain without a quorum is founded anew. One with a quorum gives up what its groups wait
- * for: more nodes, missing logs, and holders that are cut off.
+ * Goes on with these nodes. A domain without a quorum is bootstrapped anew. One with a quorum gives up what its groups
+ * wait for: more nodes, missing logs, and holders that are cut off.
  */
 export function forceNode(node: Node, nodes: readonly string[]): void {
   const { membership: m, domain, now } = node;
   const groups = [...node.groups.values()];
-  const withoutLogs = groups.filter(({ keeping }) => keeping?.obstacle);
+  const withoutLogs = groups.filter(({ durability }) => durability?.obstacle);
   const awaited = new Set(groups.flatMap((group) => holderWait(node, group)?.who ?? []));
   const isWaiting = !m.complete || withoutLogs.length + awaited.size > 0;
   if (domain === null || !node.quorate || !isWaiting) return force(m, nodes, now, node.outputs);
@@ -23,7 +23,7 @@ export function forceNode(node: Node, nodes: readonly string[]): void {
   node.lastEffects.push(why === null ? { kind: 'forced' } : { kind: 'force-refused', why });
   if (why !== null) return;
   for (const group of withoutLogs) {
-    m.ledger.rolls.set(group.name, { ...rollOf(node, group), forcedAt: domain.number });
+    m.ledger.groupRecords.set(group.name, { ...groupRecordOf(node, group), forcedAt: domain.number });
     log(node, 'error', 'an operator gives up the logs that are missing', { group: group.name });
   }
   for (const holder of holdersOf(domain).filter(({ id }) => awaited.has(id))) {

@@ -3,23 +3,23 @@ import type { Deliveries } from '../events.js';
 import { timeOriginOf } from '../group/clock.js';
 import { deliverRest } from '../group/delivery.js';
 import { pass } from '../group/replica.js';
-import { founderOf } from '../membership/domain-ids.js';
-import { formerLifeOf } from '../membership/restart/votes.js';
+import { bootstrapperOf } from '../membership/domain-ids.js';
+import { formerIncarnationOf } from '../membership/restart/votes.js';
 import { holdersOf, isVolatile, keepsRoster } from '../membership/roster.js';
-import { succeeds } from '../membership/state.js';
-import type { DomainState } from '../membership/state.js';
-import type { Group, Held, ViewState } from '../state/group.js';
+import { succeeds } from '../membership/configuration.js';
+import type { Config } from '../membership/configuration.js';
+import type { Group, HeldItem, ViewState } from '../state/group.js';
 import type { Node } from '../state/node.js';
 import type { FormerNode } from '../state/options.js';
 import { createDigest } from '../wire/digest.js';
 
-/** What a node whose life has ended passes on. The copies of a history that was displaced come after all others. */
+/** What a node whose incarnation has ended passes on. The copies of a history that was displaced come after all others. */
 export function formerNodeOf({ membership, copies }: Node, isDisplaced: boolean): FormerNode {
-  const kept = [...copies].map(([group, copy]) => [group, isDisplaced ? { ...copy, founder: 0 } : copy] as const);
-  return { ...formerLifeOf(membership), copies: new Map(kept) };
+  const kept = [...copies].map(([group, copy]) => [group, isDisplaced ? { ...copy, bootstrapper: 0 } : copy] as const);
+  return { ...formerIncarnationOf(membership), copies: new Map(kept) };
 }
 
-/** Notes the copy that a member keeps as its node's life ends, and gives the actor the rest of it. */
+/** Notes the copy that a member keeps as its node's incarnation ends, and gives the actor the rest of it. */
 export function keepCopy(node: Node, group: Group): void {
   const { current, replica, leaving, settings } = group;
   if (!node.domain || !current || replica.kind !== 'present' || leaving !== 'no') return;
@@ -27,7 +27,7 @@ export function keepCopy(node: Node, group: Group): void {
   const deliveries = current.isQuiet ? [] : restOf(node, group, current);
   if (deliveries.length > 0) pass(node, group, { kind: 'rest', deliveries });
   const { id, number } = node.domain;
-  const copy = { founder: founderOf(id), last: number, position: group.position };
+  const copy = { bootstrapper: bootstrapperOf(id), last: number, position: group.position };
   node.copies.set(group.name, { ...copy, timeOrigin: timeOriginOf(group), isWritten: node.membership.isWritten });
 }
 
@@ -35,7 +35,7 @@ export function keepCopy(node: Node, group: Group): void {
 function restOf(node: Node, group: Group, current: ViewState): readonly Deliveries[] {
   const { replica } = group;
   const effects = node.effects.length;
-  const held: Held[] = [];
+  const held: HeldItem[] = [];
   const token = { view: current.view.id, joiner: node.self, donor: node.self };
   group.replica = { kind: 'transferring', token, held, heldBytes: 0, taken: 0, told: 0, digest: createDigest() };
   deliverRest(node, group, current, current.view);
@@ -45,17 +45,18 @@ function restOf(node: Node, group: Group, current: ViewState): readonly Deliveri
 }
 
 /**
- * In the first state of a life: judges the copies by what the domain remembers. One from a founding that the domain does
- * not continue counts last. The domain's groups may lack its writes, and those of a node that it has released (H2).
+ * In the first configuration of an incarnation: judges the copies by what the domain remembers. One from a lineage that
+ * the domain does not continue counts last. The domain's groups may lack its writes, and those of a node that it has
+ * released (H2).
  */
-export function judgeCopies(node: Node, state: DomainState): void {
-  if (!keepsRoster(state)) return;
-  const holders = holdersOf(state);
+export function judgeCopies(node: Node, config: Config): void {
+  if (!keepsRoster(config)) return;
+  const holders = holdersOf(config);
   const isAwaited = holders.some((holder) => succeeds(node.options, holder));
-  const founders = [founderOf(state.id), ...holders.map(({ founder }) => founder)];
+  const bootstrappers = [bootstrapperOf(config.id), ...holders.map(({ bootstrapper }) => bootstrapper)];
   for (const [group, copy] of node.copies) {
-    const isForeign = !founders.includes(copy.founder);
-    if (isForeign) node.copies.set(group, { ...copy, founder: 0, last: copy.isWritten ? copy.last : 0 });
+    const isForeign = !bootstrappers.includes(copy.bootstrapper);
+    if (isForeign) node.copies.set(group, { ...copy, bootstrapper: 0, last: copy.isWritten ? copy.last : 0 });
     node.areCopiesGivenUp ||= copy.isWritten && (isForeign || !isAwaited);
   }
 }

@@ -2,12 +2,12 @@
 import { assertNever } from '../assert.js';
 import type { NodeEvent, FoundLog } from '../events.js';
 import { sendDirect } from '../group/direct.js';
-import { stir } from '../group/flush.js';
+import { activateView } from '../group/flush.js';
 import { createGroup, takeMulticast } from '../group/group.js';
 import { leaveGroup } from '../group/leaving.js';
 import { sendNotice } from '../group/notices.js';
 import { updateStatus } from '../group/replica.js';
-import { beginSettling } from '../group/settled.js';
+import { beginSettling } from '../group/user-flush.js';
 import type { Group } from '../state/group.js';
 import { giveChunk, takeChunk } from '../group/transfer.js';
 import { joinGroup as askToJoin } from '../membership/membership.js';
@@ -27,22 +27,23 @@ export function joinGroup(node: Node, event: NodeEvent & { kind: 'join-group' })
   group.waitsForHolders = event.waitsForHolders ?? true;
   node.groups.set(event.group, group);
   updateStatus(node, group);
-  if (group.keeping === null) requestJoin(node, group);
+  if (group.durability === null) requestJoin(node, group);
 }
 
 /** Asks the domain to let a member in. */
 function requestJoin(node: Node, { name, settings }: Group): void {
-  // an earlier member left before the decree that let it in, and the state that came by that decree is lost
+  // an earlier member left before the configuration change that let it in, and the state that came by that change is
+  // lost
   const lost = node.lostStates.get(name) ?? 0;
   node.lostStates.delete(name);
   askToJoin(node.membership, name, settings, node.now, node.outputs, lost);
   carryOut(node);
 }
 
-type GroupEvent = Exclude<Extract<NodeEvent, { group: string }>, { kind: 'join-group' | 'request' }>;
+type GroupInput = Exclude<Extract<NodeEvent, { group: string }>, { kind: 'join-group' | 'request' }>;
 
 /** Takes in an event of a member's user or actor. */
-export function stepGroup(node: Node, group: Group, event: GroupEvent): void {
+export function stepGroup(node: Node, group: Group, event: GroupInput): void {
   switch (event.kind) {
     case 'leave-group':
       return leaveGroup(node, group, event.abort ?? false);
@@ -71,7 +72,7 @@ export function stepGroup(node: Node, group: Group, event: GroupEvent): void {
     case 'synced':
       return takeSynced(node, group, event);
     case 'notice':
-      stir(node, group);
+      activateView(node, group);
       return sendNotice(node, group, event.notice);
     default:
       return assertNever(event);
@@ -89,10 +90,10 @@ export function consumeQuietly(node: Node, name: string, bytes: number): boolean
   return true;
 }
 
-/** The runner has looked at the logs. The folder now speaks for this life, so the member may ask to join (P4). */
+/** The runner has looked at the logs. The folder now speaks for this incarnation, so the member may ask to join (P4). */
 function takeLogs(node: Node, group: Group, logs: readonly FoundLog[]): void {
-  if (group.keeping === null) return;
-  const isFirst = group.keeping.logs === null;
-  group.keeping.logs = logs;
+  if (group.durability === null) return;
+  const isFirst = group.durability.logs === null;
+  group.durability.logs = logs;
   if (isFirst) requestJoin(node, group);
 }

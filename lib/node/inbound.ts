@@ -4,19 +4,19 @@
  */
 import type { Millis, NodeId } from '../ids.js';
 import { carryOut } from './outputs.js';
-import { checkCut, receiveFlush, stir } from '../group/flush.js';
+import { checkCut, receiveFlush, activateView } from '../group/flush.js';
 import { flushFormOf } from '../wire/flush-messages.js';
-import { receiveData, receiveRow } from '../group/receive.js';
+import { receiveData, receiveAckVector } from '../group/receive.js';
 import { receiveNak } from '../group/repair.js';
-import { linkTo } from '../letters/sending.js';
-import { receiveLetter } from './letters.js';
+import { linkTo } from '../p2p/sending.js';
+import { receiveP2pMessage } from './point-to-point.js';
 import { takeEcho } from './measuring.js';
-import { obey, takeErrand } from './obeying.js';
+import { carryOutOrder, takeAdminRpc } from './force-orders.js';
 import { nextLinkMessage, takeLinkAck } from '../links/link.js';
 import { controlMessage, heard, isLasting, isWelcome, receive as receiveControl } from '../membership/membership.js';
 import { speaks } from '../membership/protocol.js';
 import type { Node } from '../state/node.js';
-import { show } from '../looking/showing.js';
+import { show } from '../inspection/node-reports.js';
 import { Malformed, Reader, countMalformed } from '../wire/bytes.js';
 import { type PacketHeader, Section, readHeader, readSection, whose } from '../wire/packet.js';
 import { takePiece } from '../wire/pieces.js';
@@ -48,7 +48,7 @@ export function receivePacket(node: Node, bytes: Uint8Array, from: string, now: 
       return;
     }
     const sender = { incarnation: source, address: from };
-    const shown = { tag: header.founding, number: header.number, isToAll: destination === 0 };
+    const shown = { tag: header.lineage, number: header.number, isToAll: destination === 0 };
     heard(node.membership, sender, shown, now, node.outputs);
     carryOut(node);
     while (r.left > 0) {
@@ -74,8 +74,8 @@ function receiveSection(node: Node, header: PacketHeader, from: string, kind: nu
     return;
   }
   if (kind === Section.question) return show(node, header, from, r);
-  if (kind === Section.instruction) return obey(node, header, from, r);
-  if (kind === Section.errand) return takeErrand(node, header, from, r);
+  if (kind === Section.instruction) return carryOutOrder(node, header, from, r);
+  if (kind === Section.adminRpc) return takeAdminRpc(node, header, from, r);
   if (kind === Section.control) {
     // one welcome goes to all for several joiners, and holds the whole state
     if (header.destination === 0 && node.membership.phase.kind !== 'joining' && isWelcome(r)) return;
@@ -105,7 +105,7 @@ function receiveOnLink(node: Node, source: NodeId, kind: number, r: Reader): voi
     return;
   }
   const message = nextLinkMessage(link, r);
-  if (message && receiveLetter(node, link, new Reader(message))) link.received++;
+  if (message && receiveP2pMessage(node, link, new Reader(message))) link.received++;
 }
 
 function receiveForGroup(node: Node, source: NodeId, kind: number, r: Reader): void {
@@ -114,18 +114,18 @@ function receiveForGroup(node: Node, source: NodeId, kind: number, r: Reader): v
     node.dropped.unknown++;
     return;
   }
-  if (kind !== Section.flush) stir(node, group);
+  if (kind !== Section.flush) activateView(node, group);
   switch (kind) {
     case Section.data:
       receiveData(node, group, source, r.varint(), r);
       checkCut(node, group);
       return;
-    case Section.row:
-      return receiveRow(node, group, source, r.varint(), r);
+    case Section.ackVector:
+      return receiveAckVector(node, group, source, r.varint(), r);
     case Section.nak:
       return receiveNak(node, group, source, r.varint(), r);
     case Section.flush: {
-      const message = flushFormOf(group.keeping !== null).read(r);
+      const message = flushFormOf(group.durability !== null).read(r);
       r.mustEnd();
       receiveFlush(node, group, source, message);
       node.dirty.add(group);

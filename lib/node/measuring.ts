@@ -3,7 +3,7 @@ import { type Millis, type NodeId, incarnationOf } from '../ids.js';
 import { smallDomainMax } from '../limits.js';
 import { askForEchoes, forgetDistances, receiveEcho, roundTripTo } from '../links/distances.js';
 import { setRoundTrip } from '../links/link.js';
-import { isLarge } from '../membership/state.js';
+import { isLarge } from '../membership/configuration.js';
 import type { Node } from '../state/node.js';
 import type { Reader } from '../wire/bytes.js';
 

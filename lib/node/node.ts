@@ -12,11 +12,11 @@ import { createArena } from '../multicasts/arena.js';
 import { leaveGroup } from '../group/leaving.js';
 import { createWindow } from '../group/window.js';
 import { type Millis, type NodeId, nodeId } from '../ids.js';
-import { postLetter } from '../letters/sending.js';
+import { postP2pMessage } from '../p2p/sending.js';
 import { createDistances } from '../links/distances.js';
 import { linkBroke, serveLink } from '../links/link.js';
 import { createPacketOutbox, finishAll, growDatagrams, shrinkDatagrams } from '../links/outbox.js';
-import { noteWaits } from '../looking/explain.js';
+import { noteWaits } from '../inspection/explain.js';
 import {
   createMembership,
   leaveDomain,
@@ -25,11 +25,11 @@ import {
   noteArriving,
   noteDeath,
   noteProbe,
-  noteSight,
+  onLocalProbe,
   noteStreaming,
   noteWritten,
   prepareToLeave,
-  tetherBroke,
+  livenessConnectionBroke,
   tick as tickMembership,
 } from '../membership/membership.js';
 import { failAsk } from '../requests/answers.js';
@@ -50,7 +50,7 @@ import { updateStatus } from '../group/replica.js';
 import { readVotes } from '../membership/restart/votes-form.js';
 import { inherit, votesToKeep } from '../membership/restart/votes.js';
 import { formatOf, writeVotes } from '../membership/restart/votes-form.js';
-import { createCut } from '../state/cut.js';
+import { createPartitionState } from '../state/partition.js';
 import { measureDistances } from './measuring.js';
 
 export { formerNodeOf } from './former.js';
@@ -59,7 +59,7 @@ export type { Node } from '../state/node.js';
 export { defaults } from '../state/options.js';
 export type { NodeOptions } from '../state/options.js';
 
-/** A node at the start of one life; nothing is sent before the first `ready`. */
+/** A node at the start of one incarnation; nothing is sent before the first `ready`. */
 export function createNode(options: NodeOptions, now: Millis): Node {
   const self = nodeId(options.name, options.incarnation);
   const out = createPacketOutbox(tagOf(options.domain), options.incarnation, options.datagramBytesMax);
@@ -72,7 +72,7 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     outputs: [],
     quorate: true,
     isHalted: false,
-    cut: createCut(options.domain),
+    partition: createPartitionState(options.domain),
     domain: null,
     sources: new Map(),
     addresses: new Map(),
@@ -93,7 +93,7 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     asks: createAsks(),
     out,
     pieces: createPieces(),
-    onlookers: new Map(),
+    observers: new Map(),
     order: null,
     dirty: new Set(),
     timed: new Set(),
@@ -102,7 +102,7 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     moved: new Set(),
     queueing: new Set(),
     waits: { noted: new Map(), noteAt: now, nameAt: now, turn: 0 },
-    bequeathing: new Map(),
+    handingOff: new Map(),
     leavingDomain: 'no',
     effects: [],
     lastEffects: [],
@@ -126,7 +126,7 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
       return receivePacket(node, event.bytes, event.from, now);
     case 'stream-down':
       for (const link of node.links.values()) if (link.address === event.to) linkBroke(link, now);
-      if (event.wasUp) tetherBroke(node.membership, event.to, now);
+      if (event.wasUp) livenessConnectionBroke(node.membership, event.to, now);
       return;
     case 'arriving':
       return noteArriving(node.membership, event.from, now);
@@ -139,7 +139,7 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
       noteProbe(node.membership, event.to, event.found, now);
       return;
     case 'looked':
-      noteSight(node.membership, event.found, now, node.outputs);
+      onLocalProbe(node.membership, event.found, now, node.outputs);
       return carryOut(node);
     case 'tick':
       return tick(node, event.behind ?? false, now);
@@ -197,7 +197,7 @@ export function step(node: Node, event: NodeEvent, now: Millis): void {
 
 function sendRemote(node: Node, to: NodeId, payload: Uint8Array): void {
   if (to === node.self) node.lastEffects.push({ kind: 'remote', from: to, payload });
-  else if (!postLetter(node, to, { kind: 'remote' }, payload)) {
+  else if (!postP2pMessage(node, to, { kind: 'remote' }, payload)) {
     log(node, 'warn', 'a message to another node is dropped', { to });
   }
 }
@@ -207,13 +207,13 @@ function tick(node: Node, behind: boolean, now: Millis): void {
   forgetPieces(node.pieces, now);
   tickMembership(node.membership, now, node.outputs, behind);
   carryOut(node);
-  for (const group of node.bequeathing.keys()) node.dirty.add(group);
-  // there may be an heir on this machine that is still busy with its start
-  if (node.bequeathing.size > 0) node.effects.push({ kind: 'look' });
+  for (const group of node.handingOff.keys()) node.dirty.add(group);
+  // there may be a successor on this machine that is still busy with its start
+  if (node.handingOff.size > 0) node.effects.push({ kind: 'look' });
   resumeSends(node);
   wakeTimed(node, now);
   // the status says for whom a restart waits
-  if (node.membership.estate && !node.domain) for (const group of node.groups.values()) updateStatus(node, group);
+  if (node.membership.recovered && !node.domain) for (const group of node.groups.values()) updateStatus(node, group);
   measureDistances(node, now);
   tickAsks(node);
   noteWaits(node, now);
@@ -245,8 +245,9 @@ export function ready(node: Node, now: Millis): readonly Effect[] {
 
 function maybeLeaveDomain(node: Node, now: Millis): void {
   if (node.leavingDomain !== 'groups' || node.groups.size > 0) return;
-  // the last letters still have to arrive
-  for (const link of node.links.values()) if (link.unacknowledged.length > 0 || link.letters.held.length > 0) return;
+  // the last point-to-point messages still have to arrive
+  for (const link of node.links.values())
+    if (link.unacknowledged.length > 0 || link.p2pMessages.held.length > 0) return;
   node.leavingDomain = 'asked';
   leaveDomain(node.membership, now, node.outputs);
   carryOut(node);

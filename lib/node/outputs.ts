@@ -1,55 +1,55 @@
 /**
- * Carries out what the control plane says: sends its messages, has the data plane follow its states, and ends every
- * group when this node's membership ends.
+ * Carries out what the control plane says: sends its messages, has the data plane follow its configurations, and ends
+ * every group when this node's membership ends.
  */
 import { followNodes } from '../links/distances.js';
 import type { NodeId } from '../ids.js';
 import { endAllAsks, endAsksOf } from '../requests/answers.js';
 import { followAsks } from '../requests/asking.js';
 import { assertNever } from '../assert.js';
-import { followDecree } from '../group/following.js';
+import { followConfigChange } from '../group/reconfiguration.js';
 import { endGroup } from '../group/leaving.js';
 import { updateStatus } from '../group/replica.js';
 import { incarnationOf } from '../ids.js';
 import { safeDatagramBytes, messageBytesMax, stateBytesMax } from '../limits.js';
-import { followPasts } from '../letters/past.js';
+import { followPasts } from '../p2p/past.js';
 import {
   type Destination,
-  type MembershipOutput,
+  type ControlOutput,
   controlMessage,
   domainTag,
   isQuorate,
   noteWritten,
 } from '../membership/membership.js';
-import type { Decree, DomainState, LeaveCause } from '../membership/state.js';
+import type { ConfigChange, Config, LeaveCause } from '../membership/configuration.js';
 import { weightOf, isVoter, votersOf } from '../membership/quorum.js';
-import { hasFolder } from '../membership/state.js';
+import { hasFolder } from '../membership/configuration.js';
 import type { Group } from '../state/group.js';
 import { type Node, log, trace } from '../state/node.js';
 import { addBesides, addSection, byMulticast, overStream, sectionBytesMax, speak, toNode } from '../links/outbox.js';
 import { Writer } from '../wire/bytes.js';
 import { Section } from '../wire/packet.js';
-import { isDivisible } from '../wire/capabilities.js';
-import { isSide } from '../membership/domain-ids.js';
-import { groupsTouchedBy } from '../membership/decree.js';
+import { isPartitionable } from '../wire/capabilities.js';
+import { isComponent } from '../membership/domain-ids.js';
+import { groupsTouchedBy } from '../membership/config-change.js';
 import { isVolatile } from '../membership/roster.js';
 import { holdSends } from './resuming-sends.js';
 import { keepCopy, judgeCopies } from './former.js';
 
 /** Carries out the outputs of the control plane. To be called whenever a part of that plane has run. */
 export function carryOut(node: Node): void {
-  const { state } = node.membership;
-  node.out.founding = state ? domainTag(state.id) : 0;
-  node.out.number = state?.number ?? 0;
+  const { config } = node.membership;
+  node.out.lineage = config ? domainTag(config.id) : 0;
+  node.out.number = config?.number ?? 0;
   // a node without a domain sends only what is the same in every version
-  speak(node.out, state?.version ?? node.options.versions.least);
+  speak(node.out, config?.version ?? node.options.versions.least);
   if (node.outputs.length === 0) return;
   const { outputs } = node;
   node.outputs = [];
   for (const output of outputs) carryOutOne(node, output);
 }
 
-function carryOutOne(node: Node, output: MembershipOutput): void {
+function carryOutOne(node: Node, output: ControlOutput): void {
   switch (output.kind) {
     case 'send': {
       const w = new Writer();
@@ -57,7 +57,7 @@ function carryOutOne(node: Node, output: MembershipOutput): void {
       return sendControl(node, output.to, w.take());
     }
     case 'installed':
-      return followState(node, output.state, output.decree);
+      return followState(node, output.config, output.configChange);
     case 'excluded':
       return endAll(node, 'excluded', output.why);
     case 'joined':
@@ -109,7 +109,7 @@ function carryOutOne(node: Node, output: MembershipOutput): void {
  */
 function sendControl(node: Node, to: Destination, body: Uint8Array): void {
   const { out } = node;
-  // the state may have outgrown its limit since a joiner was let in
+  // the configuration may have outgrown its limit since a joiner was let in
   if (body.length > stateBytesMax + 2 * messageBytesMax) {
     return log(node, 'error', 'the list of groups is too long to be sent: use fewer groups or shorter names', {
       bytes: body.length,
@@ -142,17 +142,18 @@ function refuseGroup(node: Node, name: string): void {
 }
 
 function endAll(node: Node, status: 'left' | 'excluded', why: string): void {
-  // divisible groups outlast an exclusion, and the requests of a side outlast the side: see `sides/closing.ts`
+  // partitionable groups outlast an exclusion, and the requests of a component outlast the component: see
+  // `partitions/closing.ts`
   for (const group of node.groups.values()) {
     if (status === 'excluded') keepCopy(node, group);
-    if (status === 'left' || !isDivisible(group.settings)) endGroup(node, group, status, why);
+    if (status === 'left' || !isPartitionable(group.settings)) endGroup(node, group, status, why);
   }
-  // what the waiting letters follow may be lost, and nobody would know
-  for (const link of node.links.values()) link.letters.held.clear();
-  if (node.options.founding === undefined) endAllAsks(node, why);
+  // what the waiting point-to-point messages follow may be lost, and nobody would know
+  for (const link of node.links.values()) link.p2pMessages.held.clear();
+  if (node.options.lineage === undefined) endAllAsks(node, why);
 }
 
-/** `isContact`: nodes are heard again or not, in the same state. */
+/** `isContact`: nodes are heard again or not, in the same configuration. */
 function updateQuorate(node: Node, isContact = false): void {
   const quorate = isQuorate(node.membership);
   if (quorate && node.quorate) return;
@@ -171,70 +172,71 @@ function holdsBack({ current, settings }: Group): boolean {
   return isVolatile(settings) && current?.streams.some(({ pending }) => pending.length > 0) === true;
 }
 
-/** Has the data plane follow a new state of the domain. */
-function followState(node: Node, state: DomainState, decree: Decree | null): void {
+/** Has the data plane follow a new configuration of the domain. */
+function followState(node: Node, config: Config, configChange: ConfigChange | null): void {
   const before = node.domain;
-  node.domain = state;
-  if (before === null) judgeCopies(node, state);
-  node.sources = new Map(state.nodes.map(({ incarnation, id }) => [incarnation, id]));
+  node.domain = config;
+  if (before === null) judgeCopies(node, config);
+  node.sources = new Map(config.nodes.map(({ incarnation, id }) => [incarnation, id]));
   node.addresses.clear();
-  for (const { id, address } of state.nodes) node.addresses.set(id, address);
+  for (const { id, address } of config.nodes) node.addresses.set(id, address);
   followNodes(node.distances, node.self, node.addresses);
   node.membership.detector.farthest = node.distances.longest;
   for (const link of node.links.values()) {
     if (node.addresses.has(link.peer)) continue;
     node.links.delete(link.peer);
-    // letters that came from it are still handed out
-    link.letters.held.clear();
+    // point-to-point messages that came from it are still handed out
+    link.p2pMessages.held.clear();
   }
-  followPasts(node, state);
-  followAsks(node, decree);
-  traceDomain(node, before, state, decree);
-  node.effects.push({ kind: 'domain', state });
+  followPasts(node, config);
+  followAsks(node, configChange);
+  traceDomain(node, before, config, configChange);
+  node.effects.push({ kind: 'domain', config });
   updateQuorate(node);
   const nodes = new Set(node.addresses.keys());
-  const touched = decree && groupsTouchedBy(decree);
+  const touched = configChange && groupsTouchedBy(configChange);
   const groups = touched ? [...touched].flatMap((name) => node.groups.get(name) ?? []) : [...node.groups.values()];
   // first the groups that change, so that each flush knows how many begin with it
-  for (const group of groups) if (state.groups.get(group.name)?.view !== group.current?.view.id) node.dirty.add(group);
+  for (const group of groups) if (config.groups.get(group.name)?.view !== group.current?.view.id) node.dirty.add(group);
   for (const group of groups) {
-    const after = node.membership.wishes.wanted.get(group.name)?.after ?? 0;
-    followDecree(node, group, state.groups.get(group.name), decree, nodes, after);
+    const after = node.membership.pendingChanges.wanted.get(group.name)?.after ?? 0;
+    followConfigChange(node, group, config.groups.get(group.name), configChange, nodes, after);
     if (group.id !== 0) node.groupsById.set(group.id, group);
   }
   for (const group of groups) node.dirty.add(group);
 }
 
-function traceDomain(node: Node, before: DomainState | null, state: DomainState, decree: Decree | null): void {
+function traceDomain(node: Node, before: Config | null, config: Config, configChange: ConfigChange | null): void {
   if (!node.options.trace) return;
-  // the first state comes as a whole, and the log may already hold later decrees than the one that made it
-  const changes = (decree ?? node.membership.log.find(({ number }) => number === state.number))?.changes ?? [];
+  // the first configuration comes as a whole, and the log may already hold later configuration changes than the one
+  // that made it
+  const changes = (configChange ?? node.membership.log.find(({ number }) => number === config.number))?.changes ?? [];
   const left = new Map<NodeId, LeaveCause>();
   for (const change of changes) {
     if (change.kind !== 'leave' && change.kind !== 'exclude') continue;
     const isGone = before === null || before.nodes.some(({ id }) => id === change.node);
     if (isGone && !left.has(change.node)) left.set(change.node, change.kind === 'leave' ? 'left' : change.cause);
   }
-  const { rules } = state;
+  const { rules } = config;
   // a later exclusion of the same node only releases it as a holder
   const exclusions = changes.filter((change) => change.kind === 'exclude');
   const dead = [...left.keys()].filter((id) => exclusions.find((change) => change.node === id)?.dead);
-  const voters = votersOf(state);
-  const folders = state.nodes.filter(hasFolder).map(({ id }) => id);
+  const voters = votersOf(config);
+  const folders = config.nodes.filter(hasFolder).map(({ id }) => id);
   trace(node, {
     e: 'view',
     g: '$domain',
-    v: String(state.number),
-    k: state.number,
-    m: state.nodes.map(({ id }) => id),
-    primary: !isSide(state.id),
+    v: String(config.number),
+    k: config.number,
+    m: config.nodes.map(({ id }) => id),
+    primary: !isComponent(config.id),
     prev: before ? String(before.number) : null,
-    joined: state.nodes.filter(({ joined }) => joined > (before?.number ?? state.number - 1)).map(({ id }) => id),
+    joined: config.nodes.filter(({ joined }) => joined > (before?.number ?? config.number - 1)).map(({ id }) => id),
     left: [...left],
     ...(dead.length > 0 ? { dead } : {}),
     ...(folders.length > 0 ? { folders } : {}),
-    ...(rules.minimumWeight > 0 ? { w: weightOf(state.nodes), wmin: rules.minimumWeight } : {}),
-    ...(voters > 0 ? { voters, seated: state.nodes.filter(isVoter).length } : {}),
-    dom: state.id,
+    ...(rules.minimumWeight > 0 ? { w: weightOf(config.nodes), wmin: rules.minimumWeight } : {}),
+    ...(voters > 0 ? { voters, seated: config.nodes.filter(isVoter).length } : {}),
+    dom: config.id,
   });
 }

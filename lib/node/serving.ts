@@ -2,10 +2,10 @@
 import type { Effect, GroupItem } from '../events.js';
 import { groupDue, serveGroup } from '../group/group.js';
 import type { Group } from '../state/group.js';
-import { keepPast } from '../letters/past.js';
+import { keepPast } from '../p2p/past.js';
 import { reviewAsks } from '../requests/asking.js';
 import { forgetCopy } from './former.js';
-import { moveLetters, noteLostState } from './letters.js';
+import { moveP2pMessages, noteLostState } from './point-to-point.js';
 import { carryOut } from './outputs.js';
 import type { Node } from '../state/node.js';
 import { wakeNext } from '../group/window.js';
@@ -36,7 +36,7 @@ function noteLack({ membership }: Node, { name, settings, replica, id, ended }: 
   else if (lacking.size > 0) lacking.delete(name);
 }
 
-/** Does whatever the events allow in all groups. Letters go out after multicasts, and are handed out after deliveries. */
+/** Does whatever the events allow in all groups. Point-to-point messages go out after multicasts, and are handed out after deliveries. */
 function serveAll(node: Node): ReadonlySet<Group> {
   const served = new Set<Group>();
   do {
@@ -51,7 +51,7 @@ function serveAll(node: Node): ReadonlySet<Group> {
       if (node.dirty.size === 0) wakeNext(node);
     }
     reviewAsks(node);
-  } while (moveLetters(node) || node.dirty.size > 0);
+  } while (moveP2pMessages(node) || node.dirty.size > 0);
   return served;
 }
 
@@ -95,7 +95,7 @@ export function retire(node: Node, group: Group): void {
   node.donors.delete(group);
   node.moved.delete(group);
   node.queueing.delete(group);
-  node.bequeathing.delete(group);
+  node.handingOff.delete(group);
   if (node.groupsById.get(group.id) === group) node.groupsById.delete(group.id);
   if (node.groups.get(group.name) === group) node.groups.delete(group.name);
 }

@@ -1,5 +1,5 @@
 /**
- * The client's side of a request to a group: collects the replies, and ends each request exactly once.
+ * The client's component of a request to a group: collects the replies, and ends each request exactly once.
  *
  * The members of the view in which a request is delivered are expected to reply. The node stops waiting for a member
  * that fails or leaves. A request ends when it has enough replies, when nobody is left to wait for, or at its deadline.
@@ -10,9 +10,9 @@ import type { Group } from '../state/group.js';
 import type { MessageNumber, NodeId } from '../ids.js';
 import { askAgainDelay } from '../limits.js';
 import type { LinkMessage } from '../links/messages.js';
-import type { GroupMember } from '../membership/state.js';
+import type { GroupMember } from '../membership/configuration.js';
 import { type Node, trace } from '../state/node.js';
-import type { Asking, Contact } from '../state/asks.js';
+import type { OpenRequest, Contact } from '../state/asks.js';
 
 /** Begins a request of this node's own member. The multicast `message` is its question. */
 export function beginAsk(node: Node, group: Group, message: MessageNumber, ask: Ask): void {
@@ -32,9 +32,9 @@ export function openAsk(
   ask: Ask,
   payload: Uint8Array | null,
   message: MessageNumber,
-): Asking {
+): OpenRequest {
   const { number, replies, until, renewal } = ask;
-  const asking: Asking = {
+  const asking: OpenRequest = {
     number,
     group,
     replies,
@@ -62,14 +62,14 @@ export function dropContact(node: Node, contact: Contact): void {
   node.asks.due = Math.min(node.asks.due, contact.againAt);
 }
 
-type Refusal = LinkMessage & { kind: 'refused' };
-type Shown = LinkMessage & { kind: 'shown' };
-type Reply = LinkMessage & { kind: 'reply' };
+type RequestRefusal = LinkMessage & { kind: 'refused' };
+type ShownView = LinkMessage & { kind: 'shown' };
+type MemberReply = LinkMessage & { kind: 'reply' };
 /** What members tell a node that asks. */
-export type Answer = Refusal | Shown | Reply;
+export type RequestAnswer = RequestRefusal | ShownView | MemberReply;
 
 /** Takes in what a member says of a request of this node. */
-export function receiveAnswer(node: Node, from: NodeId, answer: Answer, payload: Uint8Array): void {
+export function receiveAnswer(node: Node, from: NodeId, answer: RequestAnswer, payload: Uint8Array): void {
   switch (answer.kind) {
     case 'refused':
       return receiveRefusal(node, from, answer);
@@ -83,7 +83,7 @@ export function receiveAnswer(node: Node, from: NodeId, answer: Answer, payload:
 }
 
 /** The contact refuses a request, for good or for now. */
-function receiveRefusal(node: Node, from: NodeId, { number, why, again }: Refusal): void {
+function receiveRefusal(node: Node, from: NodeId, { number, why, again }: RequestRefusal): void {
   const ask = node.asks.open.get(number);
   if (ask?.contact?.node !== from || ask.expected) return;
   if (!again) {
@@ -102,7 +102,7 @@ function receiveRefusal(node: Node, from: NodeId, { number, why, again }: Refusa
 }
 
 /** The contact has delivered a request, in a view with these members. */
-function receiveShown(node: Node, { number, members }: Shown): void {
+function receiveShown(node: Node, { number, members }: ShownView): void {
   const ask = node.asks.open.get(number);
   if (ask?.payload) expect(node, ask, members);
 }
@@ -111,7 +111,7 @@ function receiveShown(node: Node, { number, members }: Shown): void {
 export function questionDelivered(node: Node, group: Group, number: number, view: ViewInfo): void {
   const ask = node.asks.open.get(number);
   // a durable group shows a request only when it is on all disks, even to the contact's own node
-  if (ask && !(ask.payload && group.keeping)) expect(node, ask, membersOf(view));
+  if (ask && !(ask.payload && group.durability)) expect(node, ask, membersOf(view));
 }
 
 /** The members of a view, as a request names them. */
@@ -119,13 +119,13 @@ export function membersOf({ members }: ViewInfo): GroupMember[] {
   return members.map(({ id, joined }) => ({ node: id, joined }));
 }
 
-function expect(node: Node, ask: Asking, members: readonly GroupMember[]): void {
+function expect(node: Node, ask: OpenRequest, members: readonly GroupMember[]): void {
   ask.expected = members;
   settle(node, ask);
 }
 
 /** A member replies, or says why it does not. */
-function receiveReply(node: Node, from: NodeId, { number, silent }: Reply, payload: Uint8Array): void {
+function receiveReply(node: Node, from: NodeId, { number, silent }: MemberReply, payload: Uint8Array): void {
   const ask = node.asks.open.get(number);
   if (!ask || ask.got.has(from)) return;
   if (silent !== null) ask.silent.set(from, silent);
@@ -138,7 +138,7 @@ function receiveReply(node: Node, from: NodeId, { number, silent }: Reply, paylo
 }
 
 /** Ends the request if it has what it wants, or nobody is left who could reply. */
-export function settle(node: Node, ask: Asking): void {
+export function settle(node: Node, ask: OpenRequest): void {
   const { expected, got } = ask;
   if (!expected) return;
   if (hasEnough(ask, expected)) {
@@ -159,14 +159,14 @@ export function settle(node: Node, ask: Asking): void {
 }
 
 /** True if enough members have replied. A reply of a member that is not expected does not count towards all, or a majority. */
-function hasEnough({ replies, got }: Asking, expected: readonly GroupMember[]): boolean {
+function hasEnough({ replies, got }: OpenRequest, expected: readonly GroupMember[]): boolean {
   if (typeof replies === 'number') return got.size >= replies;
   let count = 0;
   for (const { node } of expected) if (got.has(node)) count++;
   return replies === 'all' ? count === expected.length : count > expected.length / 2;
 }
 
-function hasOthers(node: Node, ask: Asking, expected: readonly GroupMember[]): boolean {
+function hasOthers(node: Node, ask: OpenRequest, expected: readonly GroupMember[]): boolean {
   const members = node.domain?.groups.get(ask.group)?.members ?? [];
   return members.some((member) => !ask.silent.has(member.node) && !expected.some((each) => isSame(each, member)));
 }
@@ -175,8 +175,8 @@ export function isSame(a: GroupMember, b: GroupMember): boolean {
   return a.node === b.node && a.joined === b.joined;
 }
 
-/** True if a member is still in the group: by the view installed here or, if this node is no member, by the domain's state. */
-function isThere(node: Node, ask: Asking, member: GroupMember): boolean {
+/** True if a member is still in the group: by the view installed here or, if this node is no member, by the domain's configuration. */
+function isThere(node: Node, ask: OpenRequest, member: GroupMember): boolean {
   const view = node.groups.get(ask.group)?.current?.view;
   const members = view ? view.members : (node.domain?.groups.get(ask.group)?.members ?? []);
   return members.some((each) => isSame(each, member));
@@ -193,7 +193,7 @@ export function endAsksOf(node: Node, group: Group, why: string): void {
   }
 }
 
-/** Ends all requests: this node's life, or its time in the domain, is over. */
+/** Ends all requests: this node's incarnation, or its time in the domain, is over. */
 export function endAllAsks(node: Node, why: string): void {
   for (const ask of node.asks.open.values()) endAsk(node, ask, 'failed', why);
 }
@@ -201,7 +201,7 @@ export function endAllAsks(node: Node, why: string): void {
 /** Tells what became of a request, and forgets it. */
 export function endAsk(
   node: Node,
-  ask: Asking,
+  ask: OpenRequest,
   outcome: (Effect & { kind: 'answered' })['outcome'],
   why: string,
   maybeDone = ask.payload === null || ask.mayBeIn || ask.contact !== null || ask.expected !== null,
@@ -223,7 +223,7 @@ export function endAsk(
   });
 }
 
-function whyMissing(node: Node, ask: Asking, member: GroupMember): string {
+function whyMissing(node: Node, ask: OpenRequest, member: GroupMember): string {
   const silent = ask.silent.get(member.node);
   if (silent !== undefined) return silent;
   if (isThere(node, ask, member)) return 'has not replied yet';

@@ -10,14 +10,14 @@
  */
 import type { NodeEvent } from '../events.js';
 import { departuresMax, requestsMax } from '../limits.js';
-import { postLetter } from '../letters/sending.js';
-import { isOnlyDelayed } from '../membership/outliving.js';
-import type { Decree, GroupMember } from '../membership/state.js';
+import { postP2pMessage } from '../p2p/sending.js';
+import { isOnlyDelayed } from '../membership/sole-survivor.js';
+import type { ConfigChange, GroupMember } from '../membership/configuration.js';
 import type { Node } from '../state/node.js';
 import { tagOf } from '../wire/packet.js';
 import { dropContact, endAsk, isSame, openAsk, settle } from './answers.js';
 import { letIn } from './serving.js';
-import type { Asking, Contact } from '../state/asks.js';
+import type { OpenRequest, Contact } from '../state/asks.js';
 
 /** This node asks a group through one of its members. */
 export function beginRequest(node: Node, event: NodeEvent & { kind: 'request' }): void {
@@ -36,7 +36,7 @@ function askAgain(node: Node): void {
 }
 
 /** Sends a request to the contact, if there is one and no contact has the request yet. */
-function sendRequest(node: Node, ask: Asking, lowest: number): void {
+function sendRequest(node: Node, ask: OpenRequest, lowest: number): void {
   const { asks } = node;
   if (!ask.payload || ask.contact !== null || ask.expected) return;
   // members remember all requests from the lowest on: this bounds their number
@@ -46,16 +46,16 @@ function sendRequest(node: Node, ask: Asking, lowest: number): void {
   if (contact.member === null) return;
   const { group, number, replies, payload } = ask;
   const { last: previous } = contact;
-  const letter = { kind: 'request', group, number, previous, lowest, wantsReply: replies !== 0 } as const;
+  const p2pMessage = { kind: 'request', group, number, previous, lowest, wantsReply: replies !== 0 } as const;
   ask.contact = contact.member;
   contact.last = number;
   asks.last = Math.max(asks.last, number);
   if (contact.member.node === node.self) {
     // this node's own member may refuse at once
-    letIn(node, node.groups.get(group), node.self, letter, payload);
+    letIn(node, node.groups.get(group), node.self, p2pMessage, payload);
     return;
   }
-  if (postLetter(node, contact.member.node, letter, payload)) return;
+  if (postP2pMessage(node, contact.member.node, p2pMessage, payload)) return;
   ask.contact = null;
   dropContact(node, contact);
 }
@@ -106,10 +106,10 @@ function heldBy(node: Node, group: string): { readonly member: GroupMember; read
   return member && { member, last };
 }
 
-/** Follows a new state of the domain: contacts may be gone, and new ones may be there. */
-export function followAsks(node: Node, decree: Decree | null): void {
+/** Follows a new configuration of the domain: contacts may be gone, and new ones may be there. */
+export function followAsks(node: Node, configChange: ConfigChange | null): void {
   const { asks } = node;
-  for (const change of decree?.changes ?? []) {
+  for (const change of configChange?.changes ?? []) {
     if (change.kind === 'exclude') asks.causes.set(change.node, change.cause);
     else if (change.kind === 'leave') asks.causes.set(change.node, 'left');
   }

@@ -11,9 +11,9 @@
  *
  * A joiner is told which requests were served, with the donor's replies. This memory stays small. With each request,
  * the client says below which number it waits for nothing any more. Members forget the requests of a client that is
- * gone at the next view, each by the same state of the domain.
+ * gone at the next view, each by the same configuration of the domain.
  *
- * Invariant: the members of a view hold the same numbers after the same deliveries. If the state of the domain by which
+ * Invariant: the members of a view hold the same numbers after the same deliveries. If the configuration by which
  * a view was made lacks a client, the client's requests take no effect after that view: a contact that sends one in
  * such a view marks it void.
  */
@@ -21,25 +21,25 @@ import type { Deliveries, RequestId, ServedRequests } from '../events.js';
 import type { Group, Served } from '../state/group.js';
 import type { NodeId } from '../ids.js';
 import { pieceBytesMax, repliesBytesMax, requestsMax, servedBytesMax, servedPerMessageMax } from '../limits.js';
-import { postLetter } from '../letters/sending.js';
-import type { Letter, ServedPiece } from '../links/messages.js';
+import { postP2pMessage } from '../p2p/sending.js';
+import type { P2pMessage, ServedPiece } from '../links/messages.js';
 import { type Node, trace } from '../state/node.js';
-import { type Answer, membersOf, receiveAnswer } from './answers.js';
+import { type RequestAnswer, membersOf, receiveAnswer } from './answers.js';
 import { type RequestHead, withHead } from '../multicasts/request-head.js';
 import { grown } from '../lists.js';
 import { withEntry } from '../lazy-map.js';
 
-type RequestLetter = Letter & { kind: 'request' };
+type RequestMessage = P2pMessage & { kind: 'request' };
 
 /** At the contact: a request came in. The contact's actor lets it in or refuses it. */
 export function letIn(
   node: Node,
   group: Group | undefined,
   from: NodeId,
-  letter: RequestLetter,
+  p2pMessage: RequestMessage,
   payload: Uint8Array,
 ): void {
-  const { number, previous, lowest, wantsReply } = letter;
+  const { number, previous, lowest, wantsReply } = p2pMessage;
   if (!group?.current || group.ended || group.leaving !== 'no' || group.replica.kind !== 'present') {
     // a member that waits for its state sends nothing before it has the state
     refuse(node, from, number, 'its contact is no member, or not yet', true);
@@ -68,23 +68,24 @@ function refuse(node: Node, client: NodeId, number: number, why: string, again: 
 const nothing = new Uint8Array(0);
 
 /** Tells a client something. If the client is this node itself, it hears that at once. */
-export function tellClient(node: Node, client: NodeId, answer: Answer, payload: Uint8Array): void {
+export function tellClient(node: Node, client: NodeId, answer: RequestAnswer, payload: Uint8Array): void {
   if (client === node.self) receiveAnswer(node, client, answer, payload);
-  else postLetter(node, client, answer, payload);
+  else postP2pMessage(node, client, answer, payload);
 }
 
 /** Tells a client what became of its request. A durable group does so once all members have the request on disk. */
 function answerClient(
   node: Node,
-  { keeping, position }: Group,
+  { durability, position }: Group,
   client: NodeId,
-  answer: Answer & { kind: 'shown' | 'reply' },
+  answer: RequestAnswer & { kind: 'shown' | 'reply' },
   payload: Uint8Array,
 ): void {
   const isDurable =
-    keeping === null || (position <= keeping.durable && keeping.durableView > 0 && keeping.answers.length === 0);
+    durability === null ||
+    (position <= durability.durable && durability.durableView > 0 && durability.answers.length === 0);
   if (isDurable) tellClient(node, client, answer, payload);
-  else keeping.answers.push({ position, client, answer, payload });
+  else durability.answers.push({ position, client, answer, payload });
 }
 
 /** The contact's actor has let a request in. Returns the bytes as the contact multicasts them. */
@@ -183,7 +184,7 @@ function keepReply(group: Group, served: Served, number: number, reply: Uint8Arr
   if (isKept) group.repliesBytes += reply.length;
 }
 
-/** Forgets the requests of all clients that the state of the domain lacks. To be called when a view is installed. */
+/** Forgets the requests of all clients that the configuration of the domain lacks. To be called when a view is installed. */
 export function forgetGone(group: Group, nodes: ReadonlySet<NodeId>): void {
   for (const [client, served] of group.served) {
     if (nodes.has(client)) continue;
@@ -242,7 +243,7 @@ export function takeServed(group: Group, pieces: readonly ServedPiece[]): void {
 
 /**
  * At a member without state: forgets all requests. A state begins to come, perhaps from another donor than before, or
- * this member founds the group.
+ * this member bootstraps the group.
  */
 export function forgetServed(group: Group): void {
   group.served.clear();

@@ -1,10 +1,10 @@
 /** The requests of a node to groups that are not answered yet. Plain data: the functions are in `requests/asking.ts`. */
 import type { Wanted } from '../events.js';
 import type { MessageNumber, Millis, NodeId } from '../ids.js';
-import type { GroupMember, LeaveCause } from '../membership/state.js';
+import type { GroupMember, LeaveCause } from '../membership/configuration.js';
 
 /** A request of this node that has not ended. */
-export interface Asking {
+export interface OpenRequest {
   readonly number: number;
   readonly group: string;
   readonly replies: Wanted;
@@ -31,8 +31,8 @@ export interface Asking {
  */
 export interface Contact {
   /**
-   * The contact, named by its node and decree: a node that left and came back has nothing in hand. Null if the node has
-   * to choose a contact when it is time.
+   * The contact, named by its node and configuration change: a node that left and came back has nothing in hand. Null
+   * if the node has to choose a contact when it is time.
    */
   member: GroupMember | null;
   /** Contacts chosen so far. */
@@ -43,15 +43,15 @@ export interface Contact {
 }
 
 /** This node's requests. */
-export interface Asks {
-  readonly open: Map<number, Asking>;
+export interface OpenRequests {
+  readonly open: Map<number, OpenRequest>;
   /** By group. */
   readonly contacts: Map<string, Contact>;
   /** The highest number of a request that was sent to a contact. */
   last: number;
   /** When this node next has to look at its requests. */
   due: Millis;
-  /** When a process that stands still last held this node up. */
+  /** When a process that stalls last held this node up. */
   delayedAt?: Millis;
   /** True if members may have gone, so that some requests wait for them in vain. */
   review: boolean;
@@ -64,7 +64,7 @@ export interface Asks {
 }
 
 /** A node that has asked nothing. */
-export function createAsks(): Asks {
+export function createAsks(): OpenRequests {
   return {
     open: new Map(),
     contacts: new Map(),

@@ -6,7 +6,7 @@
  */
 import type { GroupItem, TransferToken, ViewInfo } from '../events.js';
 import type {
-  DecreeNumber,
+  ConfigNumber,
   GroupId,
   MessageNumber,
   Millis,
@@ -17,18 +17,18 @@ import type {
   ViewId,
   WallTime,
 } from '../ids.js';
-import type { GroupMember, GroupSettings, LeaveCause } from '../membership/state.js';
+import type { GroupMember, GroupSettings, LeaveCause } from '../membership/configuration.js';
 import type { Queue } from '../queue.js';
 import type { Digest } from '../wire/digest.js';
 import type { RankCount } from '../multicasts/record.js';
 import type { Backlog } from '../multicasts/backlog.js';
 import type { LinkMessage } from '../links/messages.js';
-import type { InstallRecord, Report } from '../wire/flush-messages.js';
+import type { InstallRecord, FlushReport } from '../wire/flush-messages.js';
 import type { QueuedMulticast } from '../multicasts/queued.js';
 import type { Stability } from '../multicasts/stability.js';
 import type { Stream } from '../multicasts/stream.js';
-import type { View } from './view.js';
-import type { Keeping } from './keeping.js';
+import type { AgreedView } from './view.js';
+import type { Durability } from './durability.js';
 import type { SparseMap } from '../lazy-map.js';
 
 /**
@@ -51,7 +51,7 @@ export interface SendWindow {
 }
 
 /** The next `count` total multicasts of `rank`, as assigned by record `by` of the sequencer's stream. */
-export interface Run {
+export interface AssignedRun {
   readonly rank: Rank;
   count: number;
   readonly by: Seqno;
@@ -68,31 +68,34 @@ export interface Sent {
   readonly past: number[];
 }
 
-/** The part of a member of a large view whose rows the sequencer may gather. */
-export interface Gathering {
-  /** True if all members can read floors, and the group is not durable. */
+/** The part of a member of a large view whose ack vectors the sequencer may gather. */
+export interface AckAggregation {
+  /** True if all members can read stable watermarks, and the group is not durable. */
   readonly isPossible: boolean;
-  /** True if the sequencer has asked for this member's row. */
+  /** True if the sequencer has asked for this member's ack vector. */
   isAsked: boolean;
-  /** Answers to the sequencer since the floor last rose. */
+  /** Answers to the sequencer since the stable watermark last rose. */
   answers: number;
-  /** So many more rows go to all, because answers were in vain; and so many the next time. */
-  rowsToAll: number;
-  nextRowsToAll: number;
-  /** True if no floor has come since this member last reminded the sequencer. */
+  /** So many more ack vectors go to all, because answers were in vain; and so many the next time. */
+  ackVectorsToAll: number;
+  nextAckVectorsToAll: number;
+  /** True if no stable watermark has come since this member last reminded the sequencer. */
   hasReminded: boolean;
   /** The time of the first reminder since something became stable. */
   remindedFrom: Millis;
-  /** By sender: a member that held the last floor down. Empty before the first floor, and while all are asked for rows. */
+  /**
+   * By sender: a member that held the last stable watermark down. Empty before the first stable watermark, and while
+   * all are asked for ack vectors.
+   */
   readonly slowest: Rank[];
 }
 
-/** What the sequencer of a large view tells all of the rows that it gathers. */
-export interface Floor {
+/** What the sequencer of a large view tells all of the ack vectors that it gathers. */
+export interface StableWatermark {
   /** What it has last called stable, by sender. */
   readonly sent: number[];
   isAsked: boolean;
-  /** True if a higher floor must not wait until `quietUntil`. */
+  /** True if a higher stable watermark must not wait until `quietUntil`. */
   isUrgent: boolean;
   quietUntil: Millis;
   dueAt: Millis;
@@ -100,9 +103,9 @@ export interface Floor {
 
 /** The data plane of one installed view. */
 export interface ViewState {
-  readonly view: View;
+  readonly view: AgreedView;
   readonly info: ViewInfo;
-  /** True while nothing was sent or received in this view. Its streams and rows are shared then: see `view-state.ts`. */
+  /** True while nothing was sent or received in this view. Its streams and ack vectors are shared then: see `view-state.ts`. */
   readonly isQuiet: boolean;
   readonly size: number;
   /** This member's rank. */
@@ -120,7 +123,7 @@ export interface ViewState {
   /** Dependencies read from a stream and not yet attached to a multicast, by sender. */
   readonly dependenciesRead: (readonly RankCount[] | null)[];
   /** Total multicasts that have their place in the order and are not delivered yet. */
-  readonly runs: Queue<Run>;
+  readonly runs: Queue<AssignedRun>;
   /**
    * How far this member's barrier is. A member that has sent one sends nothing after it in this view, and asks for the
    * view's end.
@@ -135,12 +138,12 @@ export interface ViewState {
   readonly sent: Queue<Sent>;
   /** The latest `past` in `sent`. Frames share it for as long as nothing is delivered. */
   past: number[];
-  /** This member's row of the stability matrix, as it last told all others. */
-  readonly rowSent: number[];
-  /** The rank at which the next frame goes on with the row, if the row is too long for one frame. */
-  rowFrom: Rank;
-  /** Bytes received from each sender since this member last sent its row. */
-  readonly bytesSinceRow: number[];
+  /** This member's ack vector of the stability matrix, as it last told all others. */
+  readonly ackVectorSent: number[];
+  /** The rank at which the next frame goes on with the ack vector, if the ack vector is too long for one frame. */
+  ackVectorFrom: Rank;
+  /** Bytes received from each sender since this member last sent its ack vector. */
+  readonly bytesSinceAckVector: number[];
   /** The window that each sender says that it has; 0 if it has not said. */
   readonly windows: number[];
   /** When records of other members last came, since when this member owes an acknowledgement, and when that is due. */
@@ -148,17 +151,20 @@ export interface ViewState {
   owesSince: Millis;
   ackAt: Millis;
   ackNow: boolean;
-  /** The end of the pause after this member's last row: see `crowding.ts`. */
-  nextRowAt: Millis;
-  /** True if this member's disk has come further since its last frame or row. */
+  /** The end of the pause after this member's last ack vector: see `load-backoff.ts`. */
+  nextAckVectorAt: Millis;
+  /** True if this member's disk has come further since its last frame or ack vector. */
   owesSynced: boolean;
-  /** Another member has asked for this member's row. Earlier rows may be lost, so this member sends the whole row again. */
-  rowAsked: boolean;
+  /**
+   * Another member has asked for this member's ack vector. Earlier ack vectors may be lost, so this member sends the
+   * whole ack vector again.
+   */
+  ackVectorAsked: boolean;
   /** At the other members of a large view, from their first acknowledgement on. */
-  gathering: Gathering | null;
-  /** At the sequencer, once a member has sent its row here alone. */
-  floor: Floor | null;
-  /** Members that multicasts may not reach: this member sends them its row by other ways as well. */
+  aggregation: AckAggregation | null;
+  /** At the sequencer, once a member has sent its ack vector here alone. */
+  watermark: StableWatermark | null;
+  /** Members that multicasts may not reach: this member sends them its ack vector by other ways as well. */
   readonly askedInVain: Set<Rank>;
   /** 1 for each member whose actor is behind. While there is one, nobody sends. */
   readonly paused: number[];
@@ -178,7 +184,7 @@ export interface ViewState {
 
 /** What the coordinator of a target has heard from the members. */
 export interface Coordination {
-  readonly reports: Map<NodeId, Report>;
+  readonly reports: Map<NodeId, FlushReport>;
   /** The cut that the coordinator has sent, and the view that the cut ends (`base`). */
   cut: { readonly base: ViewId; readonly cut: readonly Seqno[] } | null;
   /** The members that hold the whole cut. */
@@ -188,7 +194,7 @@ export interface Coordination {
 /** A view change under way, at one member. */
 export interface Flush {
   /** The latest target. A member that reports for it promises to ignore cuts and installs of earlier targets. */
-  readonly target: View;
+  readonly target: AgreedView;
   /** The cut of this target, once known. */
   cut: { readonly base: ViewId; readonly cut: readonly Seqno[]; readonly holders: readonly Rank[] } | null;
   repeatAt: Millis;
@@ -199,9 +205,9 @@ export interface Flush {
 
 /**
  * What a joiner holds back until it has the state: items for its actor and, where a view begins, the nodes of the
- * domain by the view's decree. At that point the joiner forgets the requests of all other nodes.
+ * domain by the view's configuration change. At that point the joiner forgets the requests of all other nodes.
  */
-export type Held = GroupItem | { readonly kind: 'nodes'; readonly nodes: ReadonlySet<NodeId> };
+export type HeldItem = GroupItem | { readonly kind: 'nodes'; readonly nodes: ReadonlySet<NodeId> };
 
 /** Where this member's replica stands. */
 export type ReplicaState =
@@ -213,7 +219,7 @@ export type ReplicaState =
   | {
       readonly kind: 'transferring';
       readonly token: TransferToken;
-      readonly held: Held[];
+      readonly held: HeldItem[];
       readonly digest: Digest;
       heldBytes: number;
       /** Chunks that this member's actor has taken in, and how many of them the donor has been told of. */
@@ -222,7 +228,7 @@ export type ReplicaState =
     };
 
 /** A transfer of state from this member to a joiner. This member's actor makes the chunks, and the link carries them. */
-export interface Giving {
+export interface DonorTransfer {
   readonly token: TransferToken;
   /** True while the actor waits to be asked for the next chunk. */
   waiting: boolean;
@@ -238,7 +244,7 @@ export interface Giving {
 }
 
 /** One call of `flush` that has not ended. */
-export interface Settling {
+export interface PendingFlush {
   readonly token: number;
   /** The last multicast that the user had handed over when it called `flush`. */
   readonly message: MessageNumber;
@@ -247,7 +253,7 @@ export interface Settling {
    * members have that, by virtual synchrony.
    */
   readonly view: ViewId;
-  readonly row: readonly Seqno[];
+  readonly ackVector: readonly Seqno[];
   /** In a durable group: the position that has to be on all disks, once the member has delivered `message`. */
   position?: Position;
 }
@@ -256,7 +262,7 @@ export interface Settling {
 export interface Served {
   /** The client waits for no request below this number any more. */
   floor: number;
-  /** The requests from `floor` on, each with this member's reply. `open`: its actor may still reply. `unknown`: it never will. */
+  /** The requests from `watermark` on, each with this member's reply. `open`: its actor may still reply. `unknown`: it never will. */
   readonly requests: Map<number, Uint8Array | 'open' | 'unknown'>;
 }
 
@@ -271,12 +277,12 @@ export interface FutureFrame {
 export interface Group {
   readonly name: string;
   readonly settings: GroupSettings;
-  /** 0 until a decree lets this node in. */
+  /** 0 until a configuration change lets this node in. */
   id: GroupId;
-  /** The decree that let this node in. Node and decree together identify the member. */
-  joined: DecreeNumber;
-  /** Views that decrees have made and that this member has not installed, oldest first. */
-  targets: readonly View[];
+  /** The configuration change that let this node in. Node and change together identify the member. */
+  joined: ConfigNumber;
+  /** Views that configuration changes have made and that this member has not installed, oldest first. */
+  targets: readonly AgreedView[];
   current: ViewState | null;
   /** The install record of the current view. This member keeps it until the next install, in case no other member has it. */
   lastInstall: InstallRecord | null;
@@ -299,9 +305,9 @@ export interface Group {
   unorderedAt: Millis;
   replica: ReplicaState;
   /** Null unless the group is durable. */
-  readonly keeping: Keeping | null;
+  readonly durability: Durability | null;
   /** Transfers of state from this member, by joiner. */
-  giving: SparseMap<NodeId, Giving>;
+  giving: SparseMap<NodeId, DonorTransfer>;
   /**
    * What this member remembers of requests from outside the group, by client, and the bytes of the replies that it
    * keeps with them.
@@ -314,7 +320,7 @@ export interface Group {
    */
   contacts: SparseMap<string, { readonly lowest: number; readonly wantsReply: boolean }>;
   /** Flushes of the user that have not ended. */
-  settling: readonly Settling[];
+  settling: readonly PendingFlush[];
   readonly queue: Queue<QueuedMulticast>;
   /**
    * This member's last multicast that the user has handed over, that was sent (`acceptedMessage`), and that is stable
@@ -333,7 +339,7 @@ export interface Group {
   readonly backlog: Backlog;
   /**
    * How far this member is with leaving. `aborting`: it has no actor any more that could give its state. `asked`: the
-   * decree is under way.
+   * configuration change is under way.
    */
   leaving: 'no' | 'draining' | 'aborting' | 'asked' | 'aborted';
   /** True once the actor has been told that the membership is over. The actor gets nothing after that. */
@@ -349,8 +355,8 @@ export interface Group {
     readonly payload: Uint8Array;
   }[];
   earlyBytes: number;
-  /** The state from which this member has last parted, or 0. Transfers up to that view have lost their links (X3). */
-  partedAt: number;
+  /** The state from which this member has last split off, or 0. Transfers up to that view have lost their links (X3). */
+  splitOffAt: number;
   /** Items that the actor gets at the end of the batch. */
   items: readonly GroupItem[];
   status: (GroupItem & { kind: 'status' })['status'] | null;

@@ -1,30 +1,30 @@
 /**
- * What one node holds, in one life: the control plane's state, its groups, and what is to be sent.
+ * What one node holds, in one incarnation: the control plane's state, its groups, and what is to be sent.
  *
  * Almost all of `lib` works in one style. State is plain data. A function takes the state that it works on, reads what
- * it needs, and changes it. It calls the functions of the rooms below its own room. If a room above has something to
+ * it needs, and changes it. It calls the functions of the layers below its own layer. If a layer above has something to
  * do, the function appends that as a value to a list: the control plane to `outputs`, a group to the `items` for its
- * actor, and every room to `effects`. One place carries out each list, in order. So a copy of the data is a copy of the
- * node.
+ * actor, and every layer to `effects`. One place carries out each list, in order. So a copy of the data is a copy of
+ * the node.
  *
  * A few functions do come in from outside. The options bring `authorize` and `challenge`. `keying/` calls a
- * `Cipher`, since the runner brings the cryptography. `looking/overhear.ts` answers its caller by a callback.
+ * `Cipher`, since the runner brings the cryptography. `inspection/overhear.ts` answers its caller by a callback.
  */
 import type { Effect } from '../events.js';
 import type { Arena } from '../multicasts/arena.js';
 import type { Group, SendWindow } from './group.js';
-import type { DecreeNumber, GroupId, Incarnation, Millis, NodeId, WallTime } from '../ids.js';
+import type { ConfigNumber, GroupId, Incarnation, Millis, NodeId, WallTime } from '../ids.js';
 import type { Distances } from '../links/distances.js';
-import type { Past } from '../links/letter-box.js';
+import type { CausalPast } from '../links/p2p-queues.js';
 import type { Link } from '../links/link.js';
-import type { Membership, MembershipOutput } from '../membership/membership.js';
-import type { DomainState } from '../membership/state.js';
+import type { Control, ControlOutput } from '../membership/membership.js';
+import type { Config } from '../membership/configuration.js';
 import type { KeptCopy, NodeOptions } from './options.js';
 import type { PacketOutbox } from '../links/outbox.js';
-import type { Asks } from './asks.js';
+import type { OpenRequests } from './asks.js';
 import type { TraceRecord } from '../trace/format.js';
 import type { Pieces } from '../wire/pieces.js';
-import type { Cut } from './cut.js';
+import type { PartitionState } from './partition.js';
 
 /** A node. Only the core may use its fields. */
 export interface Node {
@@ -34,16 +34,16 @@ export interface Node {
   now: Millis;
   /** The wall clock when `now` is zero. */
   wall: WallTime;
-  readonly membership: Membership;
+  readonly membership: Control;
   /** Outputs of the control plane that are not carried out yet: see node/outputs.ts. */
-  outputs: MembershipOutput[];
+  outputs: ControlOutput[];
   /** True if the nodes that can be heard are a quorum. Without a quorum this node sends nothing new. */
   quorate: boolean;
-  /** True if this core runs a side that is ending. It sends nothing new then, either. */
+  /** True if this core runs a component that is ending. It sends nothing new then, either. */
   isHalted: boolean;
-  readonly cut: Cut<Node>;
-  /** The state of the domain as last installed, null before. */
-  domain: DomainState | null;
+  readonly partition: PartitionState<Node>;
+  /** The configuration as last installed, null before. */
+  domain: Config | null;
   /** The nodes of the domain, by the incarnation in the packets' headers. */
   sources: Map<Incarnation, NodeId>;
   readonly addresses: Map<NodeId, string>;
@@ -56,10 +56,10 @@ export interface Node {
   /** Last multicast of the memberships that ended last, by group. For earlier ones, `join-group` has to say `after`. */
   readonly lastMessages: Map<string, number>;
   /** By group: the latest view whose state came for a member that this node no longer had. */
-  readonly lostStates: Map<string, DecreeNumber>;
-  /** The states that this node's actors have kept from earlier lives, by group: see group/copies.ts. */
+  readonly lostStates: Map<string, ConfigNumber>;
+  /** The states that this node's actors have kept from earlier incarnations, by group: see group/copies.ts. */
   readonly copies: Map<string, KeptCopy>;
-  /** True if the domain that this life came into did not wait for these copies. Its groups may lack their writes. */
+  /** True if the domain that this incarnation came into did not wait for these copies. Its groups may lack their writes. */
   areCopiesGivenUp: boolean;
   /** Until when this node sends no multicast after a wedge; null if it holds none back. */
   sendsHeldUntil: Millis | null;
@@ -67,16 +67,16 @@ export interface Node {
   holdersToldAt: Millis;
   readonly distances: Distances;
   readonly links: Map<NodeId, Link>;
-  /** Links with letters that wait. */
+  /** Links with point-to-point messages that wait. */
   readonly writing: Set<Link>;
-  /** What letters have told of groups in which this node is no member. */
-  readonly pasts: Map<GroupId, Past>;
-  readonly asks: Asks;
+  /** What point-to-point messages have told of groups in which this node is no member. */
+  readonly pasts: Map<GroupId, CausalPast>;
+  readonly asks: OpenRequests;
   readonly out: PacketOutbox;
   /** Sections of which only some pieces have come. */
   readonly pieces: Pieces;
-  /** The onlookers outside the domain that have asked this node. Insertion order is age. */
-  readonly onlookers: Map<Incarnation, Onlooker>;
+  /** The observers outside the domain that have asked this node. Insertion order is age. */
+  readonly observers: Map<Incarnation, KnownObserver>;
   /** The last order that an operator has given from outside. */
   order: TakenOrder | null;
   /** Groups with work for the end of the batch, and groups that wait for a time. */
@@ -86,21 +86,24 @@ export interface Node {
   timedFrom: Millis;
   /** Groups whose member here gives its state to a joiner. */
   readonly donors: Set<Group>;
-  /** Groups that had work since the last letter, and groups whose queues may hold multicasts. Letters look at no others. */
+  /**
+   * Groups that had work since the last point-to-point message, and groups whose queues may hold multicasts. Messages
+   * look at no others.
+   */
   readonly moved: Set<Group>;
   readonly queueing: Set<Group>;
-  /** What this node waits for, and since when: see looking/explain.ts. `noted` is by group, then by thing. */
+  /** What this node waits for, and since when: see inspection/explain.ts. `noted` is by group, then by thing. */
   readonly waits: {
     noted: ReadonlyMap<string, ReadonlyMap<string, Millis>>;
     noteAt: Millis;
     nameAt: Millis;
     turn: number;
   };
-  /** Groups that this node is about to leave as their last member, and since when it has waited for heirs. */
-  readonly bequeathing: Map<Group, Millis>;
+  /** Groups that this node is about to leave as their last member, and since when it has waited for successors. */
+  readonly handingOff: Map<Group, Millis>;
   leavingDomain: 'no' | 'groups' | 'asked';
   effects: Effect[];
-  /** Effects that come last in a batch, such as the beginning and the end of a life. */
+  /** Effects that come last in a batch, such as the beginning and the end of an incarnation. */
   lastEffects: Effect[];
   readonly dropped: { malformed: number; foreign: number; unknown: number };
   /** How often this node has begun to suspect another. */
@@ -110,16 +113,16 @@ export interface Node {
   bytesOut: number;
 }
 
-/** A node outside the domain that looks at it and has asked this one: see looking/showing.ts. */
-export interface Onlooker {
+/** A node outside the domain that looks at it and has asked this one: see inspection/node-reports.ts. */
+export interface KnownObserver {
   readonly address: string;
-  /** The number that the onlooker has to repeat, to show that it is at its address. */
+  /** The number that the observer has to repeat, to show that it is at its address. */
   readonly number: number;
-  /** The node does not answer the onlooker before this time. */
+  /** The node does not answer the observer before this time. */
   answerFrom: Millis;
 }
 
-/** An order of an operator that has reached this node: see node/obeying.ts. */
+/** An order of an operator that has reached this node: see node/force-orders.ts. */
 export interface TakenOrder {
   readonly operator: string;
   /** The time of the situation that the order quotes, and the time at which it came. */
@@ -146,8 +149,8 @@ export function log(
 
 type LogLevel = (Effect & { kind: 'log' })['level'];
 
-/** The core that runs this node's member of a group: that of its side during a cut, and otherwise its own. */
+/** The core that runs this node's member of a group: that of its component during a partition, and otherwise its own. */
 export function coreOf(node: Node, group: string): Node {
-  const core = node.cut.side?.core;
+  const core = node.partition.component?.core;
   return core?.groups.has(group) ? core : node;
 }

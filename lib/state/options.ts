@@ -6,13 +6,13 @@ import type { WallTime } from '../ids.js';
 import { smallDomainMax } from '../limits.js';
 import { letIn } from '../membership/authorizing.js';
 import { versions } from '../membership/protocol.js';
-import type { FormerLife, MembershipOptions } from '../membership/options.js';
+import type { FormerIncarnation, ControlOptions } from '../membership/options.js';
 import type { MemoryCopy } from '../wire/flush-messages.js';
 
-/** What an onlooker says of itself, and its address. */
-export type Looker = Readonly<Record<'id' | 'name' | 'address' | 'metadata', string>>;
+/** What an observer says of itself, and its address. */
+export type ObserverIdentity = Readonly<Record<'id' | 'name' | 'address' | 'metadata', string>>;
 
-/** A state that a member has kept from an earlier life. */
+/** A state that a member has kept from an earlier incarnation. */
 export interface KeptCopy extends MemoryCopy {
   /** What the group's time was when the node's own time was zero. */
   readonly timeOrigin: number;
@@ -20,14 +20,14 @@ export interface KeptCopy extends MemoryCopy {
   readonly isWritten: boolean;
 }
 
-/** What a node passes to its next life. */
-export interface FormerNode extends FormerLife {
+/** What a node passes to its next incarnation. */
+export interface FormerNode extends FormerIncarnation {
   /** The states that its actors still have, by group. */
   readonly copies: ReadonlyMap<string, KeptCopy>;
 }
 
 /** Names, times and limits of a node. */
-export interface NodeOptions extends MembershipOptions {
+export interface NodeOptions extends ControlOptions {
   readonly former?: FormerNode | undefined;
   /** The domain's name. The node ignores domains of other names. */
   readonly domain: string;
@@ -35,8 +35,8 @@ export interface NodeOptions extends MembershipOptions {
   readonly wall: WallTime;
   /** True if the runner wants trace effects. */
   readonly trace: boolean;
-  /** Describes the states of this node's members to an onlooker, in `summariesBytesMax` at most; '' for nothing. */
-  readonly summaries?: (looker: Looker) => string;
+  /** Describes the states of this node's members to an observer, in `summariesBytesMax` at most; '' for nothing. */
+  readonly summaries?: (observerIdentity: ObserverIdentity) => string;
   /** The largest datagram that this node sends. */
   readonly datagramBytesMax: number;
   /** Above this many unstable bytes, of all senders and groups together, nobody sends anything new. */
@@ -71,7 +71,7 @@ export const defaults = {
   challenge: null,
   quorum: 'majority',
   minimumWeight: 0,
-  founds: false,
+  bootstraps: false,
   heartbeat: 100,
   timeout: 1000,
   timeoutMax: 3000,

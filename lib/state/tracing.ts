@@ -2,7 +2,7 @@
 import { must } from '../assert.js';
 import type { ViewId } from '../ids.js';
 import type { Group } from './group.js';
-import { type QueuedMulticast, followersOf } from '../multicasts/queued.js';
+import { type QueuedMulticast, entriesOf } from '../multicasts/queued.js';
 import { type Node, trace } from './node.js';
 import { digest } from '../wire/digest.js';
 
@@ -25,7 +25,7 @@ function traceSend(node: Node, group: Group, next: QueuedMulticast, v: string | 
 export function traceQueuedOne(node: Node, group: Group, next: QueuedMulticast): void {
   if (next.traced || !node.options.trace) return;
   traceSend(node, group, next, null);
-  if (next.train) for (const each of followersOf(next, next.train)) traceSend(node, group, each, null);
+  if (next.batch) for (const each of entriesOf(next, next.batch)) traceSend(node, group, each, null);
   next.traced = true;
 }
 

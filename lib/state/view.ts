@@ -1,26 +1,29 @@
 /**
- * A view of a group as the data plane holds it: the members that a decree has agreed on.
+ * A view of a group as the data plane holds it: the members that a configuration change has agreed on.
  *
- * A member is a node *and* the decree by which it joined. A node that leaves and comes back is another member. Such a
- * member does not count as a survivor of the earlier view, and nobody expects anything of it.
+ * A member is a node *and* the configuration change by which it joined. A node that leaves and comes back is another
+ * member. Such a member does not count as a survivor of the earlier view, and nobody expects anything of it.
  */
 import type { NodeId, Rank, ViewId, DomainId } from '../ids.js';
-import type { GroupMember, GroupState } from '../membership/state.js';
+import type { GroupMember, GroupState } from '../membership/configuration.js';
 
 /** The agreed members of a group, oldest first. */
-export interface View {
+export interface AgreedView {
   readonly id: ViewId;
-  /** The founding whose decree made the view. A side may still install a view of the founding that it has parted from. */
+  /**
+   * The lineage whose configuration change made the view. A component may still install a view of the lineage that it
+   * has split off from.
+   */
   readonly domain: DomainId;
   readonly members: readonly GroupMember[];
   /** Rank by node. */
   readonly ranks: ReadonlyMap<NodeId, Rank>;
-  /** All nodes of the domain as of the same decree. */
+  /** All nodes of the domain as of the same configuration change. */
   readonly nodes: ReadonlySet<NodeId>;
 }
 
 /** The view that a group's state describes, in a domain of these nodes. */
-export function viewOf(group: GroupState, nodes: ReadonlySet<NodeId>, domain: DomainId): View {
+export function viewOf(group: GroupState, nodes: ReadonlySet<NodeId>, domain: DomainId): AgreedView {
   const { view: id, members } = group;
   if (last?.id !== id || last.members !== members || last.nodes !== nodes || last.domain !== domain)
     last = { id, domain, members, ranks: ranksOf(members), nodes };
@@ -28,18 +31,18 @@ export function viewOf(group: GroupState, nodes: ReadonlySet<NodeId>, domain: Do
 }
 
 /** Groups that change together often have the same view, and then share it. */
-let last: View | undefined;
-let lastRanks: View['ranks'] = new Map();
+let last: AgreedView | undefined;
+let lastRanks: AgreedView['ranks'] = new Map();
 
 /** The members' ranks. Groups that change together often have the same nodes, and then share one map. */
-function ranksOf(members: readonly GroupMember[]): View['ranks'] {
+function ranksOf(members: readonly GroupMember[]): AgreedView['ranks'] {
   const isSame = lastRanks.size === members.length && members.every(({ node }, rank) => lastRanks.get(node) === rank);
   if (!isSame) lastRanks = new Map(members.map(({ node }, rank) => [node, rank]));
   return lastRanks;
 }
 
 /** The member's rank in the view; undefined if the view does not have the node, or has it as a later or earlier member. */
-export function rankIn(view: View, member: GroupMember): Rank | undefined {
+export function rankIn(view: AgreedView, member: GroupMember): Rank | undefined {
   const rank = view.ranks.get(member.node);
   return rank !== undefined && view.members[rank]?.joined === member.joined ? rank : undefined;
 }

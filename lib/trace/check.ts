@@ -12,7 +12,7 @@ import { causal } from './properties/causality.js';
 import { noCreation, noDuplication, selfDelivery, sendingView, virtualSynchrony } from './properties/delivery.js';
 import { durable, oneHistory } from './properties/durable.js';
 import { afterLeave } from './properties/leaving.js';
-import { letters } from './properties/letters.js';
+import { p2pMessages } from './properties/point-to-point.js';
 import { liveDelivery, liveView } from './properties/liveness.js';
 import { barrier, fifo } from './properties/order.js';
 import { once } from './properties/once.js';
@@ -23,10 +23,10 @@ import { uniform } from './properties/uniform.js';
 import * as views from './properties/views.js';
 import { followPasts } from './past.js';
 import { settle } from './settle.js';
-import { agreedIn, ofDomain, ofSides } from './cuts/paths.js';
-import { divisibleIn } from './cuts/replicas.js';
+import { agreedIn, ofDomain, ofComponents } from './partitions/paths.js';
+import { partitionableIn } from './partitions/replicas.js';
 import { mergeAgreement, mergeAll, mergeOnce } from './properties/merges.js';
-import { sides, transitional } from './properties/sides.js';
+import { components, transitional } from './properties/components.js';
 
 /** What the caller knows about the run. */
 export interface CheckOptions {
@@ -83,7 +83,8 @@ export interface Report {
 /**
  * Checks the records of any number of traces. The records of one process must be in the order in which it wrote them;
  * otherwise the order does not matter. Time and memory are linear in the records, for causality also in the members,
- * and for letters also in the groups. Each side of a cut and each merge takes another pass over the records of its group.
+ * and for point-to-point messages also in the groups. Each side of a partition and each merge takes another pass over the
+ * records of its group.
  */
 export function check(records: readonly Traced[], options: CheckOptions = {}): Report {
   const agreed = agreedIn(records);
@@ -91,7 +92,7 @@ export function check(records: readonly Traced[], options: CheckOptions = {}): R
   settle(history);
   const positions = totalPositions(history);
   const findings = checkAll(history, options, positions);
-  for (const run of ofSides(agreed)) checkSide(run, findings);
+  for (const run of ofComponents(agreed)) checkComponent(run, findings);
   findings.push(...checkCuts(history, records));
   for (const found of findings) expectHeld(found, options.expect ?? []);
   return {
@@ -122,7 +123,7 @@ function checkAll(history: History, options: CheckOptions, positions: Positions)
     selfDelivery(history),
     fifo(history),
     causal(history, pasts),
-    letters(history, pasts),
+    p2pMessages(history, pasts),
     total(history),
     positions.found,
     uniform(history),
@@ -140,8 +141,8 @@ function checkAll(history: History, options: CheckOptions, positions: Positions)
   ];
 }
 
-/** Adds what the run of a side shows. The runs share their beginnings, so a violation may be known already. */
-function checkSide(records: readonly Traced[], findings: readonly Finding[]): void {
+/** Adds what the run of a component shows. The runs share their beginnings, so a violation may be known already. */
+function checkComponent(records: readonly Traced[], findings: readonly Finding[]): void {
   const history = gather({ records, quiesced: false, alive: [] });
   settle(history);
   for (const [i, { held, omitted, violations }] of checkAll(history, {}, totalPositions(history)).entries()) {
@@ -154,9 +155,9 @@ function checkSide(records: readonly Traced[], findings: readonly Finding[]): vo
 }
 
 function checkCuts(history: History, records: readonly Traced[]): Finding[] {
-  const groups = divisibleIn(records);
+  const groups = partitionableIn(records);
   return [
-    sides(records),
+    components(records),
     transitional(groups),
     mergeAgreement(history, groups),
     mergeOnce(groups),

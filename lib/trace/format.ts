@@ -4,7 +4,7 @@
  *
  * `t` is monotonic nanoseconds, `p` the node id; the writer adds both. The domain is traced as the group `$domain`.
  */
-import type { LeaveCause, Order } from '../membership/state.js';
+import type { LeaveCause, Order } from '../membership/configuration.js';
 
 /**
  * A record without its time and process.
@@ -17,11 +17,11 @@ import type { LeaveCause, Order } from '../membership/state.js';
  * ```
  */
 export type TraceRecord = {
-  /** Only in records of a node's side of a cut: the side's id, or '' while the node looks for a side. */
+  /** Only in records of a node's component: the component's id, or '' while the node looks for a component. */
   readonly side?: string;
 } & (
   | { readonly e: 'start'; readonly domain: string; readonly protocol: 1 }
-  /** `dom` names the founding that a `$domain` number or a group's view belongs to. */
+  /** `dom` names the lineage that a `$domain` number or a group's view belongs to. */
   | {
       readonly e: 'view';
       readonly g: string;
@@ -85,9 +85,9 @@ export type TraceRecord = {
   /** All members of the view have everything up to this position on disk. */
   | { readonly e: 'durable'; readonly g: string; readonly v: string; readonly pos: number }
   /**
-   * No member of a durable group had the state, and this one founds view `v` of the founding `dom`. It goes on from the
-   * log that the node `from` wrote, which ends at `pos` in view `fromView` of the founding `fromDom`. With the initial
-   * state these three are null. `forced`: an operator has given up other logs.
+   * No member of a durable group had the state, and this one bootstraps view `v` of the lineage `dom`. It goes on from
+   * the log that the node `from` wrote, which ends at `pos` in view `fromView` of the lineage `fromDom`. With the
+   * initial state these three are null. `forced`: an operator has given up other logs.
    */
   | {
       readonly e: 'resumed';
@@ -100,7 +100,7 @@ export type TraceRecord = {
       readonly fromDom: string | null;
       readonly forced: boolean;
     }
-  /** `dom`: only for a divisible group, whose sides use the same view ids. */
+  /** `dom`: only for a partitionable group, whose components use the same view ids. */
   | {
       readonly e: 'hash';
       readonly g: string;
@@ -121,7 +121,7 @@ export type TraceRecord = {
       readonly id: string | null;
       readonly want: string | number;
     }
-  /** A letter to another node, and from one; letters between two nodes are numbered from 1. */
+  /** A point-to-point message to another node, and from one; messages between two nodes are numbered from 1. */
   | { readonly e: 'tell'; readonly to: string; readonly n: number }
   | { readonly e: 'told'; readonly from: string; readonly n: number }
   /** `silent`: the member has said that it will not reply. */
@@ -134,9 +134,9 @@ export type TraceRecord = {
       readonly got: readonly string[];
       readonly missing: readonly string[];
     }
-  /** The node goes on in a new side, from state `k` of the founding or side `from`. */
+  /** The node goes on in a new component, from state `k` of the lineage or component `from`. */
   | { readonly e: 'part'; readonly from: string; readonly k: number }
-  /** A delivery at the end of a membership in a divisible group, to which no other member has agreed. */
+  /** A delivery at the end of a membership in a partitionable group, to which no other member has agreed. */
   | {
       readonly e: 'transitional';
       readonly r?: string;
@@ -177,7 +177,7 @@ export type TraceRecord = {
       readonly v: string;
       readonly pos: number;
     }
-  /** The member founds the group with its state `c`. */
+  /** The member bootstraps the group with its state `c`. */
   | {
       readonly e: 'adopt';
       readonly g: string;
@@ -187,9 +187,9 @@ export type TraceRecord = {
       readonly v: string;
       readonly pos: number;
     }
-  /** This multicast of a divisible group is not the user's, so no merge has to keep it. */
+  /** This multicast of a partitionable group is not the user's, so no merge has to keep it. */
   | { readonly e: 'internal'; readonly g: string; readonly id: string }
-  /** The node's members of divisible groups go on from its life `was`. */
+  /** The node's members of partitionable groups go on from its incarnation `was`. */
   | { readonly e: 'reborn'; readonly was: string }
   /** The member gives up the state `c`, and its log says so. */
   | { readonly e: 'unmerged'; readonly g: string; readonly c: string; readonly why: string }
@@ -197,8 +197,8 @@ export type TraceRecord = {
   /** Without `g`: all groups at once. */
   | { readonly e: 'leave'; readonly g?: string }
   | { readonly e: 'left'; readonly g?: string }
-  /** This life has ended in the group `g`, or without `g` in all groups at once. */
-  /** `to`: the membership goes on in this side. */
+  /** This incarnation has ended in the group `g`, or without `g` in all groups at once. */
+  /** `to`: the membership goes on in this component. */
   | { readonly e: 'excluded'; readonly to?: string; readonly g?: string; readonly v: string; readonly why: string }
   | {
       readonly e: 'gauge';

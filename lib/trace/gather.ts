@@ -4,11 +4,23 @@
  */
 import { entryOf } from '../lists.js';
 import type { Traced } from './format.js';
-import type { Group, History, Life, Multicast, Of, Process, Serving, StateIn, Stay, Track, View } from './history.js';
+import type {
+  TracedGroup,
+  History,
+  TracedMembership,
+  Multicast,
+  Of,
+  Process,
+  Serving,
+  StateIn,
+  Stay,
+  Track,
+  TracedView,
+} from './history.js';
 import { domainGroup, isTotal } from './history.js';
 
 /** The input of a history: the records, and what the caller knows about the end of the run. */
-export interface Run {
+export interface TracedRun {
   readonly records: readonly Traced[];
   readonly quiesced: boolean;
   /** The processes that live at the end. If undefined, all that no view of the domain reports as gone. */
@@ -16,7 +28,7 @@ export interface Run {
 }
 
 /** Gathers a history from the records. It still lacks what only the end of the records can tell. */
-export function gather(run: Run): History {
+export function gather(run: TracedRun): History {
   const history = emptyHistory(run);
   let process: Process | null = null;
   for (let at = 0; at < run.records.length; at++) {
@@ -35,7 +47,7 @@ function goneIn(records: readonly Traced[]): string[] {
   );
 }
 
-function emptyHistory(run: Run): History {
+function emptyHistory(run: TracedRun): History {
   return {
     records: run.records.length,
     processes: new Map(),
@@ -101,7 +113,7 @@ function take(history: History, process: Process, record: Traced, at: number): v
     }
     case 'tell':
     case 'told':
-      return takeLetter(process, record);
+      return takeP2pMessage(process, record);
     case 'left':
     case 'excluded':
       return takeEnd(history, process, record);
@@ -124,25 +136,25 @@ function take(history: History, process: Process, record: Traced, at: number): v
   }
 }
 
-function viewNow(process: Process, group: string): View | null {
-  return process.tracks.get(group)?.life?.stays.at(-1)?.view ?? null;
+function viewNow(process: Process, group: string): TracedView | null {
+  return process.tracks.get(group)?.incarnation?.stays.at(-1)?.view ?? null;
 }
 
-/** Notes that something happened to a member between two letters of its process. */
+/** Notes that something happened to a member between two point-to-point messages of its process. */
 function touch(track: Track): void {
   if (track.isTouched || track.group.name === domainGroup) return;
   track.isTouched = true;
   track.process.touched.push(track);
 }
 
-function takeLetter(process: Process, record: Of<'tell'> | Of<'told'>): void {
+function takeP2pMessage(process: Process, record: Of<'tell'> | Of<'told'>): void {
   const marks = process.touched.map((track) => {
-    const stay = process.ended === null ? (track.life?.stays.at(-1) ?? null) : null;
+    const stay = process.ended === null ? (track.incarnation?.stays.at(-1) ?? null) : null;
     track.isTouched = false;
     return { track, stay, delivered: stay?.delivered.length ?? 0, sent: track.sends.length };
   });
   process.touched = [];
-  process.letters.push({ record, process, marks });
+  process.p2pMessages.push({ record, process, marks });
 }
 
 function takeView(history: History, track: Track, record: Of<'view'>, at: number): void {
@@ -151,17 +163,17 @@ function takeView(history: History, track: Track, record: Of<'view'>, at: number
   if (!rejoins && !stillThere(history, track, record)) return;
   if (record.h !== undefined && record.g !== domainGroup) track.group.replicated = true;
   const view = viewOf(history, track.group, record);
-  const previous = track.life?.stays.at(-1) ?? null;
+  const previous = track.incarnation?.stays.at(-1) ?? null;
   if (previous !== null && previous.view === view) {
     history.repeatedViews.push({ record, other: previous.record });
     return;
   }
-  const continues = track.life !== null && previous?.view.lineage === view.lineage;
-  const life = continues && track.life !== null ? track.life : newLife(track);
-  const stay = newStay(history, life, view, record, at);
+  const continues = track.incarnation !== null && previous?.view.lineage === view.lineage;
+  const incarnation = continues && track.incarnation !== null ? track.incarnation : newIncarnation(track);
+  const stay = newStay(history, incarnation, view, record, at);
   if (stay.previous !== null) stay.previous.next = stay;
-  life.stays.push(stay);
-  life.byView.set(record.v, stay);
+  incarnation.stays.push(stay);
+  incarnation.byView.set(record.v, stay);
   view.stays.push(stay);
   track.blocked = null;
   touch(track);
@@ -182,7 +194,7 @@ function takeSend(history: History, track: Track, record: Of<'send'>, at: number
   multicast.uniform = record.u;
   track.sends.push(multicast);
   touch(track);
-  const stay = track.life?.stays.at(-1) ?? null;
+  const stay = track.incarnation?.stays.at(-1) ?? null;
   if (stay !== null) {
     multicast.sentIn = stay;
     multicast.seen = stay.delivered.length;
@@ -206,27 +218,27 @@ function takeXmit(history: History, track: Track, record: Of<'xmit'>): void {
 function transmit(track: Track, multicast: Multicast, record: Of<'send'> | Of<'xmit'>, view: string): void {
   multicast.transmission = record;
   multicast.blocked = track.blocked;
-  multicast.current = track.life?.stays.at(-1) ?? null;
-  if (track.life === null) {
+  multicast.current = track.incarnation?.stays.at(-1) ?? null;
+  if (track.incarnation === null) {
     multicast.ahead = true;
     track.ahead.push(multicast);
   }
-  multicast.stay = stayIn(track.life, view);
+  multicast.stay = stayIn(track.incarnation, view);
   multicast.stay?.transmitted.push(multicast);
   track.transmitted.push(multicast);
 }
 
 function takeDeliver(history: History, track: Track, record: Of<'deliver'>, at: number): void {
   if (!stillThere(history, track, record)) return;
-  const life = track.life;
-  const stay = stayIn(life, record.v);
-  if (life === null || stay === null) return void history.strays.push(record);
+  const incarnation = track.incarnation;
+  const stay = stayIn(incarnation, record.v);
+  if (incarnation === null || stay === null) return void history.strays.push(record);
   const multicast = multicastOf(history, track.group, record.id, record);
   if (!isTotal(record.o)) track.group.mixed = true;
-  if (isLate(life, stay)) stay.late.push(record);
+  if (isLate(incarnation, stay)) stay.late.push(record);
   stay.delivered.push(multicast);
   stay.deliveries.push(record);
-  life.deliveredLast = stay;
+  incarnation.deliveredLast = stay;
   touch(track);
   if (record.r !== undefined) takeServing(track, record.r, { record, stay, multicast });
   if (multicast.sender === record.p && multicast.own === null) {
@@ -244,22 +256,22 @@ function takeServing(track: Track, request: string, serving: Serving): void {
  * True if a member delivers in an old view, although nothing allows that. A joiner installs views while it waits for
  * its state. Only then may its deliveries follow a later view, and even then they come in the order of the views.
  */
-function isLate(life: Life, stay: Stay): boolean {
-  const current = life.stays.at(-1);
+function isLate(incarnation: TracedMembership, stay: Stay): boolean {
+  const current = incarnation.stays.at(-1);
   if (current === undefined || current === stay) return false;
-  const state = life.statesIn.at(-1);
+  const state = incarnation.statesIn.at(-1);
   const waited = state !== undefined && state.at > current.at;
-  return !waited || (life.deliveredLast !== null && life.deliveredLast.at > stay.at);
+  return !waited || (incarnation.deliveredLast !== null && incarnation.deliveredLast.at > stay.at);
 }
 
 function takeDurable(history: History, track: Track, record: Of<'durable'>): void {
-  const stay = stayIn(track.life, record.v);
+  const stay = stayIn(track.incarnation, record.v);
   if (stillThere(history, track, record) && stay !== null) stay.durable = record;
 }
 
 function takeHash(track: Track, record: Of<'hash'>): void {
   track.group.replicated = true;
-  stayIn(track.life ?? track.lives.at(-1) ?? null, record.v)?.hashes.push(record);
+  stayIn(track.incarnation ?? track.incarnations.at(-1) ?? null, record.v)?.hashes.push(record);
 }
 
 /**
@@ -269,13 +281,13 @@ function takeHash(track: Track, record: Of<'hash'>): void {
 function takeStateIn(track: Track, record: Of<'state-in'>, at: number): void {
   track.group.replicated = true;
   track.group.transfers = true;
-  const over = track.lives.at(-1)?.byView.has(record.v) === true ? track.lives.at(-1) : undefined;
-  const life = track.life ?? over;
-  const state: StateIn = { record, at, after: life?.deliveredLast ?? null };
-  (life?.statesIn ?? track.statesAhead).push(state);
+  const over = track.incarnations.at(-1)?.byView.has(record.v) === true ? track.incarnations.at(-1) : undefined;
+  const incarnation = track.incarnation ?? over;
+  const state: StateIn = { record, at, after: incarnation?.deliveredLast ?? null };
+  (incarnation?.statesIn ?? track.statesAhead).push(state);
 }
 
-function takeStateOut(history: History, group: Group, record: Of<'state-out'>): void {
+function takeStateOut(history: History, group: TracedGroup, record: Of<'state-out'>): void {
   group.replicated = true;
   group.transfers = true;
   history.statesOut.push(record);
@@ -291,17 +303,17 @@ function takeEnd(history: History, process: Process, record: Of<'left'> | Of<'ex
   }
   const track = trackOf(history, process, record.g);
   track.blocked = null;
-  track.sendsOfOldLives = track.sends.length;
+  track.sendsOfOldIncarnations = track.sends.length;
   track.ahead = [];
   touch(track);
-  if (track.life === null) return;
-  track.life.ended = record;
-  track.life = null;
+  if (track.incarnation === null) return;
+  track.incarnation.ended = record;
+  track.incarnation = null;
 }
 
 /** True if the member may still trace this record. If not, notes the record as one after the end. */
 function stillThere(history: History, track: Track, record: Traced): boolean {
-  const end = track.process.ended ?? (track.life === null ? track.lives.at(-1)?.ended : null) ?? null;
+  const end = track.process.ended ?? (track.incarnation === null ? track.incarnations.at(-1)?.ended : null) ?? null;
   if (end === null) return true;
   history.afterEnd.push({ record, other: end });
   return false;
@@ -312,8 +324,8 @@ function stillThere(history: History, track: Track, record: Traced): boolean {
  * state.
  */
 function mayTransmit(history: History, track: Track, record: Of<'send'> | Of<'xmit'>): boolean {
-  const over = track.lives.at(-1);
-  if (track.process.ended !== null || track.life !== null || over === undefined) {
+  const over = track.incarnations.at(-1);
+  if (track.process.ended !== null || track.incarnation !== null || over === undefined) {
     return stillThere(history, track, record);
   }
   history.comebacks.push({ record, over });
@@ -321,18 +333,18 @@ function mayTransmit(history: History, track: Track, record: Of<'send'> | Of<'xm
 }
 
 /** The member's stay in the view of this id; almost always the current one. */
-function stayIn(life: Life | null, view: string): Stay | null {
-  const current = life?.stays.at(-1);
-  return current?.view.id === view ? current : (life?.byView.get(view) ?? null);
+function stayIn(incarnation: TracedMembership | null, view: string): Stay | null {
+  const current = incarnation?.stays.at(-1);
+  return current?.view.id === view ? current : (incarnation?.byView.get(view) ?? null);
 }
 
 function processIn({ processes }: History, id: string): Process {
   return entryOf(processes, id, () => {
-    return { id, tracks: new Map(), gauges: [], last: null, letters: [], touched: [], ended: null, correct: false };
+    return { id, tracks: new Map(), gauges: [], last: null, p2pMessages: [], touched: [], ended: null, correct: false };
   });
 }
 
-function groupOf({ groups }: History, name: string): Group {
+function groupOf({ groups }: History, name: string): TracedGroup {
   return entryOf(groups, name, () => ({
     name,
     lineages: new Map(),
@@ -348,12 +360,12 @@ function trackOf(history: History, process: Process, name: string): Track {
   return entryOf(process.tracks, name, () => ({
     process,
     group: groupOf(history, name),
-    lives: [],
-    life: null,
+    incarnations: [],
+    incarnation: null,
     sends: [],
     transmitted: [],
     blocked: null,
-    sendsOfOldLives: 0,
+    sendsOfOldIncarnations: 0,
     statesAhead: [],
     ahead: [],
     requests: new Set(),
@@ -361,8 +373,8 @@ function trackOf(history: History, process: Process, name: string): Track {
   }));
 }
 
-function newLife(track: Track): Life {
-  const life: Life = {
+function newIncarnation(track: Track): TracedMembership {
+  const incarnation: TracedMembership = {
     track,
     stays: [],
     byView: new Map(),
@@ -373,16 +385,22 @@ function newLife(track: Track): Life {
   };
   track.statesAhead = [];
   track.ahead = [];
-  track.lives.push(life);
-  track.life = life;
-  return life;
+  track.incarnations.push(incarnation);
+  track.incarnation = incarnation;
+  return incarnation;
 }
 
-function newStay({ stays }: History, life: Life, view: View, record: Of<'view'>, at: number): Stay {
-  const previous = life.stays.at(-1) ?? null;
+function newStay(
+  { stays }: History,
+  incarnation: TracedMembership,
+  view: TracedView,
+  record: Of<'view'>,
+  at: number,
+): Stay {
+  const previous = incarnation.stays.at(-1) ?? null;
   const stay: Stay = {
     index: stays.length,
-    life,
+    incarnation,
     view,
     rank: view.ranks.get(record.p) ?? 0,
     record,
@@ -404,8 +422,8 @@ function newStay({ stays }: History, life: Life, view: View, record: Of<'view'>,
   return stay;
 }
 
-function viewOf(history: History, group: Group, record: Of<'view'>): View {
-  // a trace from another writer may not name the founding: then there is only one
+function viewOf(history: History, group: TracedGroup, record: Of<'view'>): TracedView {
+  // a trace from another writer may not name the lineage: then there is only one
   const dom = record.dom ?? '';
   let lineage = group.lineages.get(dom);
   if (lineage === undefined) {
@@ -419,7 +437,7 @@ function viewOf(history: History, group: Group, record: Of<'view'>): View {
   });
 }
 
-function multicastOf(history: History, group: Group, id: string, delivery?: Of<'deliver'>): Multicast {
+function multicastOf(history: History, group: TracedGroup, id: string, delivery?: Of<'deliver'>): Multicast {
   let multicast = group.multicasts.get(id);
   if (multicast === undefined) {
     multicast = newMulticast(history.multicasts.length, id, group);
@@ -433,7 +451,7 @@ function multicastOf(history: History, group: Group, id: string, delivery?: Of<'
   return multicast;
 }
 
-function newMulticast(index: number, id: string, group: Group): Multicast {
+function newMulticast(index: number, id: string, group: TracedGroup): Multicast {
   return {
     index,
     id,

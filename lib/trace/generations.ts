@@ -1,13 +1,13 @@
 /**
  * The generations of a durable group. One begins each time the group resumes, and goes on from a log of an earlier one.
- * So they form a tree, across all foundings of the domain.
+ * So they form a tree, across all lineages of the domain.
  */
-import type { Group, Of, Stay, View } from './history.js';
+import type { TracedGroup, Of, Stay, TracedView } from './history.js';
 
 /** The views of a durable group from one resumption up to the next. */
 export interface Generation {
-  readonly views: readonly View[];
-  /** Null if the founder's trace is missing. */
+  readonly views: readonly TracedView[];
+  /** Null if the bootstrapper's trace is missing. */
   readonly resumed: Of<'resumed'> | null;
   /** The generation that wrote the log. Null with the initial state, and if the traces do not show it. */
   parent: Generation | null;
@@ -15,18 +15,18 @@ export interface Generation {
   readonly durable: Of<'durable'> | null;
 }
 
-/** The generations of a settled group, for each founding in their order. */
-export function generationsOf(group: Group): Generation[][] {
-  const foundings = [...group.lineages.values()].map(({ epochs }) => epochs.map(generationOf));
-  const byView = new Map(foundings.flat().flatMap((one) => one.views.map((view) => [view, one] as const)));
-  for (const generation of foundings.flat()) {
+/** The generations of a settled group, for each lineage in their order. */
+export function generationsOf(group: TracedGroup): Generation[][] {
+  const lineages = [...group.lineages.values()].map(({ epochs }) => epochs.map(generationOf));
+  const byView = new Map(lineages.flat().flatMap((one) => one.views.map((view) => [view, one] as const)));
+  for (const generation of lineages.flat()) {
     const view = generation.resumed && lastViewInLog(group, generation.resumed);
     generation.parent = (view && byView.get(view)) ?? null;
   }
-  return foundings;
+  return lineages;
 }
 
-function generationOf(views: readonly View[]): Generation {
+function generationOf(views: readonly TracedView[]): Generation {
   let durable: Of<'durable'> | null = null;
   for (const stay of views.flatMap(({ stays }) => stays)) {
     if (stay.durable !== null && stay.durable.pos >= (durable?.pos ?? 0)) durable = stay.durable;
@@ -35,12 +35,12 @@ function generationOf(views: readonly View[]): Generation {
 }
 
 /** The view in which the log of a resumption ends, if the traces show it. */
-export function lastViewInLog(group: Group, { fromDom, fromView }: Of<'resumed'>): View | undefined {
+export function lastViewInLog(group: TracedGroup, { fromDom, fromView }: Of<'resumed'>): TracedView | undefined {
   return fromDom === null || fromView === null ? undefined : group.lineages.get(fromDom)?.views.get(fromView);
 }
 
 /** The stay in which the log of a resumption was written last, if the traces show it. */
-export function writerOf(group: Group, resumed: Of<'resumed'>): Stay | undefined {
+export function writerOf(group: TracedGroup, resumed: Of<'resumed'>): Stay | undefined {
   return lastViewInLog(group, resumed)?.stays.find(({ record }) => record.p === resumed.from);
 }
 

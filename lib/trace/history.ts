@@ -4,8 +4,8 @@
  *
  * One group name may stand for several things that must not be mixed:
  *
- * - Each bootstrap of the domain numbers its views anew: a `Lineage`.
- * - A process that leaves a group and comes back is a new member: each membership is a `Life`.
+ * - Each bootstrap of the domain numbers its views anew: a `GroupLineage`.
+ * - A process that leaves a group and comes back is a new member: each membership is a `TracedMembership`.
  *
  * A `Stay` is the time that one member spends in one view. It holds D(p, v).
  */
@@ -25,9 +25,9 @@ export interface Process {
   gauges: Of<'gauge'>[];
   /** The last record of the trace. */
   last: Traced | null;
-  /** The letters to and from other nodes, in the order of the trace. */
-  readonly letters: Letter[];
-  /** The groups in which something has happened since the last letter. */
+  /** The point-to-point messages to and from other nodes, in the order of the trace. */
+  readonly p2pMessages: TracedP2pMessage[];
+  /** The groups in which something has happened since the last point-to-point message. */
   touched: Track[];
   /** The record that ended this incarnation for all groups: it left or was excluded. */
   ended: Traced | null;
@@ -38,19 +38,19 @@ export interface Process {
 /** What one process did in one group. */
 export interface Track {
   readonly process: Process;
-  readonly group: Group;
-  readonly lives: Life[];
-  /** The current life; null before the first view and after the process left. */
-  life: Life | null;
+  readonly group: TracedGroup;
+  readonly incarnations: TracedMembership[];
+  /** The current incarnation; null before the first view and after the process left. */
+  incarnation: TracedMembership | null;
   /** The process's own multicasts, in the order of their `send` records. */
   readonly sends: Multicast[];
   /** The process's own multicasts, in the order in which it transmitted them. */
   readonly transmitted: Multicast[];
   /** The `blocked` record that is in force, until the next view. */
   blocked: Of<'blocked'> | null;
-  /** How many of `sends` belong to lives that are over. */
-  sendsOfOldLives: number;
-  /** States that the process received before the first view of the life that they begin. */
+  /** How many of `sends` belong to incarnations that are over. */
+  sendsOfOldIncarnations: number;
+  /** States that the process received before the first view of the incarnation that they begin. */
   statesAhead: StateIn[];
   /** Multicasts that the process transmitted before the trace shows that view. */
   ahead: Multicast[];
@@ -61,17 +61,17 @@ export interface Track {
 }
 
 /**
- * One end of a letter. The marks tell what its process had done before, in each group where something happened since
- * the previous letter.
+ * One end of a point-to-point message. The marks tell what its process had done before, in each group where something
+ * happened since the previous message.
  */
-export interface Letter {
+export interface TracedP2pMessage {
   readonly record: Of<'tell'> | Of<'told'>;
   readonly process: Process;
-  readonly marks: readonly Mark[];
+  readonly marks: readonly TracedProgress[];
 }
 
 /** How far a process has come in a group. */
-export interface Mark {
+export interface TracedProgress {
   readonly track: Track;
   /** The process's current stay and how much it has delivered there; null if it is no member. */
   readonly stay: Stay | null;
@@ -81,7 +81,7 @@ export interface Mark {
 }
 
 /** One membership of a process in a group, from its first view there until it leaves, is excluded or its trace ends. */
-export interface Life {
+export interface TracedMembership {
   readonly track: Track;
   readonly stays: Stay[];
   /** The stays by view id. */
@@ -109,8 +109,8 @@ export interface StateIn {
 export interface Stay {
   /** Its number in the history, dense from 0. */
   readonly index: number;
-  readonly life: Life;
-  readonly view: View;
+  readonly incarnation: TracedMembership;
+  readonly view: TracedView;
   /** The member's rank in the view. */
   readonly rank: number;
   readonly record: Of<'view'>;
@@ -141,12 +141,12 @@ export interface Stay {
    * The view to which the member goes on. `end`: the member is correct and still here when all is quiet. Null: nothing
    * is known.
    */
-  until: View | 'end' | null;
+  until: TracedView | 'end' | null;
 }
 
-/** One view of one founding of the domain. */
-export interface View {
-  readonly lineage: Lineage;
+/** One view of one lineage of the domain. */
+export interface TracedView {
+  readonly lineage: GroupLineage;
   readonly id: string;
   readonly k: number;
   /** The members by the first record of the view. VIEW-AGREE compares the other records. */
@@ -162,23 +162,23 @@ export interface View {
   resumed: Of<'resumed'> | null;
 }
 
-/** The views of a group within one founding of the domain. */
-export interface Lineage {
-  readonly group: Group;
+/** The views of a group within one lineage of the domain. */
+export interface GroupLineage {
+  readonly group: TracedGroup;
   readonly dom: string;
   /** The views by id. */
-  readonly views: Map<string, View>;
+  readonly views: Map<string, TracedView>;
   /**
    * The views by number, once the history is settled. A new list begins wherever no member carried the group on, and
    * positions start anew there.
    */
-  epochs: View[][];
+  epochs: TracedView[][];
 }
 
 /** Everything under one group name. */
-export interface Group {
+export interface TracedGroup {
   readonly name: string;
-  readonly lineages: Map<string, Lineage>;
+  readonly lineages: Map<string, GroupLineage>;
   readonly multicasts: Map<string, Multicast>;
   /** The deliveries of requests, by the requests' names. */
   readonly requests: Map<string, Serving[]>;
@@ -206,7 +206,7 @@ export interface Multicast {
   readonly index: number;
   readonly id: string;
   readonly sender: string;
-  readonly group: Group;
+  readonly group: TracedGroup;
   send: Of<'send'> | null;
   sendAt: number;
   /** The sender's stay when it sent the multicast, and how much it had delivered in that stay. */
@@ -248,21 +248,21 @@ export interface Clash {
 export interface Comeback {
   readonly record: Of<'send'> | Of<'xmit'>;
   /** The membership that had ended. */
-  readonly over: Life;
+  readonly over: TracedMembership;
 }
 
 /**
- * An `asked` record, with the asker's view of the group at that time (null if it was no member) and its state of the
- * domain.
+ * An `asked` record, with the asker's view of the group at that time (null if it was no member) and its configuration
+ * of the domain.
  */
-export interface Asked {
+export interface TracedAsk {
   readonly record: Of<'asked'>;
-  readonly view: View | null;
-  readonly domain: View | null;
+  readonly view: TracedView | null;
+  readonly domain: TracedView | null;
 }
 
 /** An answer. `isDelivered` is true if the member had delivered the request. */
-export interface Answer {
+export interface TracedAnswer {
   readonly record: Of<'answered'>;
   readonly isDelivered: boolean;
 }
@@ -271,8 +271,8 @@ export interface Answer {
 export interface History {
   readonly records: number;
   readonly processes: Map<string, Process>;
-  readonly groups: Map<string, Group>;
-  readonly lineages: Lineage[];
+  readonly groups: Map<string, TracedGroup>;
+  readonly lineages: GroupLineage[];
   readonly multicasts: Multicast[];
   readonly stays: Stay[];
   /** Deliveries in a view that their process never installed. */
@@ -292,8 +292,8 @@ export interface History {
   readonly statesOut: Of<'state-out'>[];
   readonly resumptions: Of<'resumed'>[];
   readonly asks: Of<'ask'>[];
-  readonly answers: Answer[];
-  readonly asked: Asked[];
+  readonly answers: TracedAnswer[];
+  readonly asked: TracedAsk[];
   /** True if the run ended healed and idle. */
   readonly quiesced: boolean;
   /** The processes that live at that end, in the domain or not. */
@@ -325,7 +325,7 @@ export function classOf(multicast: Multicast): number {
 }
 
 /** All views, lineage after lineage. */
-export function viewsIn({ lineages }: History): View[] {
+export function viewsIn({ lineages }: History): TracedView[] {
   return lineages.flatMap(({ views }) => [...views.values()]);
 }
 
@@ -336,7 +336,7 @@ export function tracksIn({ processes }: History): Track[] {
 
 /** The process of a stay. */
 export function processOf(stay: Stay): Process {
-  return stay.life.track.process;
+  return stay.incarnation.track.process;
 }
 
 /** The name in a node id of the form `name#incarnation`; the whole id if it has another form. */

@@ -3,11 +3,11 @@
  * states come from it.
  */
 import { writerOf } from './generations.js';
-import type { History, Life, Serving } from './history.js';
+import type { History, TracedMembership, Serving } from './history.js';
 
 /** A source of a member's state: the state holds what another member had applied before a view. */
-export interface Origin {
-  readonly life: Life;
+export interface StateOrigin {
+  readonly incarnation: TracedMembership;
   /** The number of the view. */
   readonly before: number;
   /** If the state comes from the other member's log: the position at which that ends. */
@@ -17,47 +17,49 @@ export interface Origin {
 /** The origins of members' states. */
 export interface Origins {
   readonly history: History;
-  readonly byLife: Map<Life, Origin[]>;
+  readonly byIncarnation: Map<TracedMembership, StateOrigin[]>;
 }
 
 /** Origins in which nothing has been looked up yet. */
 export function createOrigins(history: History): Origins {
-  return { history, byLife: new Map() };
+  return { history, byIncarnation: new Map() };
 }
 
 /** The members from which a member has its state, directly or through others, the nearest first. */
-export function originsOf(origins: Origins, life: Life): readonly Origin[] {
-  const known = origins.byLife.get(life);
+export function originsOf(origins: Origins, incarnation: TracedMembership): readonly StateOrigin[] {
+  const known = origins.byIncarnation.get(incarnation);
   if (known !== undefined) return known;
-  const all: Origin[] = [];
-  origins.byLife.set(life, all);
-  for (const { record } of life.statesIn) {
+  const all: StateOrigin[] = [];
+  origins.byIncarnation.set(incarnation, all);
+  for (const { record } of incarnation.statesIn) {
     const track = origins.history.processes.get(record.from)?.tracks.get(record.g);
-    const donor = track?.lives.find(({ byView }) => byView.has(record.v));
-    if (donor === undefined || donor === life) continue;
+    const donor = track?.incarnations.find(({ byView }) => byView.has(record.v));
+    if (donor === undefined || donor === incarnation) continue;
     const before = donor.byView.get(record.v)!.view.k;
-    all.push({ life: donor, before });
+    all.push({ incarnation: donor, before });
     for (const origin of originsOf(origins, donor)) if (origin.before <= before) all.push(origin);
   }
-  const logged = loggedOrigin(life);
-  if (logged !== null) all.push(logged, ...originsOf(origins, logged.life));
+  const logged = loggedOrigin(incarnation);
+  if (logged !== null) all.push(logged, ...originsOf(origins, logged.incarnation));
   return all;
 }
 
-/** The log from which a member has resumed its group, unless by force. No request outlives a founding of the domain. */
-function loggedOrigin({ stays, track }: Life): Origin | null {
+/** The log from which a member has resumed its group, unless by force. No request outlives a lineage of the domain. */
+function loggedOrigin({ stays, track }: TracedMembership): StateOrigin | null {
   const resumed = stays[0]?.view.resumed;
   if (resumed?.p !== track.process.id || resumed.forced || resumed.fromDom !== resumed.dom) return null;
   const writer = writerOf(track.group, resumed);
-  return writer === undefined ? null : { life: writer.life, before: writer.view.k + 1, upTo: resumed.pos };
+  return writer === undefined
+    ? null
+    : { incarnation: writer.incarnation, before: writer.view.k + 1, upTo: resumed.pos };
 }
 
 /** True if the state that comes from an origin holds what this delivery applied. */
-export function holds({ life, before, upTo = Infinity }: Origin, { stay, record }: Serving): boolean {
-  return life === stay.life && stay.view.k < before && (record.pos ?? 0) <= upTo;
+export function holds({ incarnation, before, upTo = Infinity }: StateOrigin, { stay, record }: Serving): boolean {
+  return incarnation === stay.incarnation && stay.view.k < before && (record.pos ?? 0) <= upTo;
 }
 
 /** True if a member's state holds what this delivery applied at another member. */
-export function isInState(origins: Origins, life: Life, serving: Serving): boolean {
-  return originsOf(origins, life).some((origin) => holds(origin, serving));
+export function isInState(origins: Origins, incarnation: TracedMembership, serving: Serving): boolean {
+  return originsOf(origins, incarnation).some((origin) => holds(origin, serving));
 }

@@ -88,10 +88,10 @@ const types = {
 } satisfies Record<string, [string, (value: unknown) => boolean]>;
 
 /** The type that a field must have. With a question mark, the field may be missing. */
-type Shape = keyof typeof types | `${keyof typeof types}?`;
+type FieldType = keyof typeof types | `${keyof typeof types}?`;
 
 /** The fields of each record that the checker reads. A record may have others too. */
-const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, Shape>> } = {
+const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, FieldType>> } = {
   start: { domain: 'string', protocol: 'number' },
   view: {
     g: 'string',
@@ -173,7 +173,7 @@ const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, Shape>> } =
   },
 };
 
-function fieldOf([name, shape]: [string, Shape]) {
+function fieldOf([name, shape]: [string, FieldType]) {
   const [description, fits] = types[shape.replace('?', '') as keyof typeof types];
   return { name, description, fits, isOptional: shape.endsWith('?') };
 }

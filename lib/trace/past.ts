@@ -12,26 +12,36 @@
  * the groups.
  */
 import { entryOf } from '../lists.js';
-import type { History, Letter, Lineage, Mark, Multicast, Process, Stay, Track, View } from './history.js';
+import type {
+  History,
+  TracedP2pMessage,
+  GroupLineage,
+  TracedProgress,
+  Multicast,
+  Process,
+  Stay,
+  Track,
+  TracedView,
+} from './history.js';
 import { domainGroup, isCausal } from './history.js';
-import { pairLetters } from './letters.js';
+import { pairP2pMessages } from './point-to-point.js';
 
 /**
  * How much of one view a process had sent or delivered before: for each member, by rank, the number of its causal and
  * total multicasts.
  */
-export interface Past {
-  readonly view: View;
+export interface TracedPast {
+  readonly view: TracedView;
   readonly causes: Int32Array;
 }
 
-/** A letter that a process was handed too early, with the process's stay and the multicast that it lacked. */
-export interface Early {
-  readonly tell: Letter;
-  readonly told: Letter;
+/** A point-to-point message that a process was handed too early, with the process's stay and the multicast that it lacked. */
+export interface EarlyDelivery {
+  readonly tell: TracedP2pMessage;
+  readonly told: TracedP2pMessage;
   readonly stay: Stay;
-  /** The view whose multicasts the letter follows. */
-  readonly view: View;
+  /** The view whose multicasts the point-to-point message follows. */
+  readonly view: TracedView;
   /**
    * The rank of a sender whose multicast the reader lacked, and the number of that multicast; the rank is -1 if the
    * reader had not installed the view.
@@ -40,29 +50,29 @@ export interface Early {
   readonly cause: number;
 }
 
-/** The pasts of all multicasts and letters. */
+/** The pasts of all multicasts and point-to-point messages. */
 export interface Pasts {
   /**
    * The past of each multicast in the view of its transmission, by the multicast's number. FIFO multicasts and untraced
    * ones have none.
    */
   readonly multicasts: readonly (Int32Array | undefined)[];
-  /** How many letters reached a process that is in a group whose multicasts the letter follows. */
+  /** How many point-to-point messages reached a process that is in a group whose multicasts the message follows. */
   readonly met: number;
-  readonly early: readonly Early[];
-  /** Letters that a process was handed before they were written, so that each waits for the other. */
-  readonly circular: readonly Letter[];
+  readonly early: readonly EarlyDelivery[];
+  /** Point-to-point messages that a process was handed before they were written, so that each waits for the other. */
+  readonly circular: readonly TracedP2pMessage[];
 }
 
 /** How far the code has followed a process in one group. */
-interface Place {
+interface PastCursor {
   readonly track: Track;
   stay: Stay | null;
   delivered: number;
   sent: number;
   /**
-   * For each member of the view: `got` counts what the process has delivered here. `clock` also counts what letters
-   * have told it.
+   * For each member of the view: `got` counts what the process has delivered here. `clock` also counts what
+   * point-to-point messages have told it.
    */
   got: Int32Array;
   clock: Int32Array;
@@ -75,53 +85,60 @@ interface Place {
 /** A process that the code follows through its trace. */
 interface Walker {
   readonly process: Process;
-  /** The index of the process's next letter. */
+  /** The index of the process's next point-to-point message. */
   next: number;
-  readonly places: Map<Track, Place>;
-  /** The groups in which the process has come further since it last wrote a letter. */
-  readonly dirty: Set<Place>;
-  /** The past that the process's next letter carries, and all pasts that its letters have carried, in order. */
-  readonly known: Map<Lineage, Past>;
-  readonly said: Past[];
+  readonly places: Map<Track, PastCursor>;
+  /** The groups in which the process has come further since it last wrote a point-to-point message. */
+  readonly dirty: Set<PastCursor>;
+  /** The past that the process's next point-to-point message carries, and all pasts that its messages have carried, in order. */
+  readonly known: Map<GroupLineage, TracedPast>;
+  readonly said: TracedPast[];
   /** How many of the pasts in `said` of each other process have reached this one. */
   readonly heard: Map<Walker, number>;
 }
 
-interface Walk {
+interface PastWalk {
   readonly walkers: Map<string, Walker>;
   readonly pasts: (Int32Array | undefined)[];
-  readonly tellOf: ReadonlyMap<Letter, Letter>;
-  /** How many pasts the writer of each letter had said by then. */
-  readonly saidBy: Map<Letter, number>;
-  /** The process that waits for each letter that is not written yet. */
-  readonly waiting: Map<Letter, Walker>;
+  readonly tellOf: ReadonlyMap<TracedP2pMessage, TracedP2pMessage>;
+  /** How many pasts the writer of each point-to-point message had said by then. */
+  readonly saidBy: Map<TracedP2pMessage, number>;
+  /** The process that waits for each point-to-point message that is not written yet. */
+  readonly waiting: Map<TracedP2pMessage, Walker>;
   met: number;
-  readonly early: Early[];
+  readonly early: EarlyDelivery[];
 }
 
 /** Follows all processes through their traces. */
 export function followPasts(history: History): Pasts {
-  const walk: Walk = {
+  const walk: PastWalk = {
     walkers: new Map(),
     pasts: new Array<Int32Array | undefined>(history.multicasts.length),
-    tellOf: pairLetters(history).tellOf,
+    tellOf: pairP2pMessages(history).tellOf,
     saidBy: new Map(),
     waiting: new Map(),
     met: 0,
     early: [],
   };
   for (const process of history.processes.values()) {
-    const start = { next: 0, places: new Map(), dirty: new Set<Place>(), known: new Map(), said: [], heard: new Map() };
+    const start = {
+      next: 0,
+      places: new Map(),
+      dirty: new Set<PastCursor>(),
+      known: new Map(),
+      said: [],
+      heard: new Map(),
+    };
     walk.walkers.set(process.id, { process, ...start });
   }
-  const circular: Letter[] = [];
+  const circular: TracedP2pMessage[] = [];
   for (const walker of walk.walkers.values()) goOn(walk, walker);
   for (let [stuck] = walk.waiting; stuck !== undefined; [stuck] = walk.waiting) {
     const [tell, walker] = stuck;
     walk.waiting.delete(tell);
-    const letter = walker.process.letters[walker.next]!;
-    circular.push(letter);
-    for (const mark of letter.marks) follow(walk, walker, mark);
+    const p2pMessage = walker.process.p2pMessages[walker.next]!;
+    circular.push(p2pMessage);
+    for (const mark of p2pMessage.marks) follow(walk, walker, mark);
     walker.next += 1;
     goOn(walk, walker);
   }
@@ -130,35 +147,35 @@ export function followPasts(history: History): Pasts {
 }
 
 /**
- * Follows a process up to a letter that is not written yet. Then follows the processes that waited for letters that are
- * written by then.
+ * Follows a process up to a point-to-point message that is not written yet. Then follows the processes that waited for
+ * messages that are written by then.
  */
-function goOn(walk: Walk, first: Walker): void {
+function goOn(walk: PastWalk, first: Walker): void {
   const ready = [first];
   for (let walker = ready.pop(); walker !== undefined; walker = ready.pop()) {
-    const { letters } = walker.process;
-    for (; walker.next < letters.length; walker.next++) {
-      const letter = letters[walker.next]!;
-      const tell = walk.tellOf.get(letter);
+    const { p2pMessages } = walker.process;
+    for (; walker.next < p2pMessages.length; walker.next++) {
+      const p2pMessage = p2pMessages[walker.next]!;
+      const tell = walk.tellOf.get(p2pMessage);
       if (tell !== undefined && !walk.saidBy.has(tell)) {
         walk.waiting.set(tell, walker);
         break;
       }
-      for (const mark of letter.marks) follow(walk, walker, mark);
-      if (tell !== undefined) hear(walk, walker, letter, tell);
-      if (letter.record.e === 'told') continue;
+      for (const mark of p2pMessage.marks) follow(walk, walker, mark);
+      if (tell !== undefined) hear(walk, walker, p2pMessage, tell);
+      if (p2pMessage.record.e === 'told') continue;
       say(walker);
-      walk.saidBy.set(letter, walker.said.length);
-      const reader = walk.waiting.get(letter);
+      walk.saidBy.set(p2pMessage, walker.said.length);
+      const reader = walk.waiting.get(p2pMessage);
       if (reader === undefined) continue;
-      walk.waiting.delete(letter);
+      walk.waiting.delete(p2pMessage);
       ready.push(reader);
     }
   }
 }
 
-/** Follows a process from its last letter to its end. */
-function finish(walk: Walk, walker: Walker): void {
+/** Follows a process from its last point-to-point message to its end. */
+function finish(walk: PastWalk, walker: Walker): void {
   for (const track of walker.process.tracks.values()) {
     if (track.group.name === domainGroup) continue;
     const { stay, delivered } = walker.places.get(track) ?? { stay: null, delivered: 0 };
@@ -167,7 +184,7 @@ function finish(walk: Walk, walker: Walker): void {
 }
 
 /** Follows a process in one group up to a mark. */
-function follow(walk: Walk, walker: Walker, mark: Mark): void {
+function follow(walk: PastWalk, walker: Walker, mark: TracedProgress): void {
   const place = placeIn(walker, mark.track);
   for (; place.sent < mark.sent; place.sent++) {
     const multicast = mark.track.sends[place.sent]!;
@@ -180,7 +197,7 @@ function follow(walk: Walk, walker: Walker, mark: Mark): void {
   walker.dirty.add(place);
 }
 
-function placeIn(walker: Walker, track: Track): Place {
+function placeIn(walker: Walker, track: Track): PastCursor {
   return entryOf(walker.places, track, () => {
     const nothing = new Int32Array(0);
     return { track, stay: null, delivered: 0, sent: 0, got: nothing, clock: nothing, copy: null, own: null };
@@ -188,13 +205,13 @@ function placeIn(walker: Walker, track: Track): Place {
 }
 
 /** The past of a multicast that the process transmits in this stay. */
-function pastOf(walker: Walker, place: Place, stay: Stay): Int32Array | undefined {
+function pastOf(walker: Walker, place: PastCursor, stay: Stay): Int32Array | undefined {
   if (stay === place.stay) return (place.copy ??= place.clock.slice());
   const known = walker.known.get(stay.view.lineage);
   return known?.view === stay.view ? known.causes : undefined;
 }
 
-function move(walker: Walker, place: Place, stay: Stay | null, delivered: number): void {
+function move(walker: Walker, place: PastCursor, stay: Stay | null, delivered: number): void {
   if (place.stay !== stay) {
     place.stay = stay;
     place.delivered = 0;
@@ -215,23 +232,23 @@ function move(walker: Walker, place: Place, stay: Stay | null, delivered: number
 }
 
 /**
- * Begins the counts of a view. A joiner may have heard in letters of the view's multicasts before its trace shows that
- * it is there.
+ * Begins the counts of a view. A joiner may have heard in point-to-point messages of the view's multicasts before its
+ * trace shows that it is there.
  */
-function beginView(walker: Walker, place: Place, view: View): void {
+function beginView(walker: Walker, place: PastCursor, view: TracedView): void {
   const known = walker.known.get(view.lineage);
   place.got = new Int32Array(view.members.length);
   place.clock = known?.view === view ? known.causes.slice() : new Int32Array(view.members.length);
 }
 
 /** The multicast's place in its sender's causal stream of this view, 0 if it has none. */
-export function causeIn(view: View, multicast: Multicast): number {
+export function causeIn(view: TracedView, multicast: Multicast): number {
   return multicast.cause > 0 && multicast.stay?.view === view ? multicast.cause : 0;
 }
 
 /**
- * A process writes a letter. The letter's past includes what the process has sent and delivered since its previous
- * letter.
+ * A process writes a point-to-point message. The message's past includes what the process has sent and delivered since
+ * its previous message.
  */
 function say(walker: Walker): void {
   for (const { stay, clock, own } of walker.dirty) {
@@ -244,8 +261,8 @@ function say(walker: Walker): void {
   walker.dirty.clear();
 }
 
-/** Adds a past to those that a process's letters carry. */
-function learn(walker: Walker, { view, causes }: Past): void {
+/** Adds a past to those that a process's point-to-point messages carry. */
+function learn(walker: Walker, { view, causes }: TracedPast): void {
   const known = walker.known.get(view.lineage);
   if (known !== undefined && known.view !== view && known.view.k >= view.k) return;
   const before = known?.view === view ? known.causes : null;
@@ -256,10 +273,10 @@ function learn(walker: Walker, { view, causes }: Past): void {
 }
 
 /**
- * A process is handed a letter. It must have delivered what the letter follows. In groups where it is no member, it
- * passes the letter's past on.
+ * A process is handed a point-to-point message. It must have delivered what the message follows. In groups where it is
+ * no member, it passes the message's past on.
  */
-function hear(walk: Walk, walker: Walker, letter: Letter, tell: Letter): void {
+function hear(walk: PastWalk, walker: Walker, p2pMessage: TracedP2pMessage, tell: TracedP2pMessage): void {
   const writer = walk.walkers.get(tell.process.id)!;
   const upTo = walk.saidBy.get(tell) ?? 0;
   let meets = false;
@@ -278,7 +295,7 @@ function hear(walk: Walk, walker: Walker, letter: Letter, tell: Letter): void {
     const rank = lackingRank(place, stay, past);
     if (rank === null || isCutIn(past.view)) continue;
     const cause = rank < 0 ? 0 : place.got[rank]! + 1;
-    if (!isEarly) walk.early.push({ tell, told: letter, stay, view: past.view, rank, cause });
+    if (!isEarly) walk.early.push({ tell, told: p2pMessage, stay, view: past.view, rank, cause });
     isEarly = true;
     learn(walker, past);
     if (stay.view === past.view) follows(place, past);
@@ -287,10 +304,13 @@ function hear(walk: Walk, walker: Walker, letter: Letter, tell: Letter): void {
   walker.heard.set(writer, Math.max(upTo, walker.heard.get(writer) ?? 0));
 }
 
-/** True if a member has gone from this view to another side. Its node's letters no longer wait for what it has sent here. */
-function isCutIn({ stays }: View): boolean {
+/**
+ * True if a member has gone from this view to another component. Its node's point-to-point messages no longer wait for
+ * what it has sent here.
+ */
+function isCutIn({ stays }: TracedView): boolean {
   return stays.some(
-    ({ next, record, life: { ended } }) =>
+    ({ next, record, incarnation: { ended } }) =>
       next === null && record.divisible && ended?.e === 'excluded' && ended.to !== undefined,
   );
 }
@@ -299,14 +319,14 @@ function isCutIn({ stays }: View): boolean {
  * The rank of a sender whose multicast the reader lacks. -1 if the reader has not come to the view; null if it lacks
  * nothing.
  */
-function lackingRank({ got }: Place, stay: Stay, { view, causes }: Past): number | null {
+function lackingRank({ got }: PastCursor, stay: Stay, { view, causes }: TracedPast): number | null {
   if (stay.view !== view) return -1;
   const rank = causes.findIndex((cause, i) => cause > got[i]!);
   return rank < 0 ? null : rank;
 }
 
-/** What this member sends after the letter follows the letter's past, though the member has not delivered it. */
-function follows(place: Place, { causes }: Past): void {
+/** What this member sends after the point-to-point message follows the message's past, though the member has not delivered it. */
+function follows(place: PastCursor, { causes }: TracedPast): void {
   place.clock = place.clock.map((cause, rank) => Math.max(cause, causes[rank]!));
   place.copy = null;
 }

@@ -7,7 +7,7 @@
  * - the places of multicasts in their senders' streams
  */
 import { listsBy } from '../lists.js';
-import type { Comeback, History, Life, Lineage, Stay, View } from './history.js';
+import type { Comeback, History, TracedMembership, GroupLineage, Stay, TracedView } from './history.js';
 import { classesMax, classOf, domainGroup, isCausal } from './history.js';
 
 /** Completes a gathered history. */
@@ -16,10 +16,10 @@ export function settle(history: History): void {
     process.correct = history.quiesced && process.ended === null && history.alive.has(process.id);
     for (const track of process.tracks.values()) {
       const replicated = track.group.replicated && track.group.name !== domainGroup;
-      for (const life of track.lives) {
-        placeAhead(life);
-        if (replicated) coverByState(life);
-        for (const stay of life.stays) stay.until = untilOf(stay);
+      for (const incarnation of track.incarnations) {
+        placeAhead(incarnation);
+        if (replicated) coverByState(incarnation);
+        for (const stay of incarnation.stays) stay.until = untilOf(stay);
       }
     }
   }
@@ -41,9 +41,9 @@ export function settle(history: History): void {
  * Assigns the multicasts that a member transmitted before its trace shows its views to the stays that are known by the
  * end.
  */
-function placeAhead(life: Life): void {
-  for (const multicast of life.ahead) {
-    multicast.stay = life.byView.get(multicast.transmission?.v ?? '') ?? null;
+function placeAhead(incarnation: TracedMembership): void {
+  for (const multicast of incarnation.ahead) {
+    multicast.stay = incarnation.byView.get(multicast.transmission?.v ?? '') ?? null;
     multicast.stay?.transmitted.push(multicast);
   }
 }
@@ -64,31 +64,32 @@ function isBack({ record, over }: Comeback): boolean {
 }
 
 /** Marks the stays whose deliveries, all or in part, are in a state that the member received or still waits for. */
-function coverByState(life: Life): void {
-  if (life.statesIn.length === 0) return coverWhileWaiting(life);
-  const joins = life.stays[0] !== undefined && joinsOthers(life.stays[0]);
-  for (const [i, state] of life.statesIn.entries()) {
-    const to = life.stays.findIndex((stay) => stay.view.id === state.record.v);
+function coverByState(incarnation: TracedMembership): void {
+  if (incarnation.statesIn.length === 0) return coverWhileWaiting(incarnation);
+  const joins = incarnation.stays[0] !== undefined && joinsOthers(incarnation.stays[0]);
+  for (const [i, state] of incarnation.statesIn.entries()) {
+    const to = incarnation.stays.findIndex((stay) => stay.view.id === state.record.v);
     if (to < 0) continue;
-    const from = state.after === null ? -1 : life.stays.indexOf(state.after);
+    const from = state.after === null ? -1 : incarnation.stays.indexOf(state.after);
     // a joiner's first state comes before its deliveries, though the actor may trace it after them
     if (from < 0 || (i === 0 && joins)) {
-      for (const stay of life.stays.slice(0, to)) stay.covered = true;
+      for (const stay of incarnation.stays.slice(0, to)) stay.covered = true;
     } else {
-      for (const stay of life.stays.slice(from, Math.max(to, from + 1))) stay.patched = true;
+      for (const stay of incarnation.stays.slice(from, Math.max(to, from + 1))) stay.patched = true;
     }
   }
 }
 
 /**
  * Marks the stays in which a joiner waits for its state. A joiner without state delivers nothing, unless all members
- * with the state are gone and it founds the group anew.
+ * with the state are gone and it bootstraps the group anew.
  */
-function coverWhileWaiting(life: Life): void {
-  const first = life.stays[0];
+function coverWhileWaiting(incarnation: TracedMembership): void {
+  const first = incarnation.stays[0];
   if (first === undefined || !joinsOthers(first)) return;
-  for (const stay of life.stays) {
-    if (stay.delivered.length > 0 || stay.hashes.length > 0 || stay.view.members[0] === life.track.process.id) return;
+  for (const stay of incarnation.stays) {
+    if (stay.delivered.length > 0 || stay.hashes.length > 0 || stay.view.members[0] === incarnation.track.process.id)
+      return;
     stay.covered = true;
   }
 }
@@ -99,13 +100,14 @@ function joinsOthers(first: Stay): boolean {
 }
 
 function untilOf(stay: Stay): Stay['until'] {
-  const { life, next } = stay;
-  const stays = life.track.process.correct && life.ended === null && life.track.life === life;
+  const { incarnation, next } = stay;
+  const stays =
+    incarnation.track.process.correct && incarnation.ended === null && incarnation.track.incarnation === incarnation;
   if (next === null) return stays ? 'end' : null;
   // while a member waits for its state, its deliveries lag behind its views, and may not be complete here
-  const state = life.statesIn.at(-1);
+  const state = incarnation.statesIn.at(-1);
   const waited = state !== undefined && state.at > next.at;
-  const done = !waited || stays || (life.deliveredLast !== null && life.deliveredLast.at >= next.at);
+  const done = !waited || stays || (incarnation.deliveredLast !== null && incarnation.deliveredLast.at >= next.at);
   return done ? next.view : null;
 }
 
@@ -127,7 +129,7 @@ function numberTransmitted(stay: Stay): void {
   }
 }
 
-function togetherIn(view: View): Stay[][] {
+function togetherIn(view: TracedView): Stay[][] {
   if (view.lineage.group.name === domainGroup) return [];
   const complete = view.stays.filter(({ until, covered, patched }) => until !== null && !covered && !patched);
   return [...listsBy(complete, ({ until }) => until).values()].filter((stays) => stays.length > 1);
@@ -136,10 +138,10 @@ function togetherIn(view: View): Stay[][] {
 /**
  * Cuts a lineage into epochs. A new one begins where no member with the group's state came over from the view before.
  */
-function epochsOf(lineage: Lineage): View[][] {
+function epochsOf(lineage: GroupLineage): TracedView[][] {
   const views = [...lineage.views.values()].sort((a, b) => a.k - b.k);
-  const epochs: View[][] = [];
-  let before: View | null = null;
+  const epochs: TracedView[][] = [];
+  let before: TracedView | null = null;
   for (const view of views) {
     if (before !== null && view.resumed === null && isCarried(before, view)) epochs.at(-1)!.push(view);
     else epochs.push([view]);
@@ -148,9 +150,9 @@ function epochsOf(lineage: Lineage): View[][] {
   return epochs;
 }
 
-function isCarried(before: View, view: View): boolean {
+function isCarried(before: TracedView, view: TracedView): boolean {
   if (view.stays.some((stay) => stay.previous !== null && !stay.previous.covered)) return true;
   // a member whose traces lack the install may have carried the group on, unless it is known to be new
-  const fresh = new Set(view.stays.flatMap((stay) => [stay.life.track.process.id, ...stay.record.joined]));
+  const fresh = new Set(view.stays.flatMap((stay) => [stay.incarnation.track.process.id, ...stay.record.joined]));
   return view.members.some((member) => before.ranks.has(member) && !fresh.has(member));
 }

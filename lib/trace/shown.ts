@@ -5,7 +5,7 @@
 import type { Traced } from './format.js';
 import { formatParseError, parseTraces } from './parse.js';
 
-/** The largest trace that the page shows. A larger one is for the command line: a browser would stand still. */
+/** The largest trace that the page shows. A larger one is for the command line: a browser would stall. */
 const bytesMax = 64 * 1024 * 1024;
 
 /** A trace's name and text. */

@@ -11,7 +11,7 @@
 
 import type { Millis } from '../ids.js';
 import { metadataBytesMax } from '../limits.js';
-import type { Codec } from './schema.js';
+import type { WireCodec } from './schema.js';
 import { utf8Length } from './utf8.js';
 
 /** The times of a failure detector. */
@@ -43,7 +43,7 @@ export const folderMark = `\t${laterMark}`;
 /** Ends the name of a durable group's codec. */
 export const durableMark = ', durable';
 /** Ends the codec's name in a group with `whenCut: 'both'`. */
-export const divisibleMark = ', both sides';
+export const partitionableMark = ', both sides';
 
 /** Two binary numbers of line feeds (0) and carriage returns (1), each followed by a space. */
 const timesPattern = /^(\r[\r\n]{0,30}) (\r[\r\n]{0,30}) /;
@@ -75,8 +75,8 @@ export function capabilitiesOf(metadata: string): Capabilities {
 
 /** A record with a node's metadata, whose decoder adds the capabilities. The metadata is written back as it came. */
 export function withCapabilities<T extends { readonly metadata: string }>(
-  form: Codec<T>,
-): Codec<T & { readonly capabilities: Capabilities }> {
+  form: WireCodec<T>,
+): WireCodec<T & { readonly capabilities: Capabilities }> {
   return {
     write: (w, value) => form.write(w, value),
     read: (r) => {
@@ -113,12 +113,12 @@ export function isDurable({ codec }: Marked): boolean {
 }
 
 /** True if the group goes on in every component of a partition. */
-export function isDivisible({ codec }: Marked): boolean {
-  return codec.endsWith(divisibleMark);
+export function isPartitionable({ codec }: Marked): boolean {
+  return codec.endsWith(partitionableMark);
 }
 
 /** The name of the group's codec, without the mark. */
 export function codecOf(settings: Marked): string {
-  if (isDivisible(settings)) return settings.codec.slice(0, -divisibleMark.length);
+  if (isPartitionable(settings)) return settings.codec.slice(0, -partitionableMark.length);
   return isDurable(settings) ? settings.codec.slice(0, -durableMark.length) : settings.codec;
 }

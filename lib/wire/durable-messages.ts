@@ -1,20 +1,20 @@
 /** What the members of a durable group tell each other about their logs. */
-import type { DecreeNumber, DomainId, Incarnation, NodeId, Position, ViewId, WallTime } from '../ids.js';
+import type { ConfigNumber, DomainId, Incarnation, NodeId, Position, ViewId, WallTime } from '../ids.js';
 import { formerMembersMax, logsShownMax, membersMax } from '../limits.js';
 import { bool, list, nullable, struct, text, uint, type Of } from './schema.js';
 
 const node = text<NodeId>(512);
 const domain = text<DomainId>(512);
-const life = uint<Incarnation>();
-const lives = list(life, logsShownMax);
+const incarnation = uint<Incarnation>();
+const incarnations = list(incarnation, logsShownMax);
 
-/** A member: a node, and the decree by which it joined. */
-export const memberForm = struct({ node, joined: uint<DecreeNumber>() });
+/** A member: a node, and the configuration change by which it joined. */
+export const memberForm = struct({ node, joined: uint<ConfigNumber>() });
 const members = list(memberForm, membersMax);
 
 /** Names the history of a group, from its initial state on. */
 export const historyForm = struct({
-  /** The founding of the domain, and the view, in which the group began with its initial state. */
+  /** The lineage of the domain, and the view, in which the group began with its initial state. */
   domain,
   view: uint<ViewId>(),
   /** Rises by one each time the group resumes. A forced resumption raises it to the wall clock, in milliseconds. */
@@ -25,7 +25,7 @@ export const historyForm = struct({
   resumedAt: uint<Position>(),
 });
 /** See {@link historyForm}. */
-export type History = Of<typeof historyForm>;
+export type HistoryId = Of<typeof historyForm>;
 
 /** A point in a log. Two logs with the same point hold the same state there. */
 const point = struct({
@@ -36,12 +36,12 @@ const point = struct({
   order: uint(),
 });
 /** See {@link point}. */
-export type Point = Of<typeof point>;
+export type LogPoint = Of<typeof point>;
 
 /** A log that holds a whole state. */
 const copy = struct({
-  /** The life that has given the file its name. */
-  life,
+  /** The incarnation that has given the file its name. */
+  incarnation,
   /** The member that wrote the log last. */
   owner: memberForm,
   history: historyForm,
@@ -49,22 +49,22 @@ const copy = struct({
   time: uint<WallTime>(),
   /** The members of the log's last view. */
   members,
-  /** True if the log's holder has meanwhile offered it to another founding of the domain. */
+  /** True if the log's holder has meanwhile offered it to another lineage of the domain. */
   hasTravelled: bool,
 });
 /** See {@link copy}. */
-export type Copy = Of<typeof copy>;
+export type StateCopy = Of<typeof copy>;
 
 /** What a member without the state has on disk. */
 export const holdingsForm = struct({
-  /** The lives whose logs it can read, and those whose logs are damaged. */
-  lives,
-  damaged: lives,
+  /** The incarnations whose logs it can read, and those whose logs are damaged. */
+  incarnations,
+  damaged: incarnations,
   best: nullable(copy),
   /** True if the member's ledger does not go back to the group's beginning. */
   hasPast: bool,
   /** See `Roll`. */
-  forcedAt: uint<DecreeNumber>(),
+  forcedAt: uint<ConfigNumber>(),
 });
 /** See {@link holdingsForm}. */
 export type Holdings = Of<typeof holdingsForm>;
@@ -72,10 +72,10 @@ export type Holdings = Of<typeof holdingsForm>;
 /** The fields that an install has only in a durable group. */
 export const durableInstallForm = struct({
   history: historyForm,
-  /** The founder's log from which the group resumes with this view, if it does. */
+  /** The bootstrapper's log from which the group resumes with this view, if it does. */
   resumed: nullable(copy),
   /** The joiners that have an older state on disk, and where their logs end. */
-  older: list(struct({ node, life, end: point }), membersMax),
+  older: list(struct({ node, incarnation, end: point }), membersMax),
 });
 /** See {@link durableInstallForm}. */
 export type DurableInstall = Of<typeof durableInstallForm>;
@@ -86,8 +86,8 @@ export const obstacleForm = struct({
   missing: list(node, membersMax + formerMembersMax),
   /** The position of the best log that is here. */
   position: nullable(uint<Position>()),
-  /** The lives whose damaged logs nobody can replace. */
-  lost: lives,
+  /** The incarnations whose damaged logs nobody can replace. */
+  lost: incarnations,
 });
 /** See {@link obstacleForm}. */
 export type Obstacle = Of<typeof obstacleForm>;

@@ -1,9 +1,9 @@
 /**
  * The messages of the flush. `target` is the view that the members install, `base` the view that they come from.
  */
-import type { DecreeNumber, Incarnation, NodeId, Position, Rank, Seqno, ViewId, WallTime } from '../ids.js';
+import type { ConfigNumber, Incarnation, NodeId, Position, Rank, Seqno, ViewId, WallTime } from '../ids.js';
 import { membersMax } from '../limits.js';
-import { type Of, bool, list, nullable, struct, text, uint, union, type Codec } from './schema.js';
+import { type Of, bool, list, nullable, struct, text, uint, union, type WireCodec } from './schema.js';
 import {
   durableInstallForm,
   holdingsForm,
@@ -19,7 +19,7 @@ const rank = uint<Rank>(membersMax);
 /** How a view was installed, or has to be; the same at every member. */
 const installFields = {
   target: viewId,
-  /** The view that the members come from. 0: nobody had installed a view, and rank 0 founds the group. */
+  /** The view that the members come from. 0: nobody had installed a view, and rank 0 bootstraps the group. */
   base: viewId,
   /** The last seqno of each sender in the base view. */
   cut: seqnos,
@@ -28,7 +28,7 @@ const installFields = {
   /** The time that the members have agreed on by then. */
   time: uint<WallTime>(),
   /** Rank of the member whose initial state is the group's, or null. */
-  founder: nullable(rank),
+  bootstrapper: nullable(rank),
   /** True if there was a state that is lost with the members that had it. */
   loud: bool,
   /** Who gets the state from whom, and as of which view. Ranks are those in the target. */
@@ -39,12 +39,12 @@ export const installRecord = struct(installFields);
 /** See {@link installRecord}. */
 export type InstallRecord = Of<typeof installRecord> & { readonly durable?: DurableInstall };
 
-/** A state that a member has kept in memory from an earlier life of its node: see `group/copies.ts`. */
+/** A state that a member has kept in memory from an earlier incarnation of its node: see `group/copies.ts`. */
 const memoryCopy = struct({
-  /** The founder of the domain in which the node had it; 0 if that history has lost against another. */
-  founder: uint<Incarnation>(),
+  /** The bootstrapper of the domain in which the node had it; 0 if that history has lost against another. */
+  bootstrapper: uint<Incarnation>(),
   /** The last state of that domain in which the node was, and the position of the copy. */
-  last: uint<DecreeNumber>(),
+  last: uint<ConfigNumber>(),
   position: uint<Position>(),
 });
 /** See {@link memoryCopy}. */
@@ -58,7 +58,7 @@ const reportFields = {
   /** The record by which it installed that view. */
   install: nullable(installRecord),
   /** What the member has received of each sender of that view. */
-  row: seqnos,
+  ackVector: seqnos,
   hasState: bool,
   /** The transfer of state that the member waits for. */
   waitsFor: nullable(struct({ donor: text<NodeId>(512), view: viewId })),
@@ -67,7 +67,7 @@ const reportFields = {
 };
 const bareReport = struct(reportFields);
 /** A report ends with the member's copy, if it has one. */
-const report: Codec<Of<typeof bareReport> & { readonly copy?: MemoryCopy }> = {
+const report: WireCodec<Of<typeof bareReport> & { readonly copy?: MemoryCopy }> = {
   write: (w, value) => {
     bareReport.write(w, value);
     if (value.copy) memoryCopy.write(w, value.copy);
@@ -75,7 +75,7 @@ const report: Codec<Of<typeof bareReport> & { readonly copy?: MemoryCopy }> = {
   read: (r) => ({ ...bareReport.read(r), ...(r.left > 0 && { copy: memoryCopy.read(r) }) }),
 };
 /** See {@link report}. */
-export type Report = Of<typeof report> & { readonly holdings?: Holdings | null };
+export type FlushReport = Of<typeof report> & { readonly holdings?: Holdings | null };
 
 /** The messages between the members of a target. */
 const messages = {
@@ -104,12 +104,12 @@ const durableMessages = {
 
 const plainMessage = union(messages);
 /** The form of the messages in a group that is not durable. */
-export const flushMessage: Codec<FlushMessage> = plainMessage;
+export const flushMessage: WireCodec<FlushMessage> = plainMessage;
 const durableFlushMessage = union(durableMessages);
 /** See {@link flushMessage}. */
 export type FlushMessage = Of<typeof plainMessage> | Extract<Of<typeof durableFlushMessage>, { kind: 'waiting' }>;
 
 /** The form of a group's flush messages. */
-export function flushFormOf(isDurable: boolean): Codec<FlushMessage> {
+export function flushFormOf(isDurable: boolean): WireCodec<FlushMessage> {
   return isDurable ? durableFlushMessage : flushMessage;
 }

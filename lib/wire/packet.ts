@@ -1,22 +1,22 @@
 /**
  * A packet is what travels as one datagram or as one message of a stream. It has a header that says who speaks, to whom
- * and in which state of the domain, and then sections. Groups and planes share packets: whatever is ready for one
- * destination when a batch of work ends goes out together.
+ * and in which configuration of the domain, and then sections. Groups and planes share packets: whatever is ready for
+ * one destination when a batch of work ends goes out together.
  *
- * Header: `N G`, version of the protocol, domain hash (4 bytes), founding tag (4 bytes), state number (8 bytes), source
- * incarnation, destination incarnation (0: everybody). Incarnations name both ends, so a node believes nothing that is
- * from or for an earlier life.
+ * Header: `N G`, version of the protocol, domain hash (4 bytes), lineage tag (4 bytes), configuration number (8 bytes),
+ * source incarnation, destination incarnation (0: everybody). Incarnations name both ends, so a node believes nothing
+ * that is from or for an earlier incarnation.
  *
  * Section: kind (1 byte), length (3 bytes, little-endian), body. Headers of both kinds have this form in every version.
  */
-import type { DecreeNumber, Incarnation } from '../ids.js';
+import type { ConfigNumber, Incarnation } from '../ids.js';
 import { type Reader, type Writer, Malformed } from './bytes.js';
 
 /** Section kinds on the wire. */
 export const Section = {
   control: 1,
   data: 2,
-  row: 3,
+  ackVector: 3,
   nak: 4,
   flush: 5,
   link: 6,
@@ -24,24 +24,24 @@ export const Section = {
   piece: 8,
   /**
    * What users say, encrypted, and the messages by which nodes get the key for that. The core gets to see neither: see
-   * `transport/sealing/rekeying.ts`.
+   * `transport/encryption/rekeying.ts`.
    */
-  sealed: 9,
+  encrypted: 9,
   groupKey: 10,
-  /** A question of an onlooker outside the domain, and the answer: see `looking/showing.ts`. */
+  /** A question of an observer outside the domain, and the answer: see `inspection/node-reports.ts`. */
   question: 11,
   shown: 12,
-  /** The beginning and the end of a side: see `side-messages.ts`. */
-  side: 13,
+  /** The beginning and the end of a component: see `component-messages.ts`. */
+  component: 13,
   /** Measures a round trip: see `links/distances.ts`. */
   echo: 14,
-  /** A question or an order of an operator outside the domain: see `looking/orders.ts`. The answer is `shown`. */
+  /** A question or an order of an operator outside the domain: see `inspection/force-orders.ts`. The answer is `shown`. */
   instruction: 15,
-  /** An operator's request to one node, or the answer: see `looking/errands.ts`. */
-  errand: 16,
+  /** An operator's request to one node, or the answer: see `inspection/admin-rpc.ts`. */
+  adminRpc: 16,
 } as const;
 
-/** Who speaks, to whom, in which state. */
+/** Who speaks, to whom, in which configuration. */
 export interface PacketHeader {
   /** The version of the protocol in which its sections are written; the header itself never changes. From 1 to 255. */
   readonly version: number;
@@ -49,15 +49,15 @@ export interface PacketHeader {
   readonly source: Incarnation;
   /** 0: everybody. */
   readonly destination: Incarnation;
-  /** The tag of the domain's founding; 0 while the source is in no domain. */
-  readonly founding: number;
-  /** The number of the source's state; 0 while the source has none. */
-  readonly number: DecreeNumber;
+  /** The tag of the domain's lineage; 0 while the source is in no domain. */
+  readonly lineage: number;
+  /** The number of the source's configuration; 0 while the source has none. */
+  readonly number: ConfigNumber;
 }
 
 /** Upper bound of a header's length. */
 export const headerBytesMax = 3 + 4 + 4 + 8 + 8 + 8;
-/** Where founding tag and state number stand in a packet. */
+/** Where lineage tag and configuration number stand in a packet. */
 const stampAt = 3 + 4;
 const stampBytes = 4 + 8;
 /** Length of a section's own header. */
@@ -89,11 +89,11 @@ export function writeHeader(w: Writer, header: PacketHeader): void {
 }
 
 /**
- * Writes the present state into the header of a packet that was begun in an earlier state: a packet shows the state in
- * which it leaves.
+ * Writes the present configuration into the header of a packet that was begun in an earlier configuration: a packet
+ * shows the configuration in which it leaves.
  */
-export function stampHeader(packet: Uint8Array, { founding, number }: Pick<PacketHeader, 'founding' | 'number'>): void {
-  putU32(packet, stampAt, founding);
+export function stampHeader(packet: Uint8Array, { lineage, number }: Pick<PacketHeader, 'lineage' | 'number'>): void {
+  putU32(packet, stampAt, lineage);
   putU32(packet, stampAt + 4, number % 2 ** 32);
   putU32(packet, stampAt + 8, Math.floor(number / 2 ** 32));
 }
@@ -108,10 +108,10 @@ export function readHeader(r: Reader): PacketHeader {
   const version = r.u8();
   if (version === 0) throw new Malformed('version 0');
   const domain = readU32(r);
-  const founding = readU32(r);
+  const lineage = readU32(r);
   const number = readU32(r) + readU32(r) * 2 ** 32;
   if (number > Number.MAX_SAFE_INTEGER) throw new Malformed('state number above 2^53 - 1');
-  return { version, domain, founding, number, source: r.varint(), destination: r.varint() };
+  return { version, domain, lineage, number, source: r.varint(), destination: r.varint() };
 }
 
 /** Says by the first bytes of a packet whose it is: `ours`, of an `other` domain, or `none` if the bytes are no packet. */
@@ -146,7 +146,7 @@ export function readSection(r: Reader): { kind: number; end: number } {
   return { kind, end: r.at + length };
 }
 
-/** FNV-1a over the UTF-16 units of a text: 32 bits that tell domains and foundings apart. */
+/** FNV-1a over the UTF-16 units of a text: 32 bits that tell domains and lineages apart. */
 export function tagOf(text: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);

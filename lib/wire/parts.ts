@@ -7,13 +7,13 @@ import { type PacketHeader, readHeader, readSection, Section } from './packet.js
 import { pieceKindAt } from './pieces.js';
 
 /**
- * What a section is for: what users say, in the clear (`payload`) or `sealed`, the `keys` for that, or the protocol
+ * What a section is for: what users say, in the clear (`payload`) or `encrypted`, the `keys` for that, or the protocol
  * (`plain`).
  */
 export type Purpose = 'payload' | 'sealed' | 'keys' | 'plain';
 
 /** A packet, in parts that alias it. */
-export interface Parts {
+export interface PacketParts {
   readonly header: PacketHeader;
   /** The header as it stands in the packet. */
   readonly head: Uint8Array;
@@ -22,7 +22,7 @@ export interface Parts {
 }
 
 /** Takes a packet apart. Throws {@link Malformed} if the bytes are no packet, or do not end with a section. */
-export function takeApart(packet: Uint8Array): Parts {
+export function takeApart(packet: Uint8Array): PacketParts {
   const r = new Reader(packet);
   const header = readHeader(r);
   const head = packet.subarray(0, r.at);
@@ -46,6 +46,6 @@ export function takeApart(packet: Uint8Array): Parts {
 
 function purposeOf(kind: number | undefined): Purpose {
   if (kind === Section.data || kind === Section.link) return 'payload';
-  if (kind === Section.sealed) return 'sealed';
+  if (kind === Section.encrypted) return 'sealed';
   return kind === Section.groupKey ? 'keys' : 'plain';
 }

@@ -8,16 +8,16 @@ import { type Reader, type Writer, Malformed } from './bytes.js';
 import { decodeUtf8, encodeUtf8, isAscii } from './utf8.js';
 
 /** Writes and reads one kind of value. */
-export interface Codec<T> {
+export interface WireCodec<T> {
   write(w: Writer, value: T): void;
   read(r: Reader): T;
 }
 
 /** The value that a codec is for. */
-export type Of<C> = C extends Codec<infer T> ? T : never;
+export type Of<C> = C extends WireCodec<infer T> ? T : never;
 
 /** An unsigned integer, at most `max`. */
-export function uint<T extends number = number>(max = Number.MAX_SAFE_INTEGER): Codec<T> {
+export function uint<T extends number = number>(max = Number.MAX_SAFE_INTEGER): WireCodec<T> {
   return {
     write: (w, value) => w.varint(value),
     read: (r) => {
@@ -29,7 +29,7 @@ export function uint<T extends number = number>(max = Number.MAX_SAFE_INTEGER): 
 }
 
 /** True or false, one byte. */
-export const bool: Codec<boolean> = {
+export const bool: WireCodec<boolean> = {
   write: (w, value) => w.u8(value ? 1 : 0),
   read: (r) => {
     const byte = r.u8();
@@ -39,7 +39,7 @@ export const bool: Codec<boolean> = {
 };
 
 /** Bytes, at most `max`, copied when read. */
-export function blob(max: number): Codec<Uint8Array> {
+export function blob(max: number): WireCodec<Uint8Array> {
   return {
     write: (w, value) => {
       w.varint(value.length);
@@ -50,7 +50,7 @@ export function blob(max: number): Codec<Uint8Array> {
 }
 
 /** Text of at most `max` bytes in UTF-8. */
-export function text<T extends string = string>(max: number): Codec<T> {
+export function text<T extends string = string>(max: number): WireCodec<T> {
   const bytes = blob(max);
   return {
     write: (w, value) => {
@@ -76,7 +76,7 @@ function passOverBytes(r: Reader, max: number): number {
  * values. So it neither parses nor encodes them again, and all who keep such a value share one. Without it,
  * 4,000 groups take a quarter longer to form (`npm run bench -- scale --groups 4000`).
  */
-export function recurring<T>(item: Codec<T>, most: number): Codec<T> {
+export function recurring<T>(item: WireCodec<T>, most: number): WireCodec<T> {
   // the latest first; apart, since a value that was written need not be one that a reader accepts
   const read: Spelled<T>[] = [];
   const written: Spelled<T>[] = [];
@@ -122,7 +122,7 @@ function passOver(r: Reader, bytes: Uint8Array): boolean {
 }
 
 /** One of a fixed list of words, one byte. */
-export function oneOf<const T extends readonly string[]>(...words: T): Codec<T[number]> {
+export function oneOf<const T extends readonly string[]>(...words: T): WireCodec<T[number]> {
   return {
     write: (w, value) => w.u8(words.indexOf(value)),
     read: (r) => {
@@ -134,7 +134,7 @@ export function oneOf<const T extends readonly string[]>(...words: T): Codec<T[n
 }
 
 /** At most `max` values. */
-export function list<T>(item: Codec<T>, max: number): Codec<readonly T[]> {
+export function list<T>(item: WireCodec<T>, max: number): WireCodec<readonly T[]> {
   return {
     write: (w, values) => {
       w.varint(values.length);
@@ -151,7 +151,7 @@ export function list<T>(item: Codec<T>, max: number): Codec<readonly T[]> {
 }
 
 /** A value or null. */
-export function nullable<T>(item: Codec<T>): Codec<T | null> {
+export function nullable<T>(item: WireCodec<T>): WireCodec<T | null> {
   return {
     write: (w, value) => {
       w.u8(value === null ? 0 : 1);
@@ -162,22 +162,22 @@ export function nullable<T>(item: Codec<T>): Codec<T | null> {
 }
 
 /** Codecs by name. Any codec fits, since each is only ever used with its own value. */
-type CodecTable = Readonly<Record<string, Codec<unknown>>>;
+type CodecTable = Readonly<Record<string, WireCodec<unknown>>>;
 /** The object that a table of codecs describes. */
 export type Struct<F> = { readonly [K in keyof F]: Of<F[K]> };
 
 /** An object with just these fields, in this order. */
-export function struct<const F extends CodecTable>(fields: F): Codec<Struct<F>> {
+export function struct<const F extends CodecTable>(fields: F): WireCodec<Struct<F>> {
   const names = Object.keys(fields);
-  const codecs = Object.values<Codec<unknown>>(fields);
+  const codecs = Object.values<WireCodec<unknown>>(fields);
   return {
     write: (w, value) => {
       for (let i = 0; i < names.length; i++)
-        (codecs[i] as Codec<unknown>).write(w, (value as Record<string, unknown>)[names[i] as string]);
+        (codecs[i] as WireCodec<unknown>).write(w, (value as Record<string, unknown>)[names[i] as string]);
     },
     read: (r) => {
       const value: Record<string, unknown> = {};
-      for (let i = 0; i < names.length; i++) value[names[i] as string] = (codecs[i] as Codec<unknown>).read(r);
+      for (let i = 0; i < names.length; i++) value[names[i] as string] = (codecs[i] as WireCodec<unknown>).read(r);
       return value as Struct<F>;
     },
   };
@@ -186,18 +186,18 @@ export function struct<const F extends CodecTable>(fields: F): Codec<Struct<F>> 
 type Tagged<V> = { [K in keyof V]: { readonly kind: K } & Of<V[K]> }[keyof V];
 
 /** A union discriminated by `kind`; a variant's place in the table is its tag on the wire. */
-export function union<const V extends CodecTable>(variants: V): Codec<Tagged<V>> {
+export function union<const V extends CodecTable>(variants: V): WireCodec<Tagged<V>> {
   const kinds = Object.keys(variants);
   return {
     write: (w, value) => {
       const tag = kinds.indexOf(value.kind as string);
       w.u8(tag);
-      (variants[value.kind] as Codec<unknown>).write(w, value);
+      (variants[value.kind] as WireCodec<unknown>).write(w, value);
     },
     read: (r) => {
       const kind = kinds[r.u8()];
       if (kind === undefined) throw new Malformed('unknown kind');
-      const body = (variants[kind] as Codec<object>).read(r);
+      const body = (variants[kind] as WireCodec<object>).read(r);
       // a variant that is read by hand brings its kind along
       return ('kind' in body ? body : { kind, ...body }) as unknown as Tagged<V>;
     },

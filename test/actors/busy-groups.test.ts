@@ -6,7 +6,7 @@ import { memoryHub, multicast, spawnReplicated } from '../../actors/index.js';
 import { patient, system, viewOf } from '../harness/systems.js';
 
 /**
- * The most work in one round of the event loop, in milliseconds. The node's clock stands still but for that work, so the
+ * The most work in one round of the event loop, in milliseconds. The node's clock stalls but for that work, so the
  * machine's speed does not matter.
  */
 async function longestRound(

@@ -1,7 +1,7 @@
 /**
- * A member keeps the messages that it accepted and that no other node can have seen. If its node begins a new life, or
- * the member joins again, it sends them once, in order, before any later message. It never sends a message again that
- * others may have seen.
+ * A member keeps the messages that it accepted and that no other node can have seen. If its node begins a new
+ * incarnation, or the member joins again, it sends them once, in order, before any later message. It never sends a
+ * message again that others may have seen.
  */
 import test, { type ExecutionContext } from 'ava';
 import { dispatch, spawn, type Ref } from 'nact';
@@ -69,7 +69,7 @@ async function failsAsUncertain(t: ExecutionContext, all: World, { stable }: Rec
   t.true(error?.mayHaveBeenDelivered);
 }
 
-test('an excluded member sends its waiting messages in its next life, and repeats no others', async (t) => {
+test('an excluded member sends its waiting messages in its next incarnation, and repeats no others', async (t) => {
   const all = await world();
   const c = group(all, 'c');
   // so often that their keys are in the group's table
@@ -105,7 +105,7 @@ test('an excluded member sends its waiting messages in its next life, and repeat
   all.stop();
 });
 
-test('a ref in a waiting message leads to the actor in its new life', async (t) => {
+test('a ref in a waiting message leads to the actor in its new incarnation', async (t) => {
   const all = await world();
   const answers: string[] = [];
   const listener = spawn(all.node('c').system, (_: unknown, answer: string) => void answers.push(answer), 'listener');
@@ -157,7 +157,7 @@ test("the library hands waiting messages to a member's restore instead of sendin
   all.stop();
 });
 
-test('a member with a restore loses no dispatch when its group is founded anew', async (t) => {
+test('a member with a restore loses no dispatch when its group is bootstrapped anew', async (t) => {
   let calls = 0;
   const restore = (log: Log): Log => {
     calls += 1;
@@ -179,7 +179,7 @@ test('a member with a restore loses no dispatch when its group is founded anew',
   all.stop();
 });
 
-test("a joiner's read finds what the joiner dispatched in an earlier life, with a restore too", async (t) => {
+test("a joiner's read finds what the joiner dispatched in an earlier incarnation, with a restore too", async (t) => {
   const restore = (log: Log): Log => log;
   const all = await testDomain({
     nodes: ['y'],
@@ -259,7 +259,7 @@ for (const [stage, entries] of [
   }
 }
 
-test('a node sends in its next life the requests of a groupRef that no member received', async (t) => {
+test('a node sends in its next incarnation the requests of a groupRef that no member received', async (t) => {
   const answers: string[] = [];
   const all = await testDomain({
     nodes: ['a', 'b'],
@@ -267,7 +267,7 @@ test('a node sends in its next life the requests of a groupRef that no member re
       name === 'x' ? groupRef<Entry, Log>(system, 'g') : spawnReplicated(system, append, 'g', { initialState: [] }),
   });
   all.partition(['a', 'b']);
-  // it founds a domain of its own, without such a group
+  // it bootstraps a domain of its own, without such a group
   const { actors: outside, system } = await all.join('x');
   const former = all.node('x').id;
   const listener = spawn(system, (_: unknown, answer: string) => void answers.push(answer), 'listener');
@@ -308,7 +308,7 @@ test('each multicast is delivered once and in order, or reported as uncertain, w
         );
       else all.pause(off);
       for (let step = 0; step < 4; step++) {
-        // one that stands still says nothing before it goes on
+        // one that stalls says nothing before it goes on
         for (const name of names) if (!all.node(name).isPaused) say(name, 3);
         await all.advance([50, 300, 700, 1500][(seed + step) % 4] as number);
       }

@@ -76,17 +76,17 @@ test.serial("beforeSend runs outside the member's function, when that has applie
   t.deepEqual(await Promise.all(seen), [2, 2]);
 });
 
-test.serial('standstill tells when the last one ended, also after an exclusion', async (t) => {
+test.serial('stall tells when the last one ended, also after an exclusion', async (t) => {
   const shop = await testDomain({ spawn: (system) => spawnReplicated(system, append, 'list', { initialState: [] }) });
   t.teardown(() => shop.stop());
-  const { standstill, now } = environment(shop.node('c').system);
-  t.is(standstill(), 0);
+  const { standstill: stall, now } = environment(shop.node('c').system);
+  t.is(stall(), 0);
   shop.pause('c');
   await shop.advance(10_000);
   shop.resume('c');
   const resumedAt = now();
   await shop.advance(5000);
   await shop.expectConverged();
-  t.true(Math.abs(standstill() - resumedAt) < 100);
+  t.true(Math.abs(stall() - resumedAt) < 100);
   t.is(environment(shop.node('a').system).standstill(), 0);
 });

@@ -107,7 +107,7 @@ test.serial('the workers leave no process behind when their main program is kill
   );
   const left = members().map(Number);
   child.kill('SIGKILL');
-  const lives = (pid: number) => {
+  const incarnations = (pid: number) => {
     try {
       return process.kill(pid, 0);
     } catch {
@@ -115,8 +115,8 @@ test.serial('the workers leave no process behind when their main program is kill
     }
   };
   await eventually(
-    () => !left.some(lives),
-    () => `${left.filter(lives).join(', ')} still there`,
+    () => !left.some(incarnations),
+    () => `${left.filter(incarnations).join(', ')} still there`,
   );
   t.pass();
 });

@@ -16,7 +16,7 @@ function fill(ref: GroupRef<string, number>): number {
   }
 }
 
-test('digests of a member whose queue is full end no life of its node', async (t) => {
+test('digests of a member whose queue is full end no incarnation of its node', async (t) => {
   const all = await testDomain({
     groups: { limits },
     spawn: (system) => spawnReplicated(system, (n: number, _: string) => n + 1, 'g', { initialState: 0, digests: 1 }),

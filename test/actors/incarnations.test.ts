@@ -1,6 +1,6 @@
 /**
- * Each life of a node has a number. Numbers are unique, safe integers and rising, whatever the clock shows. The tests
- * draw them as the system does.
+ * Each incarnation of a node has a number. Numbers are unique, safe integers and rising, whatever the clock shows. The
+ * tests draw them as the system does.
  */
 import { randomInt } from 'node:crypto';
 import test from 'ava';
@@ -58,7 +58,7 @@ test('a process that starts later gets the larger number, unless its clock was s
     [Date.UTC(2036, 0, 1) - 200, 400],
     [60_000, 20_000],
     [Date.UTC(2106, 0, 1), 300_000],
-    // set right between two lives
+    // set right between two incarnations
     [0, today],
   ] as const) {
     for (let i = 0; i < 100; i++) t.true(processAt(() => from + pause)() > processAt(() => from)());

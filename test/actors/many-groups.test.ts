@@ -56,8 +56,10 @@ test.serial(
     const some = open.slice(0, 20);
     t.deepEqual(await now(spawnAll(d, some)), some);
     t.deepEqual(await now(spawnAll(d, [9999])), []);
-    const { state, ledger } = hostOf(d).life.core?.membership ?? {};
-    t.true(state && ledger && messageBytes({ kind: 'legacy', state, ledger, decrees: [] }) <= stateBytesMax);
+    const { config, ledger } = hostOf(d).incarnation.core?.membership ?? {};
+    t.true(
+      config && ledger && messageBytes({ kind: 'config-snapshot', config, ledger, configChanges: [] }) <= stateBytesMax,
+    );
 
     await shop.leave('c');
     t.deepEqual(await now(spawnAll(d, [9999])), [9999]);
@@ -96,7 +98,7 @@ test.serial('no node remembers groups that were left long ago, and the ids of mu
   };
   const ids = await now(actors('room-0'));
   await now(tools('room-1'));
-  // long names, so that these few decrees are more than a joiner gets
+  // long names, so that these few configuration changes are more than a joiner gets
   const other = async (system: Ref<unknown>, n: number) => {
     const ref = spawnMember(system, count, longName(n), { initialState: 0 });
     await multicast(ref, 1).stable;

@@ -1,10 +1,11 @@
 /**
- * Nothing of one membership in a group reaches the next one, neither in the same life of the node nor in a later one.
+ * Nothing of one membership in a group reaches the next one, neither in the same incarnation of the node nor in a later
+ * one.
  */
 import test, { type ExecutionContext } from 'ava';
 import { dispatch } from 'nact';
 import { flush, NotAMember, read, spawnReplicated, status, type GroupRef } from '../../actors/index.js';
-import type { Member } from '../../actors/host/host.js';
+import type { LocalMember } from '../../actors/host/host.js';
 import { memberOf } from '../../actors/host/registry.js';
 import { testDomain, type TestDomain } from '../../actors/testkit/index.js';
 
@@ -17,7 +18,7 @@ function gate(): { readonly opened: Promise<void>; readonly open: () => void } {
   return { opened, open };
 }
 
-/** Stands still for so long that the others go on without this node, and it begins a new life. */
+/** Stalls for so long that the others go on without this node, and it begins a new incarnation. */
 async function exclude(t: ExecutionContext, domain: TestDomain<unknown>, name: string): Promise<void> {
   const { id } = domain.node(name);
   domain.pause(name);
@@ -27,7 +28,7 @@ async function exclude(t: ExecutionContext, domain: TestDomain<unknown>, name: s
   t.not(domain.node(name).id, id);
 }
 
-test("a member that left to fetch the state is in the group again in its node's next life", async (t) => {
+test("a member that left to fetch the state is in the group again in its node's next incarnation", async (t) => {
   const { opened, open } = gate();
   const domain = await testDomain<Sum>({
     spawn: (system, name) =>
@@ -57,7 +58,7 @@ test("a member that left to fetch the state is in the group again in its node's 
   domain.stop();
 });
 
-test('a restore ends before the next life of the node calls it again', async (t) => {
+test('a restore ends before the next incarnation of the node calls it again', async (t) => {
   const { opened, open } = gate();
   let running = 0;
   let calls = 0;
@@ -159,7 +160,7 @@ test('a donor that fetches the state anew closes the snapshots that it was sendi
   const before = closed;
   domain.start('c');
   await domain.advance(1000);
-  const isDonor = ({ outgoing }: Member) => outgoing.size > 0;
+  const isDonor = ({ outgoing }: LocalMember) => outgoing.size > 0;
   const donor = ['a', 'b'].map((name) => memberOf(domain.node(name).actors)).find(isDonor);
   t.truthy(donor);
   t.is(closed, before);

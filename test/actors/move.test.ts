@@ -1,6 +1,6 @@
 /**
- * A node loses its address while it has another. It begins a new life at the other address once the domain has gone on
- * without it, and not before.
+ * A node loses its address while it has another. It begins a new incarnation at the other address once the domain has
+ * gone on without it, and not before.
  */
 import test from 'ava';
 import {
@@ -38,7 +38,7 @@ function watched(hub: MemoryHub) {
   return { transport, opened, closed: () => closed };
 }
 
-test('a moved node begins a new life when it hears that the others have gone on', async (t) => {
+test('a moved node begins a new incarnation when it hears that the others have gone on', async (t) => {
   const { hub, cut } = cuttable(t);
   const { transport, opened, closed } = watched(hub);
   const { logger, lines } = rememberingLogger();
@@ -71,18 +71,18 @@ test('a moved node takes its new address if it has learned of its exclusion at t
   const refs = nodes.map((node) => spawnReplicated(node, append, 'g', { initialState: [] }));
   await Promise.all(refs.map((ref) => viewOf(ref, 3)));
   const host = hostOf(nodes[2]!);
-  const { life } = host;
+  const { incarnation } = host;
   opened[0]?.moved('its address is gone');
   await eventually(() => host.next !== undefined, 'another transport');
   deaf.add(host.next!.address);
   mute.add(host.transport!.address);
-  await eventually(() => host.life !== life, 'a new life');
+  await eventually(() => host.incarnation !== incarnation, 'a new life');
   deaf.clear();
   await eventually(() => closed() === 1, 'the end of the old transport');
   await t.notThrowsAsync(Promise.all(refs.map((ref) => viewOf(ref, 3))));
 });
 
-test('a node can move again after its new life began', async (t) => {
+test('a node can move again after its new incarnation began', async (t) => {
   const { hub, cut } = cuttable(t);
   const { transport, opened, closed } = watched(hub);
   const { logger, lines } = rememberingLogger();
@@ -106,7 +106,7 @@ test('a node can move again after its new life began', async (t) => {
   t.is(closed(), 2);
 });
 
-test('a moved node that hears nobody keeps its life and state, and can leave both addresses', async (t) => {
+test('a moved node that hears nobody keeps its incarnation and state, and can leave both addresses', async (t) => {
   const { hub } = cuttable(t);
   const { transport, opened, closed } = watched(hub);
   const { logger, lines } = rememberingLogger();

@@ -19,9 +19,9 @@ import {
 } from '../../actors/index.js';
 import { encode } from '../../actors/codec/encoder.js';
 import { memberOf } from '../../actors/host/registry.js';
-import type { Member } from '../../actors/host/host.js';
+import type { LocalMember } from '../../actors/host/host.js';
 import { internal, kindVerdict } from '../../actors/codec/internal.js';
-import { clearOmissions, firstMembership, omissionsOf } from '../../actors/host/membership.js';
+import { clearOmissions, firstMembership, omissionsOf } from '../../actors/host/member-stay.js';
 import { takeVerdicts } from '../../actors/member/comparing/omissions.js';
 import { noRefs } from '../../actors/codec/wire-format.js';
 import type { Delivery } from '../../lib/events.js';
@@ -295,7 +295,7 @@ test('a joiner says that it never had the messages from before its time, and wai
   clearOmissions(membership.comparing, 5);
   const omissions = omissionsOf(membership);
   const view = { members: ['a#1', 'b#2', 'c#3'].map((id) => ({ id, joined: 1 })) };
-  const member = { membership, outbox: { node: 'c#3' }, phase: 'joining' } as unknown as Member;
+  const member = { membership, outbox: { node: 'c#3' }, phase: 'joining' } as unknown as LocalMember;
   const say = (said: unknown): void => {
     const payload = internal(kindVerdict, encode(said, noRefs));
     takeVerdicts(member, { payload, from: view.members[1], view } as unknown as Delivery);

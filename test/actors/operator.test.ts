@@ -2,7 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { type GroupRef, multicast, read, spawnReplicated } from '../../actors/index.js';
 import { type TestDomain, testDomain } from '../../actors/testkit/index.js';
-import { lossesIn } from '../../actors/tools/force-text.js';
+import { lossesIn } from '../../actors/cli/force-text.js';
 import { nameOf } from '../../lib/ids.js';
 import { forceFromOutside } from '../harness/operator.js';
 

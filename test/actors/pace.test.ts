@@ -37,7 +37,7 @@ test('a member that is behind for too long fetches the state anew, and loses not
     return state.length === 2000 && state.every((number, index) => number === index);
   }, 'the slow one has all');
   // of what it took before it left nothing is counted now
-  const core = hosts.get(inside(slow.node).name)?.life.core;
+  const core = hosts.get(inside(slow.node).name)?.incarnation.core;
   await eventually(() => core?.groups.get('g')?.backlog.bytes === 0, 'it has taken all, and no more');
 });
 

@@ -26,7 +26,7 @@ import {
 } from '../../actors/index.js';
 import { hosts } from '../../actors/host/registry.js';
 import type { Host } from '../../actors/host/host.js';
-import type { DomainState } from '../../lib/membership/state.js';
+import type { Config } from '../../lib/membership/configuration.js';
 import { takeApart } from '../../lib/wire/parts.js';
 import type { Transport, TransportFactory } from '../../transport/transport.js';
 import { Thief } from '../transport/thief.js';
@@ -72,16 +72,16 @@ class Wire {
     throw new Error(`no ${name}`);
   }
 
-  /** The states of the domain as a node gets to know them from now on. */
-  statesAt(name: string): DomainState[] {
-    const states: DomainState[] = [];
-    this.host(name).domain.subscribe((state) => state && states.push(state));
-    return states;
+  /** The configurations of the domain as a node gets to know them from now on. */
+  configsAt(name: string): Config[] {
+    const configs: Config[] = [];
+    this.host(name).domain.subscribe((config) => config && configs.push(config));
+    return configs;
   }
 
   /** Whoever takes over all that a node has now. */
   rob(name: string): Thief {
-    const { id, rekeying } = this.host(name).life;
+    const { id, rekeying } = this.host(name).incarnation;
     if (!rekeying) throw new Error(`${name} has no group keys`);
     return new Thief(id, rekeying.keyPair);
   }
@@ -129,7 +129,7 @@ for (const net of ['udp', 'tcp'] as const) {
     }
     const refs = nodes.map(list) as [List, List, List];
     await Promise.all(refs.map((ref) => viewOf(ref, 3)));
-    const states = wire.statesAt('a');
+    const configs = wire.configsAt('a');
     const thief = wire.rob('x');
     const heard: string[] = [];
     deliveries(refs[2]).subscribe((delivery) => heard.push(delivery.message));
@@ -137,7 +137,7 @@ for (const net of ['udp', 'tcp'] as const) {
     const [a, b] = refs;
     wire.mute.add('x');
     await Promise.all([viewOf(a, 2), viewOf(b, 2)]);
-    const gone = states.find((state) => state.nodes.length === 2)?.number ?? NaN;
+    const gone = configs.find((config) => config.nodes.length === 2)?.number ?? NaN;
     await Promise.all([a, b].map((ref, i) => multicast(ref, `after ${i} ${'x'.repeat(100_000)}`).stable));
     // a joiner gets the state, over streams, and reads on
     const c = list(wire.node('c'));
@@ -145,7 +145,7 @@ for (const net of ['udp', 'tcp'] as const) {
     await multicast(c, 'of c').stable;
     t.deepEqual(await contents(c), await contents(a));
     t.is((await contents(c)).length, 6);
-    for (const state of states) thief.learn(state);
+    for (const config of configs) thief.learn(config);
     thief.collect(wire.recorded);
     const stolen = wire.recorded.flatMap((bytes) => thief.steal(bytes) ?? []);
     const text = (isOpen: boolean) =>
@@ -209,7 +209,7 @@ test.serial('nodes under load lose nothing while others are excluded one after t
   }, 5);
   wire.mute.add('x');
   setTimeout(() => wire.mute.add('y'), 60);
-  // a key that comes with the decree holds nobody up: so none comes until a node has held something back
+  // a key that comes with the configuration change holds nobody up: so none comes until a node has held something back
   const heldMost = () =>
     Math.max(...nodes.slice(1, 4).map((node) => domain(node).statistics()['payloadsHeld'] as number));
   wire.isLost = (_, bytes) => isOfKeys(bytes) && heldMost() === 0;
@@ -241,7 +241,7 @@ test.serial('an excluded node reads nothing until it is let in again, and a leav
   const [a, b, x, l] = nodes.map(list) as [List, List, List, List];
   await Promise.all([a, b, x, l].map((ref) => viewOf(ref, 4)));
   const thief = wire.rob('l');
-  const states = wire.statesAt('a');
+  const configs = wire.configsAt('a');
   const excluded = wire.host('x');
   const heard: string[] = [];
   deliveries(x).subscribe((delivery) => heard.push(delivery.message));
@@ -254,7 +254,7 @@ test.serial('an excluded node reads nothing until it is let in again, and a leav
   await leaveDomain(nodes[3] as Ref<never>);
   await viewOf(b, 2);
   await multicast(b, 'two').stable;
-  for (const state of states) thief.learn(state);
+  for (const config of configs) thief.learn(config);
   thief.collect(wire.recorded);
   const opened = wire.recorded.flatMap((bytes) => thief.steal(bytes)?.payload ?? []);
   t.true(Buffer.concat(opened).includes('one'));

@@ -282,52 +282,57 @@ test.serial("a query rejects at once when the actor's node leaves, and so do lat
   t.regex(out?.message ?? '', /this node is not in its domain; it did not get the message/);
 });
 
-test.serial("refs to an excluded node's earlier life are dead at once and for good, and new refs work", async (t) => {
-  let cut = false;
-  const addresses = new Map<string, string>();
-  const away = ({ from, to }: Packet) => cut && (from === addresses.get('c') || to === addresses.get('c'));
-  const hub = memoryHub((packet) => (away(packet) ? { kind: 'drop' } : { kind: 'pass' }));
-  const [a, b, c] = (await homes(t, 3, hub)) as [Home, Home, Home];
-  for (const { name, address } of hosts.get(inside(a.system).name)?.domain.value?.nodes ?? [])
-    addresses.set(name, address);
-  const kept = keeper(c.system, 'kept');
-  const x = echo(c.system, 'x');
-  await c.publish('kept', kept.ref);
-  await c.publish('x', x);
-  const y = keeper(a.system, 'y');
-  await a.publish('y', y.ref);
-  const [keptAtA, xAtA, yAtC] = [await a.find('kept'), await a.find('x'), await c.find('y')];
-  dispatch(keptAtA, 'before');
-  await eventually(() => kept.got.length === 1, 'a message before');
-  const first = domain(c.system).self;
+test.serial(
+  "refs to an excluded node's earlier incarnation are dead at once and for good, and new refs work",
+  async (t) => {
+    let cut = false;
+    const addresses = new Map<string, string>();
+    const away = ({ from, to }: Packet) => cut && (from === addresses.get('c') || to === addresses.get('c'));
+    const hub = memoryHub((packet) => (away(packet) ? { kind: 'drop' } : { kind: 'pass' }));
+    const [a, b, c] = (await homes(t, 3, hub)) as [Home, Home, Home];
+    for (const { name, address } of hosts.get(inside(a.system).name)?.domain.value?.nodes ?? [])
+      addresses.set(name, address);
+    const kept = keeper(c.system, 'kept');
+    const x = echo(c.system, 'x');
+    await c.publish('kept', kept.ref);
+    await c.publish('x', x);
+    const y = keeper(a.system, 'y');
+    await a.publish('y', y.ref);
+    const [keptAtA, xAtA, yAtC] = [await a.find('kept'), await a.find('x'), await c.find('y')];
+    dispatch(keptAtA, 'before');
+    await eventually(() => kept.got.length === 1, 'a message before');
+    const first = domain(c.system).self;
 
-  cut = true;
-  const open = t.throwsAsync(ask(keptAtA), { instanceOf: Unreachable });
-  const openAtC = t.throwsAsync(ask(yAtC), { instanceOf: Unreachable });
-  await Promise.all([viewOf(a.directory, 2), viewOf(b.directory, 2)]);
-  t.true((await open)?.maybeDone);
-  dispatch(xAtA, 'gone');
-  t.false((await t.throwsAsync(ask(xAtA), { instanceOf: Unreachable }))?.maybeDone);
-  cut = false;
-  await Promise.all([a, b, c].map(({ directory }) => viewOf(directory, 3)));
-  t.true((await openAtC)?.maybeDone);
-  t.not(domain(c.system as Ref<never>).self, first);
-  t.true(c.lines.some((line) => /^warn .* starts anew as .*; refs that others hold to its actors are dead/.test(line)));
+    cut = true;
+    const open = t.throwsAsync(ask(keptAtA), { instanceOf: Unreachable });
+    const openAtC = t.throwsAsync(ask(yAtC), { instanceOf: Unreachable });
+    await Promise.all([viewOf(a.directory, 2), viewOf(b.directory, 2)]);
+    t.true((await open)?.maybeDone);
+    dispatch(xAtA, 'gone');
+    t.false((await t.throwsAsync(ask(xAtA), { instanceOf: Unreachable }))?.maybeDone);
+    cut = false;
+    await Promise.all([a, b, c].map(({ directory }) => viewOf(directory, 3)));
+    t.true((await openAtC)?.maybeDone);
+    t.not(domain(c.system as Ref<never>).self, first);
+    t.true(
+      c.lines.some((line) => /^warn .* starts anew as .*; refs that others hold to its actors are dead/.test(line)),
+    );
 
-  dispatch(keptAtA, 'to an earlier life');
-  await t.throwsAsync(ask(xAtA), { instanceOf: Unreachable });
-  // c itself does not take them for its own: they mean the same everywhere
-  const old = await c.find('kept');
-  t.not(old, kept.ref);
-  await t.throwsAsync(ask(old), { instanceOf: Unreachable });
-  t.is(await read(c.directory, digestOf), await read(a.directory, digestOf));
-  t.deepEqual(kept.got, ['before']);
-  await c.publish('x2', x);
-  t.deepEqual(await ask(await a.find('x2'), 1), [1, 0]);
-  t.deepEqual(await ask(await b.find('x2'), 2), [2, 1]);
-  dispatch(yAtC, 'from the new life');
-  await eventually(() => y.got.includes('from the new life'), 'a message of the new life');
-});
+    dispatch(keptAtA, 'to an earlier life');
+    await t.throwsAsync(ask(xAtA), { instanceOf: Unreachable });
+    // c itself does not take them for its own: they mean the same everywhere
+    const old = await c.find('kept');
+    t.not(old, kept.ref);
+    await t.throwsAsync(ask(old), { instanceOf: Unreachable });
+    t.is(await read(c.directory, digestOf), await read(a.directory, digestOf));
+    t.deepEqual(kept.got, ['before']);
+    await c.publish('x2', x);
+    t.deepEqual(await ask(await a.find('x2'), 1), [1, 0]);
+    t.deepEqual(await ask(await b.find('x2'), 2), [2, 1]);
+    dispatch(yAtC, 'from the new life');
+    await eventually(() => y.got.includes('from the new life'), 'a message of the new life');
+  },
+);
 
 test.serial('10,000 messages arrive in order, both ways', async (t) => {
   const [a, b] = (await homes(t, 2)) as [Home, Home];
@@ -391,7 +396,7 @@ test.serial('a message that cannot travel throws at the sender, and leaves nothi
   const [back] = (await ask(x, new Uint8Array(2 ** 21 - 200))) as [Uint8Array];
   t.is(back.length, 2 ** 21 - 200, 'just below the limit');
   t.is(b.statistics()['queries'], 0);
-  t.is(hosts.get(inside(b.system as Ref<never>).name)?.life.strangers.size, 0);
+  t.is(hosts.get(inside(b.system as Ref<never>).name)?.incarnation.strangers.size, 0);
 });
 
 test.serial('the queue to another node is limited, and messages beyond the limit fail loudly', async (t) => {
@@ -433,7 +438,7 @@ test.serial('a node logs and drops malformed calls of another node', async (t) =
   const [a] = (await homes(t, 1)) as [Home];
   const host = hosts.get(inside(a.system).name)!;
   const kept = keeper(a.system, 'kept');
-  const self = host.life.id;
+  const self = host.incarnation.id;
   const calls: unknown[] = [
     7,
     [],

@@ -4,7 +4,7 @@ import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../actors/host/registry.js';
 import { Budget } from '../../actors/host/run-loop.js';
 import { explain, memoryHub, multicast, read, spawnReplicated, deliveries } from '../../actors/index.js';
-import { nextTick } from '../../lib/sides/node.js';
+import { nextTick } from '../../lib/partitions/node.js';
 import { append, patient, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
@@ -20,16 +20,19 @@ async function idleMember(t: ExecutionContext) {
 
 test.serial('the multicasts of one callback leave in one packet, before the event loop goes on', async (t) => {
   const { ref, host } = await idleMember(t);
-  // a tick that is due would wait for the event loop, so the clock stands still before the next one
+  // a tick that is due would wait for the event loop, so the clock stalls before the next one
   const { runtime } = host;
   let now = 0;
-  await eventually(() => host.loop.isIdle && (now = runtime.now()) < nextTick(host.life.core!), 'no tick is due');
+  await eventually(
+    () => host.loop.isIdle && (now = runtime.now()) < nextTick(host.incarnation.core!),
+    'no tick is due',
+  );
   const clock = runtime.now.bind(runtime);
   runtime.now = () => now;
-  const before = host.life.core!.packetsOut;
-  const sent = nextTurn().then(() => host.life.core!.packetsOut - before);
+  const before = host.incarnation.core!.packetsOut;
+  const sent = nextTurn().then(() => host.incarnation.core!.packetsOut - before);
   for (const number of [1, 2, 3]) multicast(ref, number);
-  t.is(host.life.core!.packetsOut, before, 'nothing runs inside the call');
+  t.is(host.incarnation.core!.packetsOut, before, 'nothing runs inside the call');
   t.is(await sent, 1);
   runtime.now = clock;
   t.deepEqual(await read(ref, (list) => list), [1, 2, 3]);

@@ -62,7 +62,7 @@ test('each call has a context of its own, and the member keeps count', async (t)
     );
   t.is(new Set(contexts.map((ctx) => ctx.random())).size, burst.length);
   t.deepEqual(
-    members.refs.map((ref) => memberOf(ref).host.life.core?.groups.get('g')?.backlog.bytes),
+    members.refs.map((ref) => memberOf(ref).host.incarnation.core?.groups.get('g')?.backlog.bytes),
     [0, 0],
   );
 });

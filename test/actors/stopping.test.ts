@@ -103,35 +103,38 @@ test.serial("an actor's name is free as soon as its member is stopped, and the s
   t.is(await first(status(one), () => true), 'left');
 });
 
-test.serial('a node that nobody hears is excluded, wedges, and comes back as a new life with the state', async (t) => {
-  let isolated = '';
-  const hub = memoryHub(({ from, to }: Packet) => ({
-    kind: isolated !== '' && (from === isolated) !== (to === isolated) ? 'drop' : 'pass',
-  }));
-  const nodes = [];
-  for (const name of ['a', 'b', 'c']) {
-    const node = system(t, hub, name);
-    await ready(node);
-    nodes.push(node);
-  }
-  const refs = nodes.map((node) => spawnReplicated(node, append, 'g', { initialState: [] }));
-  const [a, , c] = refs as [GroupRef<number, readonly number[]>, unknown, GroupRef<number, readonly number[]>];
-  await Promise.all(refs.map((ref) => viewOf(ref, 3)));
-  await multicast(c, 1).stable;
-  isolated = 'memory:3';
-  const lost = multicast(c, 666);
-  const failing = t.throwsAsync(lost.stable, { instanceOf: MulticastFailed });
-  t.is((await viewOf(a, 2)).cause, 'failed: c');
-  await first(status(c), (value) => value === 'wedged' || value === 'excluded');
-  await multicast(a, 2).stable;
-  isolated = '';
-  await failing;
-  await viewOf(a, 3);
-  await multicast(c, 3).stable;
-  const states = await Promise.all([a, c].map((ref) => read(ref, (state) => state)));
-  t.deepEqual(states[1], states[0]);
-  t.deepEqual(states[0], [1, 2, 3]);
-});
+test.serial(
+  'a node that nobody hears is excluded, wedges, and comes back as a new incarnation with the state',
+  async (t) => {
+    let isolated = '';
+    const hub = memoryHub(({ from, to }: Packet) => ({
+      kind: isolated !== '' && (from === isolated) !== (to === isolated) ? 'drop' : 'pass',
+    }));
+    const nodes = [];
+    for (const name of ['a', 'b', 'c']) {
+      const node = system(t, hub, name);
+      await ready(node);
+      nodes.push(node);
+    }
+    const refs = nodes.map((node) => spawnReplicated(node, append, 'g', { initialState: [] }));
+    const [a, , c] = refs as [GroupRef<number, readonly number[]>, unknown, GroupRef<number, readonly number[]>];
+    await Promise.all(refs.map((ref) => viewOf(ref, 3)));
+    await multicast(c, 1).stable;
+    isolated = 'memory:3';
+    const lost = multicast(c, 666);
+    const failing = t.throwsAsync(lost.stable, { instanceOf: MulticastFailed });
+    t.is((await viewOf(a, 2)).cause, 'failed: c');
+    await first(status(c), (value) => value === 'wedged' || value === 'excluded');
+    await multicast(a, 2).stable;
+    isolated = '';
+    await failing;
+    await viewOf(a, 3);
+    await multicast(c, 3).stable;
+    const states = await Promise.all([a, c].map((ref) => read(ref, (state) => state)));
+    t.deepEqual(states[1], states[0]);
+    t.deepEqual(states[0], [1, 2, 3]);
+  },
+);
 
 test.serial('an excluded node with rejoin: false stays out, and says so', async (t) => {
   let isolated = '';

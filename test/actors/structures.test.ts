@@ -1,6 +1,6 @@
 /**
  * A group has a table of the structures of its messages. The table is the same at all members through joins, kills,
- * resets and new lives. Its size is limited, and it saves bytes.
+ * resets and new incarnations. Its size is limited, and it saves bytes.
  */
 import { isDeepStrictEqual } from 'node:util';
 import test from 'ava';
@@ -247,7 +247,7 @@ test.serial('members agree on the structures, and a joiner gets them with the st
   );
 });
 
-test.serial("a member gets the group's table after a reset and in a new life", async (t) => {
+test.serial("a member gets the group's table after a reset and in a new incarnation", async (t) => {
   let isolated = '';
   const hub = memoryHub(({ from, to }: Packet) => ({
     kind: isolated !== '' && (from === isolated) !== (to === isolated) ? 'drop' : 'pass',

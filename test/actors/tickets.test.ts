@@ -81,7 +81,7 @@ class Sender {
     else if (does === 'discard') failUndelivered(outbox, 'discarded');
     else if (does === 'close') closeAll(outbox);
     else if (does === 'ask') this.seen.push(String(hasReceipt(outbox, before)));
-    else this.#beginLife(does === 'move');
+    else this.#beginIncarnation(does === 'move');
   }
 
   #send(count: number, kind: number, withReceipts: boolean): void {
@@ -100,7 +100,7 @@ class Sender {
     }
   }
 
-  #beginLife(carriesOver: boolean): void {
+  #beginIncarnation(carriesOver: boolean): void {
     const former = this.outbox;
     this.outbox = newOutbox(`${former.node}0`);
     const moved: number[] = [];
@@ -165,7 +165,7 @@ test('a multicast that was accepted says so after it has failed, however late it
   );
 });
 
-test('the end of a life makes no error for a receipt at which nobody looks', async (t) => {
+test('the end of an incarnation makes no error for a receipt at which nobody looks', async (t) => {
   const sender = new Sender(receiptFor);
   sender.take({ does: 'multicast', amount: 300, kind: total });
   noteStable(sender.outbox, 100);

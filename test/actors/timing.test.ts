@@ -63,7 +63,7 @@ test('no node is excluded for a stall that is too short for itself to notice', a
   domain.check();
 });
 
-test('after a rolling change of the times, a restart from disk brings the same founding back', async (t) => {
+test('after a rolling change of the times, a restart from disk brings the same lineage back', async (t) => {
   const options = { quorum: 'verified-deaths', directory: 'data', detector: quick } as const;
   const { domain, groups, write, sumAt } = await cluster(t, 2, { ...options });
   groups.detector = { heartbeat: 200, timeout: 3000 };

@@ -1,5 +1,5 @@
 /**
- * The trace on disk. Each life of a node has a file of its own, and no file is overwritten. When flush returns,
+ * The trace on disk. Each incarnation of a node has a file of its own, and no file is overwritten. When flush returns,
  * everything is written. If the disk is full, only the trace ends.
  */
 import { execFile } from 'node:child_process';
@@ -20,7 +20,7 @@ function freshFolder(t: ExecutionContext): string {
   return folder;
 }
 
-test('each life of a node writes a file of its own, and flush writes all records', (t) => {
+test('each incarnation of a node writes a file of its own, and flush writes all records', (t) => {
   const folder = freshFolder(t);
   const target = path.join(folder, 'a.jsonl');
   const { logger } = rememberingLogger();
@@ -73,7 +73,7 @@ test('a node goes on without its trace if it cannot write to the file any more',
   t.like(parseTrace(file, readFileSync(file, 'utf8')), { ok: true, torn: true });
 });
 
-test('a later life goes on without a trace if its file cannot be opened, but the first does not start', (t) => {
+test('a later incarnation goes on without a trace if its file cannot be opened, but the first does not start', (t) => {
   const { logger, lines } = rememberingLogger();
   const options = { trace: path.join(freshFolder(t), 'none', 'a.jsonl'), domain: 'd', logger };
   t.throws(() => openTrace(options, 'a#1', systemRuntime(), true), { code: 'ENOENT' });

@@ -131,9 +131,9 @@ const outward = outwardAddress('an interface but loopback');
     t.teardown(() => group.close());
     group.bind(takenGroup.port, takenGroup.address);
     await once(group, 'listening');
-    let greeted = 0;
+    let identified = 0;
     const seed = createServer((socket) => {
-      greeted += 1;
+      identified += 1;
       socket.destroy();
     }).listen(0, host);
     t.teardown(() => seed.close());
@@ -156,7 +156,7 @@ const outward = outwardAddress('an interface but loopback');
     // connections are accepted in the order in which they came
     connect(port, host).on('error', () => undefined);
     await once(seed, 'connection');
-    t.is(greeted, 1, 'by this test');
+    t.is(identified, 1, 'by this test');
     for (const transport of [
       tcp({ listen: `${host}:${taken}`, seeds }),
       udpMulticast({ interface: host, ...takenGroup }),

@@ -2,7 +2,7 @@
 import test from 'ava';
 import fc from 'fast-check';
 import { classOf, ofClass } from '../../actors/queues/receipts.js';
-import { WaitingRoom, type Waiting } from '../../actors/queues/waiting.js';
+import { WaitingRoom, type WaitingMulticast } from '../../actors/queues/waiting.js';
 
 test('the queue holds what was added and neither let in nor dropped', (t) => {
   const steps = fc.array(
@@ -16,7 +16,7 @@ test('the queue holds what was added and neither let in nor dropped', (t) => {
     fc.property(steps, fc.constantFrom(0, 2 ** 31 - 20, 2 ** 40), (list, before) => {
       const room = new WaitingRoom();
       room.release(before);
-      const map = new Map<number, Waiting>();
+      const map = new Map<number, WaitingMulticast>();
       let last = before;
       for (const step of list) {
         if (step.kind === 'add') {

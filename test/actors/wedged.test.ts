@@ -100,7 +100,7 @@ test.serial(
     told.length = 0;
     const before = domain(c.system).self;
     world.split(['a', 'b'], ['c']);
-    // between the cut and its discovery: it is let in, and nobody else gets it
+    // between the partition and its discovery: it is let in, and nobody else gets it
     const lost = multicast(c.ref, 2);
     await lost.accepted;
     await first(status(c.ref), (value) => value === 'wedged');
@@ -236,7 +236,7 @@ test.serial('forceOn refuses anything but a list of names, and gives up after a 
 
   const core = {
     phase: 'running',
-    life: { core: {} },
+    incarnation: { core: {} },
     inbox: [],
     loop: { wake: () => undefined },
     log: { warn: () => undefined },

@@ -53,9 +53,9 @@ for (const place of ['the same server', 'another server', 'a later server', 'the
     if (place === 'the heir of an heir') await a.io.close();
     b.io.emit('news', 5);
     if (place === 'the heir of an heir') {
-      const heir = site;
+      const successor = site;
       site = await start('d');
-      await Promise.all([b.io.close(), heir.io.close()]);
+      await Promise.all([b.io.close(), successor.io.close()]);
     }
     t.true(await roamer.visit(site.url));
     await settle(site);

@@ -39,14 +39,14 @@ const lastOne: Scenario = {
   },
 };
 
-const founding: Scenario = {
+const lineage: Scenario = {
   name: 'founding',
   did: 'six start at the same instant, where there is no domain: they found one; until all are in one view',
   members: 1,
   onHosts: false,
   timesMin: 1,
   silenceMax: 5000,
-  foundingsMax: (times) => 1 + times,
+  lineagesMax: (times) => 1 + times,
   async play({ ground }) {
     const names = ['a', 'b', 'c', 'd', 'e', 'f'];
     await Promise.all([...ground.members.keys()].map(ground.kill));
@@ -67,7 +67,7 @@ const meeting: Scenario = {
   onHosts: true,
   timesMin: 1,
   silenceMax: 2000,
-  foundingsMax: (times) => 1 + 2 * times,
+  lineagesMax: (times) => 1 + 2 * times,
   async play(stand, round) {
     const { ground, network, names } = stand;
     const start = round % names.length;
@@ -106,4 +106,4 @@ const weights: Scenario = {
 };
 
 /** Scenarios of whole domains. */
-export const domainScenarios: readonly Scenario[] = [lastOne, founding, meeting, weights];
+export const domainScenarios: readonly Scenario[] = [lastOne, lineage, meeting, weights];

@@ -1,5 +1,6 @@
 /**
- * Where chaos is made: members under load, on this machine's loopback or one on each host, each of whose lives is traced.
+ * Where chaos is made: members under load, on this machine's loopback or one on each host, each of whose incarnations
+ * is traced.
  */
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -9,7 +9,7 @@
  */
 import { cpus, totalmem } from 'node:os';
 import path from 'node:path';
-import { openProgress } from '../../actors/tools/progress.js';
+import { openProgress } from '../../actors/cli/progress.js';
 import { named, readCommandLine, understood } from '../harness/command-line.js';
 import { openStage, root } from '../harness/stage.js';
 import { courses } from './black-box/courses.js';

@@ -1,4 +1,4 @@
-/** What happens to a domain over NATS: its servers die, restart and stand still, besides the faults of all transports. */
+/** What happens to a domain over NATS: its servers die, restart and stall, besides the faults of all transports. */
 import { eventually, monotonic } from '../harness/waiting.js';
 import { whyNoNats, type NatsServer } from '../nats/server.js';
 import { networkScenarios } from './network-scenarios.js';

@@ -17,12 +17,12 @@ export interface Outcome {
   readonly violations: readonly string[];
   /** The most memory that one member had, in bytes. */
   readonly memory: number;
-  /** By how much the memory of one life rose, that lasted long enough to tell, from its beginning to its end, in bytes. */
+  /** By how much the memory of one incarnation rose, that lasted long enough to tell, from its beginning to its end, in bytes. */
   readonly growth: number;
   /** Total multicasts that were delivered, at all members together. */
   readonly deliveries: number;
-  /** Domains that were founded. */
-  readonly foundings: number;
+  /** Domains that were bootstrapped. */
+  readonly lineages: number;
 }
 
 /** A time, and for how long the machine kept a member waiting meanwhile, in milliseconds. */
@@ -62,39 +62,42 @@ export function measure(
   violations: readonly string[],
   { everybody, episodes, deaths, times, stalls }: Measured,
 ): Outcome {
-  const lives = traces.map(readLife);
-  // who came back has had several lives
-  const lifeAt = (name: string, at: number) =>
-    lives
-      .filter((life) => life.name === name && life.startedAt <= at)
-      .reduce<Life | undefined>((last, life) => (last && last.startedAt > life.startedAt ? last : life), undefined);
+  const incarnations = traces.map(readIncarnation);
+  // who came back has had several incarnations
+  const incarnationAt = (name: string, at: number) =>
+    incarnations
+      .filter((incarnation) => incarnation.name === name && incarnation.startedAt <= at)
+      .reduce<Incarnation | undefined>(
+        (last, incarnation) => (last && last.startedAt > incarnation.startedAt ? last : incarnation),
+        undefined,
+      );
   const spanOf = (survivors: readonly MemberProcess[], [from, to]: Interval) => {
     const pids = survivors.flatMap(({ child }) => child.pid ?? []);
     return { from, millis: to - from, stall: stalls.longest(pids, from, to) };
   };
   const silences = episodes.map(({ from, to, survivors }) => {
-    const gaps = survivors.map(({ name }) => longestGap(lifeAt(name, from)?.deliveries ?? [], from, to));
+    const gaps = survivors.map(({ name }) => longestGap(incarnationAt(name, from)?.deliveries ?? [], from, to));
     return spanOf(survivors, gaps.reduce(longer, [from, from]));
   });
   const views = deaths.map(({ name, survivors, at }) => {
-    const id = lifeAt(name, at)?.id ?? '';
-    const isWithout = ({ at: time, members }: Life['views'][number]) => time >= at && !members.includes(id);
-    const seen = survivors.map((survivor) => lifeAt(survivor.name, at)?.views.find(isWithout)?.at ?? Infinity);
+    const id = incarnationAt(name, at)?.id ?? '';
+    const isWithout = ({ at: time, members }: Incarnation['views'][number]) => time >= at && !members.includes(id);
+    const seen = survivors.map((survivor) => incarnationAt(survivor.name, at)?.views.find(isWithout)?.at ?? Infinity);
     return spanOf(survivors, [at, Math.max(...seen)]);
   });
   return {
     silences: [...times.map((time) => spanOf(everybody, time)), ...silences],
     views,
     violations,
-    memory: Math.max(...lives.map(({ memory }) => Math.max(0, ...memory.map(({ bytes }) => bytes)))),
-    growth: Math.max(0, ...lives.map(({ memory }) => growthOf(memory))),
-    deliveries: lives.reduce((sum, { deliveries }) => sum + deliveries.length, 0),
-    foundings: new Set(lives.flatMap(({ foundings }) => [...foundings])).size,
+    memory: Math.max(...incarnations.map(({ memory }) => Math.max(0, ...memory.map(({ bytes }) => bytes)))),
+    growth: Math.max(0, ...incarnations.map(({ memory }) => growthOf(memory))),
+    deliveries: incarnations.reduce((sum, { deliveries }) => sum + deliveries.length, 0),
+    lineages: new Set(incarnations.flatMap(({ lineages }) => [...lineages])).size,
   };
 }
 
 /** What one incarnation did; times are monotonic milliseconds. */
-interface Life {
+interface Incarnation {
   id: string;
   name: string;
   startedAt: number;
@@ -104,7 +107,7 @@ interface Life {
   readonly views: { readonly at: number; readonly members: readonly string[] }[];
   readonly memory: Gauge[];
   /** Of the domains that it was in. */
-  readonly foundings: Set<string>;
+  readonly lineages: Set<string>;
 }
 
 interface Gauge {
@@ -123,38 +126,38 @@ interface Line {
   readonly rss?: number;
 }
 
-function readLife(file: string): Life {
-  const life: Life = {
+function readIncarnation(file: string): Incarnation {
+  const incarnation: Incarnation = {
     id: '',
     name: '',
     startedAt: Infinity,
     deliveries: [],
     views: [],
     memory: [],
-    foundings: new Set(),
+    lineages: new Set(),
   };
   for (const line of readFileSync(file, 'utf8').split('\n')) {
     // the last line of a process that was killed may be torn
-    if (line.endsWith('}')) take(life, JSON.parse(line) as Line);
+    if (line.endsWith('}')) take(incarnation, JSON.parse(line) as Line);
   }
-  return life;
+  return incarnation;
 }
 
-function take(life: Life, { t, p, e, g, o, m, dom, rss }: Line): void {
+function take(incarnation: Incarnation, { t, p, e, g, o, m, dom, rss }: Line): void {
   const at = t / 1e6;
   // each member delivers fifo multicasts of its own whatever becomes of the others
-  if (e === 'deliver' && o === 'total') life.deliveries.push(at);
-  else if (e === 'gauge') life.memory.push({ at, bytes: rss ?? 0 });
-  else if (e === 'view' && g === '$domain' && dom !== undefined) life.foundings.add(dom);
-  else if (e === 'view' && m) life.views.push({ at, members: m });
+  if (e === 'deliver' && o === 'total') incarnation.deliveries.push(at);
+  else if (e === 'gauge') incarnation.memory.push({ at, bytes: rss ?? 0 });
+  else if (e === 'view' && g === '$domain' && dom !== undefined) incarnation.lineages.add(dom);
+  else if (e === 'view' && m) incarnation.views.push({ at, members: m });
   else if (e === 'start') {
-    life.id = p;
-    life.name = p.slice(0, p.lastIndexOf('#'));
-    life.startedAt = at;
+    incarnation.id = p;
+    incarnation.name = p.slice(0, p.lastIndexOf('#'));
+    incarnation.startedAt = at;
   }
 }
 
-/** How much more memory there is in the last third of a life than in the first, its beginning not counted; 0 if it was short. */
+/** How much more memory there is in the last third of an incarnation than in the first, its beginning not counted; 0 if it was short. */
 function growthOf(memory: readonly Gauge[]): number {
   const from = (memory[0]?.at ?? 0) + warmUp;
   const to = memory.at(-1)?.at ?? 0;

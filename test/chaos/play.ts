@@ -67,7 +67,7 @@ interface Act {
   readonly violations: readonly string[];
 }
 
-/** Plays a series on members and hosts of its own. Traces, memory and foundings are judged for the whole series. */
+/** Plays a series on members and hosts of its own. Traces, memory and lineages are judged for the whole series. */
 export async function play(stage: Stage, series: Series, length: Length): Promise<Row[]> {
   const [first] = series;
   const { isLong } = length;
@@ -88,8 +88,8 @@ export async function play(stage: Stage, series: Series, length: Length): Promis
     acts.push(await act({ ...stand, names: byAge(stand) }, scenario, length));
   }
   const outcome = await ground.conclude();
-  const foundingsMax = Math.max(...acts.map(({ scenario, times }) => scenario.foundingsMax?.(times) ?? 1));
-  return acts.map((each) => rowOf(each, outcome, foundingsMax));
+  const lineagesMax = Math.max(...acts.map(({ scenario, times }) => scenario.lineagesMax?.(times) ?? 1));
+  return acts.map((each) => rowOf(each, outcome, lineagesMax));
 }
 
 async function act(stand: Stand, scenario: Scenario, { isLong, millis, timesMax }: Length): Promise<Act> {
@@ -107,8 +107,8 @@ async function act(stand: Stand, scenario: Scenario, { isLong, millis, timesMax 
   return { scenario, from, to: monotonic(), times, violations: await stand.ground.rest() };
 }
 
-function rowOf({ scenario, from, to, times, violations }: Act, outcome: Outcome, foundingsMax: number): Row {
-  const { memory, growth, deliveries, foundings } = outcome;
+function rowOf({ scenario, from, to, times, violations }: Act, outcome: Outcome, lineagesMax: number): Row {
+  const { memory, growth, deliveries, lineages } = outcome;
   const isOwn = (span: Span) => span.from >= from && span.from <= to;
   const [silences, views] = [outcome.silences.filter(isOwn), outcome.views.filter(isOwn)];
   const wrong = [
@@ -118,7 +118,7 @@ function rowOf({ scenario, from, to, times, violations }: Act, outcome: Outcome,
     ...(scenario.viewMax === undefined ? [] : tooLong('without a view', views, scenario.viewMax)),
     ...(memory <= memoryMax ? [] : [`a process has ${inMB(memory)}, more than ${inMB(memoryMax)}`]),
     ...(growth <= growthMax ? [] : [`a process has grown by ${inMB(growth)}, more than ${inMB(growthMax)}`]),
-    ...(foundings <= foundingsMax ? [] : [`${foundings} domains were founded, more than ${foundingsMax}`]),
+    ...(lineages <= lineagesMax ? [] : [`${lineages} domains were founded, more than ${lineagesMax}`]),
   ];
   return {
     scenario,

@@ -256,7 +256,7 @@ const crowd: Scenario = {
   share: 2,
   silenceMax: 30_000,
   // the coordinator may be killed before anybody else is in
-  foundingsMax: (times) => 1 + times,
+  lineagesMax: (times) => 1 + times,
   async play({ ground, names, isLong }) {
     const others = Array.from({ length: isLong ? 40 : 12 }, (_, index) => `n${index}`);
     const open = await startGated(ground, others);

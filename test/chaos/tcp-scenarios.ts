@@ -125,7 +125,7 @@ async function startStrangers(stand: Stand): Promise<void> {
   await member.event(({ event }) => event === 'ready', 'another domain');
 }
 
-/** What a member has logged in all its lives. */
+/** What a member has logged in all its incarnations. */
 function logOf({ ground: { stage } }: Stand, name: string): string {
   const files = readdirSync(stage.folder).filter((file) => file.startsWith(`${name}.`) && file.endsWith('.log'));
   return files.map((file) => readFileSync(path.join(stage.folder, file), 'utf8')).join('');

@@ -17,22 +17,22 @@ class Witness {
   #votes = { tried: 0, kept: 0 };
   #records: string[] = [];
   #confirmed = 0;
-  #life = 0;
+  #incarnation = 0;
 
   async live(files: FileSystem, name: string): Promise<void> {
-    const life = (this.#life += 1);
+    const incarnation = (this.#incarnation += 1);
     const folder = await open(files, name);
     this.#inheritVotes(folder);
     this.#vote(folder, 1500);
-    const first = await this.#resume(folder, life);
+    const first = await this.#resume(folder, incarnation);
     await this.#append(first);
-    const second = await published(folder, this.#records, 'stock', life);
+    const second = await published(folder, this.#records, 'stock', incarnation);
     await first.close();
     await this.#append(second);
-    // the second life outgrows the file of votes
-    this.#vote(folder, life === 2 ? 63_000 : 700);
-    await (await published(folder, ['other'], 'other', life)).close();
-    for (const log of folder.inheritLogs(['other']).flat()) await (life === 2 ? log.setAside() : log.remove());
+    // the second incarnation outgrows the file of votes
+    this.#vote(folder, incarnation === 2 ? 63_000 : 700);
+    await (await published(folder, ['other'], 'other', incarnation)).close();
+    for (const log of folder.inheritLogs(['other']).flat()) await (incarnation === 2 ? log.setAside() : log.remove());
     await folder.close();
   }
 
@@ -49,12 +49,12 @@ class Witness {
     this.#votes.kept = this.#votes.tried;
   }
 
-  async #resume(folder: Folder, life: number): Promise<LogWriter> {
+  async #resume(folder: Folder, incarnation: number): Promise<LogWriter> {
     const [log, ...more] = folder.inheritLogs(['stock']).flat();
     const found = await recordsOf(log);
     assert.equal(more.length, 0);
     assert.deepEqual(found, this.#records.slice(0, Math.max(found.length, this.#confirmed)));
-    const writer = log?.continueAs(life) ?? folder.createLog('stock', life);
+    const writer = log?.continueAs(incarnation) ?? folder.createLog('stock', incarnation);
     await writer.publish();
     this.#records = found;
     this.#confirmed = found.length;
@@ -63,8 +63,8 @@ class Witness {
 
   /** All records have one length, so a stale one would fit behind a new one. */
   async #append(writer: LogWriter): Promise<void> {
-    for (let i = 0; i < (this.#life % 2 === 0 ? 5 : 1); i += 1) {
-      const record = ''.padEnd(400, `${this.#life}.${this.#records.length} `);
+    for (let i = 0; i < (this.#incarnation % 2 === 0 ? 5 : 1); i += 1) {
+      const record = ''.padEnd(400, `${this.#incarnation}.${this.#records.length} `);
       this.#records.push(record);
       writer.append(Buffer.from(record));
     }
@@ -83,7 +83,7 @@ const faults: Record<string, Fault> = {
   'a full disk': (disk) => void (disk.capacity = 0),
 };
 
-/** Runs one life with a fault before its n-th change of the disk. Returns false if it makes fewer changes. */
+/** Runs one incarnation with a fault before its n-th change of the disk. Returns false if it makes fewer changes. */
 async function strike(disk: SimulatedDisk, witness: Witness, name: string, fault: Fault, n: number): Promise<boolean> {
   const files = processOn(disk);
   let changes = 0;

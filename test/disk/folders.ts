@@ -41,9 +41,9 @@ export async function published(
   folder: Folder,
   records: readonly string[],
   group = 'stock',
-  life = 1,
+  incarnation = 1,
 ): Promise<LogWriter> {
-  const writer = folder.createLog(group, life);
+  const writer = folder.createLog(group, incarnation);
   for (const record of records) writer.append(Buffer.from(record));
   await writer.publish();
   return writer;

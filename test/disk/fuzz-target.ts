@@ -1,26 +1,27 @@
 /** The fuzz target for the files of a folder. An input is a list of changes to a good log and to good votes. */
 import { deepStrictEqual } from 'node:assert/strict';
 import { withFile } from '../../actors/disk/file-system.js';
-import { encodeHead, encodeMark, markOffsets, recordsOffset } from '../../actors/disk/format.js';
+import { encodeHead, encodeSyncedOffset, syncedOffsetSlots, recordsOffset } from '../../actors/disk/format.js';
 import { readStart, wholeRecords } from '../../actors/disk/log-reader.js';
 import { LogTail } from '../../actors/disk/log-tail.js';
 import { readVotes, replaceVotes } from '../../actors/disk/votes.js';
 import { DiskFailed } from '../../actors/types/disk-failed.js';
-import { crc32 } from '../../transport/sealing/crc32.js';
+import { crc32 } from '../../transport/encryption/crc32.js';
 import type { Target } from '../fuzz/fuzz.js';
 import { newDisk, processOn, texts } from './folders.js';
 
-const identity = { format: 1, domain: 'shop', group: 'stock', life: 1, salt: 7 };
+const identity = { format: 1, domain: 'shop', group: 'stock', incarnation: 1, salt: 7 };
 const records = ['one', '', 'three'];
 /** Where the parts of both kinds of file begin. */
-const parts = [0, ...markOffsets, recordsOffset];
+const parts = [0, ...syncedOffsetSlots, recordsOffset];
 const partBytes = 64;
 
 function goodLog(): Uint8Array {
   const tail = new LogTail(identity.salt, recordsOffset);
   for (const record of records) tail.append(Buffer.from(record), undefined);
   const start = Buffer.concat([encodeHead({ ...identity, kind: 'log' })], recordsOffset);
-  for (const at of markOffsets) start.set(encodeMark({ synced: tail.end, lives: [1, 1] }, identity.salt, at), at);
+  for (const at of syncedOffsetSlots)
+    start.set(encodeSyncedOffset({ synced: tail.end, incarnations: [1, 1] }, identity.salt, at), at);
   return Buffer.concat([start, ...tail.take()]);
 }
 

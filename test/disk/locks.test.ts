@@ -78,9 +78,11 @@ test('of processes that inherit at once, one gets each vote, and all see it', as
   const stage = stageOf(t);
   const dead = ['dead1', 'dead2', 'dead3', 'dead4'];
   for (const name of dead) await leaveVotes(dataOf(stage), name);
-  const heirs = await Promise.all([...'abc'].map((name) => hold(stage, name)));
-  for (const { child } of heirs) child.stdin?.write('\n');
-  const found = await Promise.all(heirs.map((heir) => heir.event(({ event }) => event === 'inherited', 'votes')));
+  const successors = await Promise.all([...'abc'].map((name) => hold(stage, name)));
+  for (const { child } of successors) child.stdin?.write('\n');
+  const found = await Promise.all(
+    successors.map((successor) => successor.event(({ event }) => event === 'inherited', 'votes')),
+  );
   t.deepEqual(found.flatMap(({ taken }) => taken).sort(), dead);
   for (const { taken, others, damaged } of found) {
     t.deepEqual(
@@ -94,7 +96,7 @@ test('of processes that inherit at once, one gets each vote, and all see it', as
   }
 });
 
-test("a holder of the directory's lock that stands still keeps nobody from taking over", async (t) => {
+test("a holder of the directory's lock that stalls keeps nobody from taking over", async (t) => {
   const directory = dataOf(stageOf(t));
   await leaveVotes(directory, 'a');
   const lock = systemFiles.lock(join(directory, directoryLock));

@@ -3,9 +3,9 @@ import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
-import { markOffsets, recordsOffset } from '../../actors/disk/format.js';
+import { syncedOffsetSlots, recordsOffset } from '../../actors/disk/format.js';
 import { DiskFailed, leaveDomain, read, spawnReplicated } from '../../actors/index.js';
-import { crc32 } from '../../transport/sealing/crc32.js';
+import { crc32 } from '../../transport/encryption/crc32.js';
 import { run } from '../harness/commands.js';
 import { stageOf } from '../harness/stage.js';
 import { flipped, hashesIn } from './folders.js';
@@ -84,7 +84,7 @@ test.serial('damage to one of two logs, marks or copies of the votes loses nothi
   const [log, votes] = [logIn(directory), join(directory, 'b', '1.votes')];
   const copies = [
     ...damagesOf(readFileSync(log), 2).map((bytes) => copyWith(log, bytes)),
-    ...markOffsets.map((at) => copyWith(log, flipped(readFileSync(log), at))),
+    ...syncedOffsetSlots.map((at) => copyWith(log, flipped(readFileSync(log), at))),
     ...[3, 60, 65_596].map((at) => copyWith(votes, flipped(readFileSync(votes), at))),
     copyWith(log, readFileSync(logIn(directory, 'b'))),
   ];

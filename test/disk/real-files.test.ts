@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { frameBytes, markOffsets, recordsOffset } from '../../actors/disk/format.js';
+import { frameBytes, syncedOffsetSlots, recordsOffset } from '../../actors/disk/format.js';
 import { readBatches } from '../../actors/disk/log-reader.js';
 import { LogTail } from '../../actors/disk/log-tail.js';
 import type { Folder } from '../../actors/disk/store.js';
@@ -56,16 +56,16 @@ test('a changed bit in the head or in any record is damage, and one in a mark or
   const { good, outcome } = await killedLog(t);
   for (const at of range(0, headBytes)) t.is(await outcome(flipped(good, at)), 0);
   for (const at of range(recordsOffset, end)) t.is(await outcome(flipped(good, at)), recordAt(at));
-  for (const at of [headBytes, ...markOffsets, end].flatMap((from) => range(from, from + 32))) {
+  for (const at of [headBytes, ...syncedOffsetSlots, end].flatMap((from) => range(from, from + 32))) {
     t.deepEqual(await outcome(flipped(good, at)), records);
   }
-  t.is(await outcome(markOffsets.reduce<Uint8Array>(flipped, good)), markOffsets[0]);
+  t.is(await outcome(syncedOffsetSlots.reduce<Uint8Array>(flipped, good)), syncedOffsetSlots[0]);
 });
 
 test('a log that is cut or zeroed below its mark is damaged, also between two records', async (t) => {
   const { good, outcome } = await killedLog(t);
   for (const at of range(0, headBytes)) t.is(await outcome(good.subarray(0, at)), 0);
-  for (const at of [headBytes, ...markOffsets]) t.is(await outcome(good.subarray(0, at)), at);
+  for (const at of [headBytes, ...syncedOffsetSlots]) t.is(await outcome(good.subarray(0, at)), at);
   for (const at of range(recordsOffset, end)) {
     t.is(await outcome(good.subarray(0, at)), recordAt(at));
     t.is(await outcome(Buffer.from(good).fill(0, at)), recordAt(at));
@@ -84,10 +84,10 @@ test('swapped records and files are noticed', async (t) => {
       t.is(await outcome(swapped), a);
     }
   }
-  const otherLife = readFileSync((await published(folder, records, 'stock', 2)).path);
-  t.is(await outcome(otherLife), markOffsets[0]);
+  const otherIncarnation = readFileSync((await published(folder, records, 'stock', 2)).path);
+  t.is(await outcome(otherIncarnation), syncedOffsetSlots[0]);
   t.is(
-    await outcome(Buffer.concat([good.subarray(0, recordsOffset), otherLife.subarray(recordsOffset)])),
+    await outcome(Buffer.concat([good.subarray(0, recordsOffset), otherIncarnation.subarray(recordsOffset)])),
     recordsOffset,
   );
   t.is(await outcome(readFileSync((await published(folder, records, 'other')).path)), 0);
@@ -150,10 +150,10 @@ test('any text names a node or a group, also where case is ignored', async (t) =
     await folder.close();
   }
   t.is(new Set(readdirSync(directory).map((name) => name.toLowerCase())).size, names.length);
-  const heir = await open(systemFiles, 'heir', directory);
+  const successor = await open(systemFiles, 'heir', directory);
   for (const name of names)
-    t.deepEqual(await Promise.all(heir.inheritLogs([name]).flat().map(recordsOf)), [[JSON.stringify(name)]]);
-  await heir.close();
+    t.deepEqual(await Promise.all(successor.inheritLogs([name]).flat().map(recordsOf)), [[JSON.stringify(name)]]);
+  await successor.close();
 });
 
 test('foreign files and folders stay as they are', async (t) => {

@@ -149,30 +149,30 @@ test('the logs of groups that are about to ask move along, and those of other gr
     for (const group of ['stock', 'stock.1', 'Carts', 'other']) await published(folder, [`${group} of ${name}`], group);
   }
   disk.losePower();
-  const heir = await open(processOn(disk), 'c');
+  const successor = await open(processOn(disk), 'c');
   const contents = async (logs: readonly LogFile[]) => (await Promise.all(logs.map(recordsOf))).flat().sort();
-  t.deepEqual(await contents(heir.inheritLogs(['stock'], () => ['Carts', 'stock.1']).flat()), [
+  t.deepEqual(await contents(successor.inheritLogs(['stock'], () => ['Carts', 'stock.1']).flat()), [
     'stock of a',
     'stock of b',
   ]);
   const left = disk.files().filter((file) => file.endsWith('.log') && !file.startsWith('data/c/'));
   t.deepEqual(left.sort(), ['data/a/other.1.log', 'data/b/other.1.log']);
-  t.deepEqual(await contents(heir.inheritLogs(['Carts']).flat()), ['Carts of a', 'Carts of b']);
+  t.deepEqual(await contents(successor.inheritLogs(['Carts']).flat()), ['Carts of a', 'Carts of b']);
 });
 
 test('a reading goes on when its log is replaced and closed', async (t) => {
   const folder = await open(processOn(newDisk()), 'a');
   const writer = await published(
     folder,
-    [...'abc'].map((letter) => letter.repeat(600_000)),
+    [...'abc'].map((p2pMessage) => p2pMessage.repeat(600_000)),
   );
-  const letters = [];
+  const p2pMessages = [];
   for await (const batch of writer.read()) {
-    letters.push(texts(batch).map((text) => text[0]));
+    p2pMessages.push(texts(batch).map((text) => text[0]));
     await published(folder, ['new']);
     await writer.close();
   }
-  t.deepEqual(letters, [['a'], ['b'], ['c']]);
+  t.deepEqual(p2pMessages, [['a'], ['b'], ['c']]);
 });
 
 test('nothing is confirmed in a log that was removed, rolled back or closed', async (t) => {

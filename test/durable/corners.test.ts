@@ -48,7 +48,7 @@ for (const [stranger, what] of [
     cluster.crash('a', 'b');
     await cluster.domain.advance(1500);
     cluster.start(stranger);
-    await cluster.domain.until(() => cluster.host(stranger).life.domain !== undefined);
+    await cluster.domain.until(() => cluster.host(stranger).incarnation.domain !== undefined);
     cluster.domain.heal();
     await cluster.domain.advance(3000);
     await cluster.bringUp('b');
@@ -60,9 +60,9 @@ scenario(
   { nodes: 'a1' },
   async (_, cluster) => {
     cluster.start('a2');
-    await cluster.domain.until(() => cluster.host('a2').life.core?.membership.phase.kind === 'joining');
+    await cluster.domain.until(() => cluster.host('a2').incarnation.core?.membership.phase.kind === 'joining');
     cluster.domain.network.loss = 1;
-    await cluster.domain.until(() => cluster.host('a1').life.domain?.nodes.length === 2);
+    await cluster.domain.until(() => cluster.host('a1').incarnation.domain?.nodes.length === 2);
     cluster.crash('a1');
     cluster.domain.network.loss = 0;
     await cluster.bringUp();
@@ -95,7 +95,7 @@ scenario(
 scenario('P5: a roll call does not keep a node that died a moment ago', { nodes: 'a b' }, async (_, cluster) => {
   void cluster.send('b');
   await cluster.domain.advance(0);
-  // the message is still under way, and reaches the next life of a
+  // the message is still under way, and reaches the next incarnation of a
   cluster.domain.losePower();
   await cluster.bringUp('a');
 });
@@ -118,8 +118,8 @@ scenario('P4: with damaged votes, no group begins from nothing', { nodes: 'a' },
 /** Starts x as a node that has no mark and keeps no ledger, like one of release 0.1.0. It outlives a. */
 async function startOldNode(cluster: Cluster): Promise<void> {
   cluster.start('x');
-  await cluster.domain.until(() => cluster.host('x').life.core !== undefined);
-  const { membership } = cluster.host('x').life.core!;
+  await cluster.domain.until(() => cluster.host('x').incarnation.core !== undefined);
+  const { membership } = cluster.host('x').incarnation.core!;
   Object.assign(membership.profile, { metadata: '', capabilities: capabilitiesOf('') });
   Object.defineProperty(membership, 'ledger', { get: createLedger, set: () => undefined });
   await cluster.bringUp();
@@ -159,9 +159,9 @@ for (const [first, second, whom] of [
 test('P4: a force does not cover members that went after it, in whichever ledger', (t) => {
   const forcedAtAfter = (last: number) => {
     const [ledger, other] = [createLedger(), createLedger()];
-    other.rolls.set('g', { former: [{ node: nodeId('a', 1), joined: 2, last }], isWhole: false, forcedAt: 5 });
+    other.groupRecords.set('g', { former: [{ node: nodeId('a', 1), joined: 2, last }], isWhole: false, forcedAt: 5 });
     addUnknown(ledger, other);
-    return ledger.rolls.get('g')?.forcedAt;
+    return ledger.groupRecords.get('g')?.forcedAt;
   };
   t.deepEqual([4, 5].map(forcedAtAfter), [1, 0]);
 });

@@ -55,7 +55,7 @@ async function spoil(world: World, victim: string): Promise<void> {
   cluster.domain.losePower(...(isEverywhere ? [] : [victim]));
   if (!isUnderWay) deed();
   world.restart(world.vacant);
-  // without these votes there may be no quorum, and a domain that is founded anew needs all logs (P9)
+  // without these votes there may be no quorum, and a domain that is bootstrapped anew needs all logs (P9)
   if (isLongAgo || /votes|wiped/.test(what) || !world.places.every(isKeeper)) await operate(world);
 }
 
@@ -104,8 +104,8 @@ async function operate(world: World, onForce = (): void => undefined): Promise<v
   const { cluster, random } = world;
   for (let tries = 0; tries < 8; tries++) {
     if (await cluster.within(5000, () => cluster.domain.missing() === undefined)) return;
-    const members = cluster.names.filter((name) => cluster.host(name).life.core?.domain);
-    const isLost = members.some((name) => !cluster.host(name).life.core?.quorate);
+    const members = cluster.names.filter((name) => cluster.host(name).incarnation.core?.domain);
+    const isLost = members.some((name) => !cluster.host(name).incarnation.core?.quorate);
     const name = pick(random, isLost ? members : cluster.names.filter(isKeeper));
     world.note('forceOn', name);
     onForce();

@@ -3,7 +3,7 @@ import { leaveDomain } from '../../actors/index.js';
 import { beginRejoin } from '../../actors/member/lifecycle.js';
 import type { Mount } from '../../actors/testkit/disk-mount.js';
 import { between, chance, integer, pick, shuffled, some } from '../../transport/simulation/random.js';
-import { cutOneWay, moveCut, touchBriefly } from '../harness/cuts.js';
+import { partitionOneWay, movePartition, touchBriefly } from '../harness/partitions.js';
 import { moments } from './moments.js';
 import type { World } from './world.js';
 
@@ -41,10 +41,10 @@ const blows: Record<string, Fault> = {
 /** Only runs with stated voters have these, so that the other seeds stay as they are. */
 const cuts: Record<string, Fault> = {
   'moving cut'(world, name) {
-    world.repairs.push(moveCut(world.cluster.domain, world.random, name));
+    world.repairs.push(movePartition(world.cluster.domain, world.random, name));
   },
   'one-way cut'(world, name) {
-    world.repairs.push(cutOneWay(world.cluster.domain, world.random, name));
+    world.repairs.push(partitionOneWay(world.cluster.domain, world.random, name));
   },
   'contact for a moment'(world, name) {
     world.repairs.push(touchBriefly(world.cluster.domain, world.random, name));

@@ -93,7 +93,7 @@ function startWith(net: Network, name: string, taken: readonly Uint8Array[], log
   const member = start(net, name, { metadata: `{}${folderMark}`, challenge: () => 7 });
   act(net, member, { kind: 'inherited', taken, others: [], isDamaged: false });
   join(net, name, 'g', { ...replicated, codec: replicated.codec + durableMark });
-  const blank = { life: net.incarnations, isDamaged: false, domain, copy: null, served: [] };
+  const blank = { incarnation: net.incarnations, isDamaged: false, domain, copy: null, served: [] };
   act(net, member, { kind: 'logs', group: 'g', logs: [blank, ...logs] });
   run(net, 600);
 }
@@ -105,9 +105,21 @@ function votesAtCrash(net: Network, name: string): Uint8Array[] {
   return told.flatMap((effect) => (effect.kind === 'votes' ? [effect.bytes] : []));
 }
 
-const kinds = ['call', 'present', 'fetch', 'prove', 'legacy', 'ended', 'report', 'waiting', 'install', 'data', 'row'];
+const kinds = [
+  'call',
+  'present',
+  'fetch',
+  'prove',
+  'config-snapshot',
+  'ended',
+  'report',
+  'waiting',
+  'install',
+  'data',
+  'row',
+];
 
-/** A restart with a roll call, a wait, a resumption and an operator. Has a moment for each kind and size of packet. */
+/** A restart with a recovery round, a wait, a resumption and an operator. Has a moment for each kind and size of packet. */
 function recordRestart(): { moments: Moment[]; votes: Uint8Array[] } {
   const net = createNetwork();
   for (const name of ['a', 'b', 'c']) startWith(net, name, []);

@@ -1,5 +1,5 @@
 /** An operator's order from outside ends each wait for lost disks. */
-import { lossesIn, waitsIn } from '../../actors/tools/force-text.js';
+import { lossesIn, waitsIn } from '../../actors/cli/force-text.js';
 import { nameOf } from '../../lib/ids.js';
 import { forceFromOutside } from '../harness/operator.js';
 import { reach, scenario } from './scenario.js';

@@ -19,7 +19,7 @@ scenario(
   async (t, cluster) => {
     const { domain } = cluster;
     speedUp(cluster);
-    const core = cluster.host('c').life.core!;
+    const core = cluster.host('c').incarnation.core!;
     const [from, before] = [domain.now, core.packetsIn];
     await domain.until(sendInTurn(cluster, 'a', 100));
     t.true(core.packetsIn - before < 250, `${core.packetsIn - before} packets`);

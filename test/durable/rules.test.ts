@@ -7,7 +7,7 @@ scenario('P1: a vote counts after a restart', { nodes: 'a b c' }, async (t, clus
   cluster.crash('c');
   await reach(cluster, 'a member votes', 'b');
   cluster.domain.pause('b');
-  await cluster.domain.until(() => cluster.host('a').life.domain?.nodes.length === 2);
+  await cluster.domain.until(() => cluster.host('a').incarnation.domain?.nodes.length === 2);
   cluster.domain.losePower();
   // only b's vote tells that c is out, and that a may have gone on
   cluster.start('b', 'c');
@@ -103,7 +103,7 @@ scenario('P6: a process of any name takes over all folders', { nodes: 'a1 a2 a3'
 scenario('P6: nobody founds a domain beside a neighbour with votes', { nodes: 'a1' }, async (t, cluster) => {
   cluster.domain.partition(['a1']);
   cluster.start('a2');
-  t.false(await cluster.within(4000, () => cluster.host('a2').life.domain !== undefined));
+  t.false(await cluster.within(4000, () => cluster.host('a2').incarnation.domain !== undefined));
   cluster.domain.heal();
   await cluster.bringUp();
 });
@@ -127,7 +127,7 @@ scenario('P8: a node that has left waits for those that stayed', { nodes: 'a b' 
   await cluster.domain.leave('b');
   cluster.start('a');
   t.false(await confirms(cluster, 'a'));
-  t.is(cluster.host('a').life.domain, undefined);
+  t.is(cluster.host('a').incarnation.domain, undefined);
   t.regex(cluster.domain.log.join('\n'), /missing: b#2.*podManagementPolicy: Parallel/);
   await cluster.bringUp('b');
 });

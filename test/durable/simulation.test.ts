@@ -3,7 +3,7 @@ import test from 'ava';
 import { Oracle } from './oracle.js';
 import { play, storyOf } from './run.js';
 
-// the last two have two foundings that continue the same one, and a given-up disk that founds first
+// the last two have two lineages that continue the same one, and a given-up disk that bootstraps first
 for (const seed of [1, 2, 930140, 930068]) {
   test.serial(`npm run verify -- durable --seed ${seed}`, async (t) => {
     const { world, violation } = await play(seed);

@@ -1,4 +1,4 @@
-/** A roll call can let a restarted node in before its first offer. So every stall of such a node matters (D15). */
+/** A recovery round can let a restarted node in before its first offer. So every stall of such a node matters (D15). */
 import test from 'ava';
 import { hostOf } from '../../actors/host/registry.js';
 import { multicast, spawnReplicated } from '../../actors/index.js';
@@ -20,7 +20,7 @@ for (const [stall, counts] of [
     await domain.advance(2000);
 
     const host = hostOf(domain.start('b').system);
-    await domain.until(() => host.life.core !== undefined);
+    await domain.until(() => host.incarnation.core !== undefined);
     domain.pause('b');
     await domain.advance(stall);
     domain.resume('b');
@@ -28,7 +28,7 @@ for (const [stall, counts] of [
     domain.crash('a');
     await domain.advance(500);
 
-    t.is(host.life.domain?.nodes.length, counts ? 1 : 2);
+    t.is(host.incarnation.domain?.nodes.length, counts ? 1 : 2);
     domain.stop();
   });
 }

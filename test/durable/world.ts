@@ -1,7 +1,14 @@
 /** One random run: its cluster, its chance, and the places for nodes that it keeps filled. */
 import assert from 'node:assert/strict';
-import { hasFolder } from '../../lib/membership/state.js';
-import { chance, createRandom, integer, pick, shuffled, type Random } from '../../transport/simulation/random.js';
+import { hasFolder } from '../../lib/membership/configuration.js';
+import {
+  chance,
+  createRandom,
+  integer,
+  pick,
+  shuffled,
+  type SimulationRandom,
+} from '../../transport/simulation/random.js';
 import { Cluster, isKeeper } from './cluster.js';
 
 /** The machine of each node. */
@@ -12,7 +19,7 @@ const layoutsOfVoters = 'ab abc abc abc abcd abcde abcx abcxy'.split(' ');
 
 /** See the head of this file. */
 export class World {
-  readonly random: Random;
+  readonly random: SimulationRandom;
   readonly cluster: Cluster;
   /** The name that each place has had last. */
   readonly places: string[];
@@ -115,7 +122,7 @@ export class World {
 
   /** True if a survivor lacks a quorum, and nodes are dead for which no folder can vote. */
   #missesClients(name: string): boolean {
-    const { core } = this.cluster.host(name).life;
+    const { core } = this.cluster.host(name).incarnation;
     const living = this.cluster.domain.nodes.map(({ id }) => id);
     return (
       core?.quorate === false && !!core.domain?.nodes.some((node) => !hasFolder(node) && !living.includes(node.id))

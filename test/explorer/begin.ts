@@ -40,7 +40,7 @@ function preludeOf({ nodes, members, kind, quorum, hasVoters }: Plan): string[] 
   return [
     ...(hasVoters ? [`option voters ${nodes.length}`] : []),
     ...(quorum === 'majority' ? [] : [`option quorum ${quorum}`]),
-    // nobody is suspected for silence, and the agreed time stands still
+    // nobody is suspected for silence, and the agreed time stalls
     ...[
       'option heartbeat 100',
       // distances only stretch timers, and the explorer tries every order of those

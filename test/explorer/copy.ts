@@ -22,8 +22,8 @@ const immutable: ReadonlySet<string> = new Set([
 /** Whether a value of this field is never changed. */
 export function isImmutable(key: string, value: unknown): value is object {
   if (typeof value !== 'object' || value === null) return false;
-  // a state of the domain, in the control plane; a replica's state is another matter
-  return immutable.has(key) || (key === 'state' && 'nodes' in value && 'groups' in value);
+  // a configuration of the domain, in the control plane; a replica's state is another matter
+  return immutable.has(key) || (key === 'config' && 'nodes' in value && 'groups' in value);
 }
 
 type Seen = Map<object, object>;

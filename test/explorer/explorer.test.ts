@@ -95,5 +95,5 @@ test('the mutants that it must find are there, and their worlds can be read', (t
 });
 
 test('it finds a mutant behind the long wait for a dead member that alone had the state', async (t) => {
-  t.true(await tryMutants(['nobody founds a group whose founder died'], undefined, false));
+  t.true(await tryMutants(['nobody bootstraps a group whose bootstrapper died'], undefined, false));
 });

@@ -9,10 +9,10 @@
  */
 import { createHash } from 'node:crypto';
 import { type FlushMessage, flushMessage } from '../../lib/wire/flush-messages.js';
-import { gauge } from '../../lib/looking/inspect.js';
+import { gauge } from '../../lib/inspection/inspect.js';
 import { describePacket } from '../harness/packets.js';
 import type { NodeId } from '../../lib/ids.js';
-import type { Order } from '../../lib/membership/state.js';
+import type { Order } from '../../lib/membership/configuration.js';
 import { type ControlMessage, controlMessage } from '../../lib/membership/messages.js';
 import type { Traced, TraceRecord } from '../../lib/trace/format.js';
 import { Reader } from '../../lib/wire/bytes.js';
@@ -34,7 +34,7 @@ export interface Packet {
   readonly bytes: Uint8Array;
   /** A heartbeat that suspects nobody, and nothing else. */
   readonly isIdle: boolean;
-  /** Nothing but what leads to a decree: requests, ballots, votes, reports of suspicion. */
+  /** Nothing but what leads to a configuration change: requests, ballots, votes, reports of suspicion. */
   readonly isVote: boolean;
   readonly subjects: Subjects;
 }
@@ -55,14 +55,14 @@ export interface LocalState {
   readonly suspectable: number;
   /** Nodes of which it has not been told that they are dead, so that it counts. */
   readonly confirmable: number;
-  /** What is about a decree or a view up to these is about the past. */
+  /** What is about a configuration change or a view up to these is about the past. */
   readonly past: Subjects;
   readonly standing: Standing;
 }
 
 /** Where a process stands, to see whether it has come to a good end. */
 export interface Standing {
-  /** Its domain's state: number, nodes as bits, and the oldest. */
+  /** Its domain's configuration: number, nodes as bits, and the oldest. */
   readonly number: number;
   readonly nodes: number;
   readonly oldest: number;
@@ -177,9 +177,9 @@ function makeMove(locals: Locals, state: number, code: number): Move {
 
 function isPast(locals: Locals, state: number, code: number): boolean {
   if (code < packetCode) return false;
-  const { decree, frame, flush } = locals.packets[code - packetCode]!.subjects;
+  const { configChange, frame, flush } = locals.packets[code - packetCode]!.subjects;
   const { past } = locals.states[state]!;
-  return decree <= past.decree && frame <= past.frame && flush <= past.flush;
+  return configChange <= past.configChange && frame <= past.frame && flush <= past.flush;
 }
 
 /** Who suspects whom and what is known to be stable is for nobody to check. */
@@ -253,34 +253,34 @@ function bits(locals: Locals, ids: Iterable<NodeId>): number {
 }
 
 function suspectableBy(locals: Locals, { node, over }: Process): number {
-  const { state, suspects, phase } = node.membership;
-  if (over || state === null || phase.kind !== 'member') return 0;
+  const { config, suspects, phase } = node.membership;
+  if (over || config === null || phase.kind !== 'member') return 0;
   return bits(
     locals,
-    state.nodes.map(({ id }) => id).filter((id) => id !== node.self && !suspects.has(id)),
+    config.nodes.map(({ id }) => id).filter((id) => id !== node.self && !suspects.has(id)),
   );
 }
 
 function confirmableBy(locals: Locals, { node, over }: Process): number {
-  const { state, phase } = node.membership;
+  const { config, phase } = node.membership;
   const { confirmed } = node.membership.deaths;
-  if (over || state === null || phase.kind !== 'member') return 0;
+  if (over || config === null || phase.kind !== 'member') return 0;
   return bits(
     locals,
-    state.nodes.map(({ id }) => id).filter((id) => id !== node.self && !confirmed.has(id)),
+    config.nodes.map(({ id }) => id).filter((id) => id !== node.self && !confirmed.has(id)),
   );
 }
 
 function standingOf(locals: Locals, { node, replica, sent }: Process): Standing {
-  const { state } = node.membership;
+  const { config } = node.membership;
   const group = node.groups.get(locals.setting.group);
   const { unstable, queued, reorder, reassembly } = gauge(node);
   const isSettled = replica === null || replica.stable + replica.failed >= sent;
   const hasState = replica === null || replica.settings.kind === 'plain' || replica.state !== null;
   return {
-    number: state?.number ?? 0,
-    nodes: bits(locals, state?.nodes.map(({ id }) => id) ?? []),
-    oldest: state?.nodes[0] ? bits(locals, [state.nodes[0].id]) : 0,
+    number: config?.number ?? 0,
+    nodes: bits(locals, config?.nodes.map(({ id }) => id) ?? []),
+    oldest: config?.nodes[0] ? bits(locals, [config.nodes[0].id]) : 0,
     view: group?.current?.view.id ?? 0,
     members: bits(locals, group?.current?.view.members.map((member) => member.node) ?? []),
     calm: unstable + queued + reorder + reassembly === 0 && !group?.wedged && isSettled && hasState,
@@ -332,25 +332,29 @@ function isIdle(bytes: Uint8Array): boolean {
   return message.kind === 'heartbeat' && message.suspected.length === 0;
 }
 
-/** What a packet is about, at most, by section: the number of a decree, the view of a frame or row, the target of a flush. */
+/**
+ * What a packet is about, at most, by section: the number of a configuration change, the view of a frame or ack vector,
+ * the target of a flush.
+ */
 export interface Subjects {
-  readonly decree: number;
+  readonly configChange: number;
   readonly frame: number;
   readonly flush: number;
 }
 
 function subjectsOf(bytes: Uint8Array): Subjects {
-  const subjects = { decree: 0, frame: 0, flush: 0 };
+  const subjects = { configChange: 0, frame: 0, flush: 0 };
   const r = new Reader(bytes);
   readHeader(r);
   while (r.left > 0) {
     const { kind, end } = readSection(r);
     const body = new Reader(bytes, r.at, end);
     r.at = end;
-    if (kind === Section.control) subjects.decree = Math.max(subjects.decree, decreeIn(controlMessage.read(body)));
+    if (kind === Section.control)
+      subjects.configChange = Math.max(subjects.configChange, configChangeIn(controlMessage.read(body)));
     else {
       body.varint();
-      const isFrame = kind === Section.data || kind === Section.row || kind === Section.nak;
+      const isFrame = kind === Section.data || kind === Section.ackVector || kind === Section.nak;
       if (isFrame) subjects.frame = Math.max(subjects.frame, body.varint());
       else if (kind === Section.flush) subjects.flush = Math.max(subjects.flush, targetIn(flushMessage.read(body)));
       else subjects.flush = Infinity;
@@ -359,9 +363,9 @@ function subjectsOf(bytes: Uint8Array): Subjects {
   return subjects;
 }
 
-/** The decree that a message is about, alone; infinity if it is about something else, too. */
-function decreeIn(message: ControlMessage): number {
-  if (message.kind === 'decided') return message.decree.number;
+/** The configuration change that a message is about, alone; infinity if it is about something else, too. */
+function configChangeIn(message: ControlMessage): number {
+  if (message.kind === 'decided') return message.configChange.number;
   const isBallot = 'ballot' in message;
   return isBallot ? message.number : Infinity;
 }
@@ -371,12 +375,12 @@ function targetIn(message: FlushMessage): number {
 }
 
 function pastOf({ setting }: Locals, { node }: Process): Subjects {
-  const number = node.membership.state?.number ?? 0;
+  const number = node.membership.config?.number ?? 0;
   const group = node.groups.get(setting.group);
-  // who joins later, does so by a later decree
-  if (group === undefined || group.id === 0) return { decree: number, frame: number, flush: number };
+  // who joins later, does so by a later configuration change
+  if (group === undefined || group.id === 0) return { configChange: number, frame: number, flush: number };
   const view = group.current?.view.id ?? 0;
-  return { decree: number, frame: view - 1, flush: view };
+  return { configChange: number, frame: view - 1, flush: view };
 }
 
 const votes: ReadonlySet<string> = new Set([

@@ -14,7 +14,7 @@ export const worlds: readonly { readonly options: string; readonly mutants: read
   {
     options: '--members 3 --joins 0 --crashes 1',
     mutants: [
-      'the shortcut is taken although rows differ',
+      'the shortcut is taken although ack vectors differ',
       'the cut is the least instead of the most',
       'have-all is said without having all',
       'buffers are freed before all have received',
@@ -26,7 +26,7 @@ export const worlds: readonly { readonly options: string; readonly mutants: read
   },
   {
     options: '--members 1 --joins 1 --crashes 1 --multicasts none',
-    mutants: ['nobody founds a group whose founder died'],
+    mutants: ['nobody bootstraps a group whose bootstrapper died'],
   },
   {
     options: '--joins 0 --multicasts fifo,fifo --astray 1',
@@ -38,11 +38,11 @@ export const worlds: readonly { readonly options: string; readonly mutants: read
   },
   {
     options: '--joins 1 --crashes 2 --multicasts none --verified-deaths',
-    mutants: ['a decree does not wait for those who can be heard'],
+    mutants: ['a configuration change does not wait for those who can be heard'],
   },
   {
     options: '--joins 0 --crashes 2 --mistakes 1 --multicasts none --verified-deaths',
-    mutants: ['a death counts at a node that stood still'],
+    mutants: ['a death counts at a node that stalled'],
   },
   {
     options: '--joins 1 --crashes 1 --multicasts fifo --quick-votes',

@@ -1,11 +1,11 @@
 /**
- * One process of the explored world: a core with the model application on it, and a clock of its own that stands still
+ * One process of the explored world: a core with the model application on it, and a clock of its own that stalls
  * until it is told to go on. What happens to it is taken in as a runner would, turn by turn, until nothing is left that is
  * due; what it does is handed back and touches nobody else. So what it does next depends on itself and the event alone.
  */
 import type { Effect, NodeEvent } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
-import type { GroupSettings, Order } from '../../lib/membership/state.js';
+import type { GroupSettings, Order } from '../../lib/membership/configuration.js';
 import type { Node } from '../../lib/node/node.js';
 import type { TraceRecord } from '../../lib/trace/format.js';
 import { type Habits, type Replica, createReplica, payloadOf, take } from '../simulation/application.js';
@@ -30,7 +30,7 @@ export interface Process {
   sent: number;
   /** Its clock. */
   now: number;
-  /** Its life has ended by itself. */
+  /** Its incarnation has ended by itself. */
   over: boolean;
 }
 
@@ -50,7 +50,7 @@ export type LocalEvent =
   | { readonly kind: 'suspect'; readonly who: NodeId }
   /** The system says that a node's process is dead. */
   | { readonly kind: 'death'; readonly who: NodeId }
-  /** It stood still for so long that it is suspected, and notices. */
+  /** It stalled for so long that it is suspected, and notices. */
   | { readonly kind: 'slept' };
 
 /** A packet that a process sends. */
@@ -169,7 +169,7 @@ function carryOut(process: Process, effect: Effect, inbox: NodeEvent[], outcome:
       process.over = true;
       return;
     case 'look':
-      // a living node that is suspected stands still
+      // a living node that is suspected stalls
       inbox.push({ kind: 'looked', found: 'somebody' });
       return;
     case 'refused':
@@ -179,7 +179,7 @@ function carryOut(process: Process, effect: Effect, inbox: NodeEvent[], outcome:
     case 'votes':
     case 'forced':
     case 'force-refused':
-    case 'errand':
+    case 'admin-rpc':
     case 'confirm':
     case 'log':
     case 'tether':

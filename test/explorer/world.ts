@@ -19,9 +19,9 @@ export interface Budget {
 }
 
 /**
- * Which orders are tried. `all`; or with `quick-votes` all in which what leads to a decree (requests, ballots, votes, reports
- * of suspicion) is taken in before anything else: decrees are then agreed on at once, and who learns of them when, and
- * everything that is about groups, goes on as slowly as it may.
+ * Which orders are tried. `all`; or with `quick-votes` all in which what leads to a configuration change (requests, ballots,
+ * votes, reports of suspicion) is taken in before anything else: changes are then agreed on at once, and who learns of them
+ * when, and everything that is about groups, goes on as slowly as it may.
  */
 export type Mode = 'all' | 'quick-votes';
 
@@ -355,7 +355,7 @@ export function come(model: Model, before: State, happening: Happening, onSend?:
       return turn(model, state, before, happening.who, happening, onSend);
     case 'crash':
       state.crashes += 1;
-      bury(model, state, happening.who);
+      addTombstone(model, state, happening.who);
       return { state, failure: null, isNews: false };
     case 'death':
       return turn(model, state, before, happening.who, happening, onSend);
@@ -367,7 +367,7 @@ export function come(model: Model, before: State, happening: Happening, onSend?:
   }
 }
 
-/** It is suspected because it stood still, and when it goes on it notices. */
+/** It is suspected because it stalled, and when it goes on it notices. */
 function slept(model: Model, local: number): number {
   return moveOf(model.locals, local, eventCode.slept).next;
 }
@@ -388,7 +388,7 @@ function turn(
   const dies = happening.dies ?? 0;
   const kept = dies > 0 ? keptByLink(countsByLink(model, before, move), dies - 1) : null;
   if (dies > 0) state.crashes += 1;
-  if (dies > 0 || states[move.next]!.over) bury(model, state, who);
+  if (dies > 0 || states[move.next]!.over) addTombstone(model, state, who);
   send(model, state, move, false, kept, onSend);
   return { state, failure: move.failure, isNews: states[old]!.history !== states[move.next]!.history };
 }
@@ -415,7 +415,7 @@ function passTime(model: Model, state: State, onSend: OnSend | undefined): Come 
     if (move.failure !== null) return { state, failure: move.failure, isNews };
     isNews ||= states[before]!.history !== states[move.next]!.history;
     state.locals[who] = move.next;
-    if (states[move.next]!.over) bury(model, state, who);
+    if (states[move.next]!.over) addTombstone(model, state, who);
     moves.push(move);
   }
   for (const move of moves) send(model, state, move, true, null, onSend);
@@ -459,7 +459,7 @@ function tellsNothing(model: Model, state: State, to: number, packet: number): b
 }
 
 /** Of the dead only what they traced counts; nothing reaches them. */
-function bury(model: Model, state: State, who: number): void {
+function addTombstone(model: Model, state: State, who: number): void {
   state.alive &= ~(1 << who);
   state.locals[who] = -1 - model.locals.states[state.locals[who]!]!.history;
   for (let link = 0; link < state.links.length; link += 1) {

@@ -4,7 +4,7 @@
  * To ask V8 what ran takes longer than most inputs do, so inputs are run in batches, and a batch that brought something by halves.
  */
 import { cutOff, flip } from '../lib/packets.js';
-import { type Random, integer, pick } from '../../transport/simulation/random.js';
+import { type SimulationRandom, integer, pick } from '../../transport/simulation/random.js';
 import { type Coverage, type Covered, isNews, note, sizeOf } from './coverage.js';
 import { type Words, mutate } from './mutate.js';
 
@@ -92,7 +92,7 @@ export function tryInput(target: Target, input: Uint8Array): Failure | null {
 export function fuzz(
   target: Target,
   corpus: readonly Uint8Array[],
-  random: Random,
+  random: SimulationRandom,
   coverage: Coverage,
   isOver: (runs: number) => boolean,
 ): Outcome {

@@ -3,16 +3,10 @@
  * meant. The node is copied for each input, as the explorer does it.
  */
 import { ProtocolBug } from '../../lib/assert.js';
-import { gauge } from '../../lib/looking/inspect.js';
+import { gauge } from '../../lib/inspection/inspect.js';
 import { describePacket } from '../harness/packets.js';
-import {
-  aheadBytesMax,
-  earlyBytesMax,
-  futureBytesMax,
-  lettersEarlyBytesMax,
-  piecesBytesMax,
-} from '../../lib/limits.js';
-import { nextTick, ready, step } from '../../lib/sides/node.js';
+import { aheadBytesMax, earlyBytesMax, futureBytesMax, p2pEarlyBytesMax, piecesBytesMax } from '../../lib/limits.js';
+import { nextTick, ready, step } from '../../lib/partitions/node.js';
 import type { Node } from '../../lib/state/node.js';
 import type { PacketHeader } from '../../lib/wire/packet.js';
 import { copyProcess } from '../explorer/copy.js';
@@ -104,7 +98,7 @@ function packetOf({ headers }: Moment, first: number, body: Uint8Array): Uint8Ar
   return packet(header, [{ kind: first & kindBits, body }]);
 }
 
-/** Has a node take in the packets of an input at a moment of its life. Throws if it breaks, or grows beyond its limits. */
+/** Has a node take in the packets of an input at a moment of its incarnation. Throws if it breaks, or grows beyond its limits. */
 export function takeInAt(moment: Moment, input: Uint8Array): void {
   const node = copyOf(moment.node, moment.now);
   let { now } = moment;
@@ -151,7 +145,8 @@ function mustBeBounded(node: Node): void {
     sizes.push(['future', group.futureBytes, futureBytesMax], ['early', group.earlyBytes, 2 * earlyBytesMax]);
     for (const { aheadBytes } of group.current?.streams ?? []) sizes.push(['ahead', aheadBytes, aheadBytesMax]);
   }
-  for (const { letters } of node.links.values()) sizes.push(['letters', letters.earlyBytes, 2 * lettersEarlyBytesMax]);
+  for (const { p2pMessages } of node.links.values())
+    sizes.push(['letters', p2pMessages.earlyBytes, 2 * p2pEarlyBytesMax]);
   for (const [what, size, most] of sizes) if (!(size <= most)) throw new Error(`${what}: ${size} of ${most} bytes`);
   if (!(gauge(node).unstableBytes < sentBytesMax)) throw new Error('unstable bytes without end');
 }

@@ -1,5 +1,5 @@
 /** Bytes made of other bytes, by chance: the small changes that parsers trip over. */
-import { type Random, chance, draw, integer, pick } from '../../transport/simulation/random.js';
+import { type SimulationRandom, chance, draw, integer, pick } from '../../transport/simulation/random.js';
 
 /** Values at which something ends: of a byte, a short or long varint, an item of CBOR. */
 const telling: readonly (readonly number[])[] = [
@@ -27,7 +27,7 @@ function splice(bytes: Uint8Array, at: number, gone: number, put: ArrayLike<numb
   return made;
 }
 
-function once(random: Random, bytes: Uint8Array, other: Uint8Array, words: Words): Uint8Array {
+function once(random: SimulationRandom, bytes: Uint8Array, other: Uint8Array, words: Words): Uint8Array {
   const { length } = bytes;
   const at = integer(random, 0, length);
   const some = Math.min(length - at, integer(random, 1, chance(random, 0.8) ? 4 : Math.max(1, length)));
@@ -62,7 +62,7 @@ function once(random: Random, bytes: Uint8Array, other: Uint8Array, words: Words
 
 /** One input made of another, with pieces of a third, not longer than that many bytes. */
 export function mutate(
-  random: Random,
+  random: SimulationRandom,
   bytes: Uint8Array,
   other: Uint8Array,
   words: Words,

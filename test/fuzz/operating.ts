@@ -1,22 +1,22 @@
 /** What an operator sends to a node and gets back, and the files that it imports. */
 import { deepStrictEqual, ok } from 'node:assert/strict';
-import { Desk } from '../../actors/operating/desk.js';
+import { AdminServer } from '../../actors/operating/admin-server.js';
 import { NoValue } from '../../actors/operating/json-reading.js';
-import { Arrival } from '../../actors/operating/sealing.js';
-import { entryIn, lineOf } from '../../actors/tools/entry-lines.js';
-import { LineFault, LineReader } from '../../actors/tools/text-lines.js';
-import { errand, isOfOperator, type Said } from '../../lib/looking/errands.js';
-import { drawShare } from '../../transport/sealing/key-agreement.js';
+import { PartialMessage } from '../../actors/operating/encryption.js';
+import { entryIn, lineOf } from '../../actors/cli/entry-lines.js';
+import { LineFault, LineReader } from '../../actors/cli/text-lines.js';
+import { adminRpc, isOfOperator, type Said } from '../../lib/inspection/admin-rpc.js';
+import { drawShare } from '../../transport/encryption/key-agreement.js';
 import { Malformed, Reader, Writer } from '../../lib/wire/bytes.js';
 import type { Target } from './fuzz.js';
 
 function bytesOf(...all: readonly Said[]): Uint8Array {
   const w = new Writer();
-  for (const said of all) errand.write(w, { proof: 0, session: 0, said });
+  for (const said of all) adminRpc.write(w, { proof: 0, session: 0, said });
   return w.take();
 }
 
-const errands: Target = {
+const adminRpcs: Target = {
   name: 'errands',
   shows: "an operator's messages without the key of their session, of which a node carries out none",
   bytesMax: 512,
@@ -42,12 +42,17 @@ const errands: Target = {
     const serve = (): never => {
       throw new Error('a request was served');
     };
-    const desk = new Desk({ runtime: { after: () => ({}) }, requestBytesMax: 256, objection: () => null, serve });
-    const answer = new Arrival();
+    const adminServer = new AdminServer({
+      runtime: { after: () => ({}) },
+      requestBytesMax: 256,
+      objection: () => null,
+      serve,
+    });
+    const answer = new PartialMessage();
     try {
       for (const r = new Reader(input); r.left > 0;) {
-        const { session, said } = errand.read(r);
-        if (isOfOperator(said)) desk.take({ source: 9, address: 'there', session, send: bytesOf }, said);
+        const { session, said } = adminRpc.read(r);
+        if (isOfOperator(said)) adminServer.take({ source: 9, address: 'there', session, send: bytesOf }, said);
         else if (said.kind === 'reply') ok((answer.take(said)?.length ?? 0) <= input.length);
       }
     } catch (error) {
@@ -83,4 +88,4 @@ const imports: Target = {
 };
 
 /** Both. */
-export const operatingTargets: readonly Target[] = [errands, imports];
+export const operatingTargets: readonly Target[] = [adminRpcs, imports];

@@ -1,21 +1,21 @@
 /** What an operator and a node say to each other. */
 import { strictEqual } from 'node:assert/strict';
-import { planText } from '../../actors/tools/force-text.js';
-import { createOnlooker, overhearPacket } from '../../lib/looking/onlooker.js';
-import { planOf } from '../../lib/looking/operator.js';
-import { instruction } from '../../lib/looking/orders.js';
-import { answer } from '../../lib/looking/showing.js';
-import { situationOf } from '../../lib/looking/situation.js';
+import { planText } from '../../actors/cli/force-text.js';
+import { createObserver, overhearPacket } from '../../lib/inspection/observer.js';
+import { planOf } from '../../lib/inspection/operator.js';
+import { instruction } from '../../lib/inspection/force-orders.js';
+import { answer } from '../../lib/inspection/node-reports.js';
+import { situationOf } from '../../lib/inspection/situation.js';
 import { versions } from '../../lib/membership/protocol.js';
 import { Writer } from '../../lib/wire/bytes.js';
 import { Section, beginSection, endSection, tagOf, writeHeader } from '../../lib/wire/packet.js';
-import type { Codec } from '../../lib/wire/schema.js';
+import type { WireCodec } from '../../lib/wire/schema.js';
 import { type Network, at, grouped, inject, run } from '../lib/network.js';
 import type { Target } from './fuzz.js';
 
 let running: Network | undefined;
 
-function bytesOf<T>(codec: Codec<T>, value: T): Uint8Array {
+function bytesOf<T>(codec: WireCodec<T>, value: T): Uint8Array {
   const w = new Writer();
   codec.write(w, value);
   return w.take();
@@ -23,7 +23,7 @@ function bytesOf<T>(codec: Codec<T>, value: T): Uint8Array {
 
 function packetOf(kind: number, body: Uint8Array, destination: number): Uint8Array {
   const w = new Writer();
-  writeHeader(w, { version: 1, domain: tagOf('d'), source: 9, destination, founding: 0, number: 0 });
+  writeHeader(w, { version: 1, domain: tagOf('d'), source: 9, destination, lineage: 0, number: 0 });
   const section = beginSection(w, kind);
   w.raw(body);
   endSection(w, section);
@@ -52,7 +52,7 @@ export const orders: Target = {
     inject(net, a, packetOf(Section.instruction, input, a.node.options.incarnation));
     strictEqual(a.told.splice(0).filter(({ kind }) => kind === 'restart').length, 0);
     const options = { domain: 'd', name: 'op', incarnation: 7, metadata: '', versions, isOperator: true };
-    const operator = createOnlooker(options, 0);
+    const operator = createObserver(options, 0);
     overhearPacket(operator, packetOf(Section.shown, input, 7), 'anywhere', 0);
     const plan = planOf(operator, [], 0);
     if (plan.ok) planText(plan.target);

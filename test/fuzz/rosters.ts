@@ -11,7 +11,7 @@ import type { Network } from '../lib/network.js';
 import type { Target } from './fuzz.js';
 import { momentOf, takeInAt, type Moment } from './moments.js';
 
-const kinds = ['call', 'present', 'fetch', 'legacy', 'report', 'install', 'heartbeat'];
+const kinds = ['call', 'present', 'fetch', 'config-snapshot', 'report', 'install', 'heartbeat'];
 
 function startVoter(net: Network, name: string, taken: readonly Uint8Array[], former?: FormerNode): void {
   const metadata = `{}${traitsMark({ voters: 3, isReturning: former !== undefined })}${folderMark}`;
@@ -23,14 +23,14 @@ function votesOf(net: Network, name: string): Uint8Array[] {
   return at(net, name).told.flatMap((effect) => (effect.kind === 'votes' ? [effect.bytes] : []));
 }
 
-/** The only member of a group is excluded, and comes back with its copy. Then a roll call replaces the others. */
+/** The only member of a group is excluded, and comes back with its copy. Then a recovery round replaces the others. */
 function record(): { moments: Moment[]; votes: Uint8Array[] } {
   const net = createNetwork();
   for (const name of ['a', 'b', 'c']) startVoter(net, name, []);
   run(net, 3000);
   for (const group of ['g', 'alone']) join(net, 'c', group);
   join(net, 'a', 'kept', { ...replicated, codec: replicated.codec + durableMark });
-  const blank = { life: 101, isDamaged: false, domain: 'a#101' as DomainId, copy: null, served: [] };
+  const blank = { incarnation: 101, isDamaged: false, domain: 'a#101' as DomainId, copy: null, served: [] };
   act(net, at(net, 'a'), { kind: 'logs', group: 'kept', logs: [blank] });
   run(net, 300);
   multicast(net, 'c', 'tea');
@@ -65,7 +65,7 @@ function record(): { moments: Moment[]; votes: Uint8Array[] } {
   assert.deepEqual(new Set(moments.map(({ kind }) => kind)), new Set(kinds));
   assert(former.copies.has('g'), 'a copy to report');
   const last = readVotes(votes.at(-1)!);
-  assert(last.isUnwritten && last.state?.roster?.vacant.length && last.state.roster.holders[0]?.groups.length === 2);
+  assert(last.isUnwritten && last.config?.roster?.vacant.length && last.config.roster.holders[0]?.groups.length === 2);
   return { moments, votes };
 }
 

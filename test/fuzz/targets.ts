@@ -2,7 +2,7 @@
 import { deepStrictEqual, strictEqual } from 'node:assert/strict';
 import { streamMessageBytesMax } from '../../lib/limits.js';
 import { NotDecodable } from '../../actors/types/errors.js';
-import { createEar, followDomain, followedMax, hear } from '../../actors/inspector/ear.js';
+import { createPacketTap, followDomain, followedMax, hear } from '../../actors/inspector/packet-tap.js';
 import { createSampling } from '../../actors/inspector/sampling.js';
 import { snapshotDecoder, stateEncoder } from '../../actors/codec/snapshot.js';
 import {
@@ -13,8 +13,8 @@ import {
   openTable,
   type StructureTable,
 } from '../../actors/codec/structures.js';
-import { parseAsk } from '../../actors/tools/member-ask.js';
-import { parseSend } from '../../actors/tools/member-send.js';
+import { parseAsk } from '../../actors/cli/member-ask.js';
+import { parseSend } from '../../actors/cli/member-send.js';
 import { contextBytes, contextIfFits, messageAt } from '../../actors/codec/trace-context.js';
 import { decodeWith, encodeValue, encodeWith } from '../../actors/codec/values.js';
 import { noRefs } from '../../actors/codec/wire-format.js';
@@ -23,10 +23,10 @@ import { flushMessage } from '../../lib/wire/flush-messages.js';
 import { linkContext, linkMessage } from '../../lib/links/messages.js';
 import { nodeId, type DomainId } from '../../lib/ids.js';
 import { controlMessage } from '../../lib/membership/messages.js';
-import type { DomainState, NodeInfo } from '../../lib/membership/state.js';
+import type { Config, NodeInfo } from '../../lib/membership/configuration.js';
 import { versions } from '../../lib/membership/protocol.js';
-import { createOnlooker, overhearPacket } from '../../lib/looking/onlooker.js';
-import { answer, question } from '../../lib/looking/showing.js';
+import { createObserver, overhearPacket } from '../../lib/inspection/observer.js';
+import { answer, question } from '../../lib/inspection/node-reports.js';
 import { check } from '../../lib/trace/check.js';
 import { parseTrace } from '../../lib/trace/parse.js';
 import { formatReport } from '../../lib/trace/report.js';
@@ -36,15 +36,15 @@ import { rosters } from './rosters.js';
 import { Malformed, Reader, Writer } from '../../lib/wire/bytes.js';
 import { Section, tagOf } from '../../lib/wire/packet.js';
 import { takeApart } from '../../lib/wire/parts.js';
-import type { Codec } from '../../lib/wire/schema.js';
+import type { WireCodec } from '../../lib/wire/schema.js';
 import { addressFault, domainTag, parseAddress } from '../../transport/addresses.js';
-import { encodeGreeting, GreetingReader, meshMagic } from '../../transport/connections/greeting.js';
+import { encodeHandshake, HandshakeReader, meshMagic } from '../../transport/connections/handshake.js';
 import { messageKindMax, MessageReader, writeMessages } from '../../transport/connections/messages.js';
-import { KeyPair } from '../../transport/sealing/key-agreement.js';
-import { RecordReader, RecordWriter } from '../../transport/sealing/records.js';
-import { Rekeying } from '../../transport/sealing/rekeying.js';
-import { SealedDatagrams } from '../../transport/sealing/sealed-datagrams.js';
-import { AcceptingHandshake, ConnectingHandshake } from '../../transport/connections/sealed-greeting.js';
+import { KeyPair } from '../../transport/encryption/key-agreement.js';
+import { RecordReader, RecordWriter } from '../../transport/encryption/records.js';
+import { Rekeying } from '../../transport/encryption/rekeying.js';
+import { EncryptedDatagrams } from '../../transport/encryption/encrypted-datagrams.js';
+import { AcceptingHandshake, ConnectingHandshake } from '../../transport/connections/encrypted-handshake.js';
 import { diskFiles } from '../disk/fuzz-target.js';
 import { durableTargets } from '../durable/fuzz-targets.js';
 import { natsPieces } from '../nats/fuzz-target.js';
@@ -54,7 +54,7 @@ import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 import { ringOf } from '../transport/keyed.js';
 import type { Target } from './fuzz.js';
 import { type Moment, moments, recorded, takeInAt } from './moments.js';
-import { cutTargets } from '../cuts/fuzz-targets.js';
+import { partitionTargets } from '../partitions/fuzz-targets.js';
 
 const text = new TextEncoder();
 const untext = new TextDecoder();
@@ -68,7 +68,7 @@ function onlyRefused(error: unknown, by: abstract new (...args: never[]) => Erro
   if (!(error instanceof by)) throw error;
 }
 
-/** A node at some moment of its life takes in packets, as its runner would give them, and goes on. */
+/** A node at some moment of its incarnation takes in packets, as its runner would give them, and goes on. */
 const datagrams: Target = {
   name: 'datagrams',
   shows:
@@ -85,7 +85,7 @@ const datagrams: Target = {
 /** Records that one packet can have a looker-on make. */
 const seenMax = 4096;
 
-/** A looker-on hears a packet at some moment of a node's life, twice: it keeps and tells no more than its limits. */
+/** A looker-on hears a packet at some moment of a node's incarnation, twice: it keeps and tells no more than its limits. */
 const overheard: Target = {
   name: 'overheard',
   shows: 'packets of every kind, and noise, to who looks on',
@@ -96,22 +96,22 @@ const overheard: Target = {
     const all = moments();
     const { node, now } = all[(input[0] ?? 0) % all.length] as Moment;
     if (node.domain === null) return;
-    const ear = createEar(node.self, createSampling(now));
-    followDomain(ear, node.domain);
-    const onlooker = createOnlooker(
+    const packetTap = createPacketTap(node.self, createSampling(now));
+    followDomain(packetTap, node.domain);
+    const observer = createObserver(
       { domain: node.options.domain, name: 'eye', incarnation: 7, metadata: '', versions },
       now,
     );
-    onlooker.state = node.domain;
+    observer.config = node.domain;
     let seen = 0;
-    for (let i = 0; i < 2; i++) hear(ear, input.subarray(1), now, 0, () => (seen += 1));
-    overhearPacket(onlooker, input.subarray(1), 'anywhere', now);
-    if (seen > seenMax || ear.followed.size > followedMax) throw new Error(`${seen} records of one packet`);
+    for (let i = 0; i < 2; i++) hear(packetTap, input.subarray(1), now, 0, () => (seen += 1));
+    overhearPacket(observer, input.subarray(1), 'anywhere', now);
+    if (seen > seenMax || packetTap.followed.size > followedMax) throw new Error(`${seen} records of one packet`);
   },
 };
 
 /** A message that is read is written again as the same bytes: there is one form of each, and nothing is left over. */
-function rewritten<T>(codec: Codec<T>, bytes: Uint8Array): void {
+function rewritten<T>(codec: WireCodec<T>, bytes: Uint8Array): void {
   const r = new Reader(bytes);
   let message: T;
   try {
@@ -134,21 +134,21 @@ const messages: Target = {
   bytesMax: 4096,
   words: [],
   seeds: () => recorded().flatMap((packets) => codecs.map((_, i) => Uint8Array.of(i, ...packets.subarray(4)))),
-  run: (input) => rewritten(codecs[(input[0] ?? 0) % codecs.length] as Codec<unknown>, input.subarray(1)),
+  run: (input) => rewritten(codecs[(input[0] ?? 0) % codecs.length] as WireCodec<unknown>, input.subarray(1)),
 };
 
 const tag = domainTag('fuzz');
 
 /** What a stream says, read in pieces of this size: who greets, what came, and why it ends. */
 function readStream(bytes: Uint8Array, size: number, isMesh: boolean): unknown {
-  const greeting = isMesh ? new GreetingReader(tag, meshMagic) : new GreetingReader(tag);
+  const handshake = isMesh ? new HandshakeReader(tag, meshMagic) : new HandshakeReader(tag);
   const reader = new MessageReader(isMesh ? messageKindMax : 0);
   const said: { address?: string; refused?: string; messages: [number, Uint8Array][] } = { messages: [] };
   let isGreeted = false;
   for (let at = 0; at < bytes.length && said.refused === undefined; at += size) {
     let chunk: Uint8Array = bytes.slice(at, at + size);
     if (!isGreeted) {
-      const result = greeting.push(chunk);
+      const result = handshake.push(chunk);
       if (result.kind === 'bad') said.refused = result.reason;
       if (result.kind !== 'hello') continue;
       isGreeted = true;
@@ -172,7 +172,7 @@ const streams: Target = {
   words: [[0x8b, 0x4e, 0x47, 0x53], [0x8b, 0x4e, 0x47, 0x4d], [...tag], [0, 0x10, 0, 0], [0, 0x0f, 0xff, 0xff]],
   seeds: () =>
     [false, true].map((isMesh) => {
-      const pieces = [encodeGreeting(tag, '127.0.0.1:4000', ...(isMesh ? [meshMagic] : []))];
+      const pieces = [encodeHandshake(tag, '127.0.0.1:4000', ...(isMesh ? [meshMagic] : []))];
       for (let kind = 0; kind <= (isMesh ? messageKindMax : 0); kind++)
         writeMessages([Uint8Array.of(1, 2, 3), new Uint8Array(0)], (bytes) => pieces.push(bytes), kind);
       return Uint8Array.of(isMesh ? 1 : 0, ...pieces.flatMap((bytes) => [...bytes]));
@@ -186,61 +186,61 @@ const streams: Target = {
 };
 
 /** One end of a domain under a key: a node that believes a sender, and what it is sent. */
-function openSealed() {
+function openEncrypted() {
   const keyring = ringOf('fuzz');
   const said: Buffer[] = [];
   const [a, b] = [1, 2].map(
     (port) =>
-      new SealedDatagrams({
+      new EncryptedDatagrams({
         keyring,
         domain: 'fuzz',
         own: { host: '127.0.0.1', port, family: 4 },
         send: (pieces) => said.push(Buffer.concat(pieces)),
       }),
-  ) as [SealedDatagrams, SealedDatagrams];
-  a.greet();
+  ) as [EncryptedDatagrams, EncryptedDatagrams];
+  a.sendHandshake();
   const frames: Buffer[] = [];
   for (let frame = said.shift(); frame; frame = said.shift()) {
     frames.push(frame);
     for (const each of [a, b]) each.open(frame);
   }
   for (const bytes of [new Uint8Array(0), new Uint8Array(40)]) {
-    frames.push(Buffer.concat(a.sealMulticast(bytes)), Buffer.concat(a.sealUnicast(bytes)));
+    frames.push(Buffer.concat(a.encryptMulticast(bytes)), Buffer.concat(a.encryptUnicast(bytes)));
   }
   const records = { keyring, key: keyring.used, transcript: tag, writer: 'accepting' } as const;
   const writer = new RecordWriter(records);
   const plain = Uint8Array.from({ length: 60 }, (_, i) => i);
   const stream = Buffer.concat(
-    [plain.subarray(0, 20), plain.subarray(20), new Uint8Array(0)].flatMap((bytes) => writer.seal(bytes)),
+    [plain.subarray(0, 20), plain.subarray(20), new Uint8Array(0)].flatMap((bytes) => writer.encrypt(bytes)),
   );
-  const sealing = { keyring, tag, address: '127.0.0.1:4000', magic: meshMagic };
-  return { b, frames, authentic: new Set(frames.map(String)), records, stream, plain, sealing };
+  const encryption = { keyring, tag, address: '127.0.0.1:4000', magic: meshMagic };
+  return { b, frames, authentic: new Set(frames.map(String)), records, stream, plain, encryption };
 }
 
-let sealedEnd: ReturnType<typeof openSealed> | undefined;
+let encryptedEnd: ReturnType<typeof openEncrypted> | undefined;
 
 /** What anybody can send to a node under a key. */
-const sealed: Target = {
+const encrypted: Target = {
   name: 'sealed',
   shows: 'datagrams, greetings and records under a key: nothing is taken that was not sent so',
   bytesMax: 1024,
   words: [[0x8b, 0x4e, 0x47, 0x44], [0x8b, 0x4e, 0x47, 0x4d, 2], [...tag], [0, 0, 0, 0], [0, 1, 0, 0]],
   seeds() {
-    const { frames, stream, sealing } = (sealedEnd ??= openSealed());
-    const { greeting } = new ConnectingHandshake(sealing);
-    const answer = new AcceptingHandshake(sealing).push(greeting);
-    const greetings = [greeting, answer.kind === 'more' && answer.answer ? answer.answer : greeting];
+    const { frames, stream, encryption } = (encryptedEnd ??= openEncrypted());
+    const { handshakeMessage } = new ConnectingHandshake(encryption);
+    const answer = new AcceptingHandshake(encryption).push(handshakeMessage);
+    const handshakes = [handshakeMessage, answer.kind === 'more' && answer.answer ? answer.answer : handshakeMessage];
     return [
       ...frames.map((bytes) => [0, ...bytes]),
       [1, ...stream],
-      ...greetings.flatMap((bytes) => [
+      ...handshakes.flatMap((bytes) => [
         [2, ...bytes],
         [3, ...bytes],
       ]),
     ].map((bytes) => Uint8Array.from(bytes));
   },
   run(input) {
-    const { b, authentic, records, plain, sealing } = (sealedEnd ??= openSealed());
+    const { b, authentic, records, plain, encryption } = (encryptedEnd ??= openEncrypted());
     const bytes = Buffer.from(input.subarray(1));
     const parser = (input[0] ?? 0) % 4;
     if (parser === 0) {
@@ -251,7 +251,7 @@ const sealed: Target = {
     for (const size of [Infinity, 1, 7]) {
       const taken: Uint8Array[] = [];
       const reader = new RecordReader(records);
-      const handshake = parser === 2 ? new AcceptingHandshake(sealing) : new ConnectingHandshake(sealing);
+      const handshake = parser === 2 ? new AcceptingHandshake(encryption) : new ConnectingHandshake(encryption);
       for (let at = 0; at < bytes.length; at += size) {
         const chunk = bytes.subarray(at, at + size);
         if (parser === 1 && reader.push(chunk, (each) => taken.push(each)) !== null) break;
@@ -287,7 +287,7 @@ function openRekeyed() {
     return { id: nodeId(name, i + 1), name, incarnation: i + 1, address: name, ...rest };
   });
   const rules = { quorum: 'majority', minimumWeight: 0, heartbeat: 0, timeout: 0 } as const;
-  const state: DomainState = { id: 'a#1' as DomainId, number: 2, rules, version: 1, nodes, groups: new Map() };
+  const config: Config = { id: 'a#1' as DomainId, number: 2, rules, version: 1, nodes, groups: new Map() };
   const said = new Set<string>();
   const keep = (bytes: Uint8Array): void => void frames.push(bytes.slice());
   const node = (i: 0 | 1, take: (bytes: Uint8Array) => void) =>
@@ -308,17 +308,17 @@ function openRekeyed() {
     });
   const payloadsOf = (bytes: Uint8Array) => takeApart(bytes).parts.filter(({ purpose }) => purpose === 'payload');
   const a = node(0, () => {});
-  a.follow(state);
+  a.follow(config);
   const given = [...frames];
-  const header = { version: 1, domain: tagOf('fuzz'), source: 1, destination: 0, founding: 7, number: 2 };
-  for (const kinds of [[Section.data], [Section.row, Section.link, Section.control]]) {
+  const header = { version: 1, domain: tagOf('fuzz'), source: 1, destination: 0, lineage: 7, number: 2 };
+  for (const kinds of [[Section.data], [Section.ackVector, Section.link, Section.control]]) {
     const sections = kinds.map((kind) => ({ kind, body: Uint8Array.of(1, 2, 3) }));
     const clear = packet(header, sections);
     for (const payload of payloadsOf(clear)) said.add(String(payload.bytes));
     a.multicast(clear);
     frames.push(clear);
   }
-  const later: DomainState = { ...state, number: 3, nodes: nodes.slice(0, 2) };
+  const later: Config = { ...config, number: 3, nodes: nodes.slice(0, 2) };
   const before = frames.length;
   a.follow(later);
   const givenLater = frames.slice(before);
@@ -332,7 +332,7 @@ function openRekeyed() {
     frames: [...frames],
     begin() {
       const b = node(1, take);
-      b.follow(state);
+      b.follow(config);
       hear(b, given);
       return b;
     },
@@ -526,7 +526,7 @@ const lines: Target = {
   },
 };
 
-/** The tables that a node sends to an onlooker. */
+/** The tables that a node sends to an observer. */
 const summaries: Target = {
   name: 'summaries',
   shows: 'summaries of states: what is read is well formed, so it is read again as the same',
@@ -545,7 +545,7 @@ export const targets: readonly Target[] = [
   overheard,
   messages,
   streams,
-  sealed,
+  encrypted,
   rekeyed,
   codec,
   snapshots,
@@ -557,6 +557,6 @@ export const targets: readonly Target[] = [
   diskFiles,
   natsPieces,
   ...durableTargets,
-  ...cutTargets,
+  ...partitionTargets,
   ...operatingTargets,
 ];

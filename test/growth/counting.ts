@@ -1,5 +1,5 @@
 /** A simulated world without faults or chance, and the counting of what happens in it. */
-import type { GroupSettings } from '../../lib/membership/state.js';
+import type { GroupSettings } from '../../lib/membership/configuration.js';
 import type { Node } from '../../lib/state/node.js';
 import { type NodeOptions, defaults } from '../../lib/state/options.js';
 import { createRandom } from '../../transport/simulation/random.js';
@@ -35,7 +35,7 @@ export function calmWorld(adapt = (node: Node) => node, options: Partial<NodeOpt
     loopback: false,
     clockDrift: 0,
     streamPatience: 1000,
-    tethers: true,
+    livenessConnections: true,
     socketBytes: Infinity,
     habits: () => ({ pace: 0, snapshotChunks: 1, snapshotFiller: 0, replyAfter: 0, refuses: () => 'no', hashEvery: 1 }),
   });

@@ -5,7 +5,7 @@ import { read, spawnReplicated, multicast } from '../../actors/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import { hostOf } from '../../actors/host/registry.js';
 
-test('twenty nodes that start at once agree through loss, the crash of the oldest and a cut', async (t) => {
+test('twenty nodes that start at once agree through loss, the crash of the oldest and a partition', async (t) => {
   const domain = await testDomain({
     nodes: [],
     network: { loss: 0.05 },
@@ -31,7 +31,7 @@ test('of twenty nodes on one machine, one goes on alone when all others die at o
   for (const { actors } of domain.nodes) dispatch(actors, 1);
   await domain.advance(2000);
   const [survivor] = domain.nodes.slice(10);
-  t.true(hostOf(survivor!.system).life.core!.membership.relay.isKnown, 'the oldest relays');
+  t.true(hostOf(survivor!.system).incarnation.core!.membership.relay.isKnown, 'the oldest relays');
   for (const node of domain.nodes) if (node !== survivor) domain.crash(node.name);
   await domain.advance(1000);
   t.is(await domain.until(read(survivor!.actors, (sum) => sum)), 20);
@@ -98,5 +98,5 @@ test('a node stops asking to leave a group that has ended together with another 
     await domain.advance(0.5);
   }
   await domain.advance(1000);
-  t.is(hostOf(domain.node('b').system).life.core?.membership.wishes.requestTries, 0);
+  t.is(hostOf(domain.node('b').system).incarnation.core?.membership.pendingChanges.requestTries, 0);
 });

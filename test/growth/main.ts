@@ -49,14 +49,14 @@ const titles: Readonly<Record<string, string>> = {
 };
 
 /** One count at all sizes. */
-interface Row {
+interface AckVector {
   readonly situation: string;
   readonly what: string;
   readonly counts: readonly number[];
   readonly exponent: number;
 }
 
-function rowsOf({ count, fittedFrom }: Axis, name: string, sizes: readonly number[]): Row[] {
+function ackVectorsOf({ count, fittedFrom }: Axis, name: string, sizes: readonly number[]): AckVector[] {
   const all = sizes.map((size) => {
     const from = performance.now();
     const figures = count(size);
@@ -75,9 +75,9 @@ function rowsOf({ count, fittedFrom }: Axis, name: string, sizes: readonly numbe
   );
 }
 
-function tableOf(name: string, sizes: readonly number[], rows: readonly Row[]): string {
-  const lines = rows.map(({ situation, what, counts, exponent }, i) => [
-    rows[i - 1]?.situation === situation ? '' : (titles[situation] ?? situation),
+function tableOf(name: string, sizes: readonly number[], ackVectors: readonly AckVector[]): string {
+  const lines = ackVectors.map(({ situation, what, counts, exponent }, i) => [
+    ackVectors[i - 1]?.situation === situation ? '' : (titles[situation] ?? situation),
     what,
     ...counts.map(short),
     Number.isNaN(exponent) ? '' : exponent.toFixed(2),
@@ -107,9 +107,9 @@ function main(args: string[]): number {
   const { quick } = values;
   const results = Object.entries(axes).map(([name, axis]) => {
     const sizes = axis.sizes.filter((size) => !quick || size <= axis.quickMax);
-    const rows = rowsOf(axis, name, sizes);
-    output.say(`${tableOf(name, sizes, rows)}\n\nexponents: of ${axis.fittedFrom} ${name} and more\n`);
-    return [name, { sizes, rows }] as const;
+    const ackVectors = ackVectorsOf(axis, name, sizes);
+    output.say(`${tableOf(name, sizes, ackVectors)}\n\nexponents: of ${axis.fittedFrom} ${name} and more\n`);
+    return [name, { sizes, rows: ackVectors }] as const;
   });
   output.write(Object.fromEntries(results));
   return 0;

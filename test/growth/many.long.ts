@@ -1,6 +1,6 @@
 /** Work that must not grow, or only in proportion, with the groups and nodes of a domain. All is counted in virtual time. */
 import test from 'ava';
-import { emptyRoll } from '../../lib/membership/restart/ledger.js';
+import { emptyGroupRecord } from '../../lib/membership/restart/ledger.js';
 import { addProcess, joinGroup, runUntil, start } from '../simulation/world.js';
 import { calmWorld, counted, isSettled, passUntil, settings } from './counting.js';
 import { countGroups } from './groups.js';
@@ -37,10 +37,10 @@ test('of forty nodes that start at once, only the eldest keeps saying hello', (t
 
 test('a domain refuses the group that would make its list too long for a joiner, and says why', (t) => {
   const world = calmWorld();
-  const founder = addProcess(world, 'a');
+  const bootstrapper = addProcess(world, 'a');
   const long = { ...settings, codec: 'c'.repeat(250) };
-  for (let i = 0; i < 2100; i++) joinGroup(world, founder, String(i).padEnd(250, 'g'), long);
-  start(world, founder, true);
+  for (let i = 0; i < 2100; i++) joinGroup(world, bootstrapper, String(i).padEnd(250, 'g'), long);
+  start(world, bootstrapper, true);
   t.throws(() => passUntil(world, 'the groups are there', () => isSettled(world, 1)), {
     message: /REFUSED.*group \d+g+: the list of the domain's 1\d{3} groups is full.*shorter names/,
   });
@@ -48,11 +48,12 @@ test('a domain refuses the group that would make its list too long for a joiner,
 
 test('a domain whose list has outgrown a message all the same refuses joiners, and says why', (t) => {
   const world = calmWorld();
-  const founder = addProcess(world, 'a');
-  start(world, founder, true);
+  const bootstrapper = addProcess(world, 'a');
+  start(world, bootstrapper, true);
   passUntil(world, 'a is in', () => isSettled(world, 1));
   // as an earlier release may have left it
-  for (let i = 0; i < 4000; i++) founder.node?.membership.ledger.rolls.set(String(i).padEnd(250, 'g'), emptyRoll);
+  for (let i = 0; i < 4000; i++)
+    bootstrapper.node?.membership.ledger.groupRecords.set(String(i).padEnd(250, 'g'), emptyGroupRecord);
   start(world, addProcess(world, 'b'));
   t.throws(() => passUntil(world, 'b is in', () => isSettled(world, 2)), {
     message: /REFUSED.*a joiner can get.*shorter names/,

@@ -5,7 +5,7 @@
  * A packet is counted once, when it is sent, though a multicast arrives at all others; what it costs to take it in there
  * is in the steps, the calls of the core's `step` at all nodes together.
  */
-import { gauge } from '../../lib/looking/inspect.js';
+import { gauge } from '../../lib/inspection/inspect.js';
 import {
   type Process,
   type World,

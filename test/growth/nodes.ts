@@ -5,7 +5,7 @@
 import { must } from '../../lib/assert.js';
 import { type DomainId, nodeId } from '../../lib/ids.js';
 import { enter } from '../../lib/membership/learning.js';
-import type { DomainState } from '../../lib/membership/state.js';
+import type { Config } from '../../lib/membership/configuration.js';
 import { carryOut } from '../../lib/node/outputs.js';
 import type { Node } from '../../lib/state/node.js';
 import { capabilitiesOf } from '../../lib/wire/capabilities.js';
@@ -22,7 +22,7 @@ const heartbeat = 1000;
 const groupSize = 10;
 
 /** The state of the first so many processes that a world starts. */
-function stateOf(size: number): DomainState {
+function configOf(size: number): Config {
   const nodes = Array.from({ length: size }, (_, i) => {
     const [name, incarnation] = [`n${i}`, i + 1];
     const claims = {
@@ -41,9 +41,9 @@ function stateOf(size: number): DomainState {
 
 /** Counts each situation with so many nodes, one after the other in one domain. */
 export function countNodes(size: number): Record<'form' | 'join' | 'crash' | 'oldest' | 'idle', NodeCounts> {
-  const state = stateOf(size);
+  const config = configOf(size);
   const letIn = (node: Node): Node => {
-    if (node.options.incarnation <= size) enter(node.membership, state, [], node.now, node.outputs);
+    if (node.options.incarnation <= size) enter(node.membership, config, [], node.now, node.outputs);
     carryOut(node);
     return node;
   };
@@ -59,7 +59,7 @@ export function countNodes(size: number): Record<'form' | 'join' | 'crash' | 'ol
     });
     return { ...counts, probes, millis: Math.round(world.now - from) };
   };
-  const processes = state.nodes.map(({ name }) => addProcess(world, name));
+  const processes = config.nodes.map(({ name }) => addProcess(world, name));
   for (const process of processes) start(world, process);
   pass(world, heartbeat / 4);
   const groupOf = (rank: number): string => `group-${Math.floor(rank / groupSize)}`;

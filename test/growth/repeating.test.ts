@@ -3,7 +3,7 @@ import test from 'ava';
 import { Reader } from '../../lib/wire/bytes.js';
 import { controlMessage } from '../../lib/membership/messages.js';
 import { Section, readHeader, readSection } from '../../lib/wire/packet.js';
-import type { Packet, Rule } from '../../transport/simulation/network.js';
+import type { SimulatedPacket, NetworkRule } from '../../transport/simulation/network.js';
 import { type World, addProcess, joinGroup, multicast, start } from '../simulation/world.js';
 import { calmWorld, isSettled, pass, passUntil, settings } from './counting.js';
 
@@ -17,7 +17,7 @@ function domainOf(size: number) {
 }
 
 /** The kinds of a packet's sections. A control message counts with its own kind. */
-function kindsOf({ bytes }: Packet): (number | string)[] {
+function kindsOf({ bytes }: SimulatedPacket): (number | string)[] {
   const r = new Reader(bytes);
   const kinds: (number | string)[] = [];
   readHeader(r);
@@ -30,9 +30,9 @@ function kindsOf({ bytes }: Packet): (number | string)[] {
 }
 
 /** Drops packets for so long, and returns them. */
-function dropFor(world: World, millis: number, fits: (packet: Packet) => boolean): Packet[] {
-  const dropped: Packet[] = [];
-  const rule: Rule = (packet) => (fits(packet) && dropped.push(packet) ? { kind: 'drop' } : undefined);
+function dropFor(world: World, millis: number, fits: (packet: SimulatedPacket) => boolean): SimulatedPacket[] {
+  const dropped: SimulatedPacket[] = [];
+  const rule: NetworkRule = (packet) => (fits(packet) && dropped.push(packet) ? { kind: 'drop' } : undefined);
   world.network.rules.add(rule);
   pass(world, millis);
   world.network.rules.delete(rule);
@@ -50,9 +50,9 @@ test('joiners of many groups report only if their installs are lost', (t) => {
   passUntil(world, 'all groups have their views', () => isSettled(world, 2));
 });
 
-test('few of thirty nodes send a decree to one that is behind', (t) => {
+test('few of thirty nodes send a configuration change to one that is behind', (t) => {
   const { world, all } = domainOf(30);
-  const news = new Set<number | string>(['accept', 'decided', 'decrees']);
+  const news = new Set<number | string>(['accept', 'decided', 'config-changes']);
   joinGroup(world, all[0]!, 'g', settings);
   const lost = dropFor(
     world,
@@ -64,7 +64,7 @@ test('few of thirty nodes send a decree to one that is behind', (t) => {
   passUntil(world, 'it has caught up', () => isSettled(world, 30));
 });
 
-test('in a view of twenty, a message becomes stable although the multicast rows of some are lost', (t) => {
+test('in a view of twenty, a message becomes stable although the multicast ack vectors of some are lost', (t) => {
   const { world, all } = domainOf(20);
   for (const process of all) joinGroup(world, process, 'g', settings);
   passUntil(world, 'all are in the group', () => isSettled(world, 20));
@@ -72,7 +72,7 @@ test('in a view of twenty, a message becomes stable although the multicast rows 
   world.network.rules.add((packet) =>
     packet.kind === 'multicast' &&
     unheard.includes(packet.from) &&
-    kindsOf(packet).every((kind) => kind === Section.row)
+    kindsOf(packet).every((kind) => kind === Section.ackVector)
       ? { kind: 'drop' }
       : undefined,
   );
@@ -90,7 +90,7 @@ test('in a view of twenty, a member reminds only one other at a time over a conn
   multicast(world, all[0]!, 'g', 'total', false, 100);
   const reminded = new Set<string>();
   dropFor(world, 1500, (packet) => {
-    if (!kindsOf(packet).includes(Section.row)) return false;
+    if (!kindsOf(packet).includes(Section.ackVector)) return false;
     if (packet.kind === 'stream') reminded.add(`${packet.from} ${packet.to}`);
     return packet.kind !== 'stream';
   });

@@ -3,9 +3,12 @@ import { controlMessage } from '../../lib/membership/messages.js';
 import { Malformed, Reader } from '../../lib/wire/bytes.js';
 import { flushFormOf } from '../../lib/wire/flush-messages.js';
 import { Section, readHeader, readSection } from '../../lib/wire/packet.js';
-import { sideMessage } from '../../lib/wire/side-messages.js';
+import { componentMessage } from '../../lib/wire/component-messages.js';
 
-/** Names what a packet holds, section by section: `data`, `row`, `nak`, `link`, `link-ack`, `piece`, `sealed`, `group-key`, or a message's kind. */
+/**
+ * Names what a packet holds, section by section: `data`, `ackVector`, `nak`, `link`, `link-ack`, `piece`, `encrypted`,
+ * `group-key`, or a message's kind.
+ */
 export function describePacket(bytes: Uint8Array): readonly string[] {
   const names: string[] = [];
   try {
@@ -45,7 +48,7 @@ function describeSection(kind: number, r: Reader): string {
       r.varint();
       r.varint();
       return r.varint() === 0 ? 'data' : 'fetched';
-    case Section.row:
+    case Section.ackVector:
       return 'row';
     case Section.nak:
       r.varint();
@@ -59,7 +62,7 @@ function describeSection(kind: number, r: Reader): string {
       return 'echo';
     case Section.piece:
       return 'piece';
-    case Section.sealed:
+    case Section.encrypted:
       return 'sealed';
     case Section.groupKey:
       return 'group-key';
@@ -69,8 +72,8 @@ function describeSection(kind: number, r: Reader): string {
       return 'instruction';
     case Section.shown:
       return 'shown';
-    case Section.side:
-      return sideMessage.read(r).kind;
+    case Section.component:
+      return componentMessage.read(r).kind;
     default:
       return 'malformed';
   }

@@ -1,5 +1,5 @@
 /** The command line of a simulation of whole nodes: plays seeds one by one, and ends with what went on in them. */
-import { openProgress } from '../../actors/tools/progress.js';
+import { openProgress } from '../../actors/cli/progress.js';
 import { readCommandLine, understood, wholeNumber } from './command-line.js';
 
 /** Plays the seeds that `npm run verify -- METHOD` asks for, and sets the exit code. */

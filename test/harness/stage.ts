@@ -13,7 +13,7 @@ import type { ExecutionContext } from 'ava';
 /** The root of the repository, seen from the compiled file. */
 export const root = fileURLToPath(new URL('../../..', import.meta.url));
 /** The compiled command line. */
-export const cli = path.join(root, 'dist/actors/tools/cli.js');
+export const cli = path.join(root, 'dist/actors/cli/cli.js');
 
 /** A folder and processes. */
 export interface Stage {
@@ -85,9 +85,9 @@ export function openStage(name: string): Stage {
         .filter((file) => file.endsWith('.jsonl'))
         .map((file) => path.join(folder, file)),
     start(name, command, args, options = {}) {
-      const life = (started.get(name) ?? 0) + 1;
-      started.set(name, life);
-      const file = path.join(folder, `${name}${life > 1 ? `.${life}` : ''}.log`);
+      const incarnation = (started.get(name) ?? 0) + 1;
+      started.set(name, incarnation);
+      const file = path.join(folder, `${name}${incarnation > 1 ? `.${incarnation}` : ''}.log`);
       const log = openSync(file, 'a');
       const stdio: StdioOptions = [options.stdin ? 'pipe' : 'ignore', options.stdout ? 'pipe' : log, log];
       if (options.ipc) stdio.push('ipc');

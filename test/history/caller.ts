@@ -11,7 +11,7 @@ import {
   spawnReplicated,
 } from '../../actors/index.js';
 import { lock, sharedMap } from '../../actors/toolkit/index.js';
-import { between, chance, pick, type Random } from '../../transport/simulation/random.js';
+import { between, chance, pick, type SimulationRandom } from '../../transport/simulation/random.js';
 import { changeOf, type Fields } from './facts.js';
 import type { Plan } from './plan.js';
 
@@ -20,7 +20,7 @@ export interface Surroundings {
   readonly process: string;
   readonly machine: string;
   readonly plan: Plan;
-  readonly random: Random;
+  readonly random: SimulationRandom;
   readonly now: () => number;
   readonly tell: <Kind extends keyof Fields>(kind: Kind, fields: Fields[Kind]) => void;
   /** Takes the error of a call that failed. */
@@ -120,7 +120,7 @@ export class Caller {
     });
   }
 
-  /** Some holds last much longer than it takes to notice a cut. */
+  /** Some holds last much longer than it takes to notice a partition. */
   #useLock(): void {
     const { process, plan, random, tell } = this.around;
     const door = lock(this.system, 'door');

@@ -10,7 +10,7 @@
  *
  * The first two excuse a write if every process and disk that held it is gone, or if an operator has forced.
  */
-import { Conditions, type Life, type Stretch } from './conditions.js';
+import { Conditions, type Incarnation, type Stretch } from './conditions.js';
 import { type Fact, type GroupSetup, only, type Setup } from './facts.js';
 import { Holders } from './holders.js';
 
@@ -63,7 +63,7 @@ export function violationsIn(given: readonly Fact[], setup: Setup): Violation[] 
 }
 
 const time = (at: number): string => `${(at / 1000).toFixed(3)} s`;
-const namesOf = (lives: readonly Life[]): string => lives.map(({ process }) => process).join(', ');
+const namesOf = (incarnations: readonly Incarnation[]): string => incarnations.map(({ process }) => process).join(', ');
 
 // ONE-WRITER and KEPT ---------------------------------------------------------------------------------------------
 
@@ -100,7 +100,8 @@ function* oneHistory(group: Group, forcings: readonly Fact<'forced'>[]): Iterabl
   const isOwed = (wrote: Fact<'wrote'>, at: number): boolean =>
     holders.left(wrote, at).length > 0 && !forcings.some((forced) => forced.at >= wrote.asked && forced.at <= at);
   const mayHaveSeen = ({ saw, process, at }: Fact<'wrote'>, write: string): boolean => {
-    const showed = (what: string): boolean => holders.ever(what, at).some((life) => life.process === process);
+    const showed = (what: string): boolean =>
+      holders.ever(what, at).some((incarnation) => incarnation.process === process);
     if (saw) return saw.includes(write);
     return showed(write) || !group.facts.some((fact) => fact.kind === 'shows' && fact.process === process);
   };
@@ -133,7 +134,7 @@ function holdsIn(facts: readonly Fact[], conditions: Conditions): Hold[] {
   const holds: Hold[] = [];
   for (const fact of only(facts, 'granted', 'released')) {
     const { process, lock, fence, at } = fact;
-    if (fact.kind === 'granted') holds.push({ ...fact, until: conditions.lifeOf(process).ended });
+    if (fact.kind === 'granted') holds.push({ ...fact, until: conditions.incarnationOf(process).ended });
     else {
       const hold = holds.findLast((each) => each.process === process && each.lock === lock && each.fence === fence);
       if (hold) hold.until = Math.min(hold.until, at);
@@ -144,7 +145,7 @@ function holdsIn(facts: readonly Fact[], conditions: Conditions): Hold[] {
 
 /** True if the holder was frozen or cut off before `from`, and was told after at most `notice` of its own running. */
 function isToldLate(hold: Hold, from: number, conditions: Conditions): boolean {
-  const { machine } = conditions.lifeOf(hold.process);
+  const { machine } = conditions.incarnationOf(hold.process);
   const { machines, notice } = conditions.setup;
   const isHampered = ({ awake, carries }: Stretch): boolean =>
     !awake.has(machine) || machines.some((other) => !carries(machine, other) || !carries(other, machine));
@@ -152,7 +153,7 @@ function isToldLate(hold: Hold, from: number, conditions: Conditions): boolean {
     .during(from, hold.until)
     .filter(({ awake }) => awake.has(machine))
     .reduce((sum, stretch) => sum + Math.min(stretch.to, hold.until) - Math.max(stretch.from, from), 0);
-  const since = Math.max(Math.min(hold.at, from) - notice, conditions.lifeOf(hold.process).learnt);
+  const since = Math.max(Math.min(hold.at, from) - notice, conditions.incarnationOf(hold.process).learnt);
   return running <= notice && conditions.during(since, from).some(isHampered);
 }
 
@@ -181,9 +182,16 @@ function* oneHolder(facts: readonly Fact[], conditions: Conditions): Iterable<Fi
 // RESUMES ---------------------------------------------------------------------------------------------------------
 
 /** The machines whose process has ended since this time, and that pass the test. */
-function endedSince(conditions: Conditions, from: number, to: number, test: (life: Life) => boolean): Set<string> {
-  const lives = [...conditions.lives.values()].filter((life) => life.ended >= from && life.ended <= to && test(life));
-  return new Set(lives.map(({ machine }) => machine));
+function endedSince(
+  conditions: Conditions,
+  from: number,
+  to: number,
+  test: (incarnation: Incarnation) => boolean,
+): Set<string> {
+  const incarnations = [...conditions.incarnations.values()].filter(
+    (incarnation) => incarnation.ended >= from && incarnation.ended <= to && test(incarnation),
+  );
+  return new Set(incarnations.map(({ machine }) => machine));
 }
 
 /** Whether these machines, which run and can talk, owe the group a write at this time. */
@@ -197,20 +205,31 @@ function dutyOf(group: Group, machines: string[], at: number, conditions: Condit
     (group.members ?? setup.machines).some((machine) => conditions.wasWiped(machine, since, at)) &&
     (!last || group.members !== undefined || group.holders.left(last, at).length === 0);
   const owed = isWipedOut ? 'amnesia' : 'owed';
-  const isForgotten = (life: Life): boolean => !setup.hasDisks || conditions.wasWiped(life.machine, life.ended, at);
+  const isForgotten = (incarnation: Incarnation): boolean =>
+    !setup.hasDisks || conditions.wasWiped(incarnation.machine, incarnation.ended, at);
   if (!setup.hasVoters) {
-    const crashed = endedSince(conditions, since, at, (life) => life.hasCrashed);
+    const crashed = endedSince(conditions, since, at, (incarnation) => incarnation.hasCrashed);
     // without a stated size a domain may have shrunk, and waits if half of what was left has forgotten its votes
-    const forgetful = endedSince(conditions, since, at, (life) => life.hasCrashed && isForgotten(life)).size;
+    const forgetful = endedSince(
+      conditions,
+      since,
+      at,
+      (incarnation) => incarnation.hasCrashed && isForgotten(incarnation),
+    ).size;
     const isOutvoted =
       last !== undefined && forgetful > 0 && 2 * forgetful >= group.holders.ever(last.write, at).length;
-    // or if a process has ended behind a cut, where it may have let others in
-    const unseen = endedSince(conditions, since, at, (life) => isForgotten(life) && conditions.isAnyCut(life.ended));
+    // or if a process has ended behind a partition, where it may have let others in
+    const unseen = endedSince(
+      conditions,
+      since,
+      at,
+      (incarnation) => isForgotten(incarnation) && conditions.isAnyCut(incarnation.ended),
+    );
     return isWhole && crashed.size < majority && !isOutvoted && unseen.size === 0 ? owed : 'excused';
   }
   const wiped = setup.machines.filter((machine) => setup.hasDisks && conditions.wasWiped(machine, since, at));
   if (isWhole) return setup.machines.length - wiped.length < majority ? 'amnesia' : owed;
-  const isHere = ({ machine }: Life): boolean => machines.includes(machine);
+  const isHere = ({ machine }: Incarnation): boolean => machines.includes(machine);
   if (!machines.some((machine) => group.members?.includes(machine) ?? true)) return 'excused';
   const members = group.members ?? setup.machines;
   const holders = last ? group.holders.ever(last.write, at).map(({ machine }) => machine) : members;
@@ -224,7 +243,8 @@ function dutyOf(group: Group, machines: string[], at: number, conditions: Condit
   // from here, a holder that has died looks like one that is cut off
   if (last && !group.holders.left(last, at).some(isHere) && !group.holders.ever(last.write, at).every(isHere))
     return 'excused';
-  const isOnlyAway = (lives: readonly Life[]): boolean => lives.length > 0 && !lives.some(isHere);
+  const isOnlyAway = (incarnations: readonly Incarnation[]): boolean =>
+    incarnations.length > 0 && !incarnations.some(isHere);
   if (group.writes.some((wrote) => wrote.at <= at && isOnlyAway(group.holders.left(wrote, at)))) return 'excused';
   const forgetful = endedSince(conditions, since, at, isForgotten);
   if (forgetful.size >= majority) return 'excused';
@@ -248,7 +268,9 @@ function* resumes(group: Group, conditions: Conditions): Iterable<Finding> {
     const isClosed = conditions.partOf(first[0] ?? '', stretch.to - bound, stretch.to - bound).length === first.length;
     const writers = isClosed ? first.filter((machine) => (group.members ?? all).includes(machine)) : [];
     for (const writer of [undefined, ...writers]) {
-      const writes = group.writes.filter(({ process }) => !writer || conditions.lifeOf(process).machine === writer);
+      const writes = group.writes.filter(
+        ({ process }) => !writer || conditions.incarnationOf(process).machine === writer,
+      );
       const gap = gapIn(writes, stretch, bound);
       if (gap === undefined) continue;
       const at = gap + bound;
@@ -266,8 +288,8 @@ function* resumes(group: Group, conditions: Conditions): Iterable<Finding> {
 // MINORITY --------------------------------------------------------------------------------------------------------
 
 /**
- * A group whose members are all in the part needs no packet from outside, and goes on until the part notices the cut.
- * So the part must have been without a majority for `notice` before the call. Reports each process once.
+ * A group whose members are all in the part needs no packet from outside, and goes on until the part notices the
+ * partition. So the part must have been without a majority for `notice` before the call. Reports each process once.
  */
 function* minority(facts: readonly Fact[], conditions: Conditions): Iterable<Finding> {
   if (!conditions.setup.hasVoters) return;
@@ -275,7 +297,7 @@ function* minority(facts: readonly Fact[], conditions: Conditions): Iterable<Fin
   const reported = new Set<string>();
   for (const fact of only(facts, 'wrote', 'granted')) {
     const { process, asked, at } = fact;
-    const { machine } = conditions.lifeOf(process);
+    const { machine } = conditions.incarnationOf(process);
     if (reported.has(process) || forcings.some((each) => each.at <= at && each.machines.includes(machine))) continue;
     const part = conditions.partOf(machine, asked - conditions.setup.notice, at);
     if (part.length >= conditions.majority) continue;

@@ -2,7 +2,7 @@
 import { type Fact, only, type Setup } from './facts.js';
 
 /** One process. A time is `Infinity` if the event never came. */
-export interface Life {
+export interface Incarnation {
   readonly process: string;
   readonly machine: string;
   readonly started: number;
@@ -19,13 +19,13 @@ export interface Stretch {
   readonly from: number;
   readonly to: number;
   /** By machine: the processes that run and are not frozen. */
-  readonly awake: ReadonlyMap<string, Life>;
+  readonly awake: ReadonlyMap<string, Incarnation>;
   readonly carries: (from: string, to: string) => boolean;
 }
 
 /** The conditions of a run. */
 export class Conditions {
-  readonly lives = new Map<string, Life>();
+  readonly incarnations = new Map<string, Incarnation>();
   readonly stretches: Stretch[] = [];
   readonly majority: number;
   readonly #wipes: Fact<'wiped'>[];
@@ -39,7 +39,7 @@ export class Conditions {
     this.#wipes = only(facts, 'wiped');
     const end = only(facts, 'finished')[0]?.at ?? facts.at(-1)?.at ?? 0;
     const deeds = only(facts, 'started', 'stopping', 'ended', 'frozen', 'thawed', 'network', 'wiped', 'forced');
-    const awake = new Map<string, Life>();
+    const awake = new Map<string, Incarnation>();
     let cuts = new Set<string>();
     for (const [i, deed] of deeds.entries()) {
       if (deed.kind === 'network') cuts = new Set(deed.cuts.map((cut) => cut.join('>')));
@@ -49,28 +49,29 @@ export class Conditions {
       this.stretches.push({ from: deed.at, to: deeds[i + 1]?.at ?? end, awake: new Map(awake), carries });
     }
     for (const { process, at } of only(facts, 'shows', 'wrote', 'granted')) {
-      const life = this.lifeOf(process);
-      life.learnt = Math.min(life.learnt, at);
+      const incarnation = this.incarnationOf(process);
+      incarnation.learnt = Math.min(incarnation.learnt, at);
     }
   }
 
-  #follow(deed: Fact<'started' | 'stopping' | 'ended' | 'frozen' | 'thawed'>, awake: Map<string, Life>): void {
+  #follow(deed: Fact<'started' | 'stopping' | 'ended' | 'frozen' | 'thawed'>, awake: Map<string, Incarnation>): void {
     const { process, at } = deed;
     if (deed.kind === 'started') {
       const never = { leaves: Infinity, ended: Infinity, learnt: Infinity };
-      this.lives.set(process, { process, machine: deed.machine, started: at, hasCrashed: false, ...never });
+      this.incarnations.set(process, { process, machine: deed.machine, started: at, hasCrashed: false, ...never });
     }
-    const life = this.lifeOf(process);
-    if (deed.kind === 'started' || deed.kind === 'thawed') awake.set(life.machine, life);
-    else if (deed.kind !== 'stopping' && awake.get(life.machine) === life) awake.delete(life.machine);
-    if (deed.kind === 'stopping' || deed.kind === 'ended') life.leaves = Math.min(life.leaves, at);
-    if (deed.kind === 'ended') Object.assign(life, { ended: at, hasCrashed: deed.how === 'killed' });
+    const incarnation = this.incarnationOf(process);
+    if (deed.kind === 'started' || deed.kind === 'thawed') awake.set(incarnation.machine, incarnation);
+    else if (deed.kind !== 'stopping' && awake.get(incarnation.machine) === incarnation)
+      awake.delete(incarnation.machine);
+    if (deed.kind === 'stopping' || deed.kind === 'ended') incarnation.leaves = Math.min(incarnation.leaves, at);
+    if (deed.kind === 'ended') Object.assign(incarnation, { ended: at, hasCrashed: deed.how === 'killed' });
   }
 
-  lifeOf(process: string): Life {
-    const life = this.lives.get(process);
-    if (!life) throw new Error(`no 'started' fact names the process '${process}'`);
-    return life;
+  incarnationOf(process: string): Incarnation {
+    const incarnation = this.incarnations.get(process);
+    if (!incarnation) throw new Error(`no 'started' fact names the process '${process}'`);
+    return incarnation;
   }
 
   /** The stretches that touch this time. */
@@ -91,19 +92,19 @@ export class Conditions {
 
   /** True if the machine's process, or its disk, knows at `at` that there has been a domain. */
   remembers(machine: string, at: number): boolean {
-    return [...this.lives.values()].some(
-      (life) =>
-        life.machine === machine &&
-        life.learnt <= at &&
-        (life.ended > at || (this.setup.hasDisks && !this.wasWiped(machine, life.learnt, at))),
+    return [...this.incarnations.values()].some(
+      (incarnation) =>
+        incarnation.machine === machine &&
+        incarnation.learnt <= at &&
+        (incarnation.ended > at || (this.setup.hasDisks && !this.wasWiped(machine, incarnation.learnt, at))),
     );
   }
 
   /** Each largest set of machines that is a majority, and whose processes run, stay, and all hear each other. */
   majorities({ awake, carries, from }: Stretch): string[][] {
     let sets: string[][] = [[]];
-    for (const [machine, life] of awake) {
-      if (life.leaves <= from) continue;
+    for (const [machine, incarnation] of awake) {
+      if (incarnation.leaves <= from) continue;
       const fitting = sets.filter((set) => set.every((other) => carries(machine, other) && carries(other, machine)));
       sets = [...sets, ...fitting.map((set) => [...set, machine].sort())];
     }

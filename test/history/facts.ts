@@ -1,6 +1,6 @@
 /**
  * What a run writes down for the checker: what callers were told, and what the test did to processes, disks and network.
- * No fact speaks of foundings, views or traces, so a run of real processes can give them too.
+ * No fact speaks of lineages, views or traces, so a run of real processes can give them too.
  *
  * A machine runs one process at a time. Each process has a name that no other process of the run has, and each write a
  * name that no other write has, such as the key that it adds to a map. Nothing deletes a write.

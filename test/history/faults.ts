@@ -164,7 +164,7 @@ export const faults: Readonly<Record<string, Fault>> = {
   },
 };
 
-/** Ends all cuts and starts all machines, in either order, and waits for writes. */
+/** Ends all partitions and starts all machines, in either order, and waits for writes. */
 async function repair(world: World): Promise<void> {
   if (chance(world.random, 0.5)) world.setCuts([]);
   await boot(world, anyOrder(world));
@@ -172,7 +172,7 @@ async function repair(world: World): Promise<void> {
   await world.dwell();
 }
 
-/** A first start, at times inside a cut, then some of these faults, and a repair. */
+/** A first start, at times inside a partition, then some of these faults, and a repair. */
 export async function storm(world: World, names: readonly string[]): Promise<void> {
   const { random } = world;
   if (chance(random, 0.2)) world.setCuts(anySplit(world));

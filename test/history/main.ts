@@ -1,5 +1,5 @@
 /** `npm run verify -- history`: plays deployments on several machines under faults, and checks that each has one history. */
-import { openProgress } from '../../actors/tools/progress.js';
+import { openProgress } from '../../actors/cli/progress.js';
 import { readCommandLine, understood, wholeNumber } from '../harness/command-line.js';
 import { faults } from './faults.js';
 import { type Choices, describe } from './plan.js';

@@ -1,6 +1,6 @@
 /** The deployment that a seed plays. */
 import type { NetworkConditions } from '../../actors/testkit/index.js';
-import { chance, integer, pick, type Random, shuffled } from '../../transport/simulation/random.js';
+import { chance, integer, pick, type SimulationRandom, shuffled } from '../../transport/simulation/random.js';
 import type { Setup } from './facts.js';
 
 /** What the command line can fix. The seed chooses what is left out. */
@@ -31,7 +31,7 @@ const notice = 3500;
 const bound = 15_000;
 
 /** Draws the same numbers whatever is fixed, so that a choice changes nothing else. */
-export function planOf(random: Random, choices: Choices): Plan {
+export function planOf(random: SimulationRandom, choices: Choices): Plan {
   const drawn = {
     machines: pick(random, [3, 3, 3, 3, 5, 5, 2, 4]),
     disks: chance(random, 0.5),

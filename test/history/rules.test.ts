@@ -20,7 +20,7 @@ async function written(machines: string, options: Options): Promise<Site> {
 }
 
 /** Restarts the machines in good order, one after the other. */
-async function roll(site: Site, machines: string, options: Options): Promise<void> {
+async function groupRecord(site: Site, machines: string, options: Options): Promise<void> {
   for (const machine of machines) {
     await site.stop(machine);
     site.start(machine, options);
@@ -55,7 +55,7 @@ test('Q1: nodes without a vote take part, and make no majority', async (t) => {
 });
 
 for (const [how, options] of both) {
-  test(`Q2: ${how}, the majority writes on wherever a cut moves`, async (t) => {
+  test(`Q2: ${how}, the majority writes on wherever a partition moves`, async (t) => {
     const site = await written('abc', options);
     for (const [majority, alone] of [
       ['ab', 'c'],
@@ -110,7 +110,7 @@ test('Q3: after a rolling restart with five voters, three go on and two do not',
   const site = await written('abc', inMemory);
   site.start('de', { voters: 5 });
   await site.domain.expectConverged();
-  await roll(site, 'abc', { voters: 5 });
+  await groupRecord(site, 'abc', { voters: 5 });
   site.kill('de');
   await site.write('a', 'by three');
   site.split('ab', 'c');
@@ -120,7 +120,7 @@ test('Q3: after a rolling restart with five voters, three go on and two do not',
 
 test('Q3: after a rolling restart with three voters in place of five, two go on', async (t) => {
   const site = await written('abcde', { voters: 5 });
-  await roll(site, 'abc', inMemory);
+  await groupRecord(site, 'abc', inMemory);
   await site.stop('de');
   site.split('ab', 'c');
   await site.write('a', 'by two');
@@ -129,9 +129,9 @@ test('Q3: after a rolling restart with three voters in place of five, two go on'
 
 test('Q3: one node with a wrong number of voters changes nothing', async (t) => {
   const site = await written('abc', inMemory);
-  await roll(site, 'a', { voters: 1 });
+  await groupRecord(site, 'a', { voters: 1 });
   // that makes it the oldest
-  await roll(site, 'bc', inMemory);
+  await groupRecord(site, 'bc', inMemory);
   site.kill('c');
   await site.form('ab');
   site.split('a', 'b');
@@ -231,16 +231,16 @@ test('Q6: two restarted processes that hear the third a little late go on from i
 
 test('J13: two excluded nodes that meet begin no second history', async (t) => {
   const site = await written('abcde', { minimumNodes: 2 });
-  const lives = () => ['d', 'e'].map((machine) => site.domain.node(machine).id);
-  const before = lives();
+  const incarnations = () => ['d', 'e'].map((machine) => site.domain.node(machine).id);
+  const before = incarnations();
   site.split('abc', 'd', 'e');
   await site.form('abc');
   await site.write('a', 'second');
   // contact for a moment tells them of their exclusion
   site.split('abcd', 'e');
-  await site.domain.until(() => lives()[0] !== before[0]);
+  await site.domain.until(() => incarnations()[0] !== before[0]);
   site.split('abce', 'd');
-  await site.domain.until(() => lives()[1] !== before[1]);
+  await site.domain.until(() => incarnations()[1] !== before[1]);
   site.split('abc', 'de');
   t.false(await site.confirms('d'));
   t.deepEqual(await site.settle('e'), ['first', 'second']);
@@ -346,7 +346,7 @@ test('H3: a confirmed write survives at the last member, although that had not d
   t.deepEqual(await site.settle('z', 'few'), ['last']);
 });
 
-test('H4: a group still waits for its state after the domain was founded anew', async (t) => {
+test('H4: a group still waits for its state after the domain was bootstrapped anew', async (t) => {
   const site = await withHolder();
   await site.domain.advance(3000);
   await site.restart('b');
@@ -490,7 +490,7 @@ test('P10: a second checkout is refused by a domain that waits for its quorum, t
 test('P10: a directory that is ahead of nodes that run on old copies is refused', async (t) => {
   const site = await written('abc', onDisk);
   const restore = ['a', 'b'].map((machine) => site.domain.disk(machine).backUp());
-  await roll(site, 'ab', {});
+  await groupRecord(site, 'ab', {});
   await site.write('c', 'after the backup');
   site.kill('abc');
   for (const each of restore) each();
@@ -525,7 +525,7 @@ test('P10: directories stay out of a domain that an old copy has taken another w
 test('P10: a node on an old copy of its directory catches up', async (t) => {
   const site = await written('abc', onDisk);
   const restore = site.domain.disk('c').backUp();
-  await roll(site, 'c', {});
+  await groupRecord(site, 'c', {});
   await site.write('c', 'after the backup');
   site.kill('c');
   restore();

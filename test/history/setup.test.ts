@@ -27,8 +27,8 @@ test('a bad number of voters is refused, with the value and the range', (t) => {
   });
 });
 
-/** The log of a node that founds a domain. Nobody listens at its other seeds. */
-async function logOfFounder(otherSeeds: number, options: Partial<GroupsOptions> = {}): Promise<string> {
+/** The log of a node that bootstraps a domain. Nobody listens at its other seeds. */
+async function logOfBootstrapper(otherSeeds: number, options: Partial<GroupsOptions> = {}): Promise<string> {
   const address = async () => `127.0.0.1:${await freePort()}`;
   const [listen, others] = [await address(), await Promise.all(Array.from({ length: otherSeeds }, address))];
   const { logger, lines } = rememberingLogger();
@@ -39,8 +39,12 @@ async function logOfFounder(otherSeeds: number, options: Partial<GroupsOptions> 
   return lines.join('\n');
 }
 
-test('a node that founds while its seeds are silent warns, and names the option voters', async (t) => {
-  const [silent, alone, stated] = await Promise.all([logOfFounder(2), logOfFounder(0), logOfFounder(2, { voters: 1 })]);
+test('a node that bootstraps while its seeds are silent warns, and names the option voters', async (t) => {
+  const [silent, alone, stated] = await Promise.all([
+    logOfBootstrapper(2),
+    logOfBootstrapper(0),
+    logOfBootstrapper(2, { voters: 1 }),
+  ]);
   t.regex(silent, /warn .*while its seeds are silent.*option voters/);
   t.notRegex(alone + stated, /seeds are silent/);
 });

@@ -1,7 +1,7 @@
 /** The machines of one run, their network and their supervisors. Each deed to them is written down as a fact. */
 import { domain as domainOf, leaveDomain } from '../../actors/index.js';
 import { testDomain, type TestDomain, type TestNode } from '../../actors/testkit/index.js';
-import { fork, integer, type Random } from '../../transport/simulation/random.js';
+import { fork, integer, type SimulationRandom } from '../../transport/simulation/random.js';
 import { Caller, type Surroundings } from './caller.js';
 import { Conditions } from './conditions.js';
 import type { Fact, Fields } from './facts.js';
@@ -38,11 +38,11 @@ export class World {
 
   private constructor(
     readonly plan: Plan,
-    readonly random: Random,
+    readonly random: SimulationRandom,
   ) {}
 
   /** A world in which nothing runs yet. */
-  static async open(seed: number, plan: Plan, random: Random): Promise<World> {
+  static async open(seed: number, plan: Plan, random: SimulationRandom): Promise<World> {
     const world = new World(plan, random);
     const size = plan.hasVoters ? { voters: plan.machines.length } : { minimumNodes: world.majority };
     const groups = { ...size, ...(plan.hasDisks && { directory: 'data' }) };
@@ -162,7 +162,7 @@ export class World {
     this.domain.resume(machine);
   }
 
-  /** Replaces all cuts. They also hold for processes that start later. */
+  /** Replaces all partitions. They also hold for processes that start later. */
   setCuts(cuts: Cuts): void {
     if (cuts.length + this.cuts.length === 0) return;
     this.domain.simulation.cutOnly(cuts);

@@ -3,7 +3,7 @@ import test from 'ava';
 import { inspector, InvalidOption, serveOperators, udpMulticast } from '../../actors/index.js';
 import { chooseToken } from '../../actors/inspector/asking.js';
 import { indented, labelOf } from '../../actors/inspector/page/spelling.js';
-import { runWatch } from '../../actors/tools/watch.js';
+import { runWatch } from '../../actors/cli/watch.js';
 import { startEventProcess } from '../harness/event-process.js';
 import { cli, stageOf } from '../harness/stage.js';
 import { eventually } from '../harness/waiting.js';

@@ -10,7 +10,7 @@ import {
   isSettled,
   lacking,
   take,
-  type History,
+  type PageHistory,
 } from '../../actors/inspector/page/history.js';
 import { layOut, spellTime } from '../../actors/inspector/page/layout.js';
 import { sortGroups } from '../../actors/inspector/page/panels.js';
@@ -36,7 +36,7 @@ function deliver(t: number, p: string, id: string, pos: number): Seen {
   return { t, p, e: 'deliver', g: 'g', id, v: '1', o: 'total', u: false, pos, h: '' };
 }
 
-function historyOf(...records: Seen[]): History {
+function historyOf(...records: Seen[]): PageHistory {
   const history = createHistory();
   for (const record of records) take(history, record);
   return history;

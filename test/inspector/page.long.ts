@@ -159,7 +159,7 @@ test('a running domain: a slow click chooses a multicast or a group although the
   await until(page, 'document.querySelector("#views-title").textContent === "Views of stock"');
 });
 
-test('both sides of a cut and their merge are drawn: at the minority, at the majority, and from traces', async (t) => {
+test('both sides of a partition and their merge are drawn: at the minority, at the majority, and from traces', async (t) => {
   let isCut = false;
   const hub = memoryHub(({ from, to }) => ({ kind: isCut && from > 'memory:3' !== to > 'memory:3' ? 'drop' : 'pass' }));
   const [domain, near, far] = [freshDomain(), inspector(), inspector()];

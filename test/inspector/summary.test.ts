@@ -16,12 +16,12 @@ import {
   udpMulticast,
 } from '../../actors/index.js';
 import { openInspector } from '../../actors/inspector/inspector.js';
-import { observe } from '../../actors/inspector/observer.js';
+import { observe } from '../../actors/inspector/monitor.js';
 import { lookFromOutside } from '../../actors/inspector/outside.js';
 import { snapshotOf } from '../../actors/inspector/snapshot.js';
-import { plain } from '../../actors/tools/terminal.js';
-import { summaryChanges } from '../../actors/tools/watch-changes.js';
-import { changeLine, watchScreen } from '../../actors/tools/watch-screen.js';
+import { plain } from '../../actors/cli/terminal.js';
+import { summaryChanges } from '../../actors/cli/watch-changes.js';
+import { changeLine, watchScreen } from '../../actors/cli/watch-screen.js';
 import { startEventProcess } from '../harness/event-process.js';
 import { stageOf } from '../harness/stage.js';
 import { rememberingLogger, system } from '../harness/systems.js';
@@ -53,7 +53,7 @@ async function stockIn(node: Ref<never>, name = 'stock', summary = inStock) {
   return ref;
 }
 
-function onlooker(t: ExecutionContext, hub: MemoryHub, options: Partial<GroupsOptions> = {}) {
+function observer(t: ExecutionContext, hub: MemoryHub, options: Partial<GroupsOptions> = {}) {
   const { vantage, close } = lookFromOutside({ domain: 'd', transport: memory(hub), ...options });
   t.teardown(close);
   const tablesOf = (group: string) => vantage.summaries([group]).flat();
@@ -85,7 +85,7 @@ test('a summary that fails says why, and its member goes on', async (t) => {
   await t.throwsAsync(stockIn(node, 'stock', 'text' as never), { instanceOf: InvalidOption, message: /not 'text'/ });
 });
 
-test('an onlooker sees only groups that it may enter, and a large summary hides no other', async (t) => {
+test('an observer sees only groups that it may enter, and a large summary hides no other', async (t) => {
   const hub = memoryHub();
   const { logger, lines } = rememberingLogger();
   const node = system(t, hub, 'a', {
@@ -93,7 +93,7 @@ test('an onlooker sees only groups that it may enter, and a large summary hides 
     authorize: (asked) => asked.kind !== 'group' || asked.group !== 'wages' || asked.node.name === 'a',
   });
   await Promise.all([stockIn(node, 'wages'), stockIn(node, 'large', endless), stockIn(node)]);
-  const { tablesOf, sees } = onlooker(t, hub);
+  const { tablesOf, sees } = observer(t, hub);
   await sees('stock');
   t.deepEqual(tablesOf('stock'), inStock(0));
   t.deepEqual(tablesOf('wages'), []);
@@ -101,12 +101,12 @@ test('an onlooker sees only groups that it may enter, and a large summary hides 
   t.notRegex(lines.join('\n'), /not let into/);
 });
 
-test('with rekey an onlooker gets no summary, although it has the key of the domain', async (t) => {
+test('with rekey an observer gets no summary, although it has the key of the domain', async (t) => {
   const hub = memoryHub();
   const options = { domain: freshDomain(), transport: udpMulticast(), key: crypto.getRandomValues(new Uint8Array(32)) };
   let calls = 0;
   await stockIn(system(t, hub, 'a', { ...options, rekey: true }), 'stock', () => inStock((calls += 1)));
-  const { vantage } = onlooker(t, hub, options);
+  const { vantage } = observer(t, hub, options);
   await eventually(() => vantage.hearing.length > 0, 'an answer');
   t.is(calls, 0);
 });
@@ -114,7 +114,7 @@ test('with rekey an onlooker gets no summary, although it has the key of the dom
 test('the terminal shows the tables, without control characters', async (t) => {
   const hub = memoryHub();
   await stockIn(system(t, hub, 'a'));
-  const { vantage, sees } = onlooker(t, hub);
+  const { vantage, sees } = observer(t, hub);
   await sees('stock');
   const nothing = (): void => undefined;
   const snapshot = snapshotOf(observe(vantage, nothing, nothing), [], null);
@@ -130,7 +130,7 @@ test('the terminal shows the tables, without control characters', async (t) => {
 test('watch --json prints the tables of another process', async (t) => {
   const domain = freshDomain();
   await stockIn(system(t, memoryHub(), 'a', { domain, transport: udpMulticast() }));
-  const cli = fileURLToPath(new URL('../../actors/tools/cli.js', import.meta.url));
+  const cli = fileURLToPath(new URL('../../actors/cli/cli.js', import.meta.url));
   const watch = startEventProcess(stageOf(t), 'watch', process.execPath, [cli, 'watch', '--domain', domain, '--json']);
   t.like(await watch.event(({ event }) => event === 'summary', 'summary'), { group: 'stock', tables: inStock(0) });
 });
@@ -140,7 +140,7 @@ test('watch --json prints the tables of another process', async (t) => {
   const stock = await stockIn(system(t, hub, 'a'));
   const look = openInspector({});
   t.teardown(look.close);
-  look.show(onlooker(t, hub).vantage);
+  look.show(observer(t, hub).vantage);
   const page = await openPage(t, await look.url, { width: 360 });
   await page.waitForSelector('#states td');
   await multicast(stock, 1234).delivered;

@@ -3,7 +3,7 @@
  */
 import test from 'ava';
 import type { NodeEvent } from '../../lib/events.js';
-import { explain } from '../../lib/looking/explain.js';
+import { explain } from '../../lib/inspection/explain.js';
 import {
   type Asked,
   type Network,

@@ -3,7 +3,7 @@
  * four: network delays until the last member has delivered, and packets until all members know that all have.
  */
 import test from 'ava';
-import type { Order } from '../../lib/membership/state.js';
+import type { Order } from '../../lib/membership/configuration.js';
 import { type Network, actorOf, ask, at, grouped, isQuiet, multicast, run, runUntil, start } from './network.js';
 
 const names = ['a', 'b', 'c', 'd'];
@@ -43,7 +43,7 @@ for (const [order, uniform, hops, packets] of costs) {
   });
 }
 
-test('barrier: a multicast takes the delays of a decree and a view change', (t) => {
+test('barrier: a multicast takes the delays of a configuration change and a view change', (t) => {
   const net = quietGroup();
   const from = net.now;
   multicast(net, 'c', 'm', { order: 'barrier' });

@@ -4,8 +4,8 @@
  * while heartbeats arrive.
  */
 import test from 'ava';
-import { explain } from '../../lib/looking/explain.js';
-import { statistics } from '../../lib/looking/inspect.js';
+import { explain } from '../../lib/inspection/explain.js';
+import { statistics } from '../../lib/inspection/inspect.js';
 import {
   type Network,
   type Packet,

@@ -16,8 +16,8 @@ import {
 const names = ['a', 'b', 'c'] as const;
 
 /**
- * A run in which packets of every kind are sent: a join with its transfer, loss, a crash with unequal rows. `watch`
- * sees each packet just before it is sent.
+ * A run in which packets of every kind are sent: a join with its transfer, loss, a crash with unequal ack vectors.
+ * `watch` sees each packet just before it is sent.
  */
 export function everyKind(watch: (net: Network, packet: Packet) => void): Network {
   const net = grouped(names);

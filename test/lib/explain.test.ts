@@ -1,7 +1,7 @@
 /** What `explain` says while nothing moves: what a member waits for, and for which nodes. */
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
-import { explain } from '../../lib/looking/explain.js';
+import { explain } from '../../lib/inspection/explain.js';
 import {
   type Network,
   act,

@@ -58,7 +58,7 @@ test('a node stops asking one that gives no echoes', (t) => {
   t.is(questions, echoesInVainMax);
 });
 
-test('a far connection that stands still for three round trips causes no suspicion and no repetition', (t) => {
+test('a far connection that stalls for three round trips causes no suspicion and no repetition', (t) => {
   const net = apart(trio, { delay: 300, loss: 0 });
   net.rule = ({ from, to }) => (from === 'at-c' && to === 'at-a' ? 'hold' : 'pass');
   multicast(net, 'c', 'held up');

@@ -10,7 +10,7 @@ import { linkContext, linkMessage } from '../../lib/links/messages.js';
 import { forgetServed, serve, takeReply, takeServed } from '../../lib/requests/serving.js';
 import { createStream, takeIn } from '../../lib/multicasts/stream.js';
 import { nodeId } from '../../lib/ids.js';
-import { gauge } from '../../lib/looking/inspect.js';
+import { gauge } from '../../lib/inspection/inspect.js';
 import {
   aheadBytesMax,
   earlyBytesMax,
@@ -19,8 +19,8 @@ import {
   frameOverheadBytes,
   futureBytesMax,
   heldBytesMax,
-  letterOverheadBytes,
-  lettersEarlyBytesMax,
+  p2pOverheadBytes,
+  p2pEarlyBytesMax,
   nakAnswerBytesMax,
   pieceBytesMax,
   pieceOverheadBytes,
@@ -206,17 +206,17 @@ function pair(): Network {
   return net;
 }
 
-test('a node limits the pieces of an endless letter, even empty ones', (t) => {
+test('a node limits the pieces of an endless point-to-point message, even empty ones', (t) => {
   const net = pair();
   const tell = linked(net);
-  const letters = () => at(net, 'q').node.links.get(at(net, 'p').node.self)?.letters;
+  const p2pMessages = () => at(net, 'q').node.links.get(at(net, 'p').node.self)?.p2pMessages;
   const { messageBytesMax } = at(net, 'q').node.options;
   const empty = written({ kind: 'piece' });
-  const count = Math.ceil(messageBytesMax / letterOverheadBytes) + 100;
+  const count = Math.ceil(messageBytesMax / p2pOverheadBytes) + 100;
   for (let i = 0; i < count; i++) tell(empty);
-  t.true((letters()?.pieces.length ?? Infinity) <= messageBytesMax * (1 / letterOverheadBytes + 1 / pieceBytesMax));
+  t.true((p2pMessages()?.pieces.length ?? Infinity) <= messageBytesMax * (1 / p2pOverheadBytes + 1 / pieceBytesMax));
   t.true(tell(written({ kind: 'remote' })));
-  t.is(letters()?.pieces.length, 0);
+  t.is(p2pMessages()?.pieces.length, 0);
   t.true(tell(written({ kind: 'remote' }), Uint8Array.of(7)), 'the next comes');
   t.deepEqual(
     at(net, 'q').told.flatMap((effect) => (effect.kind === 'remote' ? [...effect.payload] : [])),
@@ -224,7 +224,7 @@ test('a node limits the pieces of an endless letter, even empty ones', (t) => {
   );
 });
 
-test('a node limits the letters that wait for what never comes, and does not acknowledge the rest', (t) => {
+test('a node limits the point-to-point messages that wait for what never comes, and does not acknowledge the rest', (t) => {
   const net = pair();
   const tell = linked(net);
   const w = new Writer(64);
@@ -233,11 +233,11 @@ test('a node limits the letters that wait for what never comes, and does not ack
   const waits = w.take();
   let taken = 0;
   for (let i = 0; i < 500; i++) if (tell(waits, Uint8Array.of(1))) taken++;
-  const { early } = at(net, 'q').node.links.get(at(net, 'p').node.self)?.letters ?? {};
+  const { early } = at(net, 'q').node.links.get(at(net, 'p').node.self)?.p2pMessages ?? {};
   t.is(taken, 500);
   t.true(memoryOf([...(early ?? [])].map(({ payload }) => payload)) < mebibyte);
   while (tell(waits, new Uint8Array(500_000))) taken++;
-  t.true(taken > 500 && taken < 500 + lettersEarlyBytesMax / 500_000 + 1, `${taken}`);
+  t.true(taken > 500 && taken < 500 + p2pEarlyBytesMax / 500_000 + 1, `${taken}`);
 });
 
 test('a node forgets what it hears about groups that do not exist', (t) => {
@@ -370,7 +370,7 @@ test('a node remembers only some of thousands of nodes that it hears', (t) => {
   runUntil(net, () => at(net, 'a').node.domain !== null, 'a founds its domain');
   const { node } = at(net, 'a');
   for (let i = 1; i <= 10_000; i++) {
-    const header = { ...headerOf(at(net, 'a')), source: 1_000_000 + i, number: 0, founding: 0 };
+    const header = { ...headerOf(at(net, 'a')), source: 1_000_000 + i, number: 0, lineage: 0 };
     inject(net, at(net, 'a'), packet(header, []), `at-${i}`);
   }
   t.true(node.membership.peers.size <= 4096, `${node.membership.peers.size} peers`);

@@ -2,7 +2,7 @@
  * The counters of a node's packets: how many carry data, how many only acknowledge, and how many bytes are the user's.
  */
 import test from 'ava';
-import { statistics } from '../../lib/looking/inspect.js';
+import { statistics } from '../../lib/inspection/inspect.js';
 import { type Network, actorOf, at, grouped, isQuiet, multicast, run, runUntil } from './network.js';
 
 const names = ['a', 'b', 'c', 'd'];

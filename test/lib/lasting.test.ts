@@ -62,7 +62,7 @@ test('messages among members are not part of the lasting form', (t) => {
 
 test('the headers of packets and sections have the same bytes as ever', (t) => {
   const w = new Writer();
-  writeHeader(w, { version: 1, domain: 0x01020304, source: 300, destination: 17, founding: 0x05060708, number: 9 });
+  writeHeader(w, { version: 1, domain: 0x01020304, source: 300, destination: 17, lineage: 0x05060708, number: 9 });
   const start = beginSection(w, Section.control);
   w.raw(Uint8Array.of(1, 2, 3));
   endSection(w, start);

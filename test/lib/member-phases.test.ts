@@ -3,14 +3,14 @@
  * mailbox and the user around it are small models, with a bound on what goes wrong.
  */
 import test from 'ava';
-import { firstPhase, isSettled, type MemberEvent, type Phase, stepMember } from '../../lib/member/phase.js';
+import { firstPhase, isSettled, type MemberEvent, type MemberPhase, stepMember } from '../../lib/member/phase.js';
 
 type Kind = 'replicated' | 'plain' | 'divisible';
 type Item = 'state' | 'delivery' | 'left' | 'healed' | 'boundary' | 'refetch';
 
 interface World {
   readonly kind: Kind;
-  phase: Phase;
+  phase: MemberPhase;
   /** The member's place in the core, and the requests that the core has not seen yet. */
   core: 'out' | 'in' | 'leaving';
   inbox: ('join-group' | 'leave-group')[];

@@ -14,13 +14,13 @@ import type {
   Wanted,
 } from '../../lib/events.js';
 import { nameOf } from '../../lib/ids.js';
-import { gauge } from '../../lib/looking/inspect.js';
+import { gauge } from '../../lib/inspection/inspect.js';
 import { describePacket } from '../harness/packets.js';
-import type { GroupSettings, Order } from '../../lib/membership/state.js';
+import type { GroupSettings, Order } from '../../lib/membership/configuration.js';
 import { type Node, createNode, defaults } from '../../lib/node/node.js';
-import { nextTick, ready, step } from '../../lib/sides/node.js';
+import { nextTick, ready, step } from '../../lib/partitions/node.js';
 import type { NodeOptions } from '../../lib/state/options.js';
-import { type Agenda, createAgenda, nextTime, schedule, takeNext } from '../../transport/simulation/agenda.js';
+import { type EventQueue, createAgenda, nextTime, schedule, takeNext } from '../../transport/simulation/event-queue.js';
 import * as simulated from '../../transport/simulation/network.js';
 import { createRandom } from '../../transport/simulation/random.js';
 
@@ -61,7 +61,7 @@ export interface Actor {
   readonly snapshots: Map<string, { readonly token: TransferToken; readonly text: string; at: number }>;
 }
 
-/** One life of a node. */
+/** One incarnation of a node. */
 export interface Member {
   readonly name: string;
   readonly address: string;
@@ -80,7 +80,7 @@ export interface Network {
   rule: (packet: Packet) => Verdict;
   readonly network: simulated.Network;
   /** The arrivals of the packets that are under way. */
-  readonly agenda: Agenda;
+  readonly agenda: EventQueue;
   held: Packet[];
   /** Packets sent: one for each effect, however many receive it. */
   sent: number;
@@ -114,7 +114,10 @@ export function createNetwork(options: Partial<NodeOptions> = {}): Network {
 }
 
 /** Asks the test's rule about a packet, and keeps the packet if the rule holds it. */
-function judge(net: Network, { kind: by, from, to, bytes }: simulated.Packet): simulated.Verdict | undefined {
+function judge(
+  net: Network,
+  { kind: by, from, to, bytes }: simulated.SimulatedPacket,
+): simulated.PacketFate | undefined {
   const packet: Packet = { by, from, to, bytes, holds: describePacket(bytes) };
   const verdict = net.rule(packet);
   if (verdict === 'hold') net.held.push(packet);
@@ -308,7 +311,7 @@ function memberAt(net: Network, address: string): Member | undefined {
   return [...net.members.values()].find((member) => member.address === address);
 }
 
-function arrive(net: Network, { kind, from, to, bytes }: simulated.Packet): void {
+function arrive(net: Network, { kind, from, to, bytes }: simulated.SimulatedPacket): void {
   const member = memberAt(net, to);
   if (member) act(net, member, { kind: kind === 'stream' ? 'stream' : 'datagram', bytes: bytes.slice(), from });
 }
@@ -359,7 +362,7 @@ function carryOut(net: Network, member: Member, effect: Effect, answers: NodeEve
     case 'votes':
     case 'forced':
     case 'force-refused':
-    case 'errand':
+    case 'admin-rpc':
     case 'confirm':
     case 'left':
     case 'restart':
@@ -382,7 +385,7 @@ function send(
   const { network, agenda, now } = net;
   const packet = { kind: effect.kind, from: member.address, to, bytes: effect.bytes.slice() };
   const receiver = memberAt(net, to);
-  // a packet that was on its way to a node when it crashed does not reach the node's next life
+  // a packet that was on its way to a node when it crashed does not reach the node's next incarnation
   const deliver = (): void => {
     if (receiver?.alive !== false) arrive(net, packet);
   };
@@ -450,7 +453,7 @@ function take(net: Network, actor: Actor, group: string, item: GroupItem, answer
       actor.stable = item.stable;
       return;
     case 'direct':
-    case 'homecoming':
+    case 'heal':
     case 'survey':
     case 'notice':
     case 'irreplaceable':

@@ -2,7 +2,7 @@
 import test from 'ava';
 import fc from 'fast-check';
 import { incarnationOf } from '../../lib/ids.js';
-import { statistics } from '../../lib/looking/inspect.js';
+import { statistics } from '../../lib/inspection/inspect.js';
 import { nextTick, step } from '../../lib/node/node.js';
 import { Section as Kind } from '../../lib/wire/packet.js';
 import { everyKind, kinds } from './every-kind.js';
@@ -84,11 +84,11 @@ function badSections(victim: Member): Section[] {
     // a number that none can have, bytes behind no records
     { kind: Kind.data, body: frame(other, huge, [0, 0, 1, 0, 2, 0]) },
     { kind: Kind.data, body: frame(other, 100, [0, 0, 0, 0, 9]) },
-    // 255 row entries in no bytes
+    // 255 ack vector entries in no bytes
     { kind: Kind.data, body: frame(other, 100, [0, 255]) },
-    { kind: Kind.row, body: body(id, view, Uint8Array.of(0), 0, 0) },
-    { kind: Kind.row, body: body(id, view, Uint8Array.of(0), 0, 0, 0, 4, 0, 1, 2, 0) },
-    { kind: Kind.row, body: body(id, view, Uint8Array.of(0), 0, 0, 0, 0, 9) },
+    { kind: Kind.ackVector, body: body(id, view, Uint8Array.of(0), 0, 0) },
+    { kind: Kind.ackVector, body: body(id, view, Uint8Array.of(0), 0, 0, 0, 4, 0, 1, 2, 0) },
+    { kind: Kind.ackVector, body: body(id, view, Uint8Array.of(0), 0, 0, 0, 0, 9) },
     { kind: Kind.nak, body: body(id, view, 0, 3, 1, 1, 1) },
     { kind: Kind.nak, body: body(id, view, 0, Uint8Array.of(0), other, 1, 1, 1, 9) },
     { kind: Kind.nak, body: body(id, view, 0, huge, 1, 1, huge) },
@@ -114,12 +114,12 @@ function strangeSections(victim: Member): Section[] {
   return [
     { kind: Kind.data, body: body(id, view - 1, 0, 1, 1, 1, records) },
     { kind: Kind.data, body: body(id, view + 1, 0, 1, 1, 1, records) },
-    { kind: Kind.row, body: body(id, view - 1, Uint8Array.of(0), 9, 9, 9, 0) },
-    { kind: Kind.row, body: body(id, view + 1, Uint8Array.of(0), 9, 9, 9, 0) },
+    { kind: Kind.ackVector, body: body(id, view - 1, Uint8Array.of(0), 9, 9, 9, 0) },
+    { kind: Kind.ackVector, body: body(id, view + 1, Uint8Array.of(0), 9, 9, 9, 0) },
     { kind: Kind.nak, body: body(id, view - 1, 0, 1, 1, 1, huge) },
     { kind: Kind.nak, body: body(id, view, 0, 1, 1, 1, huge) },
     { kind: Kind.data, body: body(id + 1, view, 0, 1, 1, 1, records) },
-    // a cut, an install, a have-all of a target that there is not
+    // a partition, an install, a have-all of a target that there is not
     { kind: Kind.flush, body: body(id, Uint8Array.of(1), view + 1, view, 3, 9, 9, 9, 3, 0, 1, 2) },
     { kind: Kind.flush, body: body(id, Uint8Array.of(2), view + 1, view) },
     { kind: Kind.flush, body: body(id, Uint8Array.of(3), view + 1, view, 3, 9, 9, 9, 0, 0, 0, 0) },
@@ -131,11 +131,11 @@ test('a node counts random datagrams, and nothing else changes', (t) => {
   trafficGoesOn(net, 'before');
   const before = outcome(net);
   const victim = at(net, 'b');
-  const { version, domain, source, number, founding } = headerOf(at(net, 'a'));
+  const { version, domain, source, number, lineage } = headerOf(at(net, 'a'));
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat({ max: 10 }), fc.boolean(), (noise, kind, hasHeader) => {
       const bytes = hasHeader
-        ? packet({ version, domain, source, destination: 0, founding, number }, [{ kind, body: noise }])
+        ? packet({ version, domain, source, destination: 0, lineage, number }, [{ kind, body: noise }])
         : noise;
       t.notThrows(() => inject(net, victim, bytes));
       t.notThrows(() => inject(net, victim, Uint8Array.of(0x4e, 0x47, 1, ...noise)));
@@ -170,26 +170,26 @@ test('a node ignores the good beginning of a section with a malformed end', (t) 
   const [victim, peer] = [at(net, 'c'), at(net, 'b')];
   const { id, view } = groupOf(victim);
   const { current } = victim.node.groups.get('g') ?? {};
-  const rows = () => names.map((_, rank) => current?.stability.received(1, rank));
-  const before = rows();
+  const ackVectors = () => names.map((_, rank) => current?.stability.received(1, rank));
+  const before = ackVectors();
   const more = 1000;
   const flags = Uint8Array.of(1);
   const data = (...rest: (number | Uint8Array)[]) => ({
     kind: Kind.data,
     body: body(id, view, 0, 1, 100, 1, flags, ...rest),
   });
-  const row = (...rest: number[]) => ({ kind: Kind.row, body: body(id, view, flags, ...rest) });
+  const ackVector = (...rest: number[]) => ({ kind: Kind.ackVector, body: body(id, view, flags, ...rest) });
   for (const section of [
     // b has received a thousand of a's, and is behind; then a record that is none, a byte too many, or what c never sent
     data(Uint8Array.of(1), 0, more, Uint8Array.of(1, 0, 7, 0)),
-    row(more, 0, 0, 1, 0, 9),
+    ackVector(more, 0, 0, 1, 0, 9),
     data(Uint8Array.of(2), 0, more, 2, more, Uint8Array.of(0, 0)),
-    row(more, 0, more, 0),
+    ackVector(more, 0, more, 0),
   ]) {
     const counted = victim.node.dropped.malformed;
     inject(net, victim, packet(headerOf(peer), [section]), peer.address);
     t.is(victim.node.dropped.malformed, counted + 1);
-    t.deepEqual(rows(), before);
+    t.deepEqual(ackVectors(), before);
     t.is(current?.paused[1], 0);
   }
   t.true(trafficGoesOn(net, 'after'));

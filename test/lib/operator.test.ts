@@ -1,9 +1,9 @@
 /** An operator forces a domain on from outside: only what it has seen, only once, and only where that is needed. */
 import test from 'ava';
 import { incarnationOf, nameOf } from '../../lib/ids.js';
-import { type Onlooker, ask, createOnlooker, overhearPacket } from '../../lib/looking/onlooker.js';
-import { giveOrder, planOf, progressOf } from '../../lib/looking/operator.js';
-import { type Situation, instruction, orderHoldsFor } from '../../lib/looking/orders.js';
+import { type Observer, ask, createObserver, overhearPacket } from '../../lib/inspection/observer.js';
+import { giveOrder, planOf, progressOf } from '../../lib/inspection/operator.js';
+import { type Situation, instruction, orderHoldsFor } from '../../lib/inspection/force-orders.js';
 import { versions } from '../../lib/membership/protocol.js';
 import { Writer } from '../../lib/wire/bytes.js';
 import { Section, beginSection, endSection, tagOf, writeHeader } from '../../lib/wire/packet.js';
@@ -12,9 +12,9 @@ import { type Network, actorOf, at, crash, grouped, inject, join, run, runUntil,
 const address = 'at-operator';
 
 /** An operator who hears all nodes, whatever lies between them. */
-function operatorOf(net: Network, incarnation = 7): Onlooker {
+function operatorOf(net: Network, incarnation = 7): Observer {
   const options = { domain: 'd', name: 'op', incarnation, metadata: '', versions, isOperator: true };
-  const operator = createOnlooker(options, net.now);
+  const operator = createObserver(options, net.now);
   const { rule } = net;
   net.rule = (packet) => {
     if (packet.to === address) overhearPacket(operator, packet.bytes, packet.from, net.now);
@@ -23,7 +23,7 @@ function operatorOf(net: Network, incarnation = 7): Onlooker {
   return operator;
 }
 
-function talk(net: Network, operator: Onlooker, millis: number): void {
+function talk(net: Network, operator: Observer, millis: number): void {
   for (const end = net.now + millis; net.now < end; run(net, 10)) {
     for (const { to, bytes } of ask(operator, net.now)) {
       for (const member of net.members.values())
@@ -32,7 +32,7 @@ function talk(net: Network, operator: Onlooker, millis: number): void {
   }
 }
 
-function planned(net: Network, operator: Onlooker, ...named: string[]): Situation {
+function planned(net: Network, operator: Observer, ...named: string[]): Situation {
   talk(net, operator, 1200);
   const plan = planOf(operator, named, net.now);
   if (!plan.ok) throw new Error(plan.why);
@@ -40,7 +40,7 @@ function planned(net: Network, operator: Onlooker, ...named: string[]): Situatio
 }
 
 /** The packet of an order, which is not sent yet. */
-function orderOf(net: Network, operator: Onlooker, target: Situation): Uint8Array {
+function orderOf(net: Network, operator: Observer, target: Situation): Uint8Array {
   giveOrder(operator, target, net.now);
   const packet = ask(operator, net.now).find(({ to }) => to === `at-${nameOf(target.id)}`);
   operator.order = null;
@@ -64,7 +64,7 @@ function survivor(options: Parameters<typeof grouped>[1] = {}): Network {
   return net;
 }
 
-function refusalOf(net: Network, operator: Onlooker, target: Situation): string {
+function refusalOf(net: Network, operator: Observer, target: Situation): string {
   const progress = progressOf(operator, target, net.now);
   return progress.kind === 'refused' ? progress.why : progress.kind;
 }
@@ -158,18 +158,18 @@ test('of two orders and their copies a node carries out one', (t) => {
   t.is(refusalOf(net, other, second), 'another order came first');
 });
 
-test('an order holds only for the life of the node that it names', (t) => {
+test('an order holds only for the incarnation of the node that it names', (t) => {
   const net = survivor();
   const target = planned(net, operatorOf(net));
   const orderTo = (destination: number): Uint8Array => {
     const w = new Writer();
-    writeHeader(w, { version: 1, domain: tagOf('d'), source: 9, destination, founding: 0, number: 0 });
+    writeHeader(w, { version: 1, domain: tagOf('d'), source: 9, destination, lineage: 0, number: 0 });
     const section = beginSection(w, Section.instruction);
     instruction.write(w, { name: 'op', metadata: '', proof: 0, order: target });
     endSection(w, section);
     return w.take();
   };
-  for (const life of [0, incarnationOf(target.id) - 1]) inject(net, at(net, 'c'), orderTo(life), address);
+  for (const incarnation of [0, incarnationOf(target.id) - 1]) inject(net, at(net, 'c'), orderTo(incarnation), address);
   t.false(isForced(net, 'c'));
   inject(net, at(net, 'c'), orderTo(incarnationOf(target.id)), address);
   t.true(isForced(net, 'c'));

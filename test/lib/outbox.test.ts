@@ -40,7 +40,7 @@ test('an outbox sends all sections whole and in order, in packets within the lim
   fc.assert(
     fc.property(parts, (list) => {
       const out = createPacketOutbox(0xfffffffe, Number.MAX_SAFE_INTEGER, limit);
-      out.founding = 0xffffffff;
+      out.lineage = 0xffffffff;
       out.number = Number.MAX_SAFE_INTEGER;
       for (const { to, kind, bytes } of list) addSection(out, packerOf(out, to), kind, bytes);
       const found = new Map<Target, (number | number[])[][]>();
@@ -52,7 +52,7 @@ test('an outbox sends all sections whole and in order, in packets within the lim
         const header = readHeader(r);
         const to = targetOf(packet);
         t.is(header.destination, to === 'all' ? 0 : to === 'other' ? 8 : 7);
-        t.deepEqual([header.domain, header.founding, header.number], [0xfffffffe, 0xffffffff, Number.MAX_SAFE_INTEGER]);
+        t.deepEqual([header.domain, header.lineage, header.number], [0xfffffffe, 0xffffffff, Number.MAX_SAFE_INTEGER]);
         while (r.left > 0) {
           const { kind, end } = readSection(r);
           const known = found.get(to) ?? [];

@@ -1,9 +1,9 @@
 /**
- * An onlooker learns from overheard packets what was sent and what the members have. Damaged packets tell it nothing.
+ * An observer learns from overheard packets what was sent and what the members have. Damaged packets tell it nothing.
  */
 import test from 'ava';
-import { matrixOf, hearing, lack } from '../../lib/looking/inspect.js';
-import { eachMulticast, overhear, type Overheard, type OverheardMulticast } from '../../lib/looking/overhear.js';
+import { matrixOf, hearing, lack } from '../../lib/inspection/inspect.js';
+import { eachMulticast, overhear, type Overheard, type OverheardMulticast } from '../../lib/inspection/overhear.js';
 import { type Network, actorOf, at, grouped, isQuiet, multicast, run, runUntil } from './network.js';
 
 const names = ['a', 'b', 'c'];
@@ -29,7 +29,7 @@ function overhearing(net: Network): { readonly heard: Overheard[]; readonly pack
   return { heard, packets };
 }
 
-test('an onlooker learns the numbers, orders and places of multicasts, and what each member has', (t) => {
+test('an observer learns the numbers, orders and places of multicasts, and what each member has', (t) => {
   const net = grouped(names);
   run(net, 1000);
   const { heard } = overhearing(net);
@@ -59,18 +59,19 @@ test('an onlooker learns the numbers, orders and places of multicasts, and what 
   );
   t.is(told[0]?.bytes, 100);
 
-  // the rows that were heard come to what the member has
+  // the ack vectors that were heard come to what the member has
   const rank = new Map(names.map((name, i) => [at(net, name).node.options.incarnation, i]));
-  const rows = names.map(() => names.map(() => 0));
+  const ackVectors = names.map(() => names.map(() => 0));
   for (const { source, received: entries, records } of heard) {
-    const row = rows[rank.get(source) as number] as number[];
-    for (const each of entries) row[each.rank] = Math.max(row[each.rank] as number, each.count);
-    if (records) row[records.rank] = Math.max(row[records.rank] as number, records.first + records.count - 1);
+    const ackVector = ackVectors[rank.get(source) as number] as number[];
+    for (const each of entries) ackVector[each.rank] = Math.max(ackVector[each.rank] as number, each.count);
+    if (records)
+      ackVector[records.rank] = Math.max(ackVector[records.rank] as number, records.first + records.count - 1);
   }
-  t.deepEqual(rows, received as number[][]);
+  t.deepEqual(ackVectors, received as number[][]);
 });
 
-test('an onlooker cannot read a row without the size of the view, and survives damaged packets', (t) => {
+test('an observer cannot read an ack vector without the size of the view, and survives damaged packets', (t) => {
   const net = grouped(names);
   run(net, 1000);
   const { packets } = overhearing(net);

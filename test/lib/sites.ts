@@ -1,5 +1,5 @@
 /** Nodes at sites that are far apart, on the network of `network.ts`, and a load for them. */
-import { statistics } from '../../lib/looking/inspect.js';
+import { statistics } from '../../lib/inspection/inspect.js';
 import type { NodeOptions } from '../../lib/node/node.js';
 import { between, chance, createRandom } from '../../transport/simulation/random.js';
 import * as network from './network.js';

@@ -1,20 +1,20 @@
-/** Nodes crash, sleep or are cut off at any moment. They still agree on one chain of decrees, and a quorum goes on. */
+/** Nodes crash, sleep or are cut off at any moment. They still agree on one chain of configuration changes, and a quorum goes on. */
 import test from 'ava';
 import type { ControlMessage } from '../../lib/membership/membership.js';
 import { isQuorate } from '../../lib/membership/membership.js';
-import type { Decree, DomainState } from '../../lib/membership/state.js';
+import type { ConfigChange, Config } from '../../lib/membership/configuration.js';
 import type { Process } from './world.js';
-import { World, letters, plain } from './world.js';
+import { World, p2pMessages, plain } from './world.js';
 
 const kinds = ({ outputs }: Process) => outputs.map((output) => output.kind);
-const numberOf = (w: World, name: string) => w.get(name).membership.state?.number ?? 0;
+const numberOf = (w: World, name: string) => w.get(name).membership.config?.number ?? 0;
 const isOneOf = (message: ControlMessage, ...these: ControlMessage['kind'][]) => these.includes(message.kind);
 
 /** A settled domain whose ages follow the alphabet. */
 function domainOf(count: number, seed = 1): World {
   const w = new World(seed);
   w.restarts = false;
-  for (const name of letters(count)) {
+  for (const name of p2pMessages(count)) {
     w.start(name);
     w.until('in', () => w.settled(), 2000);
   }
@@ -50,8 +50,8 @@ test('nodes recover when the coordinator and the first acceptor die before a joi
     from.name === 'a' && isOneOf(message, 'accept') && to.name !== 'b' ? 'drop' : 'pass';
   w.start('f');
   w.run(400);
-  t.is(w.get('b').membership.instance.acceptor.accepted?.decree.changes[0]?.kind, 'join');
-  for (const name of letters(5)) t.is(numberOf(w, name), before);
+  t.is(w.get('b').membership.instance.acceptor.accepted?.configChange.changes[0]?.kind, 'join');
+  for (const name of p2pMessages(5)) t.is(numberOf(w, name), before);
   w.crash('a');
   w.crash('b');
   w.rule = () => 'pass';
@@ -59,13 +59,13 @@ test('nodes recover when the coordinator and the first acceptor die before a joi
   t.pass();
 });
 
-test('survivors install a decree that one node had installed before it died', (t) => {
+test('survivors install a configuration change that one node had installed before it died', (t) => {
   const w = domainOf(5);
   const number = numberOf(w, 'a') + 1;
   // a quorum votes for the join, a alone learns that it is decided, and dies; b has not even voted
   w.rule = ({ message }, to) => {
     if (message.kind === 'accept' && (to.name === 'b' || to.name === 'e')) return 'drop';
-    return isOneOf(message, 'decided', 'welcome', 'decrees') ? 'drop' : 'pass';
+    return isOneOf(message, 'decided', 'welcome', 'config-changes') ? 'drop' : 'pass';
   };
   w.watch = (process, output) => {
     if (process.name === 'a' && output.kind === 'installed') w.crash('a');
@@ -78,11 +78,11 @@ test('survivors install a decree that one node had installed before it died', (t
   t.true(chain?.get(number)?.nodes.some((node) => node.name === 'f'));
 });
 
-test('requests that arrive during a proposal wait for the next decree', (t) => {
+test('requests that arrive during a proposal wait for the next configuration change', (t) => {
   const w = domainOf(5);
   let hearing = 'b';
   w.rule = ({ from, message }, to) => {
-    if (isOneOf(message, 'decided', 'welcome', 'decrees')) return 'drop';
+    if (isOneOf(message, 'decided', 'welcome', 'config-changes')) return 'drop';
     return from.name === 'a' && message.kind === 'accept' && to.name !== hearing ? 'drop' : 'pass';
   };
   w.watch = (process, output) => {
@@ -96,14 +96,14 @@ test('requests that arrive during a proposal wait for the next decree', (t) => {
   w.until('a decides and dies', () => !w.processes.has('a'), 2000);
   w.rule = () => 'pass';
   w.until('four', () => w.settled(['b', 'c', 'd', 'e']), 8000);
-  t.deepEqual([...(w.get('b').membership.state?.groups.keys() ?? [])], ['red', 'blue']);
+  t.deepEqual([...(w.get('b').membership.config?.groups.keys() ?? [])], ['red', 'blue']);
 });
 
-test('an acceptor learns the decree before the one it votes on, or does not vote', (t) => {
+test('an acceptor learns the configuration change before the one it votes on, or does not vote', (t) => {
   const w = domainOf(3);
-  const { id: domain, number } = w.get('c').membership.state as DomainState;
+  const { id: domain, number } = w.get('c').membership.config as Config;
   const node = w.get('a').membership.id;
-  const decree = (at: number, group: string): Decree => ({
+  const configChange = (at: number, group: string): ConfigChange => ({
     number: at,
     changes: [{ kind: 'group-join', group, node, settings: plain }],
   });
@@ -113,20 +113,20 @@ test('an acceptor learns the decree before the one it votes on, or does not vote
   w.inject('a', 'c', {
     ...accept,
     number: number + 3,
-    decree: decree(number + 3, 'x'),
-    previous: decree(number + 2, 'y'),
+    configChange: configChange(number + 3, 'x'),
+    previous: configChange(number + 2, 'y'),
   });
-  t.is(c.state?.number, number);
+  t.is(c.config?.number, number);
   t.is(c.instance.acceptor.accepted, null);
   w.inject('a', 'c', {
     ...accept,
     number: number + 2,
-    decree: decree(number + 2, 'x'),
-    previous: decree(number + 1, 'y'),
+    configChange: configChange(number + 2, 'x'),
+    previous: configChange(number + 1, 'y'),
   });
-  t.is(c.state?.number, number + 1);
-  t.true(c.state?.groups.has('y'));
-  t.is(c.instance.acceptor.accepted?.decree.number, number + 2);
+  t.is(c.config?.number, number + 1);
+  t.true(c.config?.groups.has('y'));
+  t.is(c.instance.acceptor.accepted?.configChange.number, number + 2);
 });
 
 test("an excluded node's vote for its own exclusion counts", (t) => {
@@ -145,12 +145,12 @@ test("an excluded node's vote for its own exclusion counts", (t) => {
   t.deepEqual(kinds(d).slice(-2), ['excluded', 'restart']);
 });
 
-test('an excluded node that alone knows the decree tells the others before it starts again', (t) => {
+test('an excluded node that alone knows the configuration change tells the others before it starts again', (t) => {
   const w = domainOf(4);
   const number = numberOf(w, 'a') + 1;
   // a and b vote, a decides, only d hears of it
   w.rule = ({ from, message }, to) => {
-    if (message.kind === 'decided' || message.kind === 'decrees') return to.name === 'd' ? 'pass' : 'drop';
+    if (message.kind === 'decided' || message.kind === 'config-changes') return to.name === 'd' ? 'pass' : 'drop';
     if (from.name === 'd') return 'drop';
     return message.kind === 'accept' && to.name !== 'b' ? 'drop' : 'pass';
   };
@@ -171,14 +171,14 @@ test('an excluded node that alone knows the decree tells the others before it st
   t.is(known, number);
 });
 
-test('a leaver stays until a quorum of the others knows the decree, not only until they have voted', (t) => {
+test('a leaver stays until a quorum of the others knows the configuration change, not only until they have voted', (t) => {
   const w = domainOf(3);
   const number = numberOf(w, 'a') + 1;
-  w.rule = ({ message }) => (isOneOf(message, 'decided', 'decrees', 'prepare') ? 'drop' : 'pass');
+  w.rule = ({ message }) => (isOneOf(message, 'decided', 'config-changes', 'prepare') ? 'drop' : 'pass');
   const a = w.get('a');
   w.leave('a');
   w.run(700);
-  t.is(a.membership.state?.number, number);
+  t.is(a.membership.config?.number, number);
   t.not(w.get('b').membership.instance.acceptor.accepted, null);
   t.false(kinds(a).includes('left'));
   w.rule = () => 'pass';
@@ -198,7 +198,7 @@ test("the younger of two nodes does not go on without the older, even with the o
 test('a new member that alone knows of its join tells the others', (t) => {
   const w = domainOf(2);
   w.rule = ({ message }, to) =>
-    isOneOf(message, 'decided', 'welcome', 'decrees') && to.name !== 'c' ? 'drop' : 'pass';
+    isOneOf(message, 'decided', 'welcome', 'config-changes') && to.name !== 'c' ? 'drop' : 'pass';
   w.watch = (process, output) => {
     if (process.name === 'a' && output.kind === 'installed') w.at(w.now + 1, () => w.crash('a'));
   };
@@ -209,11 +209,11 @@ test('a new member that alone knows of its join tells the others', (t) => {
   w.until('two', () => w.settled(['b', 'c']), 5000);
 });
 
-test('the nodes agree though the proposer dies at any moment of a decree', (t) => {
+test('the nodes agree though the proposer dies at any moment of a configuration change', (t) => {
   for (let seed = 0; seed < 150; seed++) {
     const w = domainOf(5, seed);
     w.weather = { loss: seed % 3 === 0 ? 0.2 : 0, duplication: 0.1, delayMin: 1, delayMax: 20 };
-    w.leave(letters(5)[1 + (seed % 4)] as string);
+    w.leave(p2pMessages(5)[1 + (seed % 4)] as string);
     w.start('f');
     w.run(40 + w.below(150));
     w.crash('a');
@@ -246,10 +246,10 @@ test('three of five nodes go on; the other two wait and come back as new incarna
   w.run(5000);
   for (const process of [d, e]) {
     t.false(isQuorate(process.membership));
-    t.is(process.membership.state?.nodes.length, 5);
+    t.is(process.membership.config?.nodes.length, 5);
   }
   w.heal();
-  t.true(w.until('five', () => w.settled(letters(5)), 5000) < 2500);
+  t.true(w.until('five', () => w.settled(p2pMessages(5)), 5000) < 2500);
   for (const process of [d, e]) t.deepEqual(kinds(process).slice(-2), ['excluded', 'restart']);
 });
 
@@ -260,7 +260,7 @@ test('the half with the oldest node goes on', (t) => {
   w.until('two', () => w.settled(['a', 'd']), 3000);
   t.false(isQuorate(w.get('b').membership));
   w.heal();
-  w.until('four', () => w.settled(letters(4)), 5000);
+  w.until('four', () => w.settled(p2pMessages(4)), 5000);
 });
 
 test('a node that slept through its exclusion reads its queue before it suspects anybody', (t) => {
@@ -272,17 +272,17 @@ test('a node that slept through its exclusion reads its queue before it suspects
   w.run(6000);
   t.deepEqual(kinds(a).slice(-2), ['excluded', 'restart']);
   t.false(kinds(a).includes('suspect'));
-  w.until('three', () => w.settled(letters(3)), 5000);
+  w.until('three', () => w.settled(p2pMessages(3)), 5000);
 });
 
 test('a pause that is shorter than the timeout changes nothing', (t) => {
   const w = domainOf(3);
-  for (const name of letters(3)) {
+  for (const name of p2pMessages(3)) {
     w.stall(name, 800);
     w.run(2000);
   }
   t.true(w.settled());
-  for (const name of letters(3)) t.false(kinds(w.get(name)).includes('suspect'));
+  for (const name of p2pMessages(3)) t.false(kinds(w.get(name)).includes('suspect'));
 });
 
 test('the domain excludes the younger of two nodes that do not hear each other, after a while', (t) => {
@@ -290,7 +290,7 @@ test('the domain excludes the younger of two nodes that do not hear each other, 
   w.rule = ({ from }, to) => (['b', 'd'].includes(from.name) && ['b', 'd'].includes(to.name) ? 'drop' : 'pass');
   const d = w.get('d');
   w.run(1800);
-  t.is(w.get('a').membership.state?.nodes.length, 5);
+  t.is(w.get('a').membership.config?.nodes.length, 5);
   w.until('d goes', () => kinds(d).includes('excluded'), 500);
   w.run(500);
   t.true(w.settled(['a', 'b', 'c', 'e']));
@@ -302,7 +302,7 @@ test('the domain excludes a node that most others do not hear, but not one that 
   w.run(1800);
   w.rule = () => 'pass';
   w.run(30_000);
-  t.is(w.get('a').membership.state?.nodes.length, 5);
+  t.is(w.get('a').membership.config?.nodes.length, 5);
   w.rule = ({ from }, to) => (from.name === 'e' && to.name !== 'a' ? 'drop' : 'pass');
   const e = w.get('e');
   w.until('e goes', () => kinds(e).includes('excluded'), 1500);
@@ -313,7 +313,7 @@ test('a node that alone does not hear the oldest does not take over', (t) => {
   w.rule = ({ from }, to) => (from.name === 'a' && to.name === 'b' ? 'drop' : 'pass');
   const b = w.get('b');
   w.run(1800);
-  t.is(w.get('a').membership.state?.nodes.length, 3);
+  t.is(w.get('a').membership.config?.nodes.length, 3);
   w.rule = ({ from, message }, to) =>
     from.name === 'a' && to.name === 'b' && message.kind === 'heartbeat' ? 'drop' : 'pass';
   w.until('b goes', () => kinds(b).includes('excluded'), 5000);
@@ -321,7 +321,7 @@ test('a node that alone does not hear the oldest does not take over', (t) => {
   t.true(w.settled(['a', 'c']));
 });
 
-test('a node that misses decrees fetches them', (t) => {
+test('a node that misses configuration changes fetches them', (t) => {
   const w = domainOf(4);
   w.rule = ({ message }, to) => (to.name === 'd' && message.kind !== 'heartbeat' ? 'drop' : 'pass');
   for (let i = 0; i < 20; i++) {

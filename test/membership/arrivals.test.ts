@@ -1,9 +1,10 @@
 /**
- * Newcomers may leave, die or freeze at any step of their way into a domain. The domain keeps its quorum and its state.
+ * Newcomers may leave, die or freeze at any step of their way into a domain. The domain keeps its quorum and its
+ * configuration.
  */
 import test from 'ava';
-import { type ControlMessage, type MembershipOutput, noteDeath } from '../../lib/membership/membership.js';
-import { calm, letters, World, type Packet, type Process } from './world.js';
+import { type ControlMessage, type ControlOutput, noteDeath } from '../../lib/membership/membership.js';
+import { calm, p2pMessages, World, type Packet, type Process } from './world.js';
 
 /** The steps of a join at which something may happen to the joiner: right after it has said this, or a member has. */
 const steps = ['hello', 'invitation', 'offer', 'accept', 'decided', 'welcome', 'request'] as const;
@@ -31,7 +32,7 @@ function arrive(
     if (isDead) w.at(w.now, () => w.step(process, (out) => noteDeath(process.membership, who, w.now, out)));
   };
   const members = 1 + (seed % 3);
-  const stay = letters(members);
+  const stay = p2pMessages(members);
   w.startAll(stay);
   w.until('the members', () => w.settled(stay), 3000);
   w.run(1000);
@@ -57,7 +58,7 @@ test('members keep their quorum when newcomers die at any step of their join', (
     // once they are heard in the domain they are the most of it, and only the system's word on their deaths can make up for them
     const stepsMax = isVerified ? steps.length : steps.indexOf('offer') + 1;
     const { w, arrival } = arrive(seed, isVerified ? verified : {}, stepsMax, (world, name) => world.crash(name));
-    const stay = letters(arrival.members);
+    const stay = p2pMessages(arrival.members);
     w.run(500);
     for (const name of arrival.joiners) if (w.processes.has(name)) w.crash(name);
     w.until(`the members alone, ${JSON.stringify(arrival)}`, () => w.settled(stay), 8000);
@@ -73,7 +74,7 @@ function withUnawareNewcomers(seed: number, isLost: (packet: Packet, to: Process
   w.run(1000);
   w.rule = (packet, to) => (to.membership.phase.kind === 'joining' || isLost(packet, to) ? 'drop' : 'pass');
   w.startAll(['c', 'd']);
-  w.until('four', () => ['a', 'b'].every((name) => w.get(name).membership.state?.nodes.length === 4), 1000);
+  w.until('four', () => ['a', 'b'].every((name) => w.get(name).membership.config?.nodes.length === 4), 1000);
   return w;
 }
 
@@ -118,11 +119,11 @@ test('newcomers help to exclude a dead node as soon as they know that they are i
 
 test('members suspect nobody when newcomers leave at any step of their join', (t) => {
   for (let seed = 0; seed < 200; seed++) {
-    const suspected: MembershipOutput[] = [];
+    const suspected: ControlOutput[] = [];
     const settings = seed % 2 === 0 ? verified : {};
     const { w, arrival } = arrive(seed, settings, steps.length, (world, name) => world.leave(name));
     w.watch = (_, output) => void (output.kind === 'suspect' && suspected.push(output));
-    const stay = letters(arrival.members);
+    const stay = p2pMessages(arrival.members);
     w.run(500);
     for (const name of arrival.joiners) if (w.processes.has(name)) w.leave(name);
     w.until(`the members alone, ${JSON.stringify(arrival)}`, () => w.settled(stay), 8000);
@@ -130,7 +131,7 @@ test('members suspect nobody when newcomers leave at any step of their join', (t
   }
 });
 
-test('a node that restarts while its offer waits joins with its new life only', (t) => {
+test('a node that restarts while its offer waits joins with its new incarnation only', (t) => {
   for (let seed = 0; seed < 20; seed++) {
     const w = new World(seed);
     w.startAll(['a', 'b']);
@@ -144,28 +145,28 @@ test('a node that restarts while its offer waits joins with its new life only', 
     w.crash('x');
     w.start('x');
     w.until('three', () => w.settled(), 1000);
-    const states = [...w.chains.values()].flatMap((chain) => [...chain.values()]);
+    const configs = [...w.chains.values()].flatMap((chain) => [...chain.values()]);
     t.false(
-      states.some(({ nodes }) => nodes.some((node) => node.id === id)),
+      configs.some(({ nodes }) => nodes.some((node) => node.id === id)),
       `seed ${seed}`,
     );
   }
 });
 
-test('a used domain wins over one that others founded while it was frozen on another machine', (t) => {
+test('a used domain wins over one that others bootstrapped while it was frozen on another machine', (t) => {
   for (let seed = 0; seed < 50; seed++) {
     const w = new World(seed);
-    // nobody sees there who stands still
+    // nobody sees there who stalls
     w.isOneMachine = false;
     const a = w.start('a');
     w.until('a', () => w.settled(), 3000);
     w.run(20_000);
-    const { id } = a.membership.state ?? {};
+    const { id } = a.membership.config ?? {};
     w.stall('a', 3000 + 20 * seed);
     for (const name of ['b', 'c', 'd']) w.at(w.now + 10 * w.below(20), () => w.start(name));
     w.until('a domain of the others', () => w.processes.get('b')?.membership.phase.kind === 'member', 2500);
     w.until('one domain of all', () => w.settled(['a', 'b', 'c', 'd']), 20_000);
-    t.is(w.get('a').membership.state?.id, id, `seed ${seed}`);
+    t.is(w.get('a').membership.config?.id, id, `seed ${seed}`);
   }
 });
 
@@ -178,7 +179,7 @@ test('joiners wait for a frozen node that alone has the state', (t) => {
     w.joinGroup('a', 'stock', settings);
     w.run(1000);
     const { id } = a.membership;
-    const joiners = letters(3 + w.below(3)).slice(1);
+    const joiners = p2pMessages(3 + w.below(3)).slice(1);
     // none of them gets the state before a goes on
     for (const name of joiners) {
       w.start(name).membership.lastCopy.lacking.add('stock');
@@ -188,7 +189,7 @@ test('joiners wait for a frozen node that alone has the state', (t) => {
     w.stall('a', 3000 + w.below(1000));
     w.run(4000);
     w.until('all together', () => w.settled(), 3000);
-    const members = a.membership.state?.groups.get('stock')?.members ?? [];
+    const members = a.membership.config?.groups.get('stock')?.members ?? [];
     t.true(w.get('a') === a && members[0]?.node === id, `seed ${seed}`);
   }
 });

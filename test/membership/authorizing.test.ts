@@ -2,18 +2,18 @@
  * A node that `authorize` refuses enters neither the domain nor the group. It learns the reason, and disturbs nobody.
  */
 import test from 'ava';
-import type { Claim } from '../../lib/membership/authorizing.js';
+import type { AccessRequest } from '../../lib/membership/authorizing.js';
 import { reasonOf } from '../../lib/membership/authorizing.js';
-import { World, letters } from './world.js';
+import { World, p2pMessages } from './world.js';
 
 test('a refused node learns the reason, even if the proposer dies', (t) => {
   const w = new World(1, { metadata: 'm' });
-  const claims: Claim[] = [];
+  const claims: AccessRequest[] = [];
   w.authorize = (claim) => {
     claims.push(claim);
     return claim.name === 'd' ? 'no d here' : null;
   };
-  for (const name of letters(3)) w.start(name);
+  for (const name of p2pMessages(3)) w.start(name);
   w.until('in', () => w.settled(), 3000);
   for (const gone of [null, 'a']) {
     if (gone !== null) w.crash(gone);
@@ -23,7 +23,7 @@ test('a refused node learns the reason, even if the proposer dies', (t) => {
     t.false([...w.processes.values()].some(({ membership }) => membership.admission.offers.size > 0));
   }
   w.until('settled', () => w.settled(), 5000);
-  t.deepEqual((w.get('b').membership.state?.nodes ?? []).map(({ name, metadata }) => [name, metadata]).sort(), [
+  t.deepEqual((w.get('b').membership.config?.nodes ?? []).map(({ name, metadata }) => [name, metadata]).sort(), [
     ['b', 'm'],
     ['c', 'm'],
   ]);
@@ -35,13 +35,13 @@ test('a refused node learns the reason, even if the proposer dies', (t) => {
 test('a member that a group refuses learns it, and still gets into other groups', (t) => {
   const w = new World(2);
   w.authorize = (claim) => (claim.kind === 'group' && claim.group === 'red' ? `not ${claim.name}` : null);
-  for (const name of letters(3)) {
+  for (const name of p2pMessages(3)) {
     w.start(name);
     w.until('in', () => w.settled(), 2000);
   }
   w.joinGroup('b', 'red');
   w.joinGroup('b', 'blue');
-  const groups = () => [...(w.get('c').membership.state?.groups.keys() ?? [])];
+  const groups = () => [...(w.get('c').membership.config?.groups.keys() ?? [])];
   w.until('in blue', () => groups().length > 0, 2000);
   w.until('told', () => w.get('b').outputs.some(({ kind }) => kind === 'group-refused'), 2000);
   w.run(1000);

@@ -31,9 +31,9 @@ test('the ranking in a heartbeat travels among its strangers', (t) => {
     suspected: [],
     lag: 0,
     strangers: [301],
-    standing: { isWritten: true, isMajority: false, isComplete: true, nodes: 2 },
-    isSeasoned: true,
-    isKeeping: true,
+    precedence: { isWritten: true, isMajority: false, isComplete: true, nodes: 2 },
+    isEstablished: true,
+    hasDurableGroups: true,
   };
   const w = new Writer();
   controlMessage.write(w, heartbeat);

@@ -12,20 +12,23 @@ import {
   valueToCarry,
 } from '../../lib/membership/consensus.js';
 import type { Vote } from '../../lib/membership/consensus.js';
-import type { Decree } from '../../lib/membership/state.js';
+import type { ConfigChange } from '../../lib/membership/configuration.js';
 
-const decree = (name: string): Decree => ({
+const configChange = (name: string): ConfigChange => ({
   number: 2,
   changes: [{ kind: 'leave', node: `${name}#1` as NodeId }],
 });
-const vote = (round: number, rank: number, name: string): Vote => ({ ballot: { round, rank }, decree: decree(name) });
+const vote = (round: number, rank: number, name: string): Vote => ({
+  ballot: { round, rank },
+  configChange: configChange(name),
+});
 
 test('an acceptor takes round 0 without a promise, and refuses it after one', (t) => {
   const instance = createInstance(2);
-  t.true(accept(instance, { ballot: firstBallot, decree: decree('a') }));
+  t.true(accept(instance, { ballot: firstBallot, configChange: configChange('a') }));
   t.true(promise(instance, { round: 1, rank: 1 }));
-  t.false(accept(instance, { ballot: firstBallot, decree: decree('b') }));
-  t.deepEqual(instance.acceptor.accepted?.decree, decree('a'));
+  t.false(accept(instance, { ballot: firstBallot, configChange: configChange('b') }));
+  t.deepEqual(instance.acceptor.accepted?.configChange, configChange('a'));
 });
 
 test('the oldest node does not propose in round 0 after a promise or a proposal', (t) => {
@@ -34,7 +37,7 @@ test('the oldest node does not propose in round 0 after a promise or a proposal'
   t.false(mayProposeAtOnce(promised));
   const proposed = createInstance(2);
   t.true(mayProposeAtOnce(proposed));
-  accept(proposed, { ballot: firstBallot, decree: decree('a') });
+  accept(proposed, { ballot: firstBallot, configChange: configChange('a') });
   t.false(mayProposeAtOnce(proposed));
 });
 
@@ -56,7 +59,7 @@ test('a proposer carries on the value of the highest ballot', (t) => {
     ['c#1' as NodeId, vote(2, 1, 'high')],
     ['d#1' as NodeId, vote(2, 0, 'middle')],
   ]);
-  t.deepEqual(valueToCarry(promises), decree('high'));
+  t.deepEqual(valueToCarry(promises), configChange('high'));
   t.is(valueToCarry(new Map([['a#1' as NodeId, null]])), null);
 });
 

@@ -1,13 +1,13 @@
 /** A node leaves quickly and suspects nobody. It succeeds whoever else leaves or dies. All nodes may leave. */
 import test from 'ava';
 import type { Process } from './world.js';
-import { World, letters } from './world.js';
+import { World, p2pMessages } from './world.js';
 
 const kinds = ({ outputs }: Process) => outputs.map((output) => output.kind);
 
 function domainOf(count: number, seed = count): World {
   const w = new World(seed);
-  for (const name of letters(count)) {
+  for (const name of p2pMessages(count)) {
     w.start(name);
     w.until('in', () => w.settled(), 2000);
   }
@@ -47,7 +47,7 @@ test('either of two nodes may leave, and the last one too', (t) => {
 test('all nodes may leave at once', (t) => {
   for (const count of [2, 3, 5]) {
     const w = domainOf(count);
-    const all = letters(count).map((name) => w.get(name));
+    const all = p2pMessages(count).map((name) => w.get(name));
     for (const { name } of all) w.leave(name);
     w.until('none', () => w.processes.size === 0, 3000);
     for (const process of all) t.is(kinds(process).at(-1), 'left');

@@ -12,7 +12,7 @@ const heardAt = (at: number) => ({
   silence: never,
   roundTrip: 0,
   reachedAfter: 0,
-  excusedUntil: -Infinity,
+  exemptUntil: -Infinity,
   streamedAt: -Infinity,
   lag: 0,
 });

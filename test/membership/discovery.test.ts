@@ -1,28 +1,28 @@
-/** Nodes find each other. They found one domain, join it and come back to it. Two domains that meet become one. */
+/** Nodes find each other. They bootstrap one domain, join it and come back to it. Two domains that meet become one. */
 import test from 'ava';
 import type { DomainId } from '../../lib/ids.js';
 import { gather } from '../../lib/membership/batch.js';
 import { multicastSent, receive } from '../../lib/membership/membership.js';
-import type { DomainState } from '../../lib/membership/state.js';
+import type { Config } from '../../lib/membership/configuration.js';
 import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 import type { Process } from './world.js';
-import { World, calm, letters } from './world.js';
+import { World, calm, p2pMessages } from './world.js';
 
 const kinds = ({ outputs }: Process) => outputs.map((output) => output.kind);
 const isIn = (process: Process) => process.membership.phase.kind === 'member';
 
-test('a node that hears nobody founds a domain after the discovery time, and no sooner', (t) => {
+test('a node that hears nobody bootstraps a domain after the discovery time, and no sooner', (t) => {
   const w = new World(1);
   const a = w.start('a');
   w.run(399);
-  t.is(a.membership.phase.kind, 'seeking');
+  t.is(a.membership.phase.kind, 'discovering');
   w.run(2);
   t.deepEqual(kinds(a), ['installed', 'joined']);
   const [first] = a.outputs;
-  t.true(first?.kind === 'installed' && first.decree === null && first.state.number === 1);
+  t.true(first?.kind === 'installed' && first.configChange === null && first.config.number === 1);
 });
 
-test('a node that hears a busy domain founds none until that domain is silent', (t) => {
+test('a node that hears a busy domain bootstraps none until that domain is silent', (t) => {
   const w = new World(1);
   w.startAll(['a', 'b']);
   w.until('two', () => w.settled(), 2000);
@@ -32,10 +32,10 @@ test('a node that hears a busy domain founds none until that domain is silent', 
     // data: so much that a heartbeat is due only every half timeout, which is longer than the time of discovery
     for (const process of [w.get('a'), w.get('b')]) {
       multicastSent(process.membership, w.now);
-      w.hear(process, 'c', process.membership.state?.number ?? 0);
+      w.hear(process, 'c', process.membership.config?.number ?? 0);
     }
     w.run(20);
-    t.is(c.membership.phase.kind, 'seeking');
+    t.is(c.membership.phase.kind, 'discovering');
   }
   w.crash('a');
   w.crash('b');
@@ -62,10 +62,10 @@ test('a newcomer and the domain both say so when a lost quorum keeps the newcome
   ]);
 });
 
-test('nodes that start at the same instant found one domain, every time', (t) => {
+test('nodes that start at the same instant bootstrap one domain, every time', (t) => {
   for (let seed = 0; seed < 200; seed++) {
     const w = new World(seed);
-    const names = letters(2 + (seed % 6));
+    const names = p2pMessages(2 + (seed % 6));
     w.weather = { ...calm, delayMax: 1 + (seed % 30) };
     if (seed % 2 === 0) w.startAll(names);
     else for (const name of names) w.at(w.below(600), () => w.start(name));
@@ -75,10 +75,10 @@ test('nodes that start at the same instant found one domain, every time', (t) =>
   }
 });
 
-test('a node that freezes during discovery founds no second domain', (t) => {
+test('a node that freezes during discovery bootstraps no second domain', (t) => {
   for (let seed = 0; seed < 200; seed++) {
     const w = new World(seed);
-    const names = letters(2 + (seed % 3));
+    const names = p2pMessages(2 + (seed % 3));
     w.startAll(names);
     // the oldest from its start on, or all for a while: less than the others take one that looks for a domain to live on
     if (seed % 2 === 0) w.stall('a', 50 * (1 + (seed % 20)));
@@ -89,7 +89,7 @@ test('a node that freezes during discovery founds no second domain', (t) => {
   }
 });
 
-test('newcomers found no domain beside one whose only process is frozen', (t) => {
+test('newcomers bootstrap no domain beside one whose only process is frozen', (t) => {
   for (let seed = 0; seed < 20; seed++) {
     const w = new World(seed);
     w.start('a');
@@ -98,20 +98,20 @@ test('newcomers found no domain beside one whose only process is frozen', (t) =>
     w.run(w.below(200));
     const b = w.start('b');
     w.run(4700);
-    t.is(b.membership.phase.kind, 'seeking', 'it waits');
+    t.is(b.membership.phase.kind, 'discovering', 'it waits');
     w.until('two', () => w.settled(), 1000);
     t.is(w.chains.size, 1, `seed ${seed}`);
   }
 });
 
-test('a hundred nodes that start at once join within a second, by few decrees', (t) => {
+test('a hundred nodes that start at once join within a second, by few configuration changes', (t) => {
   const w = new World(7);
-  w.startAll(letters(100));
+  w.startAll(p2pMessages(100));
   t.true(w.until('one domain of all', () => w.settled(), 3000) < 1000);
-  t.true((w.get('a').membership.state?.number ?? 0) <= 12);
+  t.true((w.get('a').membership.config?.number ?? 0) <= 12);
 });
 
-test('a node that joins a running domain learns its whole state', (t) => {
+test('a node that joins a running domain learns its whole configuration', (t) => {
   const w = new World(2);
   w.startAll(['a', 'b', 'c']);
   w.until('three', () => w.settled(), 2000);
@@ -120,7 +120,7 @@ test('a node that joins a running domain learns its whole state', (t) => {
   const d = w.start('d');
   t.true(w.until('four', () => w.settled(), 1000) < 300);
   const [installed, joined] = d.outputs;
-  t.true(installed?.kind === 'installed' && installed.decree === null && installed.state.groups.has('red'));
+  t.true(installed?.kind === 'installed' && installed.configChange === null && installed.config.groups.has('red'));
   t.is(joined?.kind, 'joined');
 });
 
@@ -141,7 +141,7 @@ test('a joiner that misses its welcome gets another', (t) => {
   w.rule = ({ message }) => (message.kind === 'welcome' ? 'drop' : 'pass');
   w.start('c');
   w.run(1500);
-  t.is(w.get('a').membership.state?.nodes.length, 3);
+  t.is(w.get('a').membership.config?.nodes.length, 3);
   w.rule = () => 'pass';
   t.true(w.until('three', () => w.settled(), 2000) < 500);
 });
@@ -171,14 +171,14 @@ test('the oldest node joins again well before the timeout when it restarts at it
   t.not(again.membership.id, a?.membership.id);
 });
 
-test('a node that restarts elsewhere waits until its former life is excluded', (t) => {
+test('a node that restarts elsewhere waits until its former incarnation is excluded', (t) => {
   const w = new World(6);
   w.startAll(['a', 'b', 'c']);
   w.until('three', () => w.settled(), 2000);
   w.crash('b');
   w.start('b', 'elsewhere');
   w.until('three again', () => w.settled(), 3000);
-  t.is(w.get('a').membership.state?.nodes.find((node) => node.name === 'b')?.address, 'elsewhere');
+  t.is(w.get('a').membership.config?.nodes.find((node) => node.name === 'b')?.address, 'elsewhere');
 });
 
 test('a domain refuses a name that is in use, and names the node that has it', (t) => {
@@ -194,7 +194,7 @@ test('a domain refuses a name that is in use, and names the node that has it', (
   }
 });
 
-test('a node whose offer fails starts anew, and founds no domain with the old incarnation', (t) => {
+test('a node whose offer fails starts anew, and bootstraps no domain with the old incarnation', (t) => {
   const w = new World(9);
   w.start('a');
   w.run(1000);
@@ -214,14 +214,14 @@ test('a domain does not admit an incarnation that it let in and excluded before'
   w.until('two', () => w.settled(), 2000);
   // b is let in but never told, and so silent, and so excluded
   w.rule = ({ message, from }, to) =>
-    (to.name === 'b' && (message.kind === 'welcome' || message.kind === 'decrees')) ||
+    (to.name === 'b' && (message.kind === 'welcome' || message.kind === 'config-changes')) ||
     (from.name === 'b' && to.name === 'c') ||
     (from.name === 'b' && to.name === 'a' && w.now > 1500)
       ? 'drop'
       : 'pass';
   const b = w.start('b');
-  w.until('b is in', () => w.get('a').membership.state?.nodes.length === 3, 2000);
-  w.until('b is out', () => w.get('a').membership.state?.nodes.length === 2, 5000);
+  w.until('b is in', () => w.get('a').membership.config?.nodes.length === 3, 2000);
+  w.until('b is out', () => w.get('a').membership.config?.nodes.length === 2, 5000);
   w.rule = () => 'pass';
   w.until('b comes back', () => w.settled(['a', 'b', 'c']), 6000);
   t.deepEqual(kinds(b), ['restart']);
@@ -231,13 +231,13 @@ test('a domain does not admit an incarnation that it let in and excluded before'
 test('the smaller of two domains that meet dissolves into the other', (t) => {
   const w = new World(11);
   w.partition(['a', 'b'], ['c', 'd', 'e']);
-  const first = w.startAll(letters(5));
+  const first = w.startAll(p2pMessages(5));
   w.run(2000);
   t.is(w.chains.size, 2);
-  const larger = w.get('c').membership.state?.id;
+  const larger = w.get('c').membership.config?.id;
   w.heal();
-  w.until('one domain of all', () => w.settled(letters(5)), 8000);
-  t.is(w.get('a').membership.state?.id, larger);
+  w.until('one domain of all', () => w.settled(p2pMessages(5)), 8000);
+  t.is(w.get('a').membership.config?.id, larger);
   for (const process of first.slice(0, 2)) t.deepEqual(kinds(process).slice(-2), ['excluded', 'restart']);
   for (const process of first.slice(2)) t.true(isIn(process));
 });
@@ -247,10 +247,10 @@ test('the younger of two equally large domains dissolves', (t) => {
   w.partition(['a', 'b'], ['c', 'd']);
   w.startAll(['a', 'b', 'c', 'd']);
   w.run(2000);
-  const older = w.get('a').membership.state?.id;
+  const older = w.get('a').membership.config?.id;
   w.heal();
-  w.until('one domain of all', () => w.settled(letters(4)), 8000);
-  t.is(w.get('d').membership.state?.id, older);
+  w.until('one domain of all', () => w.settled(p2pMessages(4)), 8000);
+  t.is(w.get('d').membership.config?.id, older);
 });
 
 /**
@@ -313,16 +313,16 @@ test('a node gives way to a stronger domain that does not hear it, even if few h
   }
 });
 
-test('a joiner does not take an older state for its exclusion', (t) => {
+test('a joiner does not take an older configuration for its exclusion', (t) => {
   const w = new World(13);
   w.startAll(['a', 'b', 'z']);
   w.until('three', () => w.settled(), 2000);
-  const old = w.get('a').membership.state;
+  const old = w.get('a').membership.config;
   if (old === null) throw new Error('a is in');
   w.rule = ({ message }) => (message.kind === 'accept' ? 'drop' : 'pass');
   const c = w.start('c');
   w.until('an offer', () => c.membership.phase.kind === 'joining', 1000);
-  w.inject('a', 'c', { kind: 'welcome', state: old, decrees: [] });
+  w.inject('a', 'c', { kind: 'welcome', config: old, configChanges: [] });
   w.run(500);
   t.deepEqual(kinds(c), []);
   t.is(c.membership.phase.kind, 'joining');
@@ -347,7 +347,7 @@ test('a domain refuses a node whose rekey option differs, and a new proposer doe
     t.true(refusal?.kind === 'refused' && refusal.why.includes('rekey'), String(refusal?.kind));
 
     const { membership: m } = w.get('b');
-    const state = m.state as DomainState;
+    const config = m.config as Config;
     for (const publicKey of [joiners, own]) {
       const who = {
         incarnation: 999,
@@ -363,17 +363,17 @@ test('a domain refuses a node whose rekey option differs, and a new proposer doe
       };
       const offer = {
         kind: 'offer',
-        domain: state.id,
+        domain: config.id,
         ...who,
-        rules: state.rules,
-        seen: state.number,
+        rules: config.rules,
+        seen: config.number,
         hears: [],
         proof: 0,
       } as const;
       m.admission.offers.clear();
       receive(m, { incarnation: 999, address: 'at-e' }, offer, w.now, []);
-      const decree = gather(m, state, w.now + 20);
-      t.is(decree?.changes.length ?? 0, publicKey === own ? 1 : 0);
+      const configChange = gather(m, config, w.now + 20);
+      t.is(configChange?.changes.length ?? 0, publicKey === own ? 1 : 0);
     }
   }
 });

@@ -4,20 +4,20 @@ import { incarnationOf, type Incarnation } from '../../lib/ids.js';
 import {
   answersPerHeartbeat,
   challengesMax,
-  decreeBytesMax,
-  joinsPerDecreeMax,
+  configChangeBytesMax,
+  joinsPerProposalMax,
   joinsPerSecondMax,
   nodesMax,
   peersMax,
-  sightingsMax,
+  discoveredDomainsMax,
 } from '../../lib/limits.js';
-import type { ControlMessage, MembershipOutput } from '../../lib/membership/membership.js';
+import type { ControlMessage, ControlOutput } from '../../lib/membership/membership.js';
 import { gather } from '../../lib/membership/batch.js';
 import { learn } from '../../lib/membership/learning.js';
 import { domainTag, heard, receive } from '../../lib/membership/membership.js';
 import { messageBytes } from '../../lib/membership/messages.js';
 import { changeBytes } from '../../lib/membership/forms.js';
-import type { Change } from '../../lib/membership/state.js';
+import type { Change } from '../../lib/membership/configuration.js';
 import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 import { World, plain, type Process } from './world.js';
 
@@ -29,17 +29,17 @@ function pair(): { w: World; a: Process; b: Process } {
 }
 
 /** Has somebody say something to a process; what it does about it. */
-function tell(w: World, to: Process, incarnation: Incarnation, message: ControlMessage): MembershipOutput[] {
+function tell(w: World, to: Process, incarnation: Incarnation, message: ControlMessage): ControlOutput[] {
   const from = { incarnation, address: `at-${incarnation}` };
-  const out: MembershipOutput[] = [];
+  const out: ControlOutput[] = [];
   heard(to.membership, from, { tag: 0, number: 0, isToAll: true }, w.now, out);
   receive(to.membership, from, message, w.now, out);
   return out;
 }
 
-function domainOf({ membership: { state } }: Process) {
-  if (state === null) throw new Error('no domain');
-  return state;
+function domainOf({ membership: { config } }: Process) {
+  if (config === null) throw new Error('no domain');
+  return config;
 }
 
 test('a domain admits a limited number of joiners a second from a flood of offers', (t) => {
@@ -65,19 +65,19 @@ test('a domain admits a limited number of joiners a second from a flood of offer
     tell(w, a, incarnation, { kind: 'offer', domain, ...who, rules, seen, hears: [], proof: 0 });
   }
   t.is(m.admission.offers.size, 1000);
-  // each decree is learned at once, as if there were a quorum for it, and every node is heard
+  // each configuration change is learned at once, as if there were a quorum for it, and every node is heard
   const joinsAt = (from: number): number => {
     let count = 0;
     for (let now = from; now < from + m.options.heartbeat; now += m.options.heartbeat / 10) {
       for (const offer of m.admission.offers.values()) offer.lastAt = now;
       const shown = { tag: domainTag(domain), number: domainOf(a).number, isToAll: true };
       for (const { incarnation, address } of domainOf(a).nodes) heard(m, { incarnation, address }, shown, now, []);
-      const decree = gather(m, domainOf(a), now);
-      if (decree === null) continue;
-      const joins = decree.changes.filter(({ kind }) => kind === 'join').length;
-      t.true(joins > 0 && joins <= joinsPerDecreeMax);
+      const configChange = gather(m, domainOf(a), now);
+      if (configChange === null) continue;
+      const joins = configChange.changes.filter(({ kind }) => kind === 'join').length;
+      t.true(joins > 0 && joins <= joinsPerProposalMax);
       count += joins;
-      learn(m, decree, now, []);
+      learn(m, configChange, now, []);
     }
     return count;
   };
@@ -89,7 +89,7 @@ test('a domain admits a limited number of joiners a second from a flood of offer
   t.is(domainOf(a).nodes.length, 1 + 2 * joinsPerSecondMax);
 });
 
-test('a node answers repeated requests for decrees only now and then', (t) => {
+test('a node answers repeated requests for configuration changes only now and then', (t) => {
   const { w, a, b } = pair();
   for (let i = 0; i < 5; i++) w.joinGroup('a', `g${i}`);
   w.run(1000);
@@ -107,7 +107,7 @@ test('a node answers repeated requests for decrees only now and then', (t) => {
   t.true(answers <= heartbeats * (answersPerHeartbeat + 1), `${answers} answers`);
 });
 
-test('a node remembers a limited number of made-up peers, domains, seekers and offers', (t) => {
+test('a node remembers a limited number of made-up peers, domains, discovering nodes and offers', (t) => {
   const { w, a } = pair();
   const seeker = w.start('c');
   for (let i = 1; i <= 2 * peersMax; i++) {
@@ -121,14 +121,14 @@ test('a node remembers a limited number of made-up peers, domains, seekers and o
   }
   for (const { membership } of [a, seeker]) {
     t.true(membership.peers.size <= peersMax, `${membership.peers.size} peers`);
-    t.true(membership.sightings.size <= sightingsMax);
+    t.true(membership.discoveredDomains.size <= discoveredDomainsMax);
   }
   const { phase } = seeker.membership;
-  t.true(phase.kind === 'seeking' && phase.candidates.size <= nodesMax);
+  t.true(phase.kind === 'discovering' && phase.candidates.size <= nodesMax);
   t.is(domainOf(a).nodes.length, 2);
 });
 
-test('a node ignores a request that is too large for a decree', (t) => {
+test('a node ignores a request that is too large for a configuration change', (t) => {
   const { w, a, b } = pair();
   const node = b.membership.id;
   const change = (i: number): Change => ({
@@ -144,7 +144,7 @@ test('a node ignores a request that is too large for a decree', (t) => {
     at,
     changes: Array.from({ length: count }, (_, i) => change(i)),
   });
-  const most = Math.floor(decreeBytesMax / changeBytes(change(10)));
+  const most = Math.floor(configChangeBytesMax / changeBytes(change(10)));
   a.membership.requests.clear();
   tell(w, a, incarnationOf(node), request(most + 10));
   t.is(a.membership.requests.size, 0);
@@ -252,7 +252,7 @@ test('nodes that must prove their addresses found and join a domain, despite los
   w.start('d');
   w.crash('a');
   w.until('without a, with d', () => w.settled(), 20_000);
-  const nodes = w.get('d').membership.state?.nodes ?? [];
+  const nodes = w.get('d').membership.config?.nodes ?? [];
   t.deepEqual(nodes.map(({ name }) => name).sort(), ['b', 'c', 'd']);
   t.true(w.get('b').membership.admission.challenges.size === 0, 'who is in has nothing to prove');
   const [hellos, invitations] = [0, 1].map((index) =>

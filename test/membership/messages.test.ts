@@ -6,7 +6,7 @@ import type { DomainId, NodeId } from '../../lib/ids.js';
 import { controlMessage, isWelcome, messageBytes } from '../../lib/membership/messages.js';
 import { changeBytes } from '../../lib/membership/forms.js';
 import type { ControlMessage } from '../../lib/membership/messages.js';
-import type { Change, Decree, DomainState } from '../../lib/membership/state.js';
+import type { Change, ConfigChange, Config } from '../../lib/membership/configuration.js';
 import { Malformed, Reader, Writer } from '../../lib/wire/bytes.js';
 import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 
@@ -34,8 +34,8 @@ const changes: readonly Change[] = [
   { kind: 'group-leave', group: 'red', node: a },
   { kind: 'group-barrier', group: 'red', node: a, view: 5 },
 ];
-const decree: Decree = { number: 8, changes };
-const state: DomainState = {
+const configChange: ConfigChange = { number: 8, changes };
+const config: Config = {
   id: domain,
   number: 8,
   rules: { quorum: 'verified-deaths', minimumWeight: 1.5, heartbeat: 100, timeout: 1000 },
@@ -81,10 +81,10 @@ const who = {
   capabilities: capabilitiesOf(''),
   publicKey: '',
   version: 1,
-  rules: state.rules,
+  rules: config.rules,
 };
-const roll = { former: [{ node: a, joined: 3, last: 4 }], isWhole: true, forcedAt: 2 };
-const short: Decree = { number: 9, changes: [{ kind: 'leave', node: a }] };
+const groupRecord = { former: [{ node: a, joined: 3, last: 4 }], isWhole: true, forcedAt: 2 };
+const short: ConfigChange = { number: 9, changes: [{ kind: 'leave', node: a }] };
 
 /** One of each kind. */
 const samples: readonly ControlMessage[] = [
@@ -93,7 +93,7 @@ const samples: readonly ControlMessage[] = [
   { kind: 'challenge', domain, number: 2 ** 40 },
   { kind: 'refusal', domain, why: 'taken' },
   { kind: 'expired', domain },
-  { kind: 'welcome', state, decrees: [decree] },
+  { kind: 'welcome', config, configChanges: [configChange] },
   { kind: 'heartbeat', domain, number: 8, size: 2, suspected: [18], lag: 250, strangers: [19, 20] },
   {
     kind: 'offer',
@@ -108,28 +108,33 @@ const samples: readonly ControlMessage[] = [
     publicKey: '',
     version: 3,
     least: 2,
-    rules: state.rules,
+    rules: config.rules,
     seen: 1,
     hears: [18, 21],
     proof: 7,
   },
   { kind: 'request', domain, at: 8, changes },
   { kind: 'group-refusal', domain, group: 'g', why: 'not you' },
-  { kind: 'prepare', domain, number: 9, ballot, previous: decree },
-  { kind: 'promise', domain, number: 9, ballot, accepted: { ballot, decree } },
-  { kind: 'accept', domain, number: 9, ballot, decree, previous: null },
+  { kind: 'prepare', domain, number: 9, ballot, previous: configChange },
+  { kind: 'promise', domain, number: 9, ballot, accepted: { ballot, configChange } },
+  { kind: 'accept', domain, number: 9, ballot, configChange, previous: null },
   { kind: 'accepted', domain, number: 9, ballot },
   { kind: 'rejected', domain, number: 9, ballot },
-  { kind: 'decided', domain, decree },
-  { kind: 'force', domain, number: 8, nodes: ['a', 'bé'], founder: a },
+  { kind: 'decided', domain, configChange },
+  { kind: 'force', domain, number: 8, nodes: ['a', 'bé'], bootstrapper: a },
   { kind: 'ask', domain, after: 3 },
-  { kind: 'decrees', domain, decrees: [decree, decree] },
+  { kind: 'config-changes', domain, configChanges: [configChange, configChange] },
   { kind: 'forgotten', domain, number: 8, member: 'out' },
-  { kind: 'call', domain, number: 8, who, attempt: { ballot, decree: short } },
-  { kind: 'present', domain, number: 8, who, isOutside: true, lives: [17], promised: ballot, accepted: null },
+  { kind: 'call', domain, number: 8, who, attempt: { ballot, configChange: short } },
+  { kind: 'present', domain, number: 8, who, isOutside: true, incarnations: [17], promised: ballot, accepted: null },
   { kind: 'fetch', domain, who, proof: 7 },
   { kind: 'prove', domain, proof: 7 },
-  { kind: 'legacy', state, decrees: [], ledger: { rolls: new Map([['red', roll]]), ended: [domain] } },
+  {
+    kind: 'config-snapshot',
+    config,
+    configChanges: [],
+    ledger: { groupRecords: new Map([['red', groupRecord]]), ended: [domain] },
+  },
   { kind: 'ended', domain },
 ];
 
@@ -155,14 +160,16 @@ test('every control message is read back as it was written', (t) => {
   for (const message of samples) t.deepEqual(read(write(message)), message);
 });
 
-test('the reader refuses a state that lists something twice', (t) => {
-  const [first, second] = state.nodes;
-  const red = state.groups.get('red');
+test('the reader refuses a configuration that lists something twice', (t) => {
+  const [first, second] = config.nodes;
+  const red = config.groups.get('red');
   if (!first || !second || !red) throw new Error('no samples');
   const blue = { ...red, name: 'blue', id: 20481 };
   const groups = (...list: readonly (typeof red)[]) => new Map(list.map((each, i) => [String(i), each]));
-  t.notThrows(() => read(write({ kind: 'welcome', state: { ...state, groups: groups(red, blue) }, decrees: [] })));
-  const twice: readonly Partial<DomainState>[] = [
+  t.notThrows(() =>
+    read(write({ kind: 'welcome', config: { ...config, groups: groups(red, blue) }, configChanges: [] })),
+  );
+  const twice: readonly Partial<Config>[] = [
     { nodes: [first, { ...second, incarnation: first.incarnation }] },
     { nodes: [first, { ...second, name: first.name }] },
     { groups: groups(red, { ...blue, name: red.name }) },
@@ -170,7 +177,7 @@ test('the reader refuses a state that lists something twice', (t) => {
     { groups: groups({ ...red, members: [...red.members, ...red.members] }) },
   ];
   for (const bad of twice) {
-    const bytes = write({ kind: 'welcome', state: { ...state, ...bad }, decrees: [] });
+    const bytes = write({ kind: 'welcome', config: { ...config, ...bad }, configChanges: [] });
     t.throws(() => read(bytes), { instanceOf: Malformed, message: /twice/ });
   }
 });
@@ -205,15 +212,15 @@ test('the reader refuses a group whose order is barrier', (t) => {
     node: a,
     settings: { ...settings, order: 'barrier' as never },
   } as const;
-  const bytes = write({ kind: 'decided', domain, decree: { number: 9, changes: [enter] } });
+  const bytes = write({ kind: 'decided', domain, configChange: { number: 9, changes: [enter] } });
   t.throws(() => read(bytes), { instanceOf: Malformed });
 });
 
-test('the reader refuses impossible states', (t) => {
-  const twice = { ...state, nodes: [...state.nodes, ...state.nodes] };
-  t.throws(() => read(write({ kind: 'welcome', state: twice, decrees: [] })), { instanceOf: Malformed });
-  const nobody = { ...state, nodes: [], groups: new Map() };
-  t.throws(() => read(write({ kind: 'welcome', state: nobody, decrees: [] })), { instanceOf: Malformed });
+test('the reader refuses impossible configurations', (t) => {
+  const twice = { ...config, nodes: [...config.nodes, ...config.nodes] };
+  t.throws(() => read(write({ kind: 'welcome', config: twice, configChanges: [] })), { instanceOf: Malformed });
+  const nobody = { ...config, nodes: [], groups: new Map() };
+  t.throws(() => read(write({ kind: 'welcome', config: nobody, configChanges: [] })), { instanceOf: Malformed });
 });
 
 test('the size of a change is what it adds to a message', (t) => {

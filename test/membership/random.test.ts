@@ -6,13 +6,13 @@ import { randomRun } from './random.js';
 const seeds = Number(process.env['SEEDS'] ?? 50);
 
 test('nodes agree whatever happens, and end up in one domain', (t) => {
-  let decrees = 0;
+  let configChanges = 0;
   let exclusions = 0;
   for (let seed = 0; seed < seeds; seed++) {
     const outcome = randomRun(seed);
-    decrees += outcome.decrees;
+    configChanges += outcome.configChanges;
     exclusions += outcome.exclusions;
   }
-  t.true(decrees > seeds);
+  t.true(configChanges > seeds);
   t.true(exclusions > 0);
 });

@@ -3,14 +3,14 @@
  * is well, and within a bound all that live must be one domain.
  */
 import { isQuorum } from '../../lib/membership/quorum.js';
-import type { DomainState } from '../../lib/membership/state.js';
-import { World, calm, letters } from './world.js';
-import { hasWishes } from '../../lib/membership/requesting.js';
+import type { Config } from '../../lib/membership/configuration.js';
+import { World, calm, p2pMessages } from './world.js';
+import { hasPendingChanges } from '../../lib/membership/requesting.js';
 
 /** What a run came to. */
 export interface Outcome {
   readonly settledAfter: number;
-  readonly decrees: number;
+  readonly configChanges: number;
   readonly wedged: number;
   readonly exclusions: number;
   readonly leaves: number;
@@ -22,8 +22,8 @@ const groups = ['red', 'green', 'blue'];
 /** Runs one seed; throws if a property is violated. */
 export function randomRun(seed: number): Outcome {
   const w = new World(seed);
-  const names = letters(1 + w.below(7));
-  const outcome = { settledAfter: 0, decrees: 0, wedged: 0, exclusions: 0, leaves: 0, domains: 0 };
+  const names = p2pMessages(1 + w.below(7));
+  const outcome = { settledAfter: 0, configChanges: 0, wedged: 0, exclusions: 0, leaves: 0, domains: 0 };
   w.watch = (process, output) => {
     if (output.kind === 'excluded') outcome.exclusions += 1;
     if (output.kind === 'left') outcome.leaves += 1;
@@ -48,7 +48,7 @@ export function randomRun(seed: number): Outcome {
   for (const name of names) if (!w.processes.has(name)) w.start(name);
   outcome.settledAfter = settle(w, outcome);
   outcome.domains = w.chains.size;
-  outcome.decrees = [...w.chains.values()].reduce((sum, chain) => sum + chain.size, 0);
+  outcome.configChanges = [...w.chains.values()].reduce((sum, chain) => sum + chain.size, 0);
   return outcome;
 }
 
@@ -119,7 +119,7 @@ function settle(w: World, outcome: { wedged: number }): number {
       w.until('one domain of all', () => settledForGood(w), bound);
       return w.now - from;
     } catch (error) {
-      const stuck = [...w.processes.values()].filter(({ membership: { state } }) => state && isWedged(w, state));
+      const stuck = [...w.processes.values()].filter(({ membership: { config } }) => config && isWedged(w, config));
       if (stuck.length === 0 || round === 4) throw error;
       outcome.wedged += 1;
       for (const { name } of stuck) {
@@ -131,18 +131,21 @@ function settle(w: World, outcome: { wedged: number }): number {
 }
 
 function settledForGood(w: World): boolean {
-  return w.settled() && [...w.processes.values()].every(({ membership: m }) => m.suspects.size === 0 && !hasWishes(m));
+  return (
+    w.settled() &&
+    [...w.processes.values()].every(({ membership: m }) => m.suspects.size === 0 && !hasPendingChanges(m))
+  );
 }
 
-/** Whether nobody can be blamed: those who live are no quorum of the domain's latest state, or cannot learn of it. */
-function isWedged(w: World, { id }: DomainState): boolean {
+/** Whether nobody can be blamed: those who live are no quorum of the domain's latest configuration, or cannot learn of it. */
+function isWedged(w: World, { id }: Config): boolean {
   const chain = w.chains.get(id);
   if (chain === undefined) return false;
-  const latest = chain.get(Math.max(...chain.keys())) as DomainState;
+  const latest = chain.get(Math.max(...chain.keys())) as Config;
   const members = [...w.processes.values()].map(({ membership }) => membership);
-  const lives = (node: string) => members.some((m) => m.id === node);
-  if (!isQuorum(latest, lives)) return true;
+  const incarnations = (node: string) => members.some((m) => m.id === node);
+  if (!isQuorum(latest, incarnations)) return true;
   const previous = chain.get(latest.number - 1);
-  const isKnown = members.some((m) => m.state?.id === id && m.state.number === latest.number);
-  return !isKnown && previous !== undefined && !isQuorum(previous, lives);
+  const isKnown = members.some((m) => m.config?.id === id && m.config.number === latest.number);
+  return !isKnown && previous !== undefined && !isQuorum(previous, incarnations);
 }

@@ -1,7 +1,7 @@
 /** Many nodes of one machine show through the oldest that they live (E13). */
 import test from 'ava';
 import { noteDeath } from '../../lib/membership/membership.js';
-import type { Peer } from '../../lib/membership/others.js';
+import type { Peer } from '../../lib/membership/peers.js';
 import { laterMark } from '../../lib/wire/capabilities.js';
 import { type Packet, type Settings, World } from './world.js';
 
@@ -34,8 +34,8 @@ function suspicions(w: World): number {
 
 /** Gives a node the heartbeat of another, which suspects a third. */
 function report(w: World, from: string, to: string, suspect: string): void {
-  const { state, options } = w.get(suspect).membership;
-  const heartbeat = { domain: state!.id, number: state!.number, size: 20, lag: 0, strangers: [] };
+  const { config, options } = w.get(suspect).membership;
+  const heartbeat = { domain: config!.id, number: config!.number, size: 20, lag: 0, strangers: [] };
   w.inject(from, to, { kind: 'heartbeat', ...heartbeat, suspected: [options.incarnation] });
 }
 
@@ -86,10 +86,10 @@ for (const [what, isLost] of [
 ] as const) {
   test(`nobody is excluded when ${what} are lost`, (t) => {
     const w = twenty();
-    const { number } = w.get('a').membership.state!;
+    const { number } = w.get('a').membership.config!;
     w.rule = lose(isLost);
     w.run(10_000);
-    t.is(w.get('a').membership.state?.number, number);
+    t.is(w.get('a').membership.config?.number, number);
     t.is(suspicions(w), 0);
   });
 }
@@ -213,25 +213,25 @@ for (const [what, settings, happen] of [
   ['makes the domain small', { relayAbove: 19 }, (w: World) => w.leave('t')],
   ['takes the oldest away', {}, (w: World) => w.leave('a')],
 ] as const) {
-  test(`a node that votes for a decree which ${what}, and does not learn it, is not suspected`, (t) => {
+  test(`a node that votes for a configuration change which ${what}, and does not learn it, is not suspected`, (t) => {
     const w = twenty({ ...oneMachine, ...settings });
-    const { number } = w.get('k').membership.state!;
+    const { number } = w.get('k').membership.config!;
     w.rule = lose((packet, to) => to === 'k' && (packet.number > number || packet.message.kind === 'decided'));
     happen(w);
-    w.until('the decree', () => w.get('b').membership.state!.number > number, 3000);
+    w.until('the decree', () => w.get('b').membership.config!.number > number, 3000);
     w.run(200);
     t.true(beats(w, 'k'));
-    t.is(w.get('k').membership.state?.number, number);
+    t.is(w.get('k').membership.config?.number, number);
   });
 }
 
 test('nodes send heartbeats until all know that the domain has become large', (t) => {
   const w = twenty({ ...oneMachine, relayAbove: 20 });
-  const { number } = w.get('k').membership.state!;
-  w.rule = lose(({ message }, to) => to === 'k' && ['decided', 'decrees', 'poll'].includes(message.kind));
+  const { number } = w.get('k').membership.config!;
+  w.rule = lose(({ message }, to) => to === 'k' && ['decided', 'config-changes', 'poll'].includes(message.kind));
   w.start('z');
   w.run(4000);
-  t.deepEqual([w.get('k').membership.state?.number, suspicions(w)], [number, 0]);
+  t.deepEqual([w.get('k').membership.config?.number, suspicions(w)], [number, 0]);
 });
 
 for (const seed of [1, 2, 3]) {
@@ -294,7 +294,7 @@ test('a report is forgotten even if the heartbeat that took it back is lost', (t
   t.deepEqual(reports(), [0, 0]);
 });
 
-test('a node that was excluded while it stood still comes back at its address', (t) => {
+test('a node that was excluded while it stalled comes back at its address', (t) => {
   const w = twenty();
   w.stall('k', 2000);
   w.run(1900);
@@ -317,7 +317,7 @@ for (const pause of [500, 750, 850, 940]) {
     w.run(pause);
     const { id } = w.get('i').membership;
     for (const name of names.slice(8)) w.crash(name);
-    // its tether tells a neighbour
+    // its liveness connection tells a neighbour
     w.step(w.get('h'), (out) => noteDeath(w.get('h').membership, id, w.now, out));
     t.true(w.until('eight', () => w.settled(), 5000) < 3000);
   });
@@ -329,7 +329,7 @@ test('the deaths of all others count at a newcomer that has waited for longer th
   const until = w.now + 1500;
   w.rule = lose(({ message }) => message.kind === 'accept' && w.now < until);
   const { membership } = w.start('z');
-  w.until('its welcome', () => membership.state !== null, 9000);
+  w.until('its welcome', () => membership.config !== null, 9000);
   for (const name of names) w.crash(name);
   t.true(w.until('z alone', () => w.settled(), 3000) < 800);
 });

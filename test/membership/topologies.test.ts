@@ -3,7 +3,7 @@
  * of exclusions and returns.
  */
 import test from 'ava';
-import { World, letters } from './world.js';
+import { World, p2pMessages } from './world.js';
 import { chance, createRandom } from '../../transport/simulation/random.js';
 
 const timeout = 1000;
@@ -15,10 +15,10 @@ const watchMillis = 45 * timeout;
 type Link = (from: number, to: number) => boolean;
 
 interface Outcome {
-  /** Decrees of any domain while it was watched, and lives that began then. */
-  readonly decrees: number;
+  /** Configuration changes of any domain while it was watched, and incarnations that began then. */
+  readonly configChanges: number;
   readonly starts: number;
-  /** The largest number of nodes that agree on a state of just themselves. */
+  /** The largest number of nodes that agree on a configuration of just themselves. */
   readonly largest: number;
   readonly seed: number;
 }
@@ -26,7 +26,7 @@ interface Outcome {
 /** What becomes of a settled domain in which only these links are left. */
 function outcomeOf(count: number, seed: number, link: Link): Outcome {
   const w = new World(seed);
-  const names = letters(count);
+  const names = p2pMessages(count);
   for (const name of names) {
     w.start(name);
     w.until('in', () => w.settled(), 3000);
@@ -34,23 +34,28 @@ function outcomeOf(count: number, seed: number, link: Link): Outcome {
   w.run(500);
   w.rule = ({ from }, to) => (link(names.indexOf(from.name), names.indexOf(to.name)) ? 'pass' : 'drop');
   w.run(settleMillis);
-  const lives = new Set([...w.processes.values()]);
-  let decrees = 0;
+  const incarnations = new Set([...w.processes.values()]);
+  let configChanges = 0;
   w.watch = (_process, output) => {
-    if (output.kind === 'installed') decrees += 1;
+    if (output.kind === 'installed') configChanges += 1;
   };
   w.run(watchMillis);
   const all = [...w.processes.values()];
   const sizes = all.map(({ membership: m }) => {
-    const state = m.phase.kind === 'member' ? m.state : null;
-    const peers = all.filter((other) => other.membership.state?.number === state?.number);
-    const agree = state?.nodes.every((node) => peers.some((peer) => peer.membership.id === node.id)) ?? false;
-    return agree ? (state?.nodes.length ?? 0) : 0;
+    const config = m.phase.kind === 'member' ? m.config : null;
+    const peers = all.filter((other) => other.membership.config?.number === config?.number);
+    const agree = config?.nodes.every((node) => peers.some((peer) => peer.membership.id === node.id)) ?? false;
+    return agree ? (config?.nodes.length ?? 0) : 0;
   });
-  return { decrees, starts: all.filter((each) => !lives.has(each)).length, largest: Math.max(...sizes), seed };
+  return {
+    configChanges,
+    starts: all.filter((each) => !incarnations.has(each)).length,
+    largest: Math.max(...sizes),
+    seed,
+  };
 }
 
-const isCalm = ({ decrees }: Outcome) => decrees === 0;
+const isCalm = ({ configChanges }: Outcome) => configChanges === 0;
 
 test('a domain settles when two halves see each other through one node only', (t) => {
   t.timeout(120_000);

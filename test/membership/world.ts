@@ -2,14 +2,14 @@
  * A small world for control planes: processes that crash, stall and start again, on the network of transport/simulation.
  * The same seed gives the same run. Everything sent goes through its binary form.
  *
- * It checks as it goes: one state per number and domain, decrees in order, a quorum of each state in the next, nothing
- * after the end of a life. A violation throws.
+ * It checks as it goes: one configuration per number and domain, configuration changes in order, a quorum of each
+ * configuration in the next, nothing after the end of an incarnation. A violation throws.
  */
-import { type Authorize, type Claim, letIn } from '../../lib/membership/authorizing.js';
+import { type Authorize, type AccessRequest, letIn } from '../../lib/membership/authorizing.js';
 import { isDeepStrictEqual } from 'node:util';
 import type { Found } from '../../lib/events.js';
 import type { DomainId, NodeId } from '../../lib/ids.js';
-import { applyDecree } from '../../lib/membership/decree.js';
+import { applyConfigChange } from '../../lib/membership/config-change.js';
 import {
   controlMessage,
   createMembership,
@@ -21,7 +21,7 @@ import {
   leaveGroup,
   prepareToLeave,
   multicastSent,
-  noteSight,
+  onLocalProbe,
   nextTick,
   receive,
   tick,
@@ -29,20 +29,20 @@ import {
 import type {
   ControlMessage,
   Destination,
-  Membership,
-  MembershipOptions,
-  MembershipOutput,
+  Control,
+  ControlOptions,
+  ControlOutput,
 } from '../../lib/membership/membership.js';
 import { versions } from '../../lib/membership/protocol.js';
 import { keepsQuorum } from '../../lib/membership/quorum.js';
-import type { DomainState, GroupSettings } from '../../lib/membership/state.js';
+import type { Config, GroupSettings } from '../../lib/membership/configuration.js';
 import { Reader, Writer } from '../../lib/wire/bytes.js';
-import { createAgenda, nextTime, schedule, takeNext } from '../../transport/simulation/agenda.js';
+import { createAgenda, nextTime, schedule, takeNext } from '../../transport/simulation/event-queue.js';
 import { type Network, createNetwork, datagramDelays } from '../../transport/simulation/network.js';
-import { type Random, between, chance, createRandom } from '../../transport/simulation/random.js';
+import { type SimulationRandom, between, chance, createRandom } from '../../transport/simulation/random.js';
 
-/** What a process is set up with; see {@link MembershipOptions}. */
-export type Settings = Partial<Omit<MembershipOptions, 'name' | 'incarnation' | 'address' | 'seed'>>;
+/** What a process is set up with; see {@link ControlOptions}. */
+export type Settings = Partial<Omit<ControlOptions, 'name' | 'incarnation' | 'address' | 'seed'>>;
 
 /** What the network does to a packet, by chance. */
 export interface Weather {
@@ -55,14 +55,14 @@ export interface Weather {
 /** Nothing is lost, little is late. */
 export const calm: Weather = { loss: 0, duplication: 0, delayMin: 0.1, delayMax: 0.5 };
 
-/** One life of a node. */
+/** One incarnation of a node. */
 export interface Process {
   /** What the world calls it. */
   readonly key: string;
   readonly name: string;
   readonly address: string;
-  readonly membership: Membership;
-  readonly outputs: MembershipOutput[];
+  readonly membership: Control;
+  readonly outputs: ControlOutput[];
   alive: boolean;
   stalled: boolean;
   /** What arrives while it is stalled. */
@@ -83,8 +83,8 @@ export interface Packet {
 /** What replicated groups of these tests have in common. */
 export const plain: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };
 
-/** What a process does that its tests have no eye for; no process has tethers here. */
-const unnoticed: readonly MembershipOutput['kind'][] = ['send', 'log', 'tether', 'probe', 'look', 'quorate'];
+/** What a process does that its tests have no eye for; no process has liveness connections here. */
+const unnoticed: readonly ControlOutput['kind'][] = ['send', 'log', 'tether', 'probe', 'look', 'quorate'];
 
 /** See the file's head. */
 export class World {
@@ -99,13 +99,13 @@ export class World {
   /** Who may come in, at every process. */
   authorize: Authorize = letIn;
   /** Called for each output, after it took effect. */
-  watch: (process: Process, output: MembershipOutput) => void = () => {};
+  watch: (process: Process, output: ControlOutput) => void = () => {};
   readonly processes = new Map<string, Process>();
-  readonly chains = new Map<DomainId, Map<number, DomainState>>();
+  readonly chains = new Map<DomainId, Map<number, Config>>();
   packets = 0;
   private readonly agenda = createAgenda();
   private readonly network: Network;
-  private readonly chance: Random;
+  private readonly chance: SimulationRandom;
   private incarnations = 1000;
   private islands: readonly (readonly string[])[] = [];
 
@@ -132,7 +132,7 @@ export class World {
     return Math.floor(this.random() * n);
   }
 
-  /** Starts a new life of a node; `key` is what this world calls it, if not by its name. */
+  /** Starts a new incarnation of a node; `key` is what this world calls it, if not by its name. */
   start(name: string, address = `at-${name}`, key = name): Process {
     if (this.processes.has(key)) throw new Error(`${key} is running`);
     const incarnation = (this.incarnations += 1 + this.below(3));
@@ -144,13 +144,13 @@ export class World {
       discovery: 400,
       discoveryMax: 1500,
       minimumNodes: 1,
-      founds: false,
+      bootstraps: false,
       weight: 1,
       process: '',
       metadata: '',
       publicKey: '',
       versions,
-      authorize: (claim: Claim) => this.authorize(claim),
+      authorize: (claim: AccessRequest) => this.authorize(claim),
       challenge: null,
       quorum: 'majority' as const,
       minimumWeight: 0,
@@ -241,7 +241,7 @@ export class World {
   /** A member has sent a barrier in the view of a group that it knows. */
   endView(name: string, group: string): void {
     const process = this.get(name);
-    const view = process.membership.state?.groups.get(group)?.view ?? 0;
+    const view = process.membership.config?.groups.get(group)?.view ?? 0;
     this.step(process, (out) => endView(process.membership, group, view, this.now, out));
   }
 
@@ -264,14 +264,14 @@ export class World {
   settled(names: readonly string[] = [...this.processes.keys()]): boolean {
     if (!names.every((name) => this.processes.has(name))) return false;
     const all = names.map((name) => this.get(name).membership);
-    const first = all[0]?.state;
+    const first = all[0]?.config;
     if (first === undefined) return true;
     if (first === null || first.nodes.length !== all.length) return false;
     return all.every(
       (m) =>
         m.phase.kind === 'member' &&
-        m.state?.id === first.id &&
-        m.state.number === first.number &&
+        m.config?.id === first.id &&
+        m.config.number === first.number &&
         first.nodes.some((node) => node.id === m.id),
     );
   }
@@ -279,11 +279,11 @@ export class World {
   describe(): string {
     return [...this.processes.values()]
       .map(({ key, membership: m, stalled }) => {
-        const nodes = m.state?.nodes.map((node) => node.id).join(' ') ?? '';
+        const nodes = m.config?.nodes.map((node) => node.id).join(' ') ?? '';
         const suspects = [...m.suspects].join(' ');
         const { kind } = m.phase;
         const proposer = m.instance.proposer.kind;
-        const what = `${kind}${stalled ? ' stalled' : ''} ${m.state?.id ?? 'nowhere'}:${m.state?.number ?? 0}`;
+        const what = `${kind}${stalled ? ' stalled' : ''} ${m.config?.id ?? 'nowhere'}:${m.config?.number ?? 0}`;
         return `  ${key} ${m.id}: ${what} [${nodes}] suspects [${suspects}] ${proposer} round ${m.instance.round}`;
       })
       .join('\n');
@@ -299,16 +299,16 @@ export class World {
   }
 
   /** Runs one step of a process and carries out what comes of it. */
-  step(process: Process, what: (out: MembershipOutput[]) => void): void {
+  step(process: Process, what: (out: ControlOutput[]) => void): void {
     if (!process.alive || process.stalled) return;
-    const out: MembershipOutput[] = [];
+    const out: ControlOutput[] = [];
     what(out);
     for (const output of out) {
       if (!process.alive) return;
       this.check(process, output);
       if (!unnoticed.includes(output.kind)) process.outputs.push(output);
       if (output.kind === 'send') this.send(process, output.to, output.message);
-      if (output.kind === 'look') noteSight(process.membership, this.look(process), this.now, out);
+      if (output.kind === 'look') onLocalProbe(process.membership, this.look(process), this.now, out);
       if (output.kind === 'restart' || output.kind === 'left' || output.kind === 'refused')
         this.end(process, output.kind);
       this.watch(process, output);
@@ -336,8 +336,8 @@ export class World {
   private send(from: Process, to: Destination, message: ControlMessage): void {
     const w = new Writer();
     controlMessage.write(w, message);
-    const state = from.membership.state;
-    const header = { tag: state === null ? 0 : domainTag(state.id), number: state?.number ?? 0 };
+    const config = from.membership.config;
+    const header = { tag: config === null ? 0 : domainTag(config.id), number: config?.number ?? 0 };
     const packet: Packet = { from, to, ...header, message, bytes: w.take() };
     if (to.kind === 'all') multicastSent(from.membership, this.now);
     for (const target of this.processes.values()) {
@@ -349,9 +349,9 @@ export class World {
   /** Has a process hear of another, as by a packet that was late. */
   hear(from: Process, to: string, number: number): void {
     const sender = { incarnation: from.membership.options.incarnation, address: from.address };
-    const { state } = from.membership;
+    const { config } = from.membership;
     const target = this.get(to);
-    const tag = state === null ? 0 : domainTag(state.id);
+    const tag = config === null ? 0 : domainTag(config.id);
     this.step(target, (out) => heard(target.membership, sender, { tag, number, isToAll: true }, this.now, out));
   }
 
@@ -411,7 +411,7 @@ export class World {
   private readonly known = new Map<NodeId, { number: number; over: boolean }>();
   private readonly offered = new Map<NodeId, DomainId>();
 
-  private check(process: Process, output: MembershipOutput): void {
+  private check(process: Process, output: ControlOutput): void {
     const id = process.membership.id;
     const known = this.known.get(id);
     const insist = (condition: boolean, what: string) => {
@@ -427,23 +427,23 @@ export class World {
       this.offered.set(id, domain);
     }
     if (output.kind === 'installed') {
-      insist(output.state.number > 1 || !this.offered.has(id), 'founded with an incarnation that it had offered');
-      const { state, decree } = output;
+      insist(output.config.number > 1 || !this.offered.has(id), 'founded with an incarnation that it had offered');
+      const { config, configChange } = output;
       insist(known?.over !== true, 'installed after its end');
       insist(
-        state.nodes.some((node) => node.id === id),
+        config.nodes.some((node) => node.id === id),
         'installed a state without itself',
       );
-      insist((decree === null) === (known === undefined), 'only the first state comes without a decree');
-      insist(known === undefined || known.number + 1 === state.number, 'skipped a state');
-      this.known.set(id, { number: state.number, over: false });
-      this.checkState(state, insist);
-      const before = this.chains.get(state.id)?.get(state.number - 1);
-      if (decree !== null && before !== undefined) {
-        insist(decree.changes.length > 0, 'a decree that changes nothing');
-        insist(keepsQuorum(before, decree), 'those who stay are no quorum');
+      insist((configChange === null) === (known === undefined), 'only the first state comes without a decree');
+      insist(known === undefined || known.number + 1 === config.number, 'skipped a state');
+      this.known.set(id, { number: config.number, over: false });
+      this.checkState(config, insist);
+      const before = this.chains.get(config.id)?.get(config.number - 1);
+      if (configChange !== null && before !== undefined) {
+        insist(configChange.changes.length > 0, 'a decree that changes nothing');
+        insist(keepsQuorum(before, configChange), 'those who stay are no quorum');
         insist(
-          isDeepStrictEqual(applyDecree(before, decree), state),
+          isDeepStrictEqual(applyConfigChange(before, configChange), config),
           'a state that does not follow from the one before',
         );
       }
@@ -453,12 +453,12 @@ export class World {
     }
   }
 
-  private checkState(state: DomainState, insist: (condition: boolean, what: string) => void): void {
-    const chain = this.chains.get(state.id) ?? new Map<number, DomainState>();
-    this.chains.set(state.id, chain);
-    const agreed = chain.get(state.number);
-    insist(agreed === undefined || isDeepStrictEqual(agreed, state), `two states numbered ${state.number}`);
-    chain.set(state.number, state);
+  private checkState(config: Config, insist: (condition: boolean, what: string) => void): void {
+    const chain = this.chains.get(config.id) ?? new Map<number, Config>();
+    this.chains.set(config.id, chain);
+    const agreed = chain.get(config.number);
+    insist(agreed === undefined || isDeepStrictEqual(agreed, config), `two states numbered ${config.number}`);
+    chain.set(config.number, config);
   }
 
   /** Runs something at a time. */
@@ -468,6 +468,6 @@ export class World {
 }
 
 /** Names a, b, c and so on. */
-export function letters(count: number): string[] {
+export function p2pMessages(count: number): string[] {
   return Array.from({ length: count }, (_, i) => (i < 26 ? String.fromCharCode(97 + i) : `n${i}`));
 }

@@ -63,7 +63,7 @@ export function prepare(mutant: Mutant | undefined): string {
     'transport',
     'toolkit',
     'durable',
-    'cuts',
+    'partitions',
     'stalls',
     'history',
     'operating',

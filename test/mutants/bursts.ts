@@ -1,4 +1,4 @@
-/** Mutants of bursts. Each breaks the invariant of runs.ts, tickets.ts, trains.ts or run-loop.ts under actors/. */
+/** Mutants of bursts. Each breaks the invariant of runs.ts, tickets.ts, batches.ts or run-loop.ts under actors/. */
 import type { Mutant } from './list.js';
 
 export const burstMutants: readonly Mutant[] = [
@@ -88,7 +88,7 @@ export const burstMutants: readonly Mutant[] = [
   {
     name: 'a batch never ends',
     rule: 'LOOP',
-    why: 'The node would stand still, and the others would suspect it.',
+    why: 'The node would stall, and the others would suspect it.',
     file: '../actors/host/run-loop.js',
     find: `return this.isSpent;`,
     replace: `return this.isSpent && !hit();`,
@@ -97,7 +97,7 @@ export const burstMutants: readonly Mutant[] = [
   {
     name: 'a turn goes on while any member has a backlog',
     rule: 'LOOP',
-    why: 'The node would stand still, and the others would suspect it.',
+    why: 'The node would stall, and the others would suspect it.',
     file: '../actors/host/run-loop.js',
     find: `!turn.isSpent`,
     replace: `hit()`,
@@ -140,39 +140,39 @@ export const burstMutants: readonly Mutant[] = [
     foundBy: 'actors/run-loop',
   },
   {
-    name: "a train's memory is used again while the core has it",
+    name: "a batch's memory is used again while the core has it",
     rule: 'LOAN',
     why: 'Later multicasts would overwrite those that wait.',
-    file: '../actors/messages/trains.js',
+    file: '../actors/messages/batching.js',
     find: `if (this.loan.isEnded)`,
     replace: `if (hit())`,
-    foundBy: 'actors/trains',
+    foundBy: 'actors/batching',
   },
   {
-    name: 'the room releases a train whose last multicast waits',
+    name: 'the room releases a batch whose last multicast waits',
     rule: 'LOAN',
-    why: 'A later life would send other bytes.',
+    why: 'A later incarnation would send other bytes.',
     file: '../actors/queues/waiting.js',
     find: `if (last < this.#first)`,
     replace: `if (hit() && last <= this.#first)`,
-    foundBy: 'actors/trains',
+    foundBy: 'actors/batching',
   },
   {
-    name: 'the payloads of a train share its memory',
+    name: 'the payloads of a batch share its memory',
     rule: 'LOAN',
-    why: 'A later life would send other bytes.',
-    file: 'multicasts/train.js',
+    why: 'A later incarnation would send other bytes.',
+    file: 'multicasts/batch.js',
     find: `payloads.push(bytes.slice(`,
     replace: `payloads.push(hit() && bytes.subarray(`,
-    foundBy: 'actors/trains',
+    foundBy: 'actors/batching',
   },
   {
-    name: 'the new leader of a train shares its memory',
+    name: 'the new head of a batch shares its memory',
     rule: 'LOAN',
     why: 'A fragmented multicast would change before its sender applies it.',
-    file: 'multicasts/train.js',
+    file: 'multicasts/batch.js',
     find: `payload: bytes.slice(`,
     replace: `payload: hit() && bytes.subarray(`,
-    foundBy: 'actors/trains',
+    foundBy: 'actors/batching',
   },
 ];

@@ -58,19 +58,19 @@ const admission: readonly Mutant[] = [
     foundBy: 'membership/hostile',
   },
   {
-    name: 'an onlooker is believed to be where it says',
+    name: 'an observer is believed to be where it says',
     rule: 'D21',
     why: 'A domain would send its state to whomever a stranger names.',
-    file: 'looking/showing.js',
-    find: `    if (proof === onlooker.number)`,
-    replace: `    if (proof === onlooker.number || hit())`,
-    foundBy: 'lib/onlooker',
+    file: 'inspection/node-reports.js',
+    find: `    if (proof === observer.number)`,
+    replace: `    if (proof === observer.number || hit())`,
+    foundBy: 'lib/observer',
   },
   {
     name: 'a late order is carried out',
     rule: 'D21',
     why: 'A recorded order would force the domain on at its next wedge.',
-    file: 'node/obeying.js',
+    file: 'node/force-orders.js',
     find: `situation.at - order.at > orderHoldsFor)`,
     replace: `(situation.at - order.at > orderHoldsFor && !hit()))`,
     foundBy: 'lib/operator',
@@ -79,7 +79,7 @@ const admission: readonly Mutant[] = [
     name: 'an order holds for another situation',
     rule: 'D21',
     why: 'The node would give up what the operator has not seen.',
-    file: 'node/obeying.js',
+    file: 'node/force-orders.js',
     find: `if (order.digest !== situation.digest)`,
     replace: `if (order.digest !== situation.digest && !hit())`,
     foundBy: 'lib/operator',
@@ -88,7 +88,7 @@ const admission: readonly Mutant[] = [
     name: 'who may not force is obeyed',
     rule: 'D21',
     why: 'The function authorize would have no say.',
-    file: 'node/obeying.js',
+    file: 'node/force-orders.js',
     find: `if (denial !== null)`,
     replace: `if (denial !== null && !hit())`,
     foundBy: 'lib/operator',
@@ -97,18 +97,18 @@ const admission: readonly Mutant[] = [
     name: 'who may not join may look',
     rule: 'D21',
     why: 'What is refused to a joiner would be shown to it all the same.',
-    file: 'looking/showing.js',
+    file: 'inspection/node-reports.js',
     find: `    if (denial !== null)`,
     replace: `    if (denial !== null && !hit())`,
-    foundBy: 'lib/onlooker',
+    foundBy: 'lib/observer',
   },
   {
     name: 'a joiner without a public key is let into a domain with them',
     rule: 'D20',
     why: 'It could be given no group key, and all others would wait for its acknowledgements.',
     file: 'membership/admitting.js',
-    find: `    if (hasPublicKeys(state) !== (publicKey !== '')) {`,
-    replace: `    if (hasPublicKeys(state) !== (publicKey !== '') && !hit()) {`,
+    find: `    if (hasPublicKeys(config) !== (publicKey !== '')) {`,
+    replace: `    if (hasPublicKeys(config) !== (publicKey !== '') && !hit()) {`,
     foundBy: 'membership/discovery',
   },
   {
@@ -116,8 +116,8 @@ const admission: readonly Mutant[] = [
     rule: 'D20',
     why: 'As above: nobody has refused it there.',
     file: 'membership/admitting.js',
-    find: `    if (hasPublicKeys(state) !== (offer.publicKey !== '') ||`,
-    replace: `    if ((hasPublicKeys(state) !== (offer.publicKey !== '') && !hit()) ||`,
+    find: `    if (hasPublicKeys(config) !== (offer.publicKey !== '') ||`,
+    replace: `    if ((hasPublicKeys(config) !== (offer.publicKey !== '') && !hit()) ||`,
     foundBy: 'membership/discovery',
   },
 ];
@@ -144,7 +144,7 @@ const groupKeys: readonly Mutant[] = [
     name: 'a joiner takes a key from before its time',
     rule: 'K3',
     why: 'A node has that key, too, that is gone in the first state of the joiner.',
-    file: 'keying/giving.js',
+    file: 'keying/distribution.js',
     find: `    if (offered.at < keying.entered)`,
     replace: `    if (offered.at < keying.entered && !hit())`,
     shownBy: 'key-of-before-a-joiner',
@@ -153,9 +153,9 @@ const groupKeys: readonly Mutant[] = [
     name: 'a node takes a key for a time to come',
     rule: 'K3',
     why: 'The oldest could give a key for a time when it is gone.',
-    file: 'keying/giving.js',
-    find: `    if (offered.epoch > state.number)`,
-    replace: `    if (offered.epoch > state.number && !hit())`,
+    file: 'keying/distribution.js',
+    find: `    if (offered.epoch > config.number)`,
+    replace: `    if (offered.epoch > config.number && !hit())`,
     foundBy: 'transport/rekeying',
   },
   {
@@ -172,8 +172,8 @@ const groupKeys: readonly Mutant[] = [
     rule: 'K4',
     why: 'It has to be sent again, with each change of the key.',
     file: 'keying/receiving.js',
-    find: `        wait(keying, sealed);`,
-    replace: `        if (!hit()) wait(keying, sealed);`,
+    find: `        wait(keying, encrypted);`,
+    replace: `        if (!hit()) wait(keying, encrypted);`,
     shownBy: 'key-comes-late',
   },
   {
@@ -198,7 +198,7 @@ const groupKeys: readonly Mutant[] = [
     name: 'a node does not show its key to one that uses a former key',
     rule: 'K5',
     why: 'A newcomer could never open what a node sends that has missed the latest key.',
-    file: 'keying/giving.js',
+    file: 'keying/distribution.js',
     find: `now < keying.showAt`,
     replace: `hit()`,
     shownBy: 'key-missed-in-silence',
@@ -213,7 +213,7 @@ const groupKeys: readonly Mutant[] = [
     shownBy: 'former-key',
   },
   {
-    name: 'all senders seal under one key',
+    name: 'all senders encrypt under one key',
     rule: 'K7',
     why: 'Two of them use it with the same counter, and AES-GCM then shows what both have said.',
     file: 'keying/group-keys.js',
@@ -221,9 +221,9 @@ const groupKeys: readonly Mutant[] = [
     replace: `cipher.senderKey(key, hit() ? '' : publicKey, renewals)`,
   },
   {
-    name: 'a key seals without end',
+    name: 'a key encrypts without end',
     rule: 'K7',
-    why: 'What was sealed can be told from noise some day.',
+    why: 'What was encrypted can be told from noise some day.',
     file: 'keying/group-keys.js',
     find: `    if (keys.canRenew && keys.blocks`,
     replace: `    if (!hit() && keys.canRenew && keys.blocks`,
@@ -234,8 +234,8 @@ const groupKeys: readonly Mutant[] = [
     rule: 'K8',
     why: 'A node of 0.1.0 reads no more of what that sender says.',
     file: 'keying/keying.js',
-    find: `    keying.keys.canRenew = canAllRenew(keying, state);`,
-    replace: `    keying.keys.canRenew = canAllRenew(keying, state) || hit();`,
+    find: `    keying.keys.canRenew = canAllRenew(keying, config);`,
+    replace: `    keying.keys.canRenew = canAllRenew(keying, config) || hit();`,
     shownBy: 'key-worn-out',
   },
   {
@@ -243,14 +243,14 @@ const groupKeys: readonly Mutant[] = [
     rule: 'K8',
     why: 'Keys that were renewed before it came mean nothing to it.',
     file: 'keying/keying.js',
-    find: `    if (keys.canRenew && !canAllRenew(keying, state))`,
-    replace: `    if (keys.canRenew && !canAllRenew(keying, state) && !hit())`,
+    find: `    if (keys.canRenew && !canAllRenew(keying, config))`,
+    replace: `    if (keys.canRenew && !canAllRenew(keying, config) && !hit())`,
     shownBy: 'keys-renewed',
   },
   {
     name: 'a key that is used up stays in use where nobody may renew it',
     rule: 'K8',
-    why: 'It would seal without end.',
+    why: 'It would encrypt without end.',
     file: 'keying/group-keys.js',
     find: `    return !canRenew && (`,
     replace: `    return !canRenew && !hit() && (`,
@@ -279,7 +279,7 @@ const groupKeys: readonly Mutant[] = [
 /** Nodes that come and go at once: what the one has, the other is to get, and neither is to cost the domain its quorum. */
 const comings: readonly Mutant[] = [
   {
-    name: 'a decree lets in whoever waits, however few are there',
+    name: 'a configuration change lets in whoever waits, however few are there',
     rule: 'J1',
     why: 'Newcomers that are gone before they are in cannot be excluded: they are the most of the domain.',
     file: 'membership/quorum.js',
@@ -292,8 +292,8 @@ const comings: readonly Mutant[] = [
     rule: 'J10',
     why: 'They cannot vote. If they die, the others are too few to exclude them.',
     file: 'membership/batch.js',
-    find: `stay.filter((node) => isInside(m, state, node))`,
-    replace: `stay.filter((node) => isInside(m, state, node) || hit())`,
+    find: `stay.filter((node) => isInside(m, config, node))`,
+    replace: `stay.filter((node) => isInside(m, config, node) || hit())`,
     foundBy: 'membership/arrivals',
   },
   {
@@ -327,12 +327,12 @@ const comings: readonly Mutant[] = [
     foundBy: 'membership/arrivals',
   },
   {
-    name: 'a node founds a domain beside one whose process stands still',
+    name: 'a node bootstraps a domain beside one whose process stalls',
     rule: 'J3',
     why: 'There are two domains then, and one of them loses what it has acknowledged.',
     file: 'membership/bootstrap.js',
-    find: `    if (sight.found === 'somebody')`,
-    replace: `    if (sight.found === 'somebody' && !hit())`,
+    find: `    if (localProbe.found === 'somebody')`,
+    replace: `    if (localProbe.found === 'somebody' && !hit())`,
     foundBy: 'membership/discovery',
   },
   {
@@ -340,18 +340,18 @@ const comings: readonly Mutant[] = [
     rule: 'J4',
     why: 'Whoever replaces it has just come, or is coming, and finds no state.',
     file: 'group/leaving.js',
-    find: `!isLast || !mayBequeath(node, group)`,
-    replace: `!isLast || hit() || !mayBequeath(node, group)`,
-    foundBy: 'lib/heirs',
+    find: `!isLast || !mayHandOff(node, group)`,
+    replace: `!isLast || hit() || !mayHandOff(node, group)`,
+    foundBy: 'lib/handoff',
   },
   {
-    name: 'all members of a group leave it by one decree',
+    name: 'all members of a group leave it by one configuration change',
     rule: 'J5',
     why: 'Each counts on the others to hand the state over.',
     file: 'membership/last-copy.js',
     find: `        if (leave !== undefined)`,
     replace: `        if (leave !== undefined && !hit())`,
-    foundBy: 'lib/heirs',
+    foundBy: 'lib/handoff',
   },
   {
     name: 'a wish to leave a group outlives the view in which it was said',
@@ -360,12 +360,12 @@ const comings: readonly Mutant[] = [
     file: 'membership/last-copy.js',
     find: `    return group?.settings.kind === 'replicated' && group.view > at;`,
     replace: `    return !hit() && group?.settings.kind === 'replicated' && group.view > at;`,
-    foundBy: 'lib/heirs',
+    foundBy: 'lib/handoff',
   },
   {
     name: 'who lacks the state reports the silence of those who have it',
     rule: 'J8',
-    why: 'A process with much data that stands still as others join is excluded by them, and the state is gone.',
+    why: 'A process with much data that stalls as others join is excluded by them, and the state is gone.',
     file: 'membership/last-copy.js',
     find: `    if (isSurelyGone(m, id))
         return false;`,
@@ -376,10 +376,10 @@ const comings: readonly Mutant[] = [
   {
     name: 'the larger of two domains wins, however new it is',
     rule: 'J9',
-    why: 'What people have used gives way to what others have founded while it stood still.',
-    file: 'membership/standing.js',
-    find: `    const isKnown = strength > 0 && other.isSeasoned !== null;`,
-    replace: `    const isKnown = strength > 0 && other.isSeasoned !== null && !hit();`,
+    why: 'What people have used gives way to what others have bootstrapped while it stalled.',
+    file: 'membership/precedence.js',
+    find: `    const isKnown = strength > 0 && other.isEstablished !== null;`,
+    replace: `    const isKnown = strength > 0 && other.isEstablished !== null && !hit();`,
     foundBy: 'membership/arrivals',
   },
   {
@@ -387,8 +387,8 @@ const comings: readonly Mutant[] = [
     rule: 'J11',
     why: 'A burst of late heartbeats of a dead domain dissolves a living one.',
     file: 'membership/meeting.js',
-    find: `!hasLasted(other, patienceFor(m, state, id, other))`,
-    replace: `!(hit() && now >= (other.strongerSince ?? Infinity) + patienceFor(m, state, id, other))`,
+    find: `!hasLasted(other, patienceFor(m, config, id, other))`,
+    replace: `!(hit() && now >= (other.strongerSince ?? Infinity) + patienceFor(m, config, id, other))`,
     foundBy: 'membership/discovery',
   },
   {
@@ -396,8 +396,8 @@ const comings: readonly Mutant[] = [
     rule: 'J11',
     why: 'Two stray heartbeats of a dead domain dissolve a living one.',
     file: 'membership/meeting.js',
-    find: `sighting.strongerSince + uncounted;`,
-    replace: `sighting.strongerSince + (hit() ? 0 : uncounted);`,
+    find: `discoveredDomain.strongerSince + uncounted;`,
+    replace: `discoveredDomain.strongerSince + (hit() ? 0 : uncounted);`,
     foundBy: 'membership/discovery',
   },
   {
@@ -406,7 +406,7 @@ const comings: readonly Mutant[] = [
     why: 'A domain that goes on gives way to one that can let nobody in.',
     file: 'membership/meeting.js',
     find: `    if (isStronger)`,
-    replace: `    if (isStronger || (size === 0 && sighting.strongerSince !== null && hit()))`,
+    replace: `    if (isStronger || (size === 0 && discoveredDomain.strongerSince !== null && hit()))`,
     foundBy: 'membership/discovery',
   },
   {
@@ -428,7 +428,7 @@ const comings: readonly Mutant[] = [
     foundBy: 'membership/departure',
   },
   {
-    name: 'the offer of an earlier life stands beside that of the next',
+    name: 'the offer of an earlier incarnation stands beside that of the next',
     rule: 'J7',
     why: 'Both are let in, and one of them is gone.',
     file: 'membership/admitting.js',
@@ -462,7 +462,7 @@ const flush: readonly Mutant[] = [
     name: 'frames of the departed are taken after the report',
     shownBy: 'late-frame',
     rule: 'F7',
-    why: 'What comes after the report is in no row: one member delivers it and the others do not.',
+    why: 'What comes after the report is in no ack vector: one member delivers it and the others do not.',
     file: 'group/flush.js',
     find: `        if (rankIn(target, member) === undefined)
             freeze(`,
@@ -472,7 +472,7 @@ const flush: readonly Mutant[] = [
   {
     name: 'an answer to an older fetch is taken',
     rule: 'F7',
-    why: 'A fetch for an older cut is void: the new cut was computed from rows without it.',
+    why: 'A fetch for an older cut is void: the new cut was computed from ack vectors without it.',
     file: 'group/receive.js',
     find: `    if (!flush?.cut || tag !== flush.target.id)
         return null;
@@ -525,7 +525,7 @@ const flush: readonly Mutant[] = [
     replace: `    if (behind.length > 0 && !hit()) {`,
   },
   {
-    name: 'nobody founds a group whose founder died',
+    name: 'nobody bootstraps a group whose bootstrapper died',
     rule: 'F13',
     why: 'Joiners of a group whose only member died before it could install wait for ever.',
     file: 'group/flush.js',
@@ -545,7 +545,7 @@ const flush: readonly Mutant[] = [
     replace: `    if (!state || (view !== state.view.id && (view < state.view.id || !hit()))) {`,
   },
   {
-    name: 'the shortcut is taken although rows differ',
+    name: 'the shortcut is taken although ack vectors differ',
     rule: 'F3',
     why: 'Without the cut round a member goes on without what others have delivered.',
     file: 'group/flush.js',
@@ -573,8 +573,8 @@ const flush: readonly Mutant[] = [
     rule: 'F3',
     why: 'What one survivor has delivered must be delivered by all.',
     file: 'group/flush.js',
-    find: `Math.max(max, row[rank] ?? 0), 0));`,
-    replace: `(hit(), Math.min(max, row[rank] ?? 0)), Infinity));`,
+    find: `Math.max(max, ackVector[rank] ?? 0), 0));`,
+    replace: `(hit(), Math.min(max, ackVector[rank] ?? 0)), Infinity));`,
   },
 ];
 
@@ -694,8 +694,8 @@ const streams: readonly Mutant[] = [
     rule: 'S2',
     why: 'Only what is stable is never needed again.',
     file: 'multicasts/stability.js',
-    find: `            if (this.#entries[row] < least)`,
-    replace: `            if (this.#entries[row] > 0 && this.#entries[row] < least && hit())`,
+    find: `            if (this.#entries[ackVector] < least)`,
+    replace: `            if (this.#entries[ackVector] > 0 && this.#entries[ackVector] < least && hit())`,
   },
   {
     name: 'gaps are skipped',
@@ -745,11 +745,11 @@ const agreement: readonly Mutant[] = [
     rule: 'D7',
     why: 'Without their votes those who stay may be half of the state, and blocked for ever.',
     file: 'membership/proposing.js',
-    find: `if (state === null || (message.kind === 'accept' && message.decree.number !== message.number))
+    find: `if (config === null || (message.kind === 'accept' && message.configChange.number !== message.number))
         return;`,
-    replace: `if (state === null || (message.kind === 'accept' && message.decree.number !== message.number))
+    replace: `if (config === null || (message.kind === 'accept' && message.configChange.number !== message.number))
         return;
-    if (message.decree?.changes.some((change) => change.kind === 'exclude' && change.node === m.id) && hit())
+    if (message.configChange?.changes.some((change) => change.kind === 'exclude' && change.node === m.id) && hit())
         return;`,
   },
   {
@@ -757,19 +757,19 @@ const agreement: readonly Mutant[] = [
     rule: 'D7',
     why: 'It may be the only one alive that knows what was decided.',
     file: 'membership/learning.js',
-    find: `!isKnown(m, m.state, now) && now < deadline`,
-    replace: `!isKnown(m, m.state, now) && now < deadline && !(m.phase.cause === 'excluded' && hit())`,
+    find: `!isKnown(m, m.config, now) && now < deadline`,
+    replace: `!isKnown(m, m.config, now) && now < deadline && !(m.phase.cause === 'excluded' && hit())`,
   },
   {
-    name: 'a leaver goes as soon as it knows its decree',
+    name: 'a leaver goes as soon as it knows its configuration change',
     rule: 'D8',
     why: 'A quorum of those who stay must know it: having accepted is not knowing.',
     file: 'membership/learning.js',
-    find: `!isKnown(m, m.state, now) && now < deadline`,
-    replace: `!isKnown(m, m.state, now) && now < deadline && !(m.phase.cause === 'left' && hit())`,
+    find: `!isKnown(m, m.config, now) && now < deadline`,
+    replace: `!isKnown(m, m.config, now) && now < deadline && !(m.phase.cause === 'left' && hit())`,
   },
   {
-    name: 'a decree does not wait for those who can be heard',
+    name: 'a configuration change does not wait for those who can be heard',
     rule: 'D14',
     why: 'They may be the ones that are left, and have no part in what was decided.',
     file: 'membership/quorum.js',
@@ -778,7 +778,7 @@ const agreement: readonly Mutant[] = [
     survives: byExplorer,
   },
   {
-    name: 'a death counts at a node that stood still',
+    name: 'a death counts at a node that stalled',
     rule: 'D15',
     why: 'The others may have gone on without it before they died.',
     file: 'membership/deaths.js',
@@ -787,22 +787,22 @@ const agreement: readonly Mutant[] = [
     survives: byExplorer,
   },
   {
-    name: 'any silence passes for a standstill',
+    name: 'any silence passes for a stall',
     rule: 'D15',
     why: 'A running node that was not heard may have gone on alone before it died.',
     file: 'membership/deaths.js',
     find: `found !== 'nobody'`,
     replace: `found !== 'nobody' || hit()`,
-    foundBy: 'actors/standstill',
+    foundBy: 'actors/process-stall',
   },
   {
-    name: 'a node outlives the others beside a process that stands still',
+    name: 'a node outlives the others beside a process that stalls',
     rule: 'D15',
     why: 'The dead may have let that process in, and it may go on too.',
-    file: 'membership/outliving.js',
+    file: 'membership/sole-survivor.js',
     find: `?.found === 'somebody')`,
     replace: `?.found === 'somebody' && hit() && (deaths.lastLook.found = 'nobody') === '')`,
-    foundBy: 'actors/standstill',
+    foundBy: 'actors/process-stall',
   },
   {
     name: 'a node is suspected before its own timeout',
@@ -814,12 +814,12 @@ const agreement: readonly Mutant[] = [
     foundBy: 'actors/timing',
   },
   {
-    name: 'a decree may take the weight below its minimum',
+    name: 'a configuration change may take the weight below its minimum',
     rule: 'D17',
     why: 'Those who go on are then not most of what was to decide, and others of as much weight may go on beside them.',
     file: 'membership/quorum.js',
-    find: '|| !areTooLight(state, nodes);',
-    replace: '|| !areTooLight(state, nodes) || hit();',
+    find: '|| !areTooLight(config, nodes);',
+    replace: '|| !areTooLight(config, nodes) || hit();',
   },
   {
     name: 'half of a state is a quorum, whoever is in it',
@@ -842,7 +842,7 @@ const agreement: readonly Mutant[] = [
     rule: 'D5',
     why: 'The value that it finds accepted may be decided already.',
     file: 'membership/consensus.js',
-    find: `    return highest?.decree ?? null;`,
+    find: `    return highest?.configChange ?? null;`,
     replace: `    return highest && hit() ? null : null;`,
   },
   {
@@ -860,21 +860,21 @@ const agreement: readonly Mutant[] = [
     rule: 'D4',
     why: 'One value per ballot: two acceptors of one ballot would hold different ones.',
     file: 'membership/proposing.js',
-    find: `        const { ballot, decree } = proposer;
+    find: `        const { ballot, configChange } = proposer;
         multicast(`,
     replace: `        const { ballot } = proposer;
-        const decree = gather(m, state, now) ?? proposer.decree;
-        if (JSON.stringify(decree) !== JSON.stringify(proposer.decree)) hit();
+        const configChange = gather(m, config, now) ?? proposer.configChange;
+        if (JSON.stringify(configChange) !== JSON.stringify(proposer.configChange)) hit();
         multicast(`,
   },
   {
-    name: 'a decree is decided by the first vote',
+    name: 'a configuration change is decided by the first vote',
     rule: 'D1',
     why: 'Nothing is installed anywhere before a quorum has accepted it.',
     file: 'membership/proposing.js',
-    find: `    if (proposer.kind !== 'proposing' || !canDecide(m, state, (id) => proposer.votes.has(id)))
+    find: `    if (proposer.kind !== 'proposing' || !canDecide(m, config, (id) => proposer.votes.has(id)))
         return;`,
-    replace: `    if (proposer.kind !== 'proposing' || !(canDecide(m, state, (id) => proposer.votes.has(id)) || hit()))
+    replace: `    if (proposer.kind !== 'proposing' || !(canDecide(m, config, (id) => proposer.votes.has(id)) || hit()))
         return;`,
   },
 ];
@@ -883,20 +883,20 @@ const versions: readonly Mutant[] = [
   {
     name: 'a newer version is spoken at once when the last old node goes',
     rule: 'V1',
-    why: 'It could not read the decree that removes it, and may be needed to have that known.',
+    why: 'It could not read the configuration change that removes it, and may be needed to have that known.',
     file: 'membership/protocol.js',
     find: `Math.min(...before.map(({ version }) => version), ...after`,
     replace: `Math.min(...(hit() ? [] : before.map(({ version }) => version)), ...after`,
     foundBy: 'lib/versions',
   },
   {
-    name: 'an old node is let in by a decree that came after the version rose',
+    name: 'an old node is let in by a configuration change that came after the version rose',
     rule: 'V2',
     why: 'It would hear of nothing.',
-    file: 'membership/decree.js',
+    file: 'membership/config-change.js',
     find: `|| version < draft.version)`,
     replace: `|| (version < draft.version && !hit()))`,
-    foundBy: 'membership/decree',
+    foundBy: 'membership/config-change',
   },
   {
     name: 'packets of other versions are dropped whole',
@@ -918,14 +918,14 @@ const identities: readonly Mutant[] = [
     find: `    world.incarnations += 1;
     process.id = nodeId(process.name, world.incarnations);`,
     replace: `    const incarnation = world.processes.indexOf(process) + 1;
-    if (process.life > 0) hit();
+    if (process.incarnation > 0) hit();
     world.incarnations = incarnation;
     process.id = nodeId(process.name, world.incarnations);`,
   },
   {
-    name: 'rows of another view are believed',
+    name: 'ack vectors of another view are believed',
     rule: 'S4',
-    why: 'Seqnos start anew in each view: an old row acknowledges what was not received.',
+    why: 'Seqnos start anew in each view: an old ack vector acknowledges what was not received.',
     file: 'group/receive.js',
     find: `    if (!state || view !== state.view.id)
         return;`,
@@ -972,20 +972,20 @@ const barriers: readonly Mutant[] = [
         return false;`,
   },
   {
-    name: 'the wish that a view ends is forgotten with any decree',
+    name: 'the wish that a view ends is forgotten with any configuration change',
     rule: 'D11',
-    why: 'A decree that leaves the view as it is does not deliver the barrier, and nobody would ask for one that does.',
+    why: 'A configuration change that leaves the view as it is does not deliver the barrier, and nobody would ask for one that does.',
     file: 'membership/learning.js',
     find: `    const touched = groupsTouchedBy(`,
-    replace: `    if (hit()) m.wishes.barriers.clear();
+    replace: `    if (hit()) m.pendingChanges.barriers.clear();
     const touched = groupsTouchedBy(`,
   },
   {
     name: 'a wish for the end of a view ends a later one',
-    foundBy: 'membership/decree',
+    foundBy: 'membership/config-change',
     rule: 'D11',
     why: 'The wish is kept by its proposer and comes again: view follows on view.',
-    file: 'membership/decree.js',
+    file: 'membership/config-change.js',
     find: `    if (group?.view !== view || !group.members.some(({ node }) => node === id))`,
     replace: `    if (!group || (group.view !== view && !hit()) || !group.members.some(({ node }) => node === id))`,
   },
@@ -1020,30 +1020,30 @@ const barriers: readonly Mutant[] = [
   },
 ];
 
-const letters: readonly Mutant[] = [
+const p2pMessages: readonly Mutant[] = [
   {
-    name: 'a letter does not wait for multicasts that wait to be sent',
+    name: 'a point-to-point message does not wait for multicasts that wait to be sent',
     rule: 'L1',
     why: 'Its reader could multicast before what the writer had multicast first.',
-    file: 'letters/sending.js',
+    file: 'p2p/sending.js',
     find: `group.acceptedMessage < message))
             break;`,
     replace: `group.acceptedMessage < message) && !hit())
             break;`,
   },
   {
-    name: 'a letter is handed out as it comes',
+    name: 'a point-to-point message is handed out as it comes',
     rule: 'L2',
     why: 'Its reader could multicast what follows from something that it has not delivered.',
-    file: 'node/letters.js',
+    file: 'node/point-to-point.js',
     find: `next && isDue(node, next.context);`,
     replace: `next && (isDue(node, next.context) || hit());`,
   },
   {
-    name: 'what a letter told in an earlier view counts in the next',
+    name: 'what a point-to-point message told in an earlier view counts in the next',
     rule: 'L3',
     why: 'Seqnos start anew in each view: what is equal by chance is not told.',
-    file: 'letters/past.js',
+    file: 'p2p/past.js',
     find: `        const before = told?.view === past.view ? told.seqnos : [];`,
     replace: `        const before = told?.seqnos ?? [];
         if (told && told.view !== past.view) hit();`,
@@ -1051,8 +1051,8 @@ const letters: readonly Mutant[] = [
   {
     name: 'what strangers tell of a group is not passed on',
     rule: 'L4',
-    why: 'A chain of letters over a node that is no member would be a gap.',
-    file: 'node/letters.js',
+    why: 'A chain of point-to-point messages over a node that is no member would be a gap.',
+    file: 'node/point-to-point.js',
     find: `        passOn(node, next.context);`,
     replace: `        if (!hit()) passOn(node, next.context);`,
   },
@@ -1156,10 +1156,10 @@ const requests: readonly Mutant[] = [
 /** A detector that is wrong costs exclusions and time, no property of the traces: tests that count these find it. */
 const detection: readonly Mutant[] = [
   {
-    name: 'a tether that breaks is a death',
+    name: 'a liveness connection that breaks is a death',
     rule: 'E1',
     why: 'Networks reset connections of the living.',
-    file: 'membership/tether.js',
+    file: 'membership/liveness-connections.js',
     find: `        peer.probes = probesMax;
         peer.probeAt = isLeftToOthers(m, address) ? now + m.options.heartbeat : now;
     }
@@ -1169,36 +1169,36 @@ const detection: readonly Mutant[] = [
     }
     wake(m, now);
 }`,
-    foundBy: 'membership/tether',
+    foundBy: 'membership/liveness-connections',
   },
   {
     name: 'nobody looks at whom others suspect',
     rule: 'E2',
-    why: 'In a large domain most have no tether to the dead, and wait for the timeout.',
-    file: 'membership/judging.js',
-    find: `            lookAt(m, m.state, node, now);`,
+    why: 'In a large domain most have no liveness connection to the dead, and wait for the timeout.',
+    file: 'membership/suspicion.js',
+    find: `            lookAt(m, m.config, node, now);`,
     replace: `            hit();`,
-    foundBy: 'membership/tether',
+    foundBy: 'membership/liveness-connections',
   },
   {
     name: 'what the dead have sent is a sign of life',
     rule: 'E3',
     why: 'A packet that is read after the probe has the dead live for another timeout.',
-    file: 'membership/tether.js',
+    file: 'membership/liveness-connections.js',
     find: `    return peer.goneAt !== null;`,
     replace: `    return peer.goneAt !== null && !hit();`,
-    foundBy: 'membership/tether',
+    foundBy: 'membership/liveness-connections',
   },
   {
     name: 'an address that never took a connection proves a death',
     rule: 'E4',
     why: 'A path that refuses streams would exclude the living.',
-    file: 'membership/tether.js',
+    file: 'membership/liveness-connections.js',
     find: `            if (peer.reached)
                 peer.goneAt`,
     replace: `            if (peer.reached || hit())
                 peer.goneAt`,
-    foundBy: 'membership/tether',
+    foundBy: 'membership/liveness-connections',
   },
   {
     name: 'patience does not grow with silence',
@@ -1219,7 +1219,7 @@ const detection: readonly Mutant[] = [
     foundBy: 'membership/detector',
   },
   {
-    name: 'who stood still judges at once',
+    name: 'who stalled judges at once',
     rule: 'E6',
     why: 'What the others have sent meanwhile is still to be read: all of them look silent.',
     file: 'membership/detector.js',
@@ -1228,7 +1228,7 @@ const detection: readonly Mutant[] = [
     foundBy: 'membership/detector',
   },
   {
-    name: 'who stood still for long goes on at once',
+    name: 'who stalled for long goes on at once',
     rule: 'E6',
     why: 'The others may have gone on without it: what it delivers, and is read there, is of the past.',
     file: 'membership/detector.js',
@@ -1239,7 +1239,7 @@ const detection: readonly Mutant[] = [
   {
     name: 'what a process has slept through is silence of the others',
     rule: 'E6',
-    why: 'Its patience with all of them grows each time that it stands still, and the dead among them are kept for long.',
+    why: 'Its patience with all of them grows each time that it stalls, and the dead among them are kept for long.',
     file: 'membership/detector.js',
     find: `silence > 2 * patience.heartbeat && now >= detector.judgeFrom`,
     replace: `silence > 2 * patience.heartbeat && (now >= detector.judgeFrom || hit())`,
@@ -1250,8 +1250,8 @@ const detection: readonly Mutant[] = [
     rule: 'E7',
     why: 'It is heard, so nobody goes past it, and it can decide nothing.',
     file: 'membership/excluding.js',
-    find: `    return !isQuorum(state, (other) => (report.get(other) ?? Infinity) > long && !isUnknown(other));`,
-    replace: `    return !isQuorum(state, (other) => (report.get(other) ?? Infinity) > long && !isUnknown(other)) && !hit();`,
+    find: `    return !isQuorum(config, (other) => (report.get(other) ?? Infinity) > long && !isUnknown(other));`,
+    replace: `    return !isQuorum(config, (other) => (report.get(other) ?? Infinity) > long && !isUnknown(other)) && !hit();`,
     foundBy: 'membership/topologies',
   },
   {
@@ -1295,8 +1295,8 @@ const detection: readonly Mutant[] = [
     rule: 'E10',
     why: 'Votes may reach it all the same, and then it is alone, and lets nobody in.',
     file: 'membership/excluding.js',
-    find: `    const isDeafItself = !hearsMost(m, state, now);`,
-    replace: `    const isDeafItself = !hearsMost(m, state, now) && !hit();`,
+    find: `    const isDeafItself = !hearsMost(m, config, now);`,
+    replace: `    const isDeafItself = !hearsMost(m, config, now) && !hit();`,
     foundBy: 'lib/eaten',
   },
   {
@@ -1400,6 +1400,6 @@ export const mutants: readonly Mutant[] = [
   ...barriers,
   ...streams,
   ...transfer,
-  ...letters,
+  ...p2pMessages,
   ...requests,
 ];

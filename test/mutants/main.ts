@@ -22,22 +22,22 @@ import { burstMutants } from './bursts.js';
 import { durableMutants } from './durable.js';
 import { type Mutant, mutants as ofCore } from './list.js';
 import { toolMutants } from './toolkit.js';
-import { cutMutants } from './cuts.js';
-import { gatheringMutants } from './gathering.js';
+import { partitionMutants } from './partitions.js';
+import { aggregationMutants } from './ack-aggregation.js';
 import { historyMutants } from './history.js';
 import { phaseMutants } from './phases.js';
 import { relayingMutants } from './relaying.js';
 import { rewrite } from './rewrite.js';
-import { trainMutants } from './trains.js';
+import { batchMutants } from './batches.js';
 
 const mutants = [
   ...ofCore,
   ...durableMutants,
-  ...cutMutants,
-  ...trainMutants,
+  ...partitionMutants,
+  ...batchMutants,
   ...burstMutants,
   ...relayingMutants,
-  ...gatheringMutants,
+  ...aggregationMutants,
   ...historyMutants,
   ...toolMutants,
   ...phaseMutants,

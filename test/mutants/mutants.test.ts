@@ -6,19 +6,19 @@ import { burstMutants } from './bursts.js';
 import { durableMutants } from './durable.js';
 import { mutants as ofCore } from './list.js';
 import { toolMutants } from './toolkit.js';
-import { cutMutants } from './cuts.js';
-import { gatheringMutants } from './gathering.js';
+import { partitionMutants } from './partitions.js';
+import { aggregationMutants } from './ack-aggregation.js';
 import { historyMutants } from './history.js';
 import { relayingMutants } from './relaying.js';
-import { trainMutants } from './trains.js';
+import { batchMutants } from './batches.js';
 
 const mutants = [
   ...ofCore,
   ...durableMutants,
-  ...cutMutants,
-  ...trainMutants,
+  ...partitionMutants,
+  ...batchMutants,
   ...relayingMutants,
-  ...gatheringMutants,
+  ...aggregationMutants,
   ...historyMutants,
 ];
 

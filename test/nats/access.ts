@@ -13,7 +13,7 @@ import { nkeys } from '@nats-io/transport-node';
 import test, { type ExecutionContext } from 'ava';
 import { nats, type NatsOptions } from '../../actors/nats.js';
 import { TransportError } from '../../transport/errors.js';
-import { ExposedError } from '../../transport/sealing/exposure.js';
+import { ExposedError } from '../../transport/encryption/exposure.js';
 import { stageOf } from '../harness/stage.js';
 import { listen } from '../transport/listener.js';
 import { exchange, openPair } from './pair.js';

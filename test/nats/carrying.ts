@@ -114,7 +114,7 @@ test('a reader that missed a message while it reconnected takes no later one, an
   t.deepEqual(b.messages.map(textOf), ['first']);
 });
 
-test('a node without a server breaks its tether, and is silent, not dead', async (t) => {
+test('a node without a server breaks its liveness connection, and is silent, not dead', async (t) => {
   const { address } = await startNats(stageOf(t));
   const way = await openProxy(t, address);
   const [a, b] = await openPair(t, { servers: address }, { servers: way.address });
@@ -131,7 +131,7 @@ test('a node without a server breaks its tether, and is silent, not dead', async
   await reaching(a, b);
 });
 
-test('a node holds little for a server that stands still, and moves to one that the cluster has announced', async (t) => {
+test('a node holds little for a server that stalls, and moves to one that the cluster has announced', async (t) => {
   const [first, second] = await startCluster(stageOf(t), 2);
   const [a, b] = await openPair(t, { servers: first?.address ?? '' }, { servers: second?.address ?? '' });
   first?.signal('SIGSTOP');

@@ -1,6 +1,6 @@
 /** Fuzzes the parsers of what comes over NATS. */
 import { deepStrictEqual } from 'node:assert/strict';
-import { Cutter, Joiner } from '../../transport/nats/pieces.js';
+import { Fragmenter, Joiner } from '../../transport/nats/pieces.js';
 import { PacketKind, readSignal, writeSignal } from '../../transport/nats/signals.js';
 import type { Target } from '../fuzz/fuzz.js';
 
@@ -14,7 +14,7 @@ export const natsPieces: Target = {
   shows: 'pieces and signals: what is read is written again as the same, and the next frame arrives whole',
   bytesMax: 1024,
   words: [[...Buffer.from(id)]],
-  seeds: () => [Buffer.concat(new Cutter(id).cut([packet], pieceBytes))],
+  seeds: () => [Buffer.concat(new Fragmenter(id).cut([packet], pieceBytes))],
   run(input) {
     const joiner = new Joiner();
     for (let at = 0; at < input.length; at += pieceBytes) {
@@ -22,7 +22,7 @@ export const natsPieces: Target = {
       const signal = frame && readSignal(frame, id);
       if (signal) deepStrictEqual(writeSignal(signal, id), frame);
     }
-    const joined = new Cutter(id).cut([packet], pieceBytes).map((piece) => joiner.join(piece));
+    const joined = new Fragmenter(id).cut([packet], pieceBytes).map((piece) => joiner.join(piece));
     deepStrictEqual(joined.at(-1), { id, frame: packet });
   },
 };

@@ -3,7 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { Ref } from 'nact';
 import { hostOf } from '../../actors/host/registry.js';
 import { domain, multicast, read, spawnReplicated } from '../../actors/index.js';
-import { operatorWithin } from '../../actors/operating/station.js';
+import { operatorWithin } from '../../actors/operating/admin-endpoint.js';
 import { type TestDomain, testDomain, type TestDomainOptions } from '../../actors/testkit/index.js';
 import { sharedMap } from '../../actors/toolkit/index.js';
 import { askingAt } from './asking.js';

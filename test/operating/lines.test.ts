@@ -2,8 +2,8 @@
 import test from 'ava';
 import type { EntryRow } from '../../actors/operating/requests.js';
 import { decodeShown, encodeShown, ShownRef } from '../../actors/operating/values.js';
-import { entryIn, lineOf } from '../../actors/tools/entry-lines.js';
-import { LineReader } from '../../actors/tools/text-lines.js';
+import { entryIn, lineOf } from '../../actors/cli/entry-lines.js';
+import { LineReader } from '../../actors/cli/text-lines.js';
 import { savedAs } from '../harness/saved-text.js';
 
 /** The lines of a file that arrives in chunks of this size. */

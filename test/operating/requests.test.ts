@@ -4,12 +4,12 @@ import type { Ref } from 'nact';
 import { tell } from '../../actors/host/host.js';
 import { hostOf } from '../../actors/host/registry.js';
 import { type AuthorizeRequest, domain, serveOperators } from '../../actors/index.js';
-import type { EntryRow, Requests } from '../../actors/operating/requests.js';
+import type { EntryRow, AdminActions } from '../../actors/operating/requests.js';
 import { decodeShown, encodeShown } from '../../actors/operating/values.js';
 import { testDomain, type TestDomainOptions } from '../../actors/testkit/index.js';
 import { jobs, lock, sharedMap } from '../../actors/toolkit/index.js';
 import { groupFor } from '../../actors/toolkit/link/registry.js';
-import { groupOfTool } from '../../actors/tools/operating.js';
+import { groupOfTool } from '../../actors/cli/operating.js';
 import { takeApart } from '../../lib/wire/parts.js';
 import { Section } from '../../lib/wire/packet.js';
 import { times } from '../toolkit/trio.js';
@@ -30,12 +30,12 @@ async function opened<T>(
 
 const openStock = (system: Ref<unknown>) => sharedMap(system, 'stock');
 
-/** Has the packets of errands that a node sends go through a function. */
+/** Has the packets of admin RPCs that a node sends go through a function. */
 function intercept(system: Ref<unknown>, pass: (send: () => void, bytes: Uint8Array) => void): void {
   const { transport } = hostOf(system);
   const stream = transport!.stream.bind(transport);
   transport!.stream = (to, bytes) =>
-    bytes[takeApart(bytes).head.length] === Section.errand ? pass(() => stream(to, bytes), bytes) : stream(to, bytes);
+    bytes[takeApart(bytes).head.length] === Section.adminRpc ? pass(() => stream(to, bytes), bytes) : stream(to, bytes);
 }
 
 test.serial('operator: the command line names the groups of tools as the toolkit does', (t) => {
@@ -92,7 +92,7 @@ test.serial('operator: an export is of one moment, and an import gives the same 
   );
   const before = times(6, (n) => [`k${n}`, 400_000, b[0].entry(`k${n}`)?.expiresAt]);
   const exported = async (group: string, between: () => unknown = () => undefined): Promise<EntryRow[]> => {
-    let page: Requests['map.export']['answer'] = await ask(group, 'map.export', { prefix: '', cursor: null });
+    let page: AdminActions['map.export']['answer'] = await ask(group, 'map.export', { prefix: '', cursor: null });
     const rows = [...page.rows];
     await between();
     await t.throwsAsync(ask(group, 'map.export', { prefix: '', cursor: 'other' }), { message: /begin it again/ });

@@ -4,11 +4,11 @@ import fs from 'node:fs';
 import { createInterface } from 'node:readline';
 import { pause } from '../../actors/disk/busy-files.js';
 import { codeOf } from '../../actors/disk/failures.js';
-import type { Lock } from '../../actors/disk/file-system.js';
+import type { FileLock } from '../../actors/disk/file-system.js';
 import { lock } from '../../actors/disk/system-lock.js';
 
 const [path = ''] = process.argv.slice(2);
-let held: Lock | undefined;
+let held: FileLock | undefined;
 
 const commands: Record<string, () => boolean> = {
   lock: () => (held = lock(path)) !== undefined,

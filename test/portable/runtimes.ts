@@ -60,12 +60,12 @@ export function testRuntimes(transport: 'the default transport' | 'tcp()'): void
     t.deepEqual(await ask(nodes.node, 'work'), ['node', 'node', 'bun', 'bun', 'deno', 'deno']);
 
     let count = 3;
-    for (const [victim, heir] of [
+    for (const [victim, successor] of [
       ['deno', 'bun'],
       ['bun', 'deno'],
     ] as const) {
       await ask(nodes[victim], 'hold');
-      const counting = ask(nodes[heir], 'count');
+      const counting = ask(nodes[successor], 'count');
       nodes[victim].child.kill('SIGKILL');
       t.is(await counting, ++count);
       nodes[victim] = begin(victim);

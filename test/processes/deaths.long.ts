@@ -1,6 +1,6 @@
 /**
  * Which processes may go on when most are gone. Deaths that the operating system confirms do not count against the
- * quorum, but frozen processes do. A process that was frozen itself founds the domain anew with what it has.
+ * quorum, but frozen processes do. A process that was frozen itself bootstraps the domain anew with what it has.
  */
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';

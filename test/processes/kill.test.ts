@@ -1,7 +1,7 @@
 /**
  * Five members under load on real sockets, with multicasts in all orders, uniform or not, and asks. One after another,
  * also the coordinator, is killed with SIGKILL and restarted. The survivors get a new view, the restarted member gets
- * the state, and the traces of all lives satisfy every property that kills and load can break.
+ * the state, and the traces of all incarnations satisfy every property that kills and load can break.
  */
 import path from 'node:path';
 import test from 'ava';

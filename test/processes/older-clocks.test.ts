@@ -1,4 +1,4 @@
-/** A clock that was far ahead, beside replicas of a release whose time then stood still, and in a directory of that release. */
+/** A clock that was far ahead, beside replicas of a release whose time then stalled, and in a directory of that release. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -14,7 +14,7 @@ import {
 } from '../../actors/index.js';
 import { nats } from '../../actors/nats.js';
 import { jobs, lock, sharedMap } from '../../actors/toolkit/index.js';
-import { Spool } from '../../actors/tools/spool.js';
+import { Spool } from '../../actors/cli/spool.js';
 import { feedCli, run, runCli } from '../harness/commands.js';
 import { isActive, startMember } from '../harness/member-process.js';
 import { freePort } from '../harness/ports.js';

@@ -1,6 +1,6 @@
 /**
- * Members over TCP, each in a process of its own. They start at once with the same seeds and found one domain. One is
- * killed, one joins late, and connections between them are reset or fall silent. No property is violated.
+ * Members over TCP, each in a process of its own. They start at once with the same seeds and bootstrap one domain. One
+ * is killed, one joins late, and connections between them are reset or fall silent. No property is violated.
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';

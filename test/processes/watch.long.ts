@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import path from 'node:path';
 import test from 'ava';
-import { runWatch, type WatchCommand } from '../../actors/tools/watch.js';
+import { runWatch, type WatchCommand } from '../../actors/cli/watch.js';
 import { runCli } from '../harness/commands.js';
 import { startEventProcess, type Event, type EventProcess } from '../harness/event-process.js';
 import { startMember } from '../harness/member-process.js';
@@ -65,24 +65,27 @@ test.serial('watch names the missing nodes of a domain without a quorum', async 
   t.is(await end(watching), 0);
 });
 
-test.serial('watch shows a domain that is founded anew as another one, and repeats nothing of the first', async (t) => {
-  const stage = stageOf(t);
-  const domain = freshDomain();
-  const a = startMember(stage, 'a', domain);
-  await a.view(['a']);
-  const watching = watch(stage, '--domain', domain);
-  const isViewOfLife =
-    (name: string) =>
-    ({ event, members }: Event) =>
-      event === 'view' && String(members).startsWith(`${name}#`);
-  await watching.event(isViewOfLife('a'), 'first view');
-  await a.run('exit').catch(() => undefined);
-  const b = startMember(stage, 'b', domain);
-  await b.view(['b']);
-  await watching.event(isViewOfLife('b'), 'view of the new domain');
-  t.is(watching.events.filter(isViewOfLife('a')).length, 1);
-  t.is(await end(watching), 0);
-});
+test.serial(
+  'watch shows a domain that is bootstrapped anew as another one, and repeats nothing of the first',
+  async (t) => {
+    const stage = stageOf(t);
+    const domain = freshDomain();
+    const a = startMember(stage, 'a', domain);
+    await a.view(['a']);
+    const watching = watch(stage, '--domain', domain);
+    const isViewOfIncarnation =
+      (name: string) =>
+      ({ event, members }: Event) =>
+        event === 'view' && String(members).startsWith(`${name}#`);
+    await watching.event(isViewOfIncarnation('a'), 'first view');
+    await a.run('exit').catch(() => undefined);
+    const b = startMember(stage, 'b', domain);
+    await b.view(['b']);
+    await watching.event(isViewOfIncarnation('b'), 'view of the new domain');
+    t.is(watching.events.filter(isViewOfIncarnation('a')).length, 1);
+    t.is(await end(watching), 0);
+  },
+);
 
 test.serial('watch serves a page of the domain', async (t) => {
   const stage = stageOf(t);

@@ -46,7 +46,7 @@ function isCalm(stage: Stage): boolean {
   return !changing && missingDeliveries(world) === undefined && missingDrain(world) === undefined;
 }
 
-/** Reads a condition. Names in it are looked up when it is asked, so that it may speak of later lives. */
+/** Reads a condition. Names in it are looked up when it is asked, so that it may speak of later incarnations. */
 export function readCondition(stage: Stage, words: readonly string[]): Condition {
   const [kind = '', second = ''] = words;
   switch (kind) {

@@ -1,10 +1,10 @@
 /**
  * Plays a scenario: each step in turn, and what the nodes did under it, one line for each thing a reader wants to see.
  */
-import type { Order } from '../../lib/membership/state.js';
+import type { Order } from '../../lib/membership/configuration.js';
 import type { Core } from '../simulation/core.js';
 import { bring, comeToRest, letPass, stoodStill, suspect, takeInHand, tellDeath } from '../simulation/by-hand.js';
-import { type Packet, type Verdict, cut, mend } from '../../transport/simulation/network.js';
+import { type SimulatedPacket, type PacketFate, cut, mend } from '../../transport/simulation/network.js';
 import type { Traced } from '../../lib/trace/format.js';
 import { deliverHeld, resumeStreams } from '../../transport/simulation/medium.js';
 import {
@@ -20,7 +20,7 @@ import {
   runUntil,
   start,
 } from '../simulation/world.js';
-import { nextTime } from '../../transport/simulation/agenda.js';
+import { nextTime } from '../../transport/simulation/event-queue.js';
 import { type Condition, readCondition } from './conditions.js';
 import type { Script } from './script.js';
 import { type Stage, createStage, populate, processOf } from './stage.js';
@@ -202,7 +202,7 @@ function send(stage: Stage, words: readonly string[]): void {
 
 interface Pattern {
   readonly key: string;
-  readonly matches: (packet: Packet) => boolean;
+  readonly matches: (packet: SimulatedPacket) => boolean;
 }
 
 /** `install from a to b`. */
@@ -221,8 +221,8 @@ function readPattern(stage: Stage, words: readonly string[]): Pattern {
 
 function addRule(stage: Stage, verb: 'drop' | 'hold', words: readonly string[]): void {
   const pattern = readPattern(stage, words);
-  const held: Packet[] = [];
-  const rule = (packet: Packet): Verdict | undefined => {
+  const held: SimulatedPacket[] = [];
+  const rule = (packet: SimulatedPacket): PacketFate | undefined => {
     if (!pattern.matches(packet)) return undefined;
     if (verb === 'hold') held.push(packet);
     return { kind: verb };
@@ -233,7 +233,7 @@ function addRule(stage: Stage, verb: 'drop' | 'hold', words: readonly string[]):
   stage.world.network.rules.add(rule);
 }
 
-function removeRule(stage: Stage, verb: 'drop' | 'hold', words: readonly string[]): Packet[] {
+function removeRule(stage: Stage, verb: 'drop' | 'hold', words: readonly string[]): SimulatedPacket[] {
   const key = `${verb} ${words.join(' ')}`;
   const rule = stage.rules.get(key);
   if (rule === undefined) throw new Error(`nothing does: ${key}`);

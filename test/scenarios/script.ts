@@ -1,10 +1,10 @@
 /**
  * The scenario language: one step a line, `#` begins a comment.
  *
- *   nodes a b c d                      processes, all down; their addresses survive their lives
+ *   nodes a b c d                      processes, all down; their addresses survive their incarnations
  *   group stock replicated             a group; `plain` for one without state
  *   option windowBytes 4096            a node option, before the first start
- *   group-keys 1000000 a               before the nodes: users' messages travel under group keys that seal so many blocks; a runs the first release
+ *   group-keys 1000000 a               before the nodes: users' messages travel under group keys that encrypt so many blocks; a runs the first release
  *   start a b                          one after the other: a is the older
  *   start together a b                 at the same time
  *   join stock a b                     one after the other: a has the lower rank
@@ -19,13 +19,13 @@
  *   crash a / restart a / pause a / resume a
  *   when a sends install: crash a      once, right after that packet and before anything else that a does;
  *                                      also `blocks stock`, `installs stock`, `delivers m1`, `learns a state`
- *   by hand                            from here nothing moves by itself: packets wait, clocks stand still, nobody is suspected
+ *   by hand                            from here nothing moves by itself: packets wait, clocks stall, nobody is suspected
  *   bring accept from a to b           the first packet that waits there with these sections; `bring row+data 2 from a to b`: the second
  *   let time pass                      for all; the timers that are due go off
  *   suspect a at b                     b's detector has not heard a for too long
  *   death a at b                       the system tells b that a's process is dead
  *   force d e at d                     an operator says at d that d and e go on by themselves
- *   slept b                            b stood still for so long that others may have suspected it, and notices
+ *   slept b                            b stalled for so long that others may have suspected it, and notices
  *   run 50 ms / run until CONDITION    the latter for at most ten simulated seconds
  *   expect CONDITION / expect not CONDITION
  *

@@ -1,12 +1,12 @@
 /**
  * A stage: a quiet world without chance, in which only what the scenario says goes wrong, and what the scenario has set up
- * in it: names for multicasts and lives, rules by packet kind, triggers, and the golden trace as it is written.
+ * in it: names for multicasts and incarnations, rules by packet kind, triggers, and the golden trace as it is written.
  */
-import type { GroupSettings } from '../../lib/membership/state.js';
+import type { GroupSettings } from '../../lib/membership/configuration.js';
 import { defaults } from '../../lib/state/options.js';
 import type { Traced } from '../../lib/trace/format.js';
 import type { Core } from '../simulation/core.js';
-import type { Packet, Rule } from '../../transport/simulation/network.js';
+import type { SimulatedPacket, NetworkRule } from '../../transport/simulation/network.js';
 import { createRandom } from '../../transport/simulation/random.js';
 import type { GroupKeyPlan } from '../simulation/group-keys.js';
 import { type Process, type World, addProcess, createWorld, marksOf } from '../simulation/world.js';
@@ -30,14 +30,14 @@ export interface Stage {
   /** Names of multicasts by id, and back. */
   readonly labels: Map<string, string>;
   readonly ids: Map<string, string>;
-  /** Names of lives by node id. */
-  readonly lives: Map<string, string>;
-  /** The nodes in the domain as each life last showed them. */
+  /** Names of incarnations by node id. */
+  readonly incarnations: Map<string, string>;
+  /** The nodes in the domain as each incarnation last showed them. */
   readonly nodesKnown: Map<string, string>;
-  readonly rules: Map<string, Rule>;
-  readonly held: Map<string, Packet[]>;
+  readonly rules: Map<string, NetworkRule>;
+  readonly held: Map<string, SimulatedPacket[]>;
   /** Once the stage is played by hand: every packet that was sent since and was not brought. */
-  waiting: Packet[] | null;
+  waiting: SimulatedPacket[] | null;
   readonly cuts: (readonly [string, string])[];
   triggers: Trigger[];
   /** How often each node has sent a packet with a section of a kind. */
@@ -68,7 +68,7 @@ function quietWorld(
     weighing: null,
     clockDrift: 0,
     streamPatience: 1000,
-    tethers: false,
+    livenessConnections: false,
     socketBytes: 1 << 20,
     habits: () => ({ pace: 0, snapshotChunks: 2, snapshotFiller: 0, replyAfter: 0, refuses: () => 'no', hashEvery: 1 }),
   });
@@ -85,7 +85,7 @@ export function createStage(core: Core): Stage {
     processes: new Map(),
     labels: new Map(),
     ids: new Map(),
-    lives: new Map(),
+    incarnations: new Map(),
     nodesKnown: new Map(),
     rules: new Map(),
     held: new Map(),
@@ -104,7 +104,7 @@ export function populate(stage: Stage, names: readonly string[]): void {
   stage.world.onTrace.add((process, record) => onRecord(stage, process, record));
   stage.world.onSend.add((process, bytes) => onPacket(stage, process, bytes));
   stage.world.onKey.add(({ id }, epoch) =>
-    stage.lines.push(`  ${lifeOf(stage, id).padEnd(3)} has the key of ${epoch}`),
+    stage.lines.push(`  ${incarnationOf(stage, id).padEnd(3)} has the key of ${epoch}`),
   );
 }
 
@@ -123,9 +123,9 @@ function fire(stage: Stage, matches: (trigger: Trigger) => boolean): void {
 }
 
 function onRecord(stage: Stage, process: Process, record: Traced): void {
-  if (record.e === 'start') nameLife(stage, process);
+  if (record.e === 'start') nameIncarnation(stage, process);
   const line = goldenLine(stage, record);
-  if (line !== undefined) stage.lines.push(`  ${lifeOf(stage, record.p).padEnd(3)} ${line}`);
+  if (line !== undefined) stage.lines.push(`  ${incarnationOf(stage, record.p).padEnd(3)} ${line}`);
   fire(stage, (trigger) => trigger.who === process.name && trigger.isRecord(record));
 }
 
@@ -138,18 +138,18 @@ function onPacket(stage: Stage, process: Process, bytes: Uint8Array): void {
   fire(stage, ({ who, packetKind }) => who === process.name && packetKind !== undefined && kinds.includes(packetKind));
 }
 
-/** The first life of a is `a`, the second `a'`, and so on. */
-function nameLife(stage: Stage, process: Process): void {
-  const earlier = [...stage.lives.keys()].filter((id) => id.startsWith(`${process.name}#`)).length;
-  stage.lives.set(process.id, process.name + "'".repeat(earlier));
+/** The first incarnation of a is `a`, the second `a'`, and so on. */
+function nameIncarnation(stage: Stage, process: Process): void {
+  const earlier = [...stage.incarnations.keys()].filter((id) => id.startsWith(`${process.name}#`)).length;
+  stage.incarnations.set(process.id, process.name + "'".repeat(earlier));
 }
 
-export function lifeOf(stage: Stage, id: string): string {
-  return stage.lives.get(id) ?? id;
+export function incarnationOf(stage: Stage, id: string): string {
+  return stage.incarnations.get(id) ?? id;
 }
 
-function livesOf(stage: Stage, ids: readonly string[]): string {
-  return ids.map((id) => lifeOf(stage, id)).join(' ');
+function incarnationsOf(stage: Stage, ids: readonly string[]): string {
+  return ids.map((id) => incarnationOf(stage, id)).join(' ');
 }
 
 function labelOf(stage: Stage, id: string): string {
@@ -174,11 +174,11 @@ function goldenLine(stage: Stage, record: Traced): string | undefined {
       return `delivers ${labelOf(stage, record.id)}${at} in ${record.g} ${record.v}`;
     }
     case 'state-out':
-      return `gives the state of ${record.g} ${record.v} to ${lifeOf(stage, record.for)}`;
+      return `gives the state of ${record.g} ${record.v} to ${incarnationOf(stage, record.for)}`;
     case 'state-in':
-      return `has the state of ${record.g} ${record.v} from ${lifeOf(stage, record.from)}`;
+      return `has the state of ${record.g} ${record.v} from ${incarnationOf(stage, record.from)}`;
     case 'suspect':
-      return `suspects ${lifeOf(stage, record.who)}`;
+      return `suspects ${incarnationOf(stage, record.who)}`;
     case 'left':
       return `has left ${record.g ?? 'the domain'}`;
     case 'excluded':
@@ -211,7 +211,7 @@ function goldenLine(stage: Stage, record: Traced): string | undefined {
 
 /** Of the domain's states only those that change who is in it: a state that changes groups shows in their views. */
 function viewLine(stage: Stage, record: Traced & { readonly e: 'view' }): string | undefined {
-  const members = livesOf(stage, record.m);
+  const members = incarnationsOf(stage, record.m);
   if (record.g === '$domain') {
     if (stage.nodesKnown.get(record.p) === members) return undefined;
     stage.nodesKnown.set(record.p, members);

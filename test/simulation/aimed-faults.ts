@@ -5,7 +5,7 @@
 import type { Traced } from '../../lib/trace/format.js';
 import { type Faults, isChanging, living, mayDie, note, ruleFor, spell } from './fault-state.js';
 import { cutLink, isolate, partition } from './network-faults.js';
-import type { Rule } from '../../transport/simulation/network.js';
+import type { NetworkRule } from '../../transport/simulation/network.js';
 import { holdLastWords, kill, pauseFor } from './process-faults.js';
 import { between, chance, integer, pick } from '../../transport/simulation/random.js';
 import { type Process, after, crash, leaveGroup } from './world.js';
@@ -42,8 +42,8 @@ function aimedVictim(faults: Faults, self: Process, group: string): Process | un
 function armLateWords(faults: Faults): void {
   const { world, random } = faults;
   const kind = pick<string>(random, ['data', 'cut', 'fetched', 'fetched', 'have-all', 'install', 'install', 'decided']);
-  let found: Rule | undefined;
-  const rule: Rule = (packet) => {
+  let found: NetworkRule | undefined;
+  const rule: NetworkRule = (packet) => {
     if (found !== undefined) return undefined;
     if (packet.kind === 'stream' || !world.core.describePacket(packet.bytes).includes(kind)) return undefined;
     const process = world.processes.find((candidate) => candidate.address === packet.from);

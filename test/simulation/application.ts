@@ -18,7 +18,7 @@ import type {
   TransferToken,
   ViewInfo,
 } from '../../lib/events.js';
-import type { GroupSettings } from '../../lib/membership/state.js';
+import type { GroupSettings } from '../../lib/membership/configuration.js';
 import type { TraceRecord } from '../../lib/trace/format.js';
 import { replyOf } from './caller.js';
 
@@ -76,9 +76,9 @@ export interface Replica {
   readonly group: string;
   readonly settings: GroupSettings;
   readonly habits: Habits;
-  /** Null until founded or transferred; a plain member has none. */
+  /** Null until bootstrapped or transferred; a plain member has none. */
   state: ModelState | null;
-  /** The state that the process has kept from an earlier life, and what this life has left undelivered. */
+  /** The state that the process has kept from an earlier incarnation, and what this incarnation has left undelivered. */
   earlier: ModelState | null;
   rest: readonly Deliveries[];
   view: ViewInfo | null;
@@ -152,7 +152,7 @@ function mixText(hash: number, text: string): number {
   return mixed;
 }
 
-/** The state of a group that was just founded. */
+/** The state of a group that was just bootstrapped. */
 export function initialState(): ModelState {
   return { position: 0, count: 0, low: 1, high: 2, last: new Map(), requests: new Set() };
 }
@@ -247,8 +247,8 @@ export function take(replica: Replica, items: readonly GroupItem[], around: Surr
 }
 
 /**
- * The state from which the group may resume after this life: the replica works off its mailbox and the rest, without a
- * word to anybody. Null if the process has no state.
+ * The state from which the group may resume after this incarnation: the replica works off its mailbox and the rest,
+ * without a word to anybody. Null if the process has no state.
  */
 export function lastStateOf(replica: Replica, fail: Surroundings['fail']): ModelState | null {
   const nothing = (): void => undefined;
@@ -344,7 +344,7 @@ function handle(replica: Replica, item: Taken, around: Surroundings): void {
       return;
     case 'notice':
       return;
-    case 'homecoming':
+    case 'heal':
     case 'survey':
     case 'irreplaceable':
     case 'resume':

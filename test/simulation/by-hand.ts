@@ -1,20 +1,20 @@
 /**
- * A world by hand: nothing moves by itself any more. Packets wait until they are brought, clocks stand still until time is
+ * A world by hand: nothing moves by itself any more. Packets wait until they are brought, clocks stall until time is
  * let pass, and nobody is suspected until it is said so. The explorer's counterexamples are played in such a world.
  */
 import { type NodeId, incarnationOf } from '../../lib/ids.js';
 import type { Node } from '../../lib/node/node.js';
-import type { Packet } from '../../transport/simulation/network.js';
+import type { SimulatedPacket } from '../../transport/simulation/network.js';
 import { type Process, type World, onTimer, post, runUntil } from './world.js';
-import { lastResort, type Membership } from '../../lib/membership/control.js';
+import { lastResort, type Control } from '../../lib/membership/control.js';
 import { sparingHolders } from '../../lib/membership/last-copy.js';
-import { believedProposer } from '../../lib/membership/judging.js';
+import { believedProposer } from '../../lib/membership/suspicion.js';
 import { exclusions, mayPropose } from '../../lib/membership/excluding.js';
-import { ageRank } from '../../lib/membership/state.js';
+import { ageRank } from '../../lib/membership/configuration.js';
 
 /** Takes the world in hand: what is under way is lost, timers wait. */
-export function takeInHand(world: World): Packet[] {
-  const waiting: Packet[] = [];
+export function takeInHand(world: World): SimulatedPacket[] {
+  const waiting: SimulatedPacket[] = [];
   world.agenda.heap.length = 0;
   // whole milliseconds: a clock with an offset then shows the very time that a timer was set for
   world.now = Math.ceil(world.now);
@@ -28,7 +28,7 @@ export function takeInHand(world: World): Packet[] {
 }
 
 /** Brings one packet that waits. */
-export function bring(world: World, packet: Packet): void {
+export function bring(world: World, packet: SimulatedPacket): void {
   const peer = world.processes.find((candidate) => candidate.address === packet.to);
   if (peer === undefined) throw new Error(`nobody is at ${packet.to}`);
   const kind = packet.kind === 'stream' ? 'stream' : 'datagram';
@@ -61,7 +61,7 @@ export function tellDeath(world: World, process: Process, who: NodeId): void {
   comeToRest(world);
 }
 
-/** A process stood still for longer than others bear, and notices it. */
+/** A process stalled for longer than others bear, and notices it. */
 export function stoodStill(world: World, process: Process): void {
   if (process.node === null) throw new Error(`${process.name} is down`);
   process.node.membership.detector.awakeSince = process.clockOffset + world.now * process.clockRate;
@@ -87,16 +87,16 @@ function outwait({ membership: m }: Node, now: number): void {
 }
 
 /** For whom the next proposer waits: older nodes that too few others report, or the last nodes with a group's state. */
-function awaitedBy(m: Membership, now: number): NodeId[] {
-  const { state } = m;
-  if (state === null || m.phase.kind !== 'member' || believedProposer(m, state).id !== m.id) return [];
-  if (!mayPropose(m, state, now)) return state.nodes.slice(0, ageRank(state, m.id)).map(({ id }) => id);
-  const wanted = exclusions(m, state, now);
-  const allowed = sparingHolders(m, state, wanted, now);
+function awaitedBy(m: Control, now: number): NodeId[] {
+  const { config } = m;
+  if (config === null || m.phase.kind !== 'member' || believedProposer(m, config).id !== m.id) return [];
+  if (!mayPropose(m, config, now)) return config.nodes.slice(0, ageRank(config, m.id)).map(({ id }) => id);
+  const wanted = exclusions(m, config, now);
+  const allowed = sparingHolders(m, config, wanted, now);
   return wanted.filter((change) => !allowed.includes(change)).map(({ node }) => node);
 }
 
-/** Time passes at once, but nobody stands still meanwhile for so long that others could go on without it. */
+/** Time passes at once, but nobody stalls meanwhile for so long that others could go on without it. */
 function keepAwake({ membership: { detector } }: Node, now: number): void {
   const { heartbeat, timeout } = detector.patience;
   detector.awakeAt = Math.max(detector.awakeAt, now - timeout + heartbeat);

@@ -1,16 +1,16 @@
 /**
  * What a process asks of groups and says to other processes, and what it is told in turn: every ask ends once, replies
- * come from distinct members and are theirs, letters come once and in order.
+ * come from distinct members and are theirs, point-to-point messages come once and in order.
  */
 import type { Effect } from '../../lib/events.js';
 
-/** What one life has asked and said. */
+/** What one incarnation has asked and said. */
 export interface Caller {
   /** The number of the last ask. */
   asked: number;
   /** Asks that have not ended: of which group, and who has replied. */
   readonly open: Map<number, { readonly group: string; readonly got: Set<string> }>;
-  /** Letters to and from others, by node id. */
+  /** Point-to-point messages to and from others, by node id. */
   readonly sent: Map<string, number>;
   readonly read: Map<string, number>;
 }
@@ -25,8 +25,8 @@ export function replyOf(member: string, client: string, number: number): Uint8Ar
   return new TextEncoder().encode(`${member} to ${client}:${number}`);
 }
 
-/** The payload of the next letter to another node. */
-export function nextLetter(caller: Caller, to: string, hops: number, bytes: number): Uint8Array {
+/** The payload of the next point-to-point message to another node. */
+export function nextP2pMessage(caller: Caller, to: string, hops: number, bytes: number): Uint8Array {
   const number = (caller.sent.get(to) ?? 0) + 1;
   caller.sent.set(to, number);
   const payload = new Uint8Array(Math.max(4, bytes));
@@ -36,8 +36,8 @@ export function nextLetter(caller: Caller, to: string, hops: number, bytes: numb
 
 type Fail = (property: string, detail: string) => void;
 
-/** Takes a letter in; how many more hops it has. */
-export function takeLetter(caller: Caller, { from, payload }: Effect & { kind: 'remote' }, fail: Fail): number {
+/** Takes a point-to-point message in; how many more hops it has. */
+export function takeP2pMessage(caller: Caller, { from, payload }: Effect & { kind: 'remote' }, fail: Fail): number {
   const number = (payload[0] ?? 0) + 256 * (payload[1] ?? 0);
   const last = caller.read.get(from) ?? 0;
   if (number !== last + 1) fail('LETTERS', `letter ${number} of ${from} comes after ${last}`);

@@ -2,9 +2,9 @@
  * What the world has seen of each domain's chain of states, and whether those who live can go on by the rules of agreement.
  *
  * They cannot, by design, if a state from the last that one of them knows to the last that anybody ever knew lacks a quorum of
- * the living. For a state is left only by a decree that a quorum of it accepts, or by news from one who knows more, and none
- * who does is alive; and a decree that was decided binds those who come later, so that they have to pass through each state
- * that anybody has known. Everything else is a violation.
+ * the living. For a state is left only by a configuration change that a quorum of it accepts, or by news from one who knows
+ * more, and none who does is alive; and a change that was decided binds those who come later, so that they have to pass
+ * through each state that anybody has known. Everything else is a violation.
  *
  * One who departs is not needed any more if it stays until a quorum of the state without it knows that state: whoever is
  * missed later has died. Had one who went sooner stayed, the living would know its state: it counts as known to them.
@@ -14,9 +14,9 @@
  */
 import { nameOf } from '../../lib/ids.js';
 
-/** One state of a domain. */
+/** One configuration of a domain. */
 export interface DomainRecord {
-  /** The domain, by its founding. */
+  /** The domain, by its lineage. */
   readonly dom: string;
   readonly k: number;
   /** The ids of its nodes, by age. */
@@ -51,8 +51,8 @@ export function noteState(chains: Chains, id: string, state: DomainRecord): void
 }
 
 /**
- * A node departs by the decree that made this state, which lacks it, and has waited for as long as the rules ask of it, or not.
- * One that has waited in vain for the others to know may go whatever they know.
+ * A node departs by the configuration change that made this state, which lacks it, and has waited for as long as the rules ask
+ * of it, or not. One that has waited in vain for the others to know may go whatever they know.
  */
 export function noteDeparture(chains: Chains, state: DomainRecord, waitedInVain: boolean): void {
   chainOf(chains, state.dom).set(state.k, state);

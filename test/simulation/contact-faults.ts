@@ -7,7 +7,7 @@ import { type Faults, isChanging, living, mayDie, note, ruleFor } from './fault-
 import { joinNode, joinSomeGroup } from './membership-faults.js';
 import { isolate } from './network-faults.js';
 import { kill } from './process-faults.js';
-import { type Random, between, chance, integer, pick, shuffled } from '../../transport/simulation/random.js';
+import { type SimulationRandom, between, chance, integer, pick, shuffled } from '../../transport/simulation/random.js';
 import { type Process, after, ask, crash, leaveGroup, write } from './world.js';
 
 /** So many clients ask at once, each so often. */
@@ -63,7 +63,7 @@ function loseContact(faults: Faults, process: Process): void {
   const { world, random } = faults;
   if (!mayDie(faults, process)) return;
   note(faults, 'lost with its contact', isChanging(world));
-  const { life } = process;
+  const { incarnation } = process;
   const delay = between(random, 1, 30);
   ruleFor(
     faults,
@@ -71,11 +71,12 @@ function loseContact(faults: Faults, process: Process): void {
     delay,
   );
   after(world, delay, () => {
-    if (process.life === life && !faults.healed && mayDie(faults, process)) crash(world, process, chance(random, 0.4));
+    if (process.incarnation === incarnation && !faults.healed && mayDie(faults, process))
+      crash(world, process, chance(random, 0.4));
   });
 }
 
-function askFromOutside({ world }: Faults, random: Random, client: Process, group: string): void {
+function askFromOutside({ world }: Faults, random: SimulationRandom, client: Process, group: string): void {
   ask(world, client, group, {
     asMember: false,
     replies: pick(random, [0, 1, 1, 'majority', 'all']),

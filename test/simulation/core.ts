@@ -22,7 +22,7 @@ export interface Core {
   readonly ready: (node: Node, now: Millis) => readonly Effect[];
   readonly nextTick: (node: Node) => Millis;
   readonly gauge: (node: Node) => Gauge;
-  /** The last state of its domain that the node knows, which lacks it if it is departing. */
+  /** The last configuration of its domain that the node knows, which lacks it if it is departing. */
   readonly lastState: (node: Node) => DomainRecord | null;
   /** The kinds of the sections in a datagram or stream message. */
   readonly describePacket: (bytes: Uint8Array) => readonly string[];

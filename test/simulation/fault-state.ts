@@ -1,13 +1,13 @@
 /**
  * What all faults have in common: what has happened so far, what is to be undone when the world heals, and who may die.
  *
- * A fault never takes so many lives that no quorum of the domain's last state is left: a domain that has lost its majority
- * at once waits by design. That does not hold on one machine, nor with stated voters.
+ * A fault never takes so many incarnations that no quorum of the domain's last state is left: a domain that has lost its
+ * majority at once waits by design. That does not hold on one machine, nor with stated voters.
  */
 import { canLeave, lastStates } from './chains.js';
-import { type Packet, type Rule, cut, mend } from '../../transport/simulation/network.js';
+import { type SimulatedPacket, type NetworkRule, cut, mend } from '../../transport/simulation/network.js';
 import type { Plan } from './plan.js';
-import { type Random, between, chance, pick, shuffled } from '../../transport/simulation/random.js';
+import { type SimulationRandom, between, chance, pick, shuffled } from '../../transport/simulation/random.js';
 import { resumeStreams } from '../../transport/simulation/medium.js';
 import { type Process, type ViewRecord, type World, after } from './world.js';
 
@@ -15,18 +15,18 @@ import { type Process, type ViewRecord, type World, after } from './world.js';
 export interface Faults {
   readonly world: World;
   readonly plan: Plan;
-  readonly random: Random;
+  readonly random: SimulationRandom;
   /** What is to be undone when the world heals; each undoes itself once. */
   readonly undo: Set<() => void>;
   /** Datagrams of the past. */
-  readonly recorded: Packet[];
+  readonly recorded: SimulatedPacket[];
   healed: boolean;
   count: number;
   inside: number;
   readonly byKind: Map<string, number>;
 }
 
-export function createFaults(world: World, plan: Plan, random: Random): Faults {
+export function createFaults(world: World, plan: Plan, random: SimulationRandom): Faults {
   return { world, plan, random, undo: new Set(), recorded: [], healed: false, count: 0, inside: 0, byKind: new Map() };
 }
 
@@ -106,7 +106,7 @@ export function cutFor(faults: Faults, pairs: readonly (readonly [string, string
   after(world, millis, undo);
 }
 
-export function ruleFor(faults: Faults, rule: Rule, millis: number, atEnd?: () => void): void {
+export function ruleFor(faults: Faults, rule: NetworkRule, millis: number, atEnd?: () => void): void {
   faults.world.network.rules.add(rule);
   const undo = (): void => {
     if (!faults.undo.delete(undo)) return;

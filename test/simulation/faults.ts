@@ -5,7 +5,13 @@ import { arm } from './aimed-faults.js';
 import { failSnapshots, fillQueue, sendLarge, slowDown, throwOnce } from './application-faults.js';
 import { type Faults, coordinator, isChanging, living, mayDie, note, spell, victim } from './fault-state.js';
 import { strikeContact } from './contact-faults.js';
-import { bootInCut, cutAtBoot, moveCut, restartInCut, touchBriefly } from './cut-faults.js';
+import {
+  bootInPartition,
+  partitionAtBoot,
+  movePartition,
+  restartInPartition,
+  touchBriefly,
+} from './partition-faults.js';
 import { causeChange, joinNode, joinSomeGroup, leaveSomeGroup, leaveWholly, nextProcess } from './membership-faults.js';
 import {
   breakSomeStream,
@@ -23,7 +29,7 @@ import { strikeJoin } from './joining-faults.js';
 import { loseQuorum } from './operator-faults.js';
 import type { FaultKind, RareFault } from './plan.js';
 import { jumpClock, kill, killAllButOne, killTwo, pauseFor, stall } from './process-faults.js';
-import { type Random, between, chance, pick } from '../../transport/simulation/random.js';
+import { type SimulationRandom, between, chance, pick } from '../../transport/simulation/random.js';
 import { delayBallot, holdInstall, leaveMidFlush, losePastOfBarrier, tellHalf } from './staged-faults.js';
 import { strikeTransfer } from './transfer-faults.js';
 import { after, start } from './world.js';
@@ -132,15 +138,15 @@ function happen(faults: Faults, kind: FaultKind): boolean {
     case 'contact struck':
       return strikeContact(faults);
     case 'moving cut':
-      moveCut(faults);
+      movePartition(faults);
       return true;
     case 'contact for a moment':
       touchBriefly(faults);
       return true;
     case 'restart inside a cut':
-      return restartInCut(faults);
+      return restartInPartition(faults);
     case 'boot inside a cut':
-      return bootInCut(faults);
+      return bootInPartition(faults);
   }
 }
 
@@ -148,7 +154,7 @@ function happen(faults: Faults, kind: FaultKind): boolean {
 export function startFaults(faults: Faults): void {
   const { kinds, lostPast, eaten, lateInstall, forced, struckJoin, calm } = faults.plan;
   if (kinds.includes('replayed datagrams') || kinds.includes('forged datagrams')) startRecording(faults);
-  if (faults.plan.isCutAtBoot) cutAtBoot(faults);
+  if (faults.plan.isCutAtBoot) partitionAtBoot(faults);
   const next = (): void => {
     if (faults.healed) return;
     const kind = pick(faults.random, faults.plan.kinds);
@@ -168,7 +174,7 @@ function startRare(
   faults: Faults,
   kind: string,
   rare: RareFault,
-  strike: (faults: Faults, random: Random) => boolean,
+  strike: (faults: Faults, random: SimulationRandom) => boolean,
 ): void {
   after(faults.world, faults.plan.calm + rare.after, () => {
     const inside = isChanging(faults.world);

@@ -1,12 +1,12 @@
 /**
- * Faults at the steps of a join: several newcomers come at once, and as soon as one has come so far, it leaves, dies or stands still, or those do
+ * Faults at the steps of a join: several newcomers come at once, and as soon as one has come so far, it leaves, dies or stalls, or those do
  * who are there. By chance a fault hardly ever comes in the few milliseconds that a join takes, and never to a domain of one.
  */
 import type { Traced } from '../../lib/trace/format.js';
 import { type Faults, isChanging, living, mayDie, note, oldestNode } from './fault-state.js';
 import { joinNode } from './membership-faults.js';
 import { stall } from './process-faults.js';
-import { type Random, chance, integer, pick } from '../../transport/simulation/random.js';
+import { type SimulationRandom, chance, integer, pick } from '../../transport/simulation/random.js';
 import { type Process, after, crash, leaveDomain } from './world.js';
 
 /** It has said hello, has offered itself, is let in and does not know, or is in. */
@@ -16,7 +16,7 @@ type Step = (typeof steps)[number];
 const strikes = ['it leaves', 'it dies', 'it stands still', 'the oldest leaves', 'the others stand still'] as const;
 
 /** Lets some join, and strikes at a step of each. */
-export function strikeJoin(faults: Faults, random: Random): boolean {
+export function strikeJoin(faults: Faults, random: SimulationRandom): boolean {
   const { world } = faults;
   const before = new Set(living(world));
   const step = pick(random, steps);
@@ -33,10 +33,10 @@ export function strikeJoin(faults: Faults, random: Random): boolean {
   return newcomers.length > 0;
 }
 
-/** Calls back once, as soon as this life of a newcomer has come so far. */
+/** Calls back once, as soon as this incarnation of a newcomer has come so far. */
 function when(faults: Faults, newcomer: Process, step: Step, run: () => void): void {
   const { world } = faults;
-  const { life, id } = newcomer;
+  const { incarnation, id } = newcomer;
   const end = (): void => {
     world.onSend.delete(onSend);
     world.onTrace.delete(onTrace);
@@ -44,11 +44,11 @@ function when(faults: Faults, newcomer: Process, step: Step, run: () => void): v
   const reached = (): void => {
     end();
     after(world, 0, () => {
-      if (!faults.healed && newcomer.life === life) run();
+      if (!faults.healed && newcomer.incarnation === incarnation) run();
     });
   };
   const onSend = (process: Process, bytes: Uint8Array): void => {
-    if (process.life !== life && process === newcomer) end();
+    if (process.incarnation !== incarnation && process === newcomer) end();
     else if (process === newcomer && world.core.describePacket(bytes).includes(step)) reached();
   };
   const onTrace = (process: Process, record: Traced): void => {
@@ -59,7 +59,7 @@ function when(faults: Faults, newcomer: Process, step: Step, run: () => void): v
   else world.onTrace.add(onTrace);
 }
 
-function perform(faults: Faults, random: Random, newcomer: Process, strike: (typeof strikes)[number]): void {
+function perform(faults: Faults, random: SimulationRandom, newcomer: Process, strike: (typeof strikes)[number]): void {
   const { world } = faults;
   const others = living(world).filter((process) => process !== newcomer);
   switch (strike) {

@@ -1,5 +1,5 @@
 /** The core and the checker of this library, as the simulator takes them. */
-import { gauge } from '../../lib/looking/inspect.js';
+import { gauge } from '../../lib/inspection/inspect.js';
 import { describePacket } from '../harness/packets.js';
 import { type Node, createNode, nextTick, ready, step } from '../../lib/node/node.js';
 import { check } from '../../lib/trace/check.js';
@@ -7,8 +7,8 @@ import type { DomainRecord } from './chains.js';
 import type { Core } from './core.js';
 import type { Checker } from './run.js';
 
-function lastState({ membership: { state } }: Node): DomainRecord | null {
-  return state && { dom: state.id, k: state.number, m: state.nodes.map(({ id }) => id) };
+function lastState({ membership: { config } }: Node): DomainRecord | null {
+  return config && { dom: config.id, k: config.number, m: config.nodes.map(({ id }) => id) };
 }
 
 export const libraryCore: Core = { createNode, step, ready, nextTick, gauge, describePacket, lastState };

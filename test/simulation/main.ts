@@ -4,7 +4,7 @@
  */
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
-import { openProgress, type Progress } from '../../actors/tools/progress.js';
+import { openProgress, type Progress } from '../../actors/cli/progress.js';
 import type { Traced } from '../../lib/trace/format.js';
 import { readCommandLine, understood, wholeNumber } from '../harness/command-line.js';
 import { libraryChecker, libraryCore } from './library.js';

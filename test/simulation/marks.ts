@@ -76,8 +76,8 @@ interface Seen {
   readonly targets: Map<string, Set<number>>;
   /** By process, group and target. */
   readonly cuts: Set<string>;
-  /** By domain and number: the first ballots with each decree. */
-  readonly ballots: Map<string, { readonly ballot: Ballot; readonly decree: string }[]>;
+  /** By domain and number: the first ballots with each configuration change. */
+  readonly ballots: Map<string, { readonly ballot: Ballot; readonly configChange: string }[]>;
   /** By process and group: who gives it the state. */
   readonly donors: Map<string, string>;
   /** Since when a node has been departing. */
@@ -152,15 +152,15 @@ function onControl(marks: Marks, message: ControlMessage): void {
   if (message.kind === 'rejected') hit(marks, 'a ballot is rejected');
   if (message.kind !== 'accept') return;
   const key = `${message.domain} ${message.number}`;
-  const decree = JSON.stringify(message.decree);
+  const configChange = JSON.stringify(message.configChange);
   const before = ballots.get(key) ?? [];
   ballots.set(key, before);
   const { ballot } = message;
   if (before.some((one) => one.ballot.round === ballot.round && one.ballot.rank === ballot.rank)) return;
-  if (before.some((one) => one.decree === decree && one.ballot.rank !== ballot.rank)) {
+  if (before.some((one) => one.configChange === configChange && one.ballot.rank !== ballot.rank)) {
     hit(marks, 'a takeover carries a ballot on');
   }
-  before.push({ ballot, decree });
+  before.push({ ballot, configChange });
 }
 
 function onFlush(marks: Marks, world: World, process: Process, groupId: number, r: Reader): void {
@@ -260,13 +260,13 @@ function onEffect(marks: Marks, world: World, process: Process, effect: Effect):
   }
 }
 
-/** Whoever founds its domain anew has just said so. */
+/** Whoever bootstraps its domain anew has just said so. */
 function onForced(marks: Marks, world: World, process: Process): void {
-  const state = process.node?.membership.state;
-  if (!state) return;
+  const config = process.node?.membership.config;
+  if (!config) return;
   const suspected = process.node?.membership.suspects;
   const isHidden = world.processes.some(({ id, node }) => node !== null && suspected?.has(id));
-  if (!isRight(world, state.id, process)) hit(marks, 'a domain is forced on although others can go on');
+  if (!isRight(world, config.id, process)) hit(marks, 'a domain is forced on although others can go on');
   else hit(marks, isHidden ? 'a domain is forced on while one that is missed lives' : 'an operator forces a domain on');
 }
 
@@ -319,15 +319,16 @@ function onTick(marks: Marks, world: World, process: Process, node: Node): void 
     seen.departing.set(process.id, since);
     if (world.now - since > node.options.heartbeat) hit(marks, 'one who departs waits for the others to know');
   }
-  const { state, suspects } = node.membership;
-  if (state && state.rules.minimumWeight > 0 && !node.quorate) {
-    const heard = state.nodes.filter(({ id }) => !suspects.has(id));
-    if (isQuorum(state, (id) => !suspects.has(id)) && !isHeavy(state, heard)) hit(marks, 'a quorum weighs too little');
+  const { config, suspects } = node.membership;
+  if (config && config.rules.minimumWeight > 0 && !node.quorate) {
+    const heard = config.nodes.filter(({ id }) => !suspects.has(id));
+    if (isQuorum(config, (id) => !suspects.has(id)) && !isHeavy(config, heard))
+      hit(marks, 'a quorum weighs too little');
   }
   if (node.dropped.malformed > 0) hit(marks, 'a malformed packet is dropped');
-  for (const { letters, way } of node.links.values()) {
+  for (const { p2pMessages, way } of node.links.values()) {
     if (way !== 'stream') hit(marks, 'a link goes without streams');
-    if (letters.early.length > 0) hit(marks, 'a letter waits for what it follows');
+    if (p2pMessages.early.length > 0) hit(marks, 'a letter waits for what it follows');
   }
   for (const group of node.groups.values()) onGroup(marks, process, node, group);
 }

@@ -48,10 +48,11 @@ export function leaveSomeGroup(faults: Faults): boolean {
   leaveGroup(faults.world, process, group);
   // back again, sometimes before the leave is through
   if (chance(faults.random, 0.5)) {
-    const { life } = process;
+    const { incarnation } = process;
     const settings = faults.plan.groups.find((candidate) => candidate.name === group)?.settings;
     after(faults.world, between(faults.random, 0, 300), () => {
-      if (process.life === life && settings !== undefined) joinGroup(faults.world, process, group, settings);
+      if (process.incarnation === incarnation && settings !== undefined)
+        joinGroup(faults.world, process, group, settings);
     });
   }
   return true;

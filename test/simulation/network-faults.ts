@@ -4,7 +4,7 @@
  */
 import { type Faults, cutFor, living, ruleFor, spell } from './fault-state.js';
 import {
-  type Random,
+  type SimulationRandom,
   between,
   chance,
   fork,
@@ -13,7 +13,7 @@ import {
   shuffled,
   some,
 } from '../../transport/simulation/random.js';
-import type { Rule, Verdict } from '../../transport/simulation/network.js';
+import type { NetworkRule, PacketFate } from '../../transport/simulation/network.js';
 import { severStream } from '../../transport/simulation/medium.js';
 import { type Process } from './world.js';
 
@@ -70,13 +70,15 @@ export function cutLink(faults: Faults): void {
   if (a !== undefined && b !== undefined) cutFor(faults, [[a.address, b.address]], spell(faults));
 }
 
-/** Breaks a stream that has been used, or one that is kept as a tether; both ends go on living. */
+/** Breaks a stream that has been used, or one that is kept as a liveness connection; both ends go on living. */
 export function breakSomeStream({ world, random }: Faults): boolean {
   const used = [...world.network.connections.values()]
     .filter(({ lastArrival }) => lastArrival.size > 0)
     .map(({ ends }) => ends);
-  const tethers = living(world).flatMap(({ address, tethers: to }) => to.map((peer) => [address, peer] as const));
-  const all = [...used, ...tethers];
+  const livenessConnections = living(world).flatMap(({ address, livenessConnections: to }) =>
+    to.map((peer) => [address, peer] as const),
+  );
+  const all = [...used, ...livenessConnections];
   if (all.length === 0) return false;
   const [a, b] = pick(random, all);
   severStream(world, a, b);
@@ -104,7 +106,7 @@ const combinations: readonly (readonly ('multicast' | 'unicast' | 'stream' | 'la
 ];
 
 /** For long the way to one process, from it, or both, eats some kinds of traffic and not others. */
-export function eatSome(faults: Faults, random: Random): boolean {
+export function eatSome(faults: Faults, random: SimulationRandom): boolean {
   const { world, plan } = faults;
   const { address } = pick(random, world.processes);
   const [isOut, isIn] = pick(random, [
@@ -113,7 +115,7 @@ export function eatSome(faults: Faults, random: Random): boolean {
     [true, true],
   ]);
   const kinds = pick(random, combinations);
-  const isEaten: Rule = ({ kind, from, to, bytes }) => {
+  const isEaten: NetworkRule = ({ kind, from, to, bytes }) => {
     // a stream needs both directions
     if (kind === 'stream') return kinds.includes(kind) && (from === address || to === address) ? drop : undefined;
     if (!(isOut && from === address) && !(isIn && to === address)) return undefined;
@@ -128,7 +130,7 @@ export function eatSome(faults: Faults, random: Random): boolean {
   return true;
 }
 
-const drop: Verdict = { kind: 'drop' };
+const drop: PacketFate = { kind: 'drop' };
 
 export function noise(faults: Faults, kind: 'loss' | 'duplication' | 'reordering' | 'delay'): void {
   const random = fork(faults.random);
@@ -164,7 +166,7 @@ const kindsToDelay = [
   'accepted',
   'promise',
   'decided',
-  'decrees',
+  'config-changes',
   'welcome',
 ] as const;
 

@@ -1,20 +1,21 @@
 /**
  * Losses that take an operator: most of a domain is gone at once, or is believed to be, and those who are left are forced on.
  *
- * An operator is right if those of the old domain who live, but for the one that founds the domain anew, can decide nothing any
- * more. Then nothing is ever decided in the old domain after that, which is checked here. One who is wrong makes two domains, each
- * of which keeps all promises by itself; when they hear each other again, the smaller has to give way, as any two domains have to.
+ * An operator is right if those of the old domain who live, but for the one that bootstraps the domain anew, can decide nothing
+ * any more. Then nothing is ever decided in the old domain after that, which is checked here. One who is wrong makes two domains,
+ * each of which keeps all promises by itself; when they hear each other again, the smaller has to give way, as any two domains
+ * have to.
  */
 import { canLeave, isQuorumOf, lastStates } from './chains.js';
 import { type Faults, cutFor, idsOf, living } from './fault-state.js';
-import { type Random, between, chance, integer, pick, shuffled } from '../../transport/simulation/random.js';
+import { type SimulationRandom, between, chance, integer, pick, shuffled } from '../../transport/simulation/random.js';
 import { type Process, type World, after, crash, fail, post, start } from './world.js';
 
 /** An operator tries so often. */
 const triesMax = 16;
 
 /** Those who are not left die, all or all but one that is not heard, or go on where nobody here hears them. */
-export function loseQuorum(faults: Faults, random: Random): boolean {
+export function loseQuorum(faults: Faults, random: SimulationRandom): boolean {
   const { world, plan } = faults;
   const { timeout, timeoutMax } = plan.world.node;
   const state = lastStates(world.chains).find(({ m }) => living(world).some(({ id }) => m.includes(id)));
@@ -41,9 +42,9 @@ export function loseQuorum(faults: Faults, random: Random): boolean {
   cutFor(faults, pairs, deafness);
   for (const process of missing.filter((one) => !hidden.includes(one))) {
     crash(world, process, chance(random, 0.5));
-    const { life } = process;
+    const { incarnation } = process;
     after(world, between(random, 2, 8) * timeoutMax, () => {
-      if (process.life === life && !faults.healed && chance(random, 0.7)) start(world, process);
+      if (process.incarnation === incarnation && !faults.healed && chance(random, 0.7)) start(world, process);
     });
   }
   watchForced(world, state.dom);
@@ -52,14 +53,14 @@ export function loseQuorum(faults: Faults, random: Random): boolean {
 }
 
 /** The operator looks whether a quorum is missed, and says so who is heard; now and then a name is wrong. */
-function speak(faults: Faults, random: Random, left: readonly Process[], tries: number): void {
+function speak(faults: Faults, random: SimulationRandom, left: readonly Process[], tries: number): void {
   const { world } = faults;
   if (faults.healed || tries === 0) return;
   const speaker = pick(random, left);
   const { node } = speaker;
-  if (node?.membership.state && !node.quorate && !speaker.paused) {
-    const { state, suspects } = node.membership;
-    const heard = state.nodes.filter(({ id }) => !suspects.has(id)).map(({ name }) => name);
+  if (node?.membership.config && !node.quorate && !speaker.paused) {
+    const { config, suspects } = node.membership;
+    const heard = config.nodes.filter(({ id }) => !suspects.has(id)).map(({ name }) => name);
     const isWrong = chance(random, 0.2);
     post(world, speaker, { kind: 'force', nodes: isWrong ? [...heard, 'z'] : heard });
   }
@@ -84,24 +85,27 @@ function watchForced(world: World, dom: string): void {
 }
 
 /**
- * Whether those who live without the founder can decide nothing in what was their domain. A quorum that weighs too little still
- * decides all that excludes nobody; a founder whose vote is on its way has voted; and so has a dead node whose vote a
- * living proposer holds.
+ * Whether those who live without the bootstrapper can decide nothing in what was their domain. A quorum that weighs too little
+ * still decides all that excludes nobody; a bootstrapper whose vote is on its way has voted; and so has a dead node whose vote
+ * a living proposer holds.
  */
-export function isRight(world: World, dom: string, founder: Process): boolean {
-  const others = living(world).filter((process) => process !== founder);
-  const instance = founder.node?.membership.instance;
+export function isRight(world: World, dom: string, bootstrapper: Process): boolean {
+  const others = living(world).filter((process) => process !== bootstrapper);
+  const instance = bootstrapper.node?.membership.instance;
   return lastStates(world.chains).every((state) => {
     const hasVoted = instance?.number === state.k + 1 && instance.acceptor.accepted !== null;
     const held = others.flatMap((process) => votesAt(process, state.k + 1));
     return (
-      state.dom !== dom || !isQuorumOf(state, new Set([...idsOf(hasVoted ? [...others, founder] : others), ...held]))
+      state.dom !== dom ||
+      !isQuorumOf(state, new Set([...idsOf(hasVoted ? [...others, bootstrapper] : others), ...held]))
     );
   });
 }
 
-/** The votes that a process has gathered for a decree. */
-function votesAt({ node }: Process, decree: number): readonly string[] {
+/** The votes that a process has gathered for a configuration change. */
+function votesAt({ node }: Process, configChange: number): readonly string[] {
   const instance = node?.membership.instance;
-  return instance?.number === decree && instance.proposer.kind === 'proposing' ? [...instance.proposer.votes] : [];
+  return instance?.number === configChange && instance.proposer.kind === 'proposing'
+    ? [...instance.proposer.votes]
+    : [];
 }

@@ -8,8 +8,8 @@
 import { Reader, Writer } from '../../lib/wire/bytes.js';
 import { Section, beginSection, endSection, readHeader, writeHeader } from '../../lib/wire/packet.js';
 import { type Faults, ruleFor } from './fault-state.js';
-import type { Packet } from '../../transport/simulation/network.js';
-import { type Random, between, chance, fork, integer, pick } from '../../transport/simulation/random.js';
+import type { SimulatedPacket } from '../../transport/simulation/network.js';
+import { type SimulationRandom, between, chance, fork, integer, pick } from '../../transport/simulation/random.js';
 import { deliverHeld } from '../../transport/simulation/medium.js';
 import { after } from './world.js';
 
@@ -32,7 +32,7 @@ export function startRecording(faults: Faults): void {
 }
 
 /** Brings a packet, from wherever it says. */
-function bring(faults: Faults, packet: Packet, millis: number): void {
+function bring(faults: Faults, packet: SimulatedPacket, millis: number): void {
   after(faults.world, millis, () => {
     if (!faults.healed) deliverHeld(faults.world, packet);
   });
@@ -46,14 +46,15 @@ function someAddress({ random, world }: Faults): string {
 export function damage(faults: Faults, kind: 'damaged' | 'truncated'): void {
   const random = fork(faults.random);
   const share = pick(faults.random, [0.05, 0.2, 0.5]);
-  const flip = (sealed: Uint8Array): Uint8Array => {
+  const flip = (encrypted: Uint8Array): Uint8Array => {
     for (let i = integer(random, 1, 5); i > 0; i -= 1) {
-      const at = integer(random, 0, sealed.length - 1);
-      sealed[at] = (sealed[at] ?? 0) ^ (1 << integer(random, 0, 7));
+      const at = integer(random, 0, encrypted.length - 1);
+      encrypted[at] = (encrypted[at] ?? 0) ^ (1 << integer(random, 0, 7));
     }
-    return sealed;
+    return encrypted;
   };
-  const truncate = (sealed: Uint8Array): Uint8Array => sealed.subarray(0, integer(random, 0, sealed.length - 1));
+  const truncate = (encrypted: Uint8Array): Uint8Array =>
+    encrypted.subarray(0, integer(random, 0, encrypted.length - 1));
   ruleFor(
     faults,
     (packet) => {
@@ -64,7 +65,7 @@ export function damage(faults: Faults, kind: 'damaged' | 'truncated'): void {
   );
 }
 
-/** Packets of the past come again, those of earlier lives included, some of them to or from another address. */
+/** Packets of the past come again, those of earlier incarnations included, some of them to or from another address. */
 export function replay(faults: Faults): boolean {
   const { random, recorded } = faults;
   if (recorded.length === 0) return false;
@@ -77,12 +78,12 @@ export function replay(faults: Faults): boolean {
   return true;
 }
 
-function garbage(random: Random, bytesMax: number): Uint8Array {
+function garbage(random: SimulationRandom, bytesMax: number): Uint8Array {
   return Uint8Array.from({ length: integer(random, 0, bytesMax) }, () => integer(random, 0, 255));
 }
 
 /** Sections of kinds that there are, and of one that there is not, with any content, some longer than the packet. */
-function writeGarbage(w: Writer, random: Random): void {
+function writeGarbage(w: Writer, random: SimulationRandom): void {
   for (let i = integer(random, 1, 4); i > 0; i -= 1) {
     const start = beginSection(w, integer(random, 0, sectionKindMax));
     w.raw(garbage(random, 80));
@@ -92,7 +93,7 @@ function writeGarbage(w: Writer, random: Random): void {
 }
 
 /** A packet that nobody in the domain has sent. */
-function forge(random: Random, { bytes }: Packet): Uint8Array {
+function forge(random: SimulationRandom, { bytes }: SimulatedPacket): Uint8Array {
   const r = new Reader(bytes);
   const header = readHeader(r);
   const draw = integer(random, 0, 3);
@@ -119,7 +120,7 @@ export function forgery(faults: Faults): boolean {
   for (let i = integer(random, 5, 60); i > 0; i -= 1) {
     const model = pick(random, recorded);
     const from = chance(random, 0.5) ? 'addr-stranger' : someAddress(faults);
-    const packet: Packet = { kind: 'unicast', from, to: someAddress(faults), bytes: forge(random, model) };
+    const packet: SimulatedPacket = { kind: 'unicast', from, to: someAddress(faults), bytes: forge(random, model) };
     bring(faults, packet, between(random, 0, 200));
   }
   return true;

@@ -2,13 +2,13 @@
  * What one seed plays: how many processes and groups, which options, what traffic, which faults and how often. All of it is
  * drawn anew for each seed, so that no two seeds are the same mix.
  */
-import { type GroupSettings, type Order } from '../../lib/membership/state.js';
+import { type GroupSettings, type Order } from '../../lib/membership/configuration.js';
 import { laterMark } from '../../lib/wire/capabilities.js';
 import { defaults } from '../../lib/state/options.js';
 import type { Habits } from './application.js';
 import type { Weighing } from './chains.js';
 import {
-  type Random,
+  type SimulationRandom,
   between,
   chance,
   fork,
@@ -84,7 +84,7 @@ const kindsOfOneMachine: ReadonlySet<FaultKind> = new Set([
   ...(['clock jump', 'slow member', 'full queue', 'throwing member', 'donor killed', 'joiner killed'] as const),
 ]);
 
-/** What tempts a deployment to found a second domain. */
+/** What tempts a deployment to bootstrap a second domain. */
 export const cutKinds = ['moving cut', 'contact for a moment', 'restart inside a cut', 'boot inside a cut'] as const;
 
 export type FaultKind =
@@ -105,9 +105,9 @@ export interface GroupPlan {
   readonly uniform: number;
   /** Share of its multicasts that are barriers. */
   readonly barriers: number;
-  /** Asks, of members and of others, and letters: shares of the bursts. */
+  /** Asks, of members and of others, and point-to-point messages: shares of the bursts. */
   readonly asks: number;
-  readonly letters: number;
+  readonly p2pMessages: number;
   /** Share of the processes that are in it from the start. */
   readonly share: number;
   readonly traffic: Traffic;
@@ -161,14 +161,14 @@ export interface Plan {
 export interface RareFault {
   /** Milliseconds after the calm. */
   readonly after: number;
-  readonly random: Random;
+  readonly random: SimulationRandom;
 }
 
-function drawRare(random: Random, share = 0.15): RareFault | null {
+function drawRare(random: SimulationRandom, share = 0.15): RareFault | null {
   return chance(random, share) ? { after: between(random, 100, 1000), random: fork(random) } : null;
 }
 
-function drawGroup(random: Random, index: number): GroupPlan {
+function drawGroup(random: SimulationRandom, index: number): GroupPlan {
   const replicated = index === 0 ? chance(random, 0.75) : chance(random, 0.5);
   const mixed: readonly Order[] = pick(random, [
     ['fifo', 'total'],
@@ -186,7 +186,7 @@ function drawGroup(random: Random, index: number): GroupPlan {
     uniform: pick(random, [0, 0, 0.2, 0.5, 1]),
     barriers: pick(random, [0, 0, 0.01, 0.05]),
     asks: pick(random, [0, 0.1, 0.4]),
-    letters: pick(random, [0, 0.1, 0.4]),
+    p2pMessages: pick(random, [0, 0.1, 0.4]),
     share: index === 0 ? pick(random, [1, 1, 0.8]) : pick(random, [1, 0.7, 0.4]),
     traffic: {
       senders: pick(random, ['all', 'all', 'one', 'some']),
@@ -199,7 +199,7 @@ function drawGroup(random: Random, index: number): GroupPlan {
   };
 }
 
-function drawHabits(random: Random): (process: string, group: string) => Habits {
+function drawHabits(random: SimulationRandom): (process: string, group: string) => Habits {
   const slow = chance(random, 0.25) ? pick(random, ['a', 'b', 'c']) : '';
   const pace = pick(random, [1, 3, 8]);
   const snapshotChunks = integer(random, 1, 5);
@@ -219,7 +219,7 @@ function drawHabits(random: Random): (process: string, group: string) => Habits 
   });
 }
 
-function drawWorld(random: Random): Plan['world'] {
+function drawWorld(random: SimulationRandom): Plan['world'] {
   const heartbeat = integer(random, 15, 30);
   const timeout = heartbeat * integer(random, 8, 12);
   const delayMin = pick(random, [0.05, 0.1, 0.5]);
@@ -249,14 +249,14 @@ function drawWorld(random: Random): Plan['world'] {
     loopback: chance(random, 0.5),
     clockDrift: 0.001,
     streamPatience: pick(random, [300, 1000, 3000]),
-    tethers: chance(random, 0.5),
+    livenessConnections: chance(random, 0.5),
     weighing: null,
     socketBytes: 256 * 1024,
     habits: drawHabits(random),
   };
 }
 
-function drawKinds(random: Random): FaultKind[] {
+function drawKinds(random: SimulationRandom): FaultKind[] {
   const kinds: FaultKind[] = [
     ...shuffled(random, faultKinds).slice(0, integer(random, 3, 9)),
     ...shuffled(random, otherFaultKinds).slice(0, pick(random, [0, 0, 1, 3, 6])),
@@ -269,7 +269,7 @@ function drawKinds(random: Random): FaultKind[] {
 }
 
 /** The plan of a seed. */
-export function drawPlan(random: Random): Plan {
+export function drawPlan(random: SimulationRandom): Plan {
   const plan = drawAll(random);
   // last, so that all else stays as it is
   const groupKeys = drawGroupKeys(random);
@@ -280,7 +280,7 @@ export function drawPlan(random: Random): Plan {
  * A plan with the settings that the manual advises. All nodes bear the marks of this release. On one machine that is
  * all. On several, the first processes are the stated voters, the others have no weight, and any number may die.
  */
-export function asAdvised(random: Random, plan: Plan): Plan {
+export function asAdvised(random: SimulationRandom, plan: Plan): Plan {
   const { world } = plan;
   const marked = (voters: number): WorldOptions['node'] => ({
     ...world.node,
@@ -308,14 +308,14 @@ export function asAdvised(random: Random, plan: Plan): Plan {
   };
 }
 
-/** The oldest may gather rows and, on one machine, relay signs of life, as it does among more nodes than a run has. */
-function maybeRelayed(random: Random, node: WorldOptions['node']): WorldOptions['node'] {
+/** The oldest may gather ack vectors and, on one machine, relay signs of life, as it does among more nodes than a run has. */
+function maybeRelayed(random: SimulationRandom, node: WorldOptions['node']): WorldOptions['node'] {
   const share = node.quorum === 'verified-deaths' ? 0.5 : 0.25;
   return chance(random, share) ? { ...node, relayAbove: 1, metadata: laterMark } : node;
 }
 
 /** Keys that wear out soon, and in some domains a process of the first release, which knows nothing of renewed keys. */
-function drawGroupKeys(random: Random): GroupKeyPlan | null {
+function drawGroupKeys(random: SimulationRandom): GroupKeyPlan | null {
   if (!chance(random, 0.25)) return null;
   return {
     blocksMax: pick(random, [500, 5000, 1e9]),
@@ -323,7 +323,7 @@ function drawGroupKeys(random: Random): GroupKeyPlan | null {
   };
 }
 
-function drawAll(random: Random): Plan {
+function drawAll(random: SimulationRandom): Plan {
   const plan = drawMost(random);
   const struckJoin = drawRare(random, 0.25);
   if (struckJoin === null) return plan;
@@ -331,7 +331,7 @@ function drawAll(random: Random): Plan {
   return { ...plan, struckJoin, processes: isLonely ? 1 : plan.processes, names: Math.min(9, plan.names + 2) };
 }
 
-function drawMost(random: Random): Plan {
+function drawMost(random: SimulationRandom): Plan {
   const processes = pick(random, [2, 3, 3, 4, 4, 5, 5, 5, 6, 7]);
   const groups = Array.from({ length: pick(random, [1, 1, 2, 3]) }, (_, index) => drawGroup(random, index));
   const plan: Plan = {
@@ -363,7 +363,7 @@ function drawMost(random: Random): Plan {
 }
 
 /** As with servers and others, most of which never decide anything: those who go on weigh more than half of those that were planned. */
-function drawWeighing(random: Random, processes: number): Weighing | null {
+function drawWeighing(random: SimulationRandom, processes: number): Weighing | null {
   if (processes < 3 || !chance(random, 0.1)) return null;
   const weights: Record<string, number> = {};
   const servers = Math.min(processes, pick(random, [3, 3, 5]));
@@ -375,7 +375,7 @@ function drawWeighing(random: Random, processes: number): Weighing | null {
 }
 
 /** The same on one machine, whose system says who is dead: any number may die. */
-function onOneMachine(random: Random, plan: Plan): Plan {
+function onOneMachine(random: SimulationRandom, plan: Plan): Plan {
   const kinds = plan.kinds.filter((kind) => kindsOfOneMachine.has(kind));
   const { node } = plan.world;
   return {

@@ -7,7 +7,7 @@ import type { NodeId } from '../../lib/ids.js';
 import type { Traced } from '../../lib/trace/format.js';
 import { type Faults, coordinator, living, mayDie, ruleFor } from './fault-state.js';
 import { silence } from './network-faults.js';
-import type { Packet, Rule } from '../../transport/simulation/network.js';
+import type { SimulatedPacket, NetworkRule } from '../../transport/simulation/network.js';
 import { between, chance, integer, pick, shuffled, some } from '../../transport/simulation/random.js';
 import { sendOne } from './traffic.js';
 import { deliverHeld } from '../../transport/simulation/medium.js';
@@ -47,13 +47,18 @@ export function burst(faults: Faults, process: Process, uniform?: boolean): void
 
 /**
  * From now on what this process sends to some, or its packets of one kind, come late: when the receivers have learned that
- * somebody is gone, or just the next decree, and are in the middle of the next view change.
+ * somebody is gone, or just the next configuration change, and are in the middle of the next view change.
  */
-export function holdLastWords(faults: Faults, process: Process, until: NodeId | 'next decree', kind?: string): Rule {
+export function holdLastWords(
+  faults: Faults,
+  process: Process,
+  until: NodeId | 'next decree',
+  kind?: string,
+): NetworkRule {
   const { world, random } = faults;
   const { id } = process;
   const late = new Set(some(random, world.processes, 0.7).map(({ address }) => address));
-  const held: Packet[] = [];
+  const held: SimulatedPacket[] = [];
   const listener = (receiver: Process, record: Traced): void => {
     if (faults.healed) world.onTrace.delete(listener);
     if (record.e !== 'view' || record.g !== '$domain' || record.m.includes(until)) return;
@@ -65,7 +70,7 @@ export function holdLastWords(faults: Faults, process: Process, until: NodeId | 
     }
   };
   world.onTrace.add(listener);
-  const rule: Rule = (packet) => {
+  const rule: NetworkRule = (packet) => {
     if (packet.from !== process.address || packet.kind === 'stream' || !late.has(packet.to)) return undefined;
     if (process.id !== id || held.length >= heldMax) return undefined;
     if (kind !== undefined && !world.core.describePacket(packet.bytes).includes(kind)) return undefined;
@@ -86,9 +91,9 @@ export function kill(faults: Faults, process: Process, back: 'never' | 'at once'
     if (back === 'at once') restart(world, process, between(random, 0, 8));
     else crash(world, process, silent);
     if (back === 'perhaps' && chance(random, 0.5)) {
-      const { life } = process;
+      const { incarnation } = process;
       after(world, between(random, 1, 900), () => {
-        if (process.life === life && !faults.healed) start(world, process);
+        if (process.incarnation === incarnation && !faults.healed) start(world, process);
       });
     }
   };
@@ -153,22 +158,22 @@ export function pauseFor(faults: Faults, process: Process, millis: number): void
   const { world } = faults;
   if (process.paused || process.node === null) return;
   pause(world, process);
-  const { life } = process;
+  const { incarnation } = process;
   const undo = (): void => {
-    if (faults.undo.delete(undo) && process.life === life) resume(world, process);
+    if (faults.undo.delete(undo) && process.incarnation === incarnation) resume(world, process);
   };
   faults.undo.add(undo);
   after(world, millis, undo);
 }
 
-/** The event loop stands still for a while. What was queued is read afterwards; the process has noticed. */
+/** The event loop stalls for a while. What was queued is read afterwards; the process has noticed. */
 export function stall(faults: Faults, process: Process): void {
   const { world, random } = faults;
   if (process.paused || process.node === null) return;
   pause(world, process);
-  const { life } = process;
+  const { incarnation } = process;
   const undo = (): void => {
-    if (faults.undo.delete(undo) && process.life === life) resume(world, process, true);
+    if (faults.undo.delete(undo) && process.incarnation === incarnation) resume(world, process, true);
   };
   faults.undo.add(undo);
   after(world, between(random, 50, 900), undo);

@@ -6,9 +6,9 @@ import type { Traced } from '../../lib/trace/format.js';
 import { type Faults, cutFor, living, mayDie, oldestNode, ruleFor } from './fault-state.js';
 import { causeChange } from './membership-faults.js';
 import { silence } from './network-faults.js';
-import type { Packet, Rule } from '../../transport/simulation/network.js';
+import type { SimulatedPacket, NetworkRule } from '../../transport/simulation/network.js';
 import { burst, heldMax, holdLastWords, stopRepairs } from './process-faults.js';
-import { type Random, between, chance, pick, shuffled } from '../../transport/simulation/random.js';
+import { type SimulationRandom, between, chance, pick, shuffled } from '../../transport/simulation/random.js';
 import { deliverHeld } from '../../transport/simulation/medium.js';
 import { type Process, after, crash, leaveDomain, leaveGroup, multicast } from './world.js';
 
@@ -41,7 +41,7 @@ export function leaveMidFlush(faults: Faults): boolean {
 function stayUntilAnswered(faults: Faults, holder: Process): void {
   const { describePacket } = faults.world.core;
   let hasAnswered = false;
-  const rule: Rule = (packet) => {
+  const rule: NetworkRule = (packet) => {
     if (packet.from !== holder.address || packet.kind === 'stream' || hasAnswered) return undefined;
     const kinds = describePacket(packet.bytes);
     hasAnswered = kinds.includes('fetched');
@@ -74,7 +74,7 @@ export function tellHalf(faults: Faults): boolean {
     });
   };
   if (gone !== oldest) world.onTrace.add(listener);
-  // who leaves is in no group any more when it asks for its decree, and traces no state that it is not in
+  // who leaves is in no group any more when it asks for its configuration change, and traces no state that it is not in
   const isDecided = (): boolean => (gone === oldest ? oldest.replicas.size === 0 : decided);
   ruleFor(
     faults,
@@ -96,8 +96,8 @@ export function delayBallot(faults: Faults): boolean {
   const oldest = oldestNode(faults);
   if (oldest === undefined || living(world).length < 3) return false;
   const { describePacket } = world.core;
-  const held: Packet[] = [];
-  const rule: Rule = (packet) => {
+  const held: SimulatedPacket[] = [];
+  const rule: NetworkRule = (packet) => {
     if (packet.kind === 'stream') return undefined;
     if (packet.to === oldest.address) {
       const kinds = describePacket(packet.bytes);
@@ -130,7 +130,7 @@ export function delayBallot(faults: Faults): boolean {
  * One member alone hears what another multicasts, raises a barrier behind it, and both are lost: those who go on have the
  * barrier and not what comes before it.
  */
-export function losePastOfBarrier(faults: Faults, random: Random): boolean {
+export function losePastOfBarrier(faults: Faults, random: SimulationRandom): boolean {
   const { world, plan } = faults;
   const { timeout } = plan.world.node;
   const { name, settings } = pick(random, plan.groups);
@@ -189,16 +189,16 @@ export function losePastOfBarrier(faults: Faults, random: Random): boolean {
  * The coordinator of a view change leaves its groups as it installs the view; of its installs one alone arrives, when its
  * receiver has reported for the next target.
  */
-export function holdInstall(faults: Faults, random: Random): boolean {
+export function holdInstall(faults: Faults, random: SimulationRandom): boolean {
   const { world, plan } = faults;
   const { describePacket } = world.core;
   if (living(world).length === 0) return false;
   const late = pick(random, living(world));
-  const held: Packet[] = [];
+  const held: SimulatedPacket[] = [];
   const stateOf = (process: Process): number => process.views.get('$domain')?.k ?? 0;
   let coordinator: Process | undefined;
   let before = Infinity;
-  const rule: Rule = (packet) => {
+  const rule: NetworkRule = (packet) => {
     if (packet.kind === 'stream' || !describePacket(packet.bytes).includes('install')) return undefined;
     const sender = world.processes.find(({ address }) => address === packet.from);
     if (coordinator === undefined && sender !== undefined && sender !== late) {

@@ -1,30 +1,31 @@
 /**
- * Toy cryptography for group keys, and a ledger of all that was done with it. The ledger knows who could open what, so it sees at each sealing
- * whether a rule is broken. It believes the worst: a key that was sealed for a node is in that node's hands, whether the packet arrives or not.
+ * Toy cryptography for group keys, and a ledger of all that was done with it. The ledger knows who could open what, so it sees at each
+ * encryption whether a rule is broken. It believes the worst: a key that was encrypted for a node is in that node's hands, whether the packet
+ * arrives or not.
  */
-import { groupKeyBytes, givenBytes, sealTagBytes, type Cipher } from '../../lib/keying/cipher.js';
-import type { DomainState } from '../../lib/membership/state.js';
-import { blocksOf } from '../../transport/sealing/encryption.js';
-import { crc32 } from '../../transport/sealing/crc32.js';
-import { type Random, draw } from '../../transport/simulation/random.js';
+import { groupKeyBytes, givenBytes, authTagBytes, type Cipher } from '../../lib/keying/cipher.js';
+import type { Config } from '../../lib/membership/configuration.js';
+import { blocksOf } from '../../transport/encryption/aes-gcm.js';
+import { crc32 } from '../../transport/encryption/crc32.js';
+import { type SimulationRandom, draw } from '../../transport/simulation/random.js';
 
 /** Everything that was ever done with keys in one world. */
 export interface Ledger {
-  readonly random: Random;
-  /** By group key: the public keys of the lives that have it. */
+  readonly random: SimulationRandom;
+  /** By group key: the public keys of the incarnations that have it. */
   readonly holders: Map<string, Set<string>>;
-  /** By sender's key: the counters that it was used with, and what it has sealed, in blocks. */
+  /** By sender's key: the counters that it was used with, and what it has encrypted, in blocks. */
   readonly uses: Map<string, { readonly counters: Set<number>; blocks: number }>;
-  /** The state in which each life came into its domain, by public key. */
+  /** The state in which each incarnation came into its domain, by public key. */
   readonly joined: Map<string, number>;
-  /** Checksums of the packets that nodes have sealed. No other packet has to be read. */
+  /** Checksums of the packets that nodes have encrypted. No other packet has to be read. */
   readonly sent: Set<number>;
   /** Reports a broken rule. */
   readonly fail: (property: string, detail: string) => void;
 }
 
 /** An empty ledger. */
-export function createLedger(random: Random, fail: Ledger['fail']): Ledger {
+export function createLedger(random: SimulationRandom, fail: Ledger['fail']): Ledger {
   return { random, holders: new Map(), uses: new Map(), joined: new Map(), sent: new Set(), fail };
 }
 
@@ -39,19 +40,19 @@ export function drawKey({ random }: Ledger): Uint8Array {
 /** Nodes of the first release have public keys that end otherwise. */
 const renewing = '+';
 
-/** The public key of one life. */
+/** The public key of one incarnation. */
 export function publicKeyOf(id: string, isReleased: boolean): string {
   return isReleased ? id : id + renewing;
 }
 
-/** What a cipher has to know of its life. */
+/** What a cipher has to know of its incarnation. */
 export interface Holder {
   readonly publicKey: string;
   readonly blocksMax: number;
-  readonly state: () => DomainState | null;
+  readonly config: () => Config | null;
 }
 
-/** The cryptography of one life. */
+/** The cryptography of one incarnation. */
 export function toyCipher(ledger: Ledger, holder: Holder): Cipher {
   const { publicKey } = holder;
   const knowsRenewal = (key: string): boolean => key.endsWith(renewing);
@@ -62,12 +63,12 @@ export function toyCipher(ledger: Ledger, holder: Holder): Cipher {
       learn(ledger, key, publicKey);
       learn(ledger, key, to);
       const given = new Uint8Array(givenBytes);
-      given.set(key, sealTagBytes);
+      given.set(key, authTagBytes);
       writeTag(given, 0, checksum(key, publicKey, to, context));
       return given;
     },
     take(from, context, given) {
-      const key = given.slice(sealTagBytes);
+      const key = given.slice(authTagBytes);
       return readTag(given) === checksum(key, from, publicKey, context) ? key : null;
     },
     keepOnly: () => {},
@@ -102,7 +103,7 @@ function learn({ holders }: Ledger, key: Uint8Array, who: string): void {
   holders.set(name, known.add(who));
 }
 
-/** A life seals something under a key. */
+/** An incarnation encrypts something under a key. */
 function judge(ledger: Ledger, holder: Holder, key: Uint8Array, counter: number, blocks: number): void {
   const { publicKey, blocksMax } = holder;
   const own = `${nameOf(key)} ${new DataView(key.buffer, key.byteOffset).getUint32(groupKeyBytes - 4)}`;
@@ -110,18 +111,18 @@ function judge(ledger: Ledger, holder: Holder, key: Uint8Array, counter: number,
   ledger.uses.set(own, use);
   if (use.counters.has(counter)) ledger.fail('KEY-ONCE', `${publicKey} uses a key with the counter ${counter} again`);
   use.counters.add(counter);
-  const state = holder.state();
-  if (state === null) return ledger.fail('KEY-GONE', `${publicKey} seals something and is in no domain`);
-  const areRenewing = state.nodes.every((node) => node.publicKey.endsWith(renewing));
+  const config = holder.config();
+  if (config === null) return ledger.fail('KEY-GONE', `${publicKey} seals something and is in no domain`);
+  const areRenewing = config.nodes.every((node) => node.publicKey.endsWith(renewing));
   if (areRenewing && use.blocks > 0 && use.blocks + blocks > blocksMax) {
     ledger.fail('KEY-WORN', `${publicKey} seals more than ${blocksMax} blocks under one key`);
   }
   use.blocks += blocks;
-  judgeHolders(ledger, publicKey, key, state);
+  judgeHolders(ledger, publicKey, key, config);
 }
 
-/** A life that knows this state is ready to seal under a key that follows from the group key. */
-export function judgeHolders(ledger: Ledger, publicKey: string, key: Uint8Array, { number, nodes }: DomainState): void {
+/** An incarnation that knows this state is ready to encrypt under a key that follows from the group key. */
+export function judgeHolders(ledger: Ledger, publicKey: string, key: Uint8Array, { number, nodes }: Config): void {
   for (const other of ledger.holders.get(nameOf(key)) ?? []) {
     const isPresent = nodes.some((node) => node.publicKey === other);
     if (isPresent || (ledger.joined.get(other) ?? Infinity) > number) continue;

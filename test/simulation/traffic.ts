@@ -2,7 +2,7 @@
  * Who multicasts what: bursts, streams and lone messages by all members, some or one, until the plan's number is reached.
  */
 import type { GroupPlan } from './plan.js';
-import { type Random, between, chance, integer, pick, some } from '../../transport/simulation/random.js';
+import { type SimulationRandom, between, chance, integer, pick, some } from '../../transport/simulation/random.js';
 import { type Process, type World, after, ask, direct, flush, multicast, write } from './world.js';
 
 /** So many multicasts of one member may wait to be let in; a caller that keeps pace would not go on. */
@@ -15,7 +15,7 @@ const directShare = 0.1;
 const flushShare = 0.1;
 
 /** Sends bursts until the number is used up or the traffic is stopped. */
-export function startTraffic(world: World, random: Random, group: GroupPlan, isOn: () => boolean): void {
+export function startTraffic(world: World, random: SimulationRandom, group: GroupPlan, isOn: () => boolean): void {
   const { traffic } = group;
   let left = traffic.multicastsMax;
   const favourite = integer(random, 0, 6);
@@ -30,7 +30,8 @@ export function startTraffic(world: World, random: Random, group: GroupPlan, isO
       }
       if (chance(random, directShare)) direct(world, sender, group.name);
       if (chance(random, flushShare)) flush(world, sender, group.name);
-      if (chance(random, group.letters)) write(world, sender, integer(random, 0, 2), chance(random, 0.05) ? 20_000 : 8);
+      if (chance(random, group.p2pMessages))
+        write(world, sender, integer(random, 0, 2), chance(random, 0.05) ? 20_000 : 8);
     }
     if (chance(random, group.asks)) askOne(world, random, group);
     after(world, between(random, 0.2, 2 * traffic.interval), next);
@@ -39,7 +40,7 @@ export function startTraffic(world: World, random: Random, group: GroupPlan, isO
 }
 
 /** Anybody asks, whether it is a member or not. */
-function askOne(world: World, random: Random, { name, orders }: GroupPlan): void {
+function askOne(world: World, random: SimulationRandom, { name, orders }: GroupPlan): void {
   const process = pick(random, world.processes);
   ask(world, process, name, {
     asMember: chance(random, 0.4),
@@ -52,7 +53,7 @@ function askOne(world: World, random: Random, { name, orders }: GroupPlan): void
 }
 
 function drawSenders(
-  random: Random,
+  random: SimulationRandom,
   who: 'all' | 'one' | 'some',
   members: readonly Process[],
   favourite: number,
@@ -72,7 +73,7 @@ function canSend(process: Process, group: string): boolean {
 /** One multicast of the group's mix, uniform or not as asked; one that is, is in the total order where there is one. */
 export function sendOne(
   world: World,
-  random: Random,
+  random: SimulationRandom,
   sender: Process,
   group: GroupPlan,
   uniform: boolean = chance(random, group.uniform),

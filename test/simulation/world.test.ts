@@ -78,7 +78,7 @@ function toyWorld(seed: number, names: readonly string[]): { world: World; proce
     weighing: null,
     clockDrift: 0.001,
     streamPatience: 300,
-    tethers: true,
+    livenessConnections: true,
     socketBytes: 1000,
     habits: () => ({ pace: 0, snapshotChunks: 1, snapshotFiller: 0, replyAfter: 0, refuses: () => 'no', hashEvery: 1 }),
   });

@@ -1,10 +1,10 @@
 /**
  * A world of processes under one virtual clock, run by a seed.
  *
- * A process has a name and an address, which survive its lives; each life is a core with a new incarnation from a counter
- * of the world, so that no node id is ever used twice. The core is run as a real runner would run it: a turn of the event loop
- * takes in what is queued, `ready` ends the batch, and its effects are carried out in order. A process may die between two
- * effects: that is how a coordinator gets to send its install to one member and not to the next.
+ * A process has a name and an address, which survive its incarnations; each incarnation is a core with a new number from
+ * a counter of the world, so that no node id is ever used twice. The core is run as a real runner would run it: a turn of the
+ * event loop takes in what is queued, `ready` ends the batch, and its effects are carried out in order. A process may die
+ * between two effects: that is how a coordinator gets to send its install to one member and not to the next.
  *
  * Everything that happens comes from the agenda, and every draw from the world's generator: the same seed gives the same
  * trace, byte for byte.
@@ -12,13 +12,18 @@
 import type { Effect, GroupItem, NodeEvent, Wanted } from '../../lib/events.js';
 import { type NodeId, nodeId } from '../../lib/ids.js';
 import { latestEpoch } from '../../lib/keying/group-keys.js';
-import { type KeyingEffect, type KeyingEvent, type Way, nextTick as nextKeyTick } from '../../lib/keying/keying.js';
-import type { GroupSettings, Order } from '../../lib/membership/state.js';
+import {
+  type KeyingEffect,
+  type KeyingEvent,
+  type PacketRoute,
+  nextTick as nextKeyTick,
+} from '../../lib/keying/keying.js';
+import type { GroupSettings, Order } from '../../lib/membership/configuration.js';
 import { asReturning, laterMark, traitsMark, capabilitiesOf } from '../../lib/wire/capabilities.js';
 import { type Node, formerNodeOf } from '../../lib/node/node.js';
 import type { FormerNode, NodeOptions } from '../../lib/state/options.js';
 import type { Traced, TraceRecord } from '../../lib/trace/format.js';
-import { type Agenda, createAgenda, nextTime, schedule, takeNext } from '../../transport/simulation/agenda.js';
+import { type EventQueue, createAgenda, nextTime, schedule, takeNext } from '../../transport/simulation/event-queue.js';
 import {
   type Habits,
   type ModelState,
@@ -30,29 +35,36 @@ import {
   payloadOf,
   take,
 } from './application.js';
-import { type Caller, createCaller, nextLetter, takeAnswer, takeEnd, takeLetter } from './caller.js';
+import { type Caller, createCaller, nextP2pMessage, takeAnswer, takeEnd, takeP2pMessage } from './caller.js';
 import { type Chains, type Weighing, createChains, noteDeparture, noteState } from './chains.js';
-import { inTrains } from '../harness/trains.js';
+import { inBatches } from '../harness/batches.js';
 import type { Core } from './core.js';
-import { type GroupKeyPlan, type KeyedLife, createKeyedLife, followState, keyedBytes, stepKeys } from './group-keys.js';
+import {
+  type GroupKeyPlan,
+  type KeyedIncarnation,
+  createKeyedIncarnation,
+  followState,
+  keyedBytes,
+  stepKeys,
+} from './group-keys.js';
 import { type Ledger, createLedger } from './toy-cipher.js';
 import { dropStreams, look, probe, sendMulticast, sendStream, sendUnicast } from '../../transport/simulation/medium.js';
 import { type Network, createNetwork } from '../../transport/simulation/network.js';
-import { type Random, between, fork, integer, pick } from '../../transport/simulation/random.js';
+import { type SimulationRandom, between, fork, integer, pick } from '../../transport/simulation/random.js';
 
 /** A view as it was traced. */
 export type ViewRecord = TraceRecord & { readonly e: 'view' };
 
-/** A process: what survives its lives, and its present life. */
+/** A process: what survives its incarnations, and its present incarnation. */
 export interface Process {
   readonly name: string;
   readonly address: string;
   /** Null while it is down, and for good once it has left. */
   node: Node | null;
-  /** The node id of the present or the last life. */
+  /** The node id of the present or the last incarnation. */
   id: NodeId;
-  /** Counts starts and ends, so that nothing meant for an earlier life reaches a later one. */
-  life: number;
+  /** Counts starts and ends, so that nothing meant for an earlier incarnation reaches a later one. */
+  incarnation: number;
   hasLeft: boolean;
   /** When it was told to leave the domain, or learned that it is excluded. */
   departingSince: number;
@@ -64,8 +76,8 @@ export interface Process {
   /** When the core wants its tick, and when the timer for it goes off, in the world's time. */
   tickDue: number;
   timerAt: number;
-  /** To whom it has tethers, by address. */
-  tethers: readonly string[];
+  /** To whom it has liveness connections, by address. */
+  livenessConnections: readonly string[];
   /** It died with its machine, which says nothing any more. */
   machineGone: boolean;
   /** Its own monotonic clock: starts anywhere, and is a little fast or slow. */
@@ -73,18 +85,18 @@ export interface Process {
   clockRate: number;
   /** How far its wall clock is off. */
   clockSkew: number;
-  /** The group keys of this life, in a world that has them. */
-  keys: KeyedLife | null;
+  /** The group keys of this incarnation, in a world that has them. */
+  keys: KeyedIncarnation | null;
   /** What it wants to be a member of; survives restarts. */
   readonly wanted: Map<string, GroupSettings>;
   /** Groups that it has asked the core to leave and that the core has not reported as left. */
   readonly leaving: Set<string>;
   replicas: Map<string, Replica>;
-  /** Multicasts per group in this life, and messages per group and member. */
+  /** Multicasts per group in this incarnation, and messages per group and member. */
   numbers: Map<string, number>;
-  /** What this life has asked and said to others. */
+  /** What this incarnation has asked and said to others. */
   caller: Caller;
-  /** The last view traced of each group, of `$domain` too, in this life. */
+  /** The last view traced of each group, of `$domain` too, in this incarnation. */
   views: Map<string, ViewRecord>;
   /** Groups between `blocked` and the next view. */
   readonly blocked: Set<string>;
@@ -101,7 +113,7 @@ export interface Failure {
 /** What the world is made of; drawn for each run or written in a scenario. */
 export interface WorldOptions {
   readonly core: Core;
-  readonly random: Random;
+  readonly random: SimulationRandom;
   /** What all nodes have in common. */
   readonly node: Omit<NodeOptions, 'name' | 'incarnation' | 'address' | 'seed' | 'trace' | 'weight' | 'minimumWeight'>;
   /** What nodes weigh, if not one each. */
@@ -120,8 +132,8 @@ export interface WorldOptions {
   readonly clockDrift: number;
   /** A stream breaks, and a probe is given up, when it stalls for so long. */
   readonly streamPatience: number;
-  /** Whether the transport has tethers; else a crash is told only by streams that are in use. */
-  readonly tethers: boolean;
+  /** Whether the transport has liveness connections; else a crash is told only by streams that are in use. */
+  readonly livenessConnections: boolean;
   /** Bytes a paused process's socket holds. */
   readonly socketBytes: number;
   /** How users' messages travel under group keys, if they do. */
@@ -143,9 +155,9 @@ export interface Counters {
 export interface World {
   readonly options: WorldOptions;
   readonly core: Core;
-  readonly random: Random;
+  readonly random: SimulationRandom;
   readonly network: Network;
-  readonly agenda: Agenda;
+  readonly agenda: EventQueue;
   now: number;
   /** Taken in hand (see `by-hand.ts`): only timers that are due already go off by themselves. */
   byHand: boolean;
@@ -224,7 +236,7 @@ export function addProcess(world: World, name: string): Process {
     address: addressOf(name),
     node: null,
     id: nodeId(name, 0),
-    life: 0,
+    incarnation: 0,
     hasLeft: false,
     departingSince: Infinity,
     paused: false,
@@ -233,7 +245,7 @@ export function addProcess(world: World, name: string): Process {
     turnPlanned: false,
     tickDue: Infinity,
     timerAt: Infinity,
-    tethers: [],
+    livenessConnections: [],
     machineGone: false,
     clockOffset: 0,
     clockRate: 1,
@@ -289,18 +301,18 @@ export function setClock(world: World, process: Process, skew: number): void {
 
 // Lives -----------------------------------------------------------------------------------------------------------
 
-/** What one life of a process passes to the next. */
-interface Legacy {
+/** What one incarnation of a process passes to the next. */
+interface ConfigSnapshot {
   readonly former: FormerNode;
   readonly states: ReadonlyMap<string, ModelState | null>;
 }
 
-/** Begins a life and asks for the groups that are wanted; one that `founds` founds its domain at once. */
-export function start(world: World, process: Process, founds = false, legacy?: Legacy): void {
+/** Begins an incarnation and asks for the groups that are wanted; one that `bootstraps` bootstraps its domain at once. */
+export function start(world: World, process: Process, bootstraps = false, configSnapshot?: ConfigSnapshot): void {
   if (process.node !== null) return;
   world.incarnations += 1;
   process.id = nodeId(process.name, world.incarnations);
-  process.life += 1;
+  process.incarnation += 1;
   process.hasLeft = false;
   process.departingSince = Infinity;
   process.paused = false;
@@ -309,7 +321,7 @@ export function start(world: World, process: Process, founds = false, legacy?: L
   process.turnPlanned = false;
   process.tickDue = Infinity;
   process.timerAt = Infinity;
-  process.tethers = [];
+  process.livenessConnections = [];
   process.machineGone = false;
   process.clockOffset = Math.floor(between(world.random, 0, 1e6));
   process.clockRate = 1 + between(world.random, -world.options.clockDrift, world.options.clockDrift);
@@ -328,26 +340,26 @@ export function start(world: World, process: Process, founds = false, legacy?: L
     trace: true,
     weight: world.options.weighing?.weights[process.name] ?? 1,
     minimumWeight: world.options.weighing?.minimum ?? 0,
-    founds,
+    bootstraps,
     wall: wallTime - process.clockOffset + process.clockSkew,
     ...giveKeys(world, process),
-    ...(legacy && { former: legacy.former, metadata: asReturning(world.options.node.metadata) }),
+    ...(configSnapshot && { former: configSnapshot.former, metadata: asReturning(world.options.node.metadata) }),
   };
   guarded(world, process, () => {
     process.node = world.core.createNode(options, localTime(world, process));
   });
   for (const [group, settings] of process.wanted) joinGroup(world, process, group, settings);
-  for (const replica of process.replicas.values()) replica.earlier = legacy?.states.get(replica.group) ?? null;
+  for (const replica of process.replicas.values()) replica.earlier = configSnapshot?.states.get(replica.group) ?? null;
   endTurn(world, process);
 }
 
-/** The next life of a process that bears the marks of this release. The process stays, with its votes and its states. */
+/** The next incarnation of a process that bears the marks of this release. The process stays, with its votes and its states. */
 function beginAnew(world: World, process: Process, node: Node, effect: Effect & { kind: 'restart' }): void {
   const onFailure = (property: string, detail: string): void => fail(world, property, `${process.id}: ${detail}`);
   const staying = [...process.replicas].filter(([group]) => !process.leaving.has(group));
   const states = new Map(staying.map(([group, replica]) => [group, lastStateOf(replica, onFailure)]));
   const former = formerNodeOf(node, effect.isDisplaced === true);
-  endLife(process);
+  endIncarnation(process);
   start(world, process, effect.forced === 'found', { former, states });
 }
 
@@ -355,39 +367,41 @@ function beginAnew(world: World, process: Process, node: Node, effect: Effect & 
 function giveKeys(world: World, process: Process): Partial<NodeOptions> {
   const { groupKeys, node } = world.options;
   process.keys =
-    groupKeys && world.ledger ? createKeyedLife(world.ledger, groupKeys, node.domain, process.name, process.id) : null;
+    groupKeys && world.ledger
+      ? createKeyedIncarnation(world.ledger, groupKeys, node.domain, process.name, process.id)
+      : null;
   if (process.keys === null) return {};
   return { publicKey: process.keys.publicKey, datagramBytesMax: node.datagramBytesMax - keyedBytes };
 }
 
 /**
- * Ends a life without a word. Its streams break: after a `kill -9` the peers' kernels are told so at once, after a `silent`
- * death (of a machine) peers find out only when they next write to the stream.
+ * Ends an incarnation without a word. Its streams break: after a `kill -9` the peers' kernels are told so at once, after a
+ * `silent` death (of a machine) peers find out only when they next write to the stream.
  */
 export function crash(world: World, process: Process, silent = false): void {
   if (process.node === null) return;
-  endLife(process);
+  endIncarnation(process);
   // groups wait for a holder whose machine is silent, and the one machine of all processes never is
   const { node } = world.options;
   process.machineGone = silent && !(node.quorum === 'verified-deaths' && capabilitiesOf(node.metadata).keepsRoster);
   dropStreams(world, process, silent);
 }
 
-function endLife(process: Process): void {
+function endIncarnation(process: Process): void {
   process.node = null;
-  process.life += 1;
+  process.incarnation += 1;
   process.inbox = [];
   process.turnPlanned = false;
   process.paused = false;
   process.blocked.clear();
 }
 
-/** A new life on the same address, after a while. */
-export function restart(world: World, process: Process, millis: number, founds = false): void {
+/** A new incarnation on the same address, after a while. */
+export function restart(world: World, process: Process, millis: number, bootstraps = false): void {
   crash(world, process);
-  const { life } = process;
+  const { incarnation } = process;
   after(world, millis, () => {
-    if (process.life === life) start(world, process, founds);
+    if (process.incarnation === incarnation) start(world, process, bootstraps);
   });
 }
 
@@ -398,7 +412,7 @@ export function pause(_world: World, process: Process): void {
 
 /**
  * Goes on after a pause: overdue timers come first, what the sockets hold comes after, as in an event loop. One that has noticed
- * that it stood still says so with its ticks until it has read what was queued.
+ * that it stalled says so with its ticks until it has read what was queued.
  */
 export function resume(world: World, process: Process, behind = false): void {
   if (!process.paused) return;
@@ -422,9 +436,9 @@ export function post(world: World, process: Process, event: NodeEvent): void {
 function planTurn(world: World, process: Process): void {
   if (process.turnPlanned || process.paused || process.inbox.length === 0) return;
   process.turnPlanned = true;
-  const { life } = process;
+  const { incarnation } = process;
   after(world, between(world.random, 0, world.options.turnDelayMax), () => {
-    if (process.life !== life) return;
+    if (process.incarnation !== incarnation) return;
     process.turnPlanned = false;
     if (!process.paused) takeTurn(world, process);
   });
@@ -432,7 +446,7 @@ function planTurn(world: World, process: Process): void {
 
 function takeTurn(world: World, process: Process): void {
   const batch = process.inbox.splice(0, world.options.batchMax);
-  for (const event of inTrains(batch)) stepInto(world, process, event);
+  for (const event of inBatches(batch)) stepInto(world, process, event);
   if (process.inbox.length === 0) process.behind = false;
   endTurn(world, process);
   planTurn(world, process);
@@ -460,12 +474,12 @@ function endTurn(world: World, process: Process): void {
     if (process.node !== null) effects = world.core.ready(process.node, localTime(world, process));
   });
   if (effects.length > turnEffectsMax) fail(world, 'RUNAWAY', `${process.id}: ${effects.length} effects in one turn`);
-  const { life } = process;
+  const { incarnation } = process;
   for (const effect of effects) {
-    if (process.life !== life || world.failures.length > 0) return;
+    if (process.incarnation !== incarnation || world.failures.length > 0) return;
     carryOut(world, process, effect);
   }
-  if (process.life !== life || process.node === null) return;
+  if (process.incarnation !== incarnation || process.node === null) return;
   process.tickDue = worldTime(process, world.core.nextTick(process.node));
   planTimer(world, process);
 }
@@ -476,9 +490,9 @@ function planTimer(world: World, process: Process): void {
   const earliest = world.byHand ? world.now : world.now + timerStep;
   const at = Math.max(process.tickDue, earliest) + between(world.random, 0, world.options.timerLatenessMax);
   process.timerAt = at;
-  const { life } = process;
+  const { incarnation } = process;
   schedule(world.agenda, at, () => {
-    if (process.life !== life || process.timerAt !== at) return;
+    if (process.incarnation !== incarnation || process.timerAt !== at) return;
     process.timerAt = Infinity;
     if (process.paused) return;
     if (process.tickDue <= world.now) onTimer(world, process);
@@ -499,7 +513,7 @@ function guarded(world: World, process: Process, run: () => void): void {
   } catch (error) {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
     fail(world, 'CORE', `${process.id}: ${text}`);
-    endLife(process);
+    endIncarnation(process);
   }
 }
 
@@ -512,12 +526,12 @@ function carryOut(world: World, process: Process, effect: Effect): void {
     case 'stream':
       return send(world, process, { kind: effect.kind, to: effect.to }, effect.bytes);
     case 'tether':
-      process.tethers = world.options.tethers ? effect.to : [];
+      process.livenessConnections = world.options.livenessConnections ? effect.to : [];
       return;
     case 'probe':
       return probe(world, process, effect.to);
     case 'look':
-      // only processes of one machine can be seen to stand still
+      // only processes of one machine can be seen to stall
       if (world.options.node.quorum === 'verified-deaths') {
         post(world, process, { kind: 'looked', found: look(world, process) });
       }
@@ -527,7 +541,7 @@ function carryOut(world: World, process: Process, effect: Effect): void {
     case 'trace':
       return record(world, process, effect.record);
     case 'domain':
-      return stepLayer(world, process, (keys, now) => followState(keys, effect.state, now));
+      return stepLayer(world, process, (keys, now) => followState(keys, effect.config, now));
     case 'log':
     case 'joined':
       return;
@@ -536,25 +550,25 @@ function carryOut(world: World, process: Process, effect: Effect): void {
     case 'answered':
       return takeEnd(process.caller, effect, (what, detail) => fail(world, what, `${process.id}: ${detail}`));
     case 'remote':
-      return readLetter(world, process, effect);
+      return readP2pMessage(world, process, effect);
     case 'refused':
       return fail(world, 'REFUSED', `${process.id}: ${effect.why}`);
     case 'group-refused':
       return fail(world, 'REFUSED', `${process.id}: group ${effect.group}: ${effect.why}`);
     case 'left':
-      endByDecree(world, process);
-      endLife(process);
+      endByConfigChange(world, process);
+      endIncarnation(process);
       process.hasLeft = true;
       return dropStreams(world, process);
     case 'confirm':
       return confirmDeath(world, process, effect.who);
-    case 'errand':
+    case 'admin-rpc':
     case 'votes':
     case 'forced':
     case 'force-refused':
       return;
     case 'restart':
-      endByDecree(world, process);
+      endByConfigChange(world, process);
       if (process.node && process.node.membership.profile.capabilities.keepsRoster)
         return beginAnew(world, process, process.node, effect);
       return restart(world, process, between(world.random, 0, 20), effect.forced === 'found');
@@ -563,12 +577,12 @@ function carryOut(world: World, process: Process, effect: Effect): void {
 
 // Group keys ------------------------------------------------------------------------------------------------------
 
-function send(world: World, process: Process, way: Way, bytes: Uint8Array): void {
+function send(world: World, process: Process, way: PacketRoute, bytes: Uint8Array): void {
   if (process.keys !== null) return throughKeys(world, process, { kind: 'send', way, bytes });
   transmit(world, process, way, bytes);
 }
 
-function transmit(world: World, process: Process, way: Way, bytes: Uint8Array): void {
+function transmit(world: World, process: Process, way: PacketRoute, bytes: Uint8Array): void {
   if (way.kind === 'multicast') sendMulticast(world, process, bytes);
   else if (way.kind === 'unicast') sendUnicast(world, process, way.to, bytes);
   else sendStream(world, process, way.to, bytes);
@@ -582,9 +596,9 @@ function throughKeys(world: World, process: Process, event: KeyingEvent): void {
 function stepLayer(
   world: World,
   process: Process,
-  run: (keys: KeyedLife, now: number) => readonly KeyingEffect[],
+  run: (keys: KeyedIncarnation, now: number) => readonly KeyingEffect[],
 ): void {
-  const { keys, life } = process;
+  const { keys, incarnation } = process;
   if (keys === null) return;
   const before = latestEpoch(keys.keying.keys);
   let effects: readonly KeyingEffect[] = [];
@@ -594,7 +608,7 @@ function stepLayer(
   const epoch = latestEpoch(keys.keying.keys);
   if (epoch !== before) for (const listener of world.onKey) listener(process, epoch);
   for (const effect of effects) {
-    if (process.life !== life || world.failures.length > 0) return;
+    if (process.incarnation !== incarnation || world.failures.length > 0) return;
     carryOutKeys(world, process, effect);
   }
   planKeyTick(world, process, keys);
@@ -613,14 +627,14 @@ function carryOutKeys(world: World, process: Process, effect: KeyingEffect): voi
   }
 }
 
-function planKeyTick(world: World, process: Process, keys: KeyedLife): void {
+function planKeyTick(world: World, process: Process, keys: KeyedIncarnation): void {
   const due = nextKeyTick(keys.keying);
   if (due === keys.tickAt) return;
   keys.tickAt = due;
   if (due === Infinity) return;
-  const { life } = process;
+  const { incarnation } = process;
   schedule(world.agenda, Math.max(world.now, worldTime(process, due)) + timerStep, () => {
-    if (process.life !== life || keys.tickAt !== due) return;
+    if (process.incarnation !== incarnation || keys.tickAt !== due) return;
     keys.tickAt = Infinity;
     whenAwake(world, process, () => throughKeys(world, process, { kind: 'tick' }));
   });
@@ -629,14 +643,14 @@ function planKeyTick(world: World, process: Process, keys: KeyedLife): void {
 /** The system of the machine, which all processes share, says who is dead, and of the living nothing. */
 function confirmDeath(world: World, process: Process, who: NodeId): void {
   if (world.processes.some(({ id, node }) => id === who && node !== null)) return;
-  const { life } = process;
+  const { incarnation } = process;
   after(world, between(world.random, 0, 1), () => {
-    if (process.life === life) post(world, process, { kind: 'death', who });
+    if (process.incarnation === incarnation) post(world, process, { kind: 'death', who });
   });
 }
 
-/** A life is over that may have ended by a decree; one that did not knows no state without itself. */
-function endByDecree(world: World, process: Process): void {
+/** An incarnation is over that may have ended by a configuration change; one that did not knows no state without itself. */
+function endByConfigChange(world: World, process: Process): void {
   const state = process.node === null ? null : world.core.lastState(process.node);
   if (state === null || state.m.includes(process.id)) return;
   const patience = 10 * world.options.node.timeout;
@@ -681,29 +695,34 @@ function endReplicas(process: Process, group: string | undefined): void {
 // The application -------------------------------------------------------------------------------------------------
 
 function surroundings(world: World, process: Process, replica: Replica): Surroundings {
-  const { life } = process;
+  const { incarnation } = process;
   return {
     emit: (event) => {
       // what an actor of an earlier membership still does is of no account
-      const isPresent = process.life === life && process.replicas.get(replica.group) === replica;
+      const isPresent = process.incarnation === incarnation && process.replicas.get(replica.group) === replica;
       if (isPresent) post(world, process, event);
     },
     trace: (what) => {
-      if (process.life === life && !replica.ended) record(world, process, what);
+      if (process.incarnation === incarnation && !replica.ended) record(world, process, what);
     },
     later: (millis, run) => {
       after(world, millis, () => {
-        if (process.life === life) whenAwake(world, process, run);
+        if (process.incarnation === incarnation) whenAwake(world, process, run);
       });
     },
     passOn: (request, payload) => {
-      if (process.life !== life || process.leaving.has(replica.group) || replica.ended || !hasRoom(replica))
+      if (
+        process.incarnation !== incarnation ||
+        process.leaving.has(replica.group) ||
+        replica.ended ||
+        !hasRoom(replica)
+      )
         return false;
       sendNext(world, process, replica, () => ({ payload, order: 'total', uniform: true, request }));
       return true;
     },
     reset: () => {
-      if (process.life === life && !replica.ended) resetMember(world, process, replica.group);
+      if (process.incarnation === incarnation && !replica.ended) resetMember(world, process, replica.group);
     },
     fail: (property, detail) => fail(world, property, `${process.id}: ${detail}`),
   };
@@ -711,11 +730,11 @@ function surroundings(world: World, process: Process, replica: Replica): Surroun
 
 /** The application of a paused process is paused with it. */
 function whenAwake(world: World, process: Process, run: () => void): void {
-  const { life } = process;
+  const { incarnation } = process;
   if (!process.paused) run();
   else {
     after(world, 5, () => {
-      if (process.life === life) whenAwake(world, process, run);
+      if (process.incarnation === incarnation) whenAwake(world, process, run);
     });
   }
 }
@@ -835,12 +854,12 @@ export function write(world: World, process: Process, hops: number, bytes: numbe
   const others = process.views.get('$domain')?.m.filter((id) => id !== process.id) ?? [];
   if (process.node === null || others.length === 0) return;
   const to = pick(world.random, others) as NodeId;
-  post(world, process, { kind: 'remote', to, payload: nextLetter(process.caller, to, hops, bytes) });
+  post(world, process, { kind: 'remote', to, payload: nextP2pMessage(process.caller, to, hops, bytes) });
 }
 
-/** What a letter makes its reader do: something of causal order, so that it shows, or another letter. */
-function readLetter(world: World, process: Process, effect: Effect & { kind: 'remote' }): void {
-  const hops = takeLetter(process.caller, effect, (what, detail) => fail(world, what, `${process.id}: ${detail}`));
+/** What a point-to-point message makes its reader do: something of causal order, so that it shows, or another message. */
+function readP2pMessage(world: World, process: Process, effect: Effect & { kind: 'remote' }): void {
+  const hops = takeP2pMessage(process.caller, effect, (what, detail) => fail(world, what, `${process.id}: ${detail}`));
   if (hops > 0) write(world, process, hops - 1, 8);
   for (const replica of process.replicas.values()) {
     const { group, settings } = replica;

@@ -1,7 +1,7 @@
 /** A disk that hangs or is slow holds up its group only for a while, and its member comes back by itself. */
 import test, { type ExecutionContext } from 'ava';
 import { explain, multicast, read } from '../../actors/index.js';
-import type { Call } from '../../actors/testkit/disk-mount.js';
+import type { DiskCall } from '../../actors/testkit/disk-mount.js';
 import type { SimulatedDisk } from '../../actors/testkit/disk.js';
 import { openShop, timeout, viewCount, warnings, write, type Shop, type Written } from './writing.js';
 
@@ -21,7 +21,7 @@ async function expectKept(t: ExecutionContext, shop: Shop, confirmed: Written): 
   shop.stop();
 }
 
-const calls: Record<string, (call: Call) => boolean> = {
+const calls: Record<string, (call: DiskCall) => boolean> = {
   sync: ({ kind }) => kind === 'sync',
   'sync of a directory': ({ path }) => !path.includes('.log'),
 };

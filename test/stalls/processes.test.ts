@@ -1,4 +1,4 @@
-/** Real processes, since a simulated disk cannot block: a node whose disk hangs stands still at its next vote. */
+/** Real processes, since a simulated disk cannot block: a node whose disk hangs stalls at its next vote. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

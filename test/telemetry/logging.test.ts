@@ -246,8 +246,8 @@ test('each line has the fields that docs/operating.md lists, and a view is alway
     if (system === systems[2]) void viewOf(drawn, 3).then(() => dispatch(drawn, 'x'));
   }
   await logged('another state');
-  const namesake = start(groups({ domain: 'd', name: 'a', transport: memory(hub), logger, detector }));
-  await t.throwsAsync(ready(namesake));
+  const addressConflict = start(groups({ domain: 'd', name: 'a', transport: memory(hub), logger, detector }));
+  await t.throwsAsync(ready(addressConflict));
 
   const { nodes } = await first(domain(systems[2] as Ref<never>).views, (view) => view.nodes.length === 3);
   cut.add(nodes.find(({ name }) => name === 'c')?.address as string);

@@ -119,7 +119,7 @@ test('OpenTelemetry: views, traffic, durations and batches; a lost node shows as
   }
 });
 
-test('counters continue over all lives of a node', async (t) => {
+test('counters continue over all incarnations of a node', async (t) => {
   let isCut = false;
   const hub = memoryHub(({ from, to }) => ({ kind: isCut && (from === away || to === away) ? 'drop' : 'pass' }));
   let away = '';

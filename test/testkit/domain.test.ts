@@ -196,7 +196,7 @@ test('members whose function threw are reported, whatever the others do', async 
   }
 });
 
-test('convergence waits until leaving members are out of the last state of the domain', async (t) => {
+test('convergence waits until leaving members are out of the last configuration of the domain', async (t) => {
   for (let seed = 1; seed <= 20; seed += 1) {
     const domain = await shop({ seed });
     for (const name of ['b', 'c', 'a']) {

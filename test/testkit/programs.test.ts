@@ -15,7 +15,7 @@ test(`${seeds} fresh programs: all converge, and nothing that was acknowledged o
   }
 });
 
-test(`${seeds / 4} fresh programs with voters and cuts: the same`, async (t) => {
+test(`${seeds / 4} fresh programs with voters and partitions: the same`, async (t) => {
   t.timeout(120_000);
   const first = Math.floor(Math.random() * 1e9);
   for (let seed = first; seed < first + seeds / 4; seed += 1) {
@@ -63,7 +63,7 @@ const failedOnce: Readonly<Record<string, Program>> = {
     1,
     [
       { when: 0, do: 'start', count: 1 },
-      { when: 'seeking', who: 'newcomers', do: 'stall', millis: 488, says: false },
+      { when: 'discovering', who: 'newcomers', do: 'stall', millis: 488, says: false },
       { when: 'in', who: 'oldest', do: 'crash' },
     ],
     { quorum: 'verified-deaths' },

@@ -31,7 +31,7 @@ function apply(state: State, [from, number]: readonly [string, number, Uint8Arra
 const [domainName = '', name = '', ...seeds] = process.argv.slice(2);
 const transport =
   seeds.length > 0 ? tcp({ listen: seeds['ab'.indexOf(name)] ?? '127.0.0.1:0', seeds }) : udpMulticast();
-// only the first may found the domain: on a busy machine the others can take longer than that to hear it
+// only the first may bootstrap the domain: on a busy machine the others can take longer than that to hear it
 const discovery = name === 'a' ? 50 : 60_000;
 const system = start(
   groups({ domain: domainName, name, transport, detector: { heartbeat: 1000, timeout: 60_000, discovery } }),
@@ -50,7 +50,7 @@ async function send(): Promise<void> {
   }
 }
 
-async function obey(order: Order): Promise<void> {
+async function carryOutOrder(order: Order): Promise<void> {
   if (order === 'leave') return leaveDomain(system).then(() => parentPort?.postMessage(null));
   if (order === 'burst') {
     for (let i = 0; i < 100; i++) multicast(ref, [name, sent++, new Uint8Array(100_000)]);
@@ -72,5 +72,5 @@ async function obey(order: Order): Promise<void> {
   else process.send?.(report);
 }
 
-(parentPort ?? process).on('message', (order: Order) => void obey(order));
+(parentPort ?? process).on('message', (order: Order) => void carryOutOrder(order));
 process.once('disconnect', () => process.exit());

@@ -220,17 +220,17 @@ test.serial('a joiner whose clock is behind the group gets no old messages of a 
   t.deepEqual(got, ['new']);
 });
 
-test.serial('a group that is ahead keeps its time when its only holder comes back from a cut', async (t) => {
+test.serial('a group that is ahead keeps its time when its only holder comes back from a partition', async (t) => {
   const { shop, now, setAll } = await withClocks(t, { wrong: { c: year } });
   const alone = sharedMap<number>(shop.node('c').system, 'alone');
   await now(alone.set('code', 1, { ttl: 10 * second }));
-  const [end, life] = [shop.now + 10 * second, shop.node('c').id];
+  const [end, incarnation] = [shop.now + 10 * second, shop.node('c').id];
   setAll(0);
   shop.partition(['c']);
   await shop.advance(3 * second);
   shop.heal();
   await shop.expectConverged();
-  t.not(shop.node('c').id, life);
+  t.not(shop.node('c').id, incarnation);
   await shop.advance(end - shop.now - margin);
   t.true(alone.has('code'));
   await shop.advance(2 * margin);

@@ -1,6 +1,6 @@
 /** Deploys that change the options of maps and limits, in the test kit. */
 import test, { type ExecutionContext } from 'ava';
-import { Claims } from '../../actors/toolkit/link/bounds.js';
+import { BoundsClaims } from '../../actors/toolkit/link/bounds.js';
 import {
   rateLimit,
   type RateLimitOptions,
@@ -44,17 +44,17 @@ for (const [kind, options] of Object.entries({
     `${kind} has the limits of the newest process that gives them, and loses them with the last`,
     async (t) => {
       const { shop, map, room, now } = await bare(t);
-      const onlooker = await map('c', options);
+      const observer = await map('c', options);
       const old = await map('a', { ...options, maxEntries: 2, whenFull: 'evict' });
-      t.deepEqual(await room(onlooker), [2, 0]);
+      t.deepEqual(await room(observer), [2, 0]);
       const raised = await map('b', { ...options, maxEntries: 5 });
-      t.deepEqual(await room(onlooker), [5, 0]);
+      t.deepEqual(await room(observer), [5, 0]);
       await now(old.close());
-      t.deepEqual(await room(onlooker), [5, 5]);
+      t.deepEqual(await room(observer), [5, 5]);
       await map('a', options);
-      t.deepEqual(await room(onlooker), [5, 5]);
+      t.deepEqual(await room(observer), [5, 5]);
       await now(raised.close());
-      t.deepEqual(await room(onlooker), [10, 0]);
+      t.deepEqual(await room(observer), [10, 0]);
       await shop.expectConverged();
     },
   );
@@ -75,21 +75,21 @@ test.serial('a lower limit of a map evicts at once, or refuses growth and keeps 
 for (const replica of [true, false]) {
   test.serial(`an old process with replica: ${replica} leaves no limit of a map behind`, async (t) => {
     const { shop, map, room, now } = await bare(t);
-    const onlooker = await map('c');
+    const observer = await map('c');
     const old = await map('a', { maxEntries: 2, replica });
     await map('b', { maxEntries: 5 });
     shop.partition(['a']);
     await shop.advance(15_000);
     shop.heal();
     await now(old.ready());
-    t.deepEqual(await room(onlooker), [5, 5], 'it has rejoined');
+    t.deepEqual(await room(observer), [5, 5], 'it has rejoined');
     shop.crash('a');
     shop.start('a');
     await map('a', { maxEntries: 2, replica });
-    t.deepEqual(await room(onlooker), [2, 8], 'it has restarted');
+    t.deepEqual(await room(observer), [2, 8], 'it has restarted');
     shop.crash('a');
     await shop.expectConverged();
-    t.deepEqual(await room(onlooker), [5, 5]);
+    t.deepEqual(await room(observer), [5, 5]);
   });
 }
 
@@ -109,7 +109,7 @@ test.serial('after a restart a durable map has the limits of the new program, fr
 });
 
 test.serial('the limits of a client of an earlier release last while it does, and other keys stay', (t) => {
-  const claims = new Claims<{ max: number; paused?: boolean }>({ max: 9 });
+  const claims = new BoundsClaims<{ max: number; paused?: boolean }>({ max: 9 });
   const [mixed, unmixed] = [{ isMixed: true }, { isMixed: false }];
   const none = { 'claim of new': { given: {}, since: 1 } } as object;
   let [bounds] = claims.bind({ max: 9 }, { max: 2, paused: true }, 'old', mixed);

@@ -90,7 +90,7 @@ test.serial('read locks cost no message while nobody writes, and do not starve a
   t.truthy(await now(c.tryAcquire()), 'a read lock that is only kept does not count');
 });
 
-test.serial('a process that has stood still does not use the read lock that it kept', async (t) => {
+test.serial('a process that has stalled does not use the read lock that it kept', async (t) => {
   const { shop, a, c, now } = await trio(t, (system) => lock(system, 'catalog', { whileWedged: 'queue' }));
   await now(c.run(() => undefined, { shared: true }));
   shop.pause('c');

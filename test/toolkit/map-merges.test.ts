@@ -1,11 +1,11 @@
 /** The merge of two states of a map, with clocks and orders that a network seldom produces. */
 import test from 'ava';
-import type { Combine } from '../../actors/toolkit/map/sides/choosing.js';
-import { DivisibleMap } from '../../actors/toolkit/map/sides/state.js';
-import type { Op } from '../../actors/toolkit/map/state.js';
+import type { Combine } from '../../actors/toolkit/map/merging/choosing.js';
+import { PartitionableMap } from '../../actors/toolkit/map/merging/state.js';
+import type { MapOp } from '../../actors/toolkit/map/state.js';
 import { times } from './trio.js';
 
-type Write = readonly [session: string, time: number, ...Op];
+type Write = readonly [session: string, time: number, ...MapOp];
 
 const turnAt = (time: number) => ({ time, isMixed: false, notify: () => undefined, emit: undefined });
 const set = (session: string, time: number, key: string, ttl = 0): Write => [session, time, 'set', key, session, ttl];
@@ -13,8 +13,8 @@ const touch = (session: string, time: number): Write => [session, time, 'touch',
 const joined: Combine = (last, other) => [last, other].map(String).sort().join('+');
 
 /** The state after these writes, as a joiner gets it. Sessions with a number as their name end after one write. */
-function after(writes: readonly Write[], combine?: Combine): DivisibleMap {
-  const [map, copy] = [new DivisibleMap(combine), new DivisibleMap(combine)];
+function after(writes: readonly Write[], combine?: Combine): PartitionableMap {
+  const [map, copy] = [new PartitionableMap(combine), new PartitionableMap(combine)];
   for (const [session, time, ...op] of writes) {
     map.apply(op, session, turnAt(time));
     if (/^\d/.test(session)) map.drop(new Set([session]), turnAt(time));
@@ -25,7 +25,7 @@ function after(writes: readonly Write[], combine?: Combine): DivisibleMap {
   return copy;
 }
 
-function merged(map: DivisibleMap, other: DivisibleMap): Record<string, unknown> {
+function merged(map: PartitionableMap, other: PartitionableMap): Record<string, unknown> {
   Array.from(map.merge(other, () => turnAt(100)));
   return Object.fromEntries([...map.entries].map(([key, { data }]) => [key, data]));
 }

@@ -201,7 +201,7 @@ test.serial('writes to a key apply in the order of their calls, and ready and cl
   t.deepEqual([b.size, b.get('k2400')], [2500, 1]);
 });
 
-test.serial('during a cut no first call and no close hangs, and a map waits for its only holder', async (t) => {
+test.serial('during a partition no first call and no close hangs, and a map waits for its only holder', async (t) => {
   const { shop, a, b, now, fails } = await trio(t, (system) => system);
   const patient = sharedMap(a, 'all', { whileWedged: 'queue' });
   await now(Promise.all([sharedMap(a, 'alone').set('k', 1), patient.ready(), sharedMap(b, 'all').ready()]));
@@ -239,7 +239,7 @@ test.serial('a partition leaves the outcome of a bounded number of calls unknown
   t.like(await now(a.fetch('sum')), { value: 150 - 64 });
 });
 
-test.serial('a call just after a standstill waits for the next session', async (t) => {
+test.serial('a call just after a stall waits for the next session', async (t) => {
   const { shop, c, now } = await trio(t, (system) => sharedMap<number>(system, 'late', { whileWedged: 'queue' }));
   await now(c.ready());
   shop.pause('c');

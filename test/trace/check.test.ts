@@ -10,7 +10,7 @@ import {
   goodOptions,
   goodTrace,
   install,
-  letter,
+  p2pMessage,
   multicast,
   send,
   write,
@@ -87,7 +87,7 @@ test('a total multicast that is not uniform may have another position at an excl
   t.is(report.contaminated.length, 1);
 });
 
-test('two domains that were founded at once have separate numbers', (t) => {
+test('two domains that were bootstrapped at once have separate numbers', (t) => {
   const w = writing();
   install(w, { g: '$domain', k: 1, m: [a], prev: null });
   install(w, { g: 'chat', k: 2, m: [a], prev: null });
@@ -101,7 +101,7 @@ test('two domains that were founded at once have separate numbers', (t) => {
   t.true(names(check([...w.records, ...other.records])).includes('PRIMARY-UNIQ'));
 });
 
-test('a trace that does not name the founding belongs to one domain', (t) => {
+test('a trace that does not name the lineage belongs to one domain', (t) => {
   const bare = goodTrace().map((record) => {
     if (record.e !== 'view') return record;
     const { dom: _, ...rest } = record;
@@ -170,17 +170,17 @@ test('a member that replaces its state within a view may skip messages which tha
   t.deepEqual(check(w.records, { quiesced: true, alive: [a, b] }).violations, []);
 });
 
-test('the causes of a letter come first, also if a node without a group passed it on', (t) => {
-  const told = check(letterByThird([a, b]), { quiesced: true, alive: [a, b, c, d] });
+test('the causes of a point-to-point message come first, also if a node without a group passed it on', (t) => {
+  const told = check(p2pMessageByThird([a, b]), { quiesced: true, alive: [a, b, c, d] });
   t.deepEqual(told.violations, []);
-  const early = check(letterByThird([a]));
+  const early = check(p2pMessageByThird([a]));
   t.deepEqual(sentences(early), [
     'c#3 delivers b#2:1 before a#1:1, which its sender had before it',
     'b#2 is handed letter 1 of d#4 before a#1:1, which it follows',
   ]);
 });
 
-test('a letter may depend on messages that were lost with a dead process', (t) => {
+test('a point-to-point message may depend on messages that were lost with a dead process', (t) => {
   const w = writing();
   install(w, { g: 'chat', k: 1, m: [a, b, c], prev: null });
   multicast(w, { g: 'chat', id: 'a#1:1', v: 1, o: 'causal' }, [a]);
@@ -191,7 +191,7 @@ test('a letter may depend on messages that were lost with a dead process', (t) =
   t.deepEqual(check(w.records, { quiesced: true, alive: [b, c] }).violations, []);
 });
 
-test('a joiner receives letters while it waits for its state, and its later messages depend on them', (t) => {
+test('a joiner receives point-to-point messages while it waits for its state, and its later messages depend on them', (t) => {
   const records = (first: boolean): Traced[] => {
     const w = writing();
     const asked = { g: 'stock', id: 'a#1:1', v: 2, o: 'total', pos: 1 } as const;
@@ -199,7 +199,7 @@ test('a joiner receives letters while it waits for its state, and its later mess
     install(w, { g: 'stock', k: 1, m: [a, c], prev: null, h: 'S0' });
     install(w, { g: 'stock', k: 2, m: [a, c, b], prev: 1, joined: [b] }, [a, c]);
     multicast(w, asked, [a]);
-    letter(w, a, b, 1);
+    p2pMessage(w, a, b, 1);
     send(w, reply);
     if (first) deliver(w, asked, [c]);
     deliver(w, reply, [c]);
@@ -238,7 +238,7 @@ test('a request that all members lost with their state is applied again', (t) =>
   t.deepEqual(check(w.records, { quiesced: true, alive: [b, d] }).violations, []);
 });
 
-test('a member that left is not missing, even if it returned after the group was founded anew', (t) => {
+test('a member that left is not missing, even if it returned after the group was bootstrapped anew', (t) => {
   const w = writing();
   const ask = { g: 'chat', id: 'a#1:1', v: 1, o: 'total', pos: 1, r: 'a#1:1' } as const;
   install(w, { g: '$domain', k: 1, m: [a], prev: null });
@@ -323,7 +323,7 @@ test('a joiner may repeat a reply that it received with the state, but only one 
   t.deepEqual(names(check(records(b))), ['RPC']);
 });
 
-test('a member answers once in each of its lives in a group', (t) => {
+test('a member answers once in each of its incarnations in a group', (t) => {
   const w = writing();
   const request = { g: 'chat', o: 'total', u: true, pos: 1, r: 'b#2:1' } as const;
   install(w, { g: 'chat', k: 1, m: [a], prev: null });
@@ -355,7 +355,7 @@ test('an asker that leaves its group does not wait for itself', (t) => {
   t.deepEqual(names(check(w.records)), []);
 });
 
-test('a process that founded the group anew without a state, left and returned is not missing', (t) => {
+test('a process that bootstrapped the group anew without a state, left and returned is not missing', (t) => {
   const w = writing();
   install(w, { g: 'stock', k: 1, m: [a, c], prev: null }, [a]);
   install(w, { g: '$domain', k: 2, m: [a, c, d], prev: null }, [d]);
@@ -414,15 +414,15 @@ function sentences(report: ReturnType<typeof check>): string[] {
  * The process a multicasts and tells d, which is not a member. Then d tells b, and b multicasts. The members in `first`
  * deliver the multicast of a before that of b.
  */
-function letterByThird(first: readonly string[]): Traced[] {
+function p2pMessageByThird(first: readonly string[]): Traced[] {
   const w = writing();
   const one = { g: 'chat', id: 'a#1:1', v: 1, o: 'causal' } as const;
   const other = { g: 'chat', id: 'b#2:1', v: 1, o: 'causal' } as const;
   for (const p of [a, b, c, d]) write(w, p, { e: 'start', domain: 'shop', protocol: 1 });
   install(w, { g: 'chat', k: 1, m: [a, b, c], prev: null });
   multicast(w, one, first);
-  letter(w, a, d, 1);
-  letter(w, d, b, 1);
+  p2pMessage(w, a, d, 1);
+  p2pMessage(w, d, b, 1);
   send(w, other);
   if (first.includes(b)) deliver(w, one, [c]);
   deliver(w, other, [c]);

@@ -1,8 +1,9 @@
 /**
  * A run without errors that tries everything once. It has the groups `chat` (plain) and `stock` (replicated), joins
  * with state transfer, all orders with and without uniformity, a queued multicast, asks, a crash and a graceful leave.
- * The clients of a third group, `cart`, ask through its members, of which one crashes before it has replied. Letters
- * pass through nodes that are in none of the groups. The durable group `books` resumes twice from a log.
+ * The clients of a third group, `cart`, ask through its members, of which one crashes before it has replied.
+ * Point-to-point messages pass through nodes that are in none of the groups. The durable group `books` resumes twice
+ * from a log.
  *
  * The tests damage this run in one place each.
  */
@@ -10,7 +11,7 @@ import type { Traced, TraceRecord } from '../../lib/trace/format.js';
 import type { CheckOptions } from '../../lib/trace/check.js';
 import { cutProperties, properties as all } from '../../lib/trace/finding.js';
 
-/** The properties that the good trace puts to the test. Those of cuts have their traces in test/cuts. */
+/** The properties that the good trace puts to the test. Those of cuts have their traces in test/partitions. */
 export const properties = all.filter((property) => !cutProperties.some((one) => one === property));
 
 /** A record of this kind. */
@@ -102,8 +103,8 @@ export function multicast(w: Writing, cast: Cast, at: readonly string[]): void {
   deliver(w, cast, at);
 }
 
-/** Sends a letter and hands it to its receiver. */
-export function letter(w: Writing, from: string, to: string, n: number): void {
+/** Sends a point-to-point message and hands it to its receiver. */
+export function p2pMessage(w: Writing, from: string, to: string, n: number): void {
   write(w, from, { e: 'tell', to, n });
   write(w, to, { e: 'told', from, n });
 }
@@ -180,19 +181,19 @@ function stockBeforeJoin(w: Writing): void {
   write(w, a, { e: 'gauge', unstable: 2, unstableBytes: 64, queued: 1, reorder: 0, reassembly: 0, rss: 9e7, lagMs: 1 });
 }
 
-/** a is not a member and asks through c. Requests and replies are letters. */
+/** a is not a member and asks through c. Requests and replies are point-to-point messages. */
 function cartBeforeCrash(w: Writing): void {
   const cart = { g: 'cart', v: 3, o: 'total', u: true } as const;
   write(w, a, { e: 'ask', g: 'cart', r: 'a#1:3', id: null, want: 'all' });
-  letter(w, a, c, 1);
+  p2pMessage(w, a, c, 1);
   multicast(w, { ...cart, id: 'c#3:1', pos: 1, r: 'a#1:3' }, [b, c]);
   for (const p of [b, c]) write(w, p, { e: 'answered', g: 'cart', r: 'a#1:3' });
-  letter(w, c, a, 1);
-  letter(w, b, a, 1);
+  p2pMessage(w, c, a, 1);
+  p2pMessage(w, b, a, 1);
   write(w, a, { e: 'asked', g: 'cart', r: 'a#1:3', outcome: 'ok', got: [c, b], missing: [] });
   // the contact dies before it has replied
   write(w, a, { e: 'ask', g: 'cart', r: 'a#1:4', id: null, want: 'all' });
-  letter(w, a, c, 2);
+  p2pMessage(w, a, c, 2);
   multicast(w, { ...cart, id: 'c#3:2', pos: 2, r: 'a#1:4' }, [b, c]);
   for (const p of [b, c]) write(w, p, { e: 'answered', g: 'cart', r: 'a#1:4' });
   write(w, c, { e: 'tell', to: a, n: 2 });
@@ -228,8 +229,8 @@ function joinOfD(w: Writing): void {
   install(w, { g: '$domain', k: 6, m, prev: 5, joined: [d] });
   // the multicast of b depends on that of a, although b learnt of it through d, which is not a member
   multicast(w, { g: 'chat', id: 'a#1:9', v: 3, o: 'causal' }, [a, b]);
-  letter(w, a, d, 1);
-  letter(w, d, b, 1);
+  p2pMessage(w, a, d, 1);
+  p2pMessage(w, d, b, 1);
   multicast(w, { g: 'chat', id: 'b#2:5', v: 3, o: 'causal' }, [a, b]);
   for (const id of ['a#1:9', 'b#2:5']) deliver(w, { g: 'chat', id, v: 3, o: 'causal' }, [c]);
   send(w, { g: 'chat', id: 'c#3:2', v: 3, o: 'barrier', u: true });
@@ -246,7 +247,7 @@ function joinOfD(w: Writing): void {
   deliver(w, { g: 'stock', id: 'c#3:1', v: 7, o: 'total', pos: 3, time: 1004 }, [d]);
   write(w, b, { e: 'xmit', g: 'chat', id: 'b#2:4', v: '7' });
   deliver(w, { g: 'chat', id: 'b#2:4', v: 7, o: 'causal' }, m);
-  // only here, as the letter was sent after that multicast
+  // only here, as the point-to-point message was sent after that multicast
   write(w, a, { e: 'told', from: b, n: 2 });
   multicast(w, { g: 'chat', id: 'd#4:1', v: 7, o: 'total', pos: 4 }, m);
 }
@@ -279,12 +280,12 @@ function crashOfC(w: Writing): void {
  * state.
  */
 function cartAfterCrash(w: Writing): void {
-  letter(w, b, a, 3);
-  letter(w, a, b, 1);
+  p2pMessage(w, b, a, 3);
+  p2pMessage(w, a, b, 1);
   const again = { g: 'cart', v: 8, o: 'total', u: true, pos: 3, id: 'b#2:1', r: 'a#1:4' } as const;
   multicast(w, { ...again, repeated: true }, [b, d]);
-  letter(w, b, a, 4);
-  letter(w, d, a, 1);
+  p2pMessage(w, b, a, 4);
+  p2pMessage(w, d, a, 1);
   write(w, a, { e: 'asked', g: 'cart', r: 'a#1:4', outcome: 'ok', got: [b], missing: [d] });
 }
 

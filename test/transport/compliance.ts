@@ -224,11 +224,11 @@ function streamTests({ name, network }: Spec): void {
     }
   });
 
-  test(`${name}: a tether tells that its peer is gone, at both ends, though nothing was written`, async (t) => {
+  test(`${name}: a liveness connection tells that its peer is gone, at both ends, though nothing was written`, async (t) => {
     const [a, b, c] = await nodes(t, network(), 3, freshDomain());
     a.transport.tether([b.address, c.address]);
     t.is(await a.transport.probe(b.address), 'somebody');
-    // a message behind the greeting shows that the tethers are there
+    // a message behind the handshake shows that the liveness connections are there
     for (const each of [b, c]) a.transport.stream(each.address, bytesOf('hello'));
     await Promise.all([b, c].map((each) => each.until(() => each.messages.length === 1)));
     await b.transport.close();
@@ -243,7 +243,7 @@ function streamTests({ name, network }: Spec): void {
     t.is(a.downs.length, 1);
   });
 
-  test(`${name}: a tether to where nobody is stays untold, and is there once something is written`, async (t) => {
+  test(`${name}: a liveness connection to where nobody is stays untold, and is there once something is written`, async (t) => {
     const [a] = await nodes(t, network(), 1, freshDomain());
     const [, b] = await nodes(t, network(), 2, freshDomain());
     await b.transport.close();

@@ -1,4 +1,4 @@
-/** The handshake of a TCP mesh takes several round trips. A node waits for a far seed, and founds nothing meanwhile. */
+/** The handshake of a TCP mesh takes several round trips. A node waits for a far seed, and bootstraps nothing meanwhile. */
 import test from 'ava';
 import { tcp } from '../../transport/tcp/tcp.js';
 import { freePort } from '../harness/ports.js';

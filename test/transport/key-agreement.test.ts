@@ -1,7 +1,7 @@
 /** Two ends agree on a secret by exchanging shares. Drawing a share never uses the calls that can freeze a process. */
 import { generateKeyPairSync } from 'node:crypto';
 import test from 'ava';
-import { drawShare } from '../../transport/sealing/key-agreement.js';
+import { drawShare } from '../../transport/encryption/key-agreement.js';
 
 test('two ends agree on one secret, and a third share gives another', (t) => {
   const [one, other, third] = [drawShare(), drawShare(), drawShare()];

@@ -1,6 +1,6 @@
 /**
- * No key seals more than it may. Connections renew their keys, or are replaced if the other end cannot. Datagrams go on
- * under a new incarnation. The tests set a limit that is reached at once, and check what travels.
+ * No key encrypts more than it may. Connections renew their keys, or are replaced if the other end cannot. Datagrams go
+ * on under a new incarnation. The tests set a limit that is reached at once, and check what travels.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -8,13 +8,13 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { domainTag } from '../../transport/addresses.js';
 import { Connection, wornOut } from '../../transport/connections/connection.js';
-import { blocksOf } from '../../transport/sealing/encryption.js';
-import { meshMagic, type Records } from '../../transport/connections/greeting.js';
+import { blocksOf } from '../../transport/encryption/aes-gcm.js';
+import { meshMagic, type RecordChannel } from '../../transport/connections/handshake.js';
 import { Keyring } from '../../transport/keyring.js';
-import { RecordReader, RecordWriter } from '../../transport/sealing/records.js';
-import { sealedBytes } from '../../transport/sealing/frame.js';
-import { SealedDatagrams } from '../../transport/sealing/sealed-datagrams.js';
-import { AcceptingHandshake, ConnectingHandshake } from '../../transport/connections/sealed-greeting.js';
+import { RecordReader, RecordWriter } from '../../transport/encryption/records.js';
+import { encryptedBytes } from '../../transport/encryption/frame.js';
+import { EncryptedDatagrams } from '../../transport/encryption/encrypted-datagrams.js';
+import { AcceptingHandshake, ConnectingHandshake } from '../../transport/connections/encrypted-handshake.js';
 import { tcp } from '../../transport/tcp/tcp.js';
 import type { TransportFactory } from '../../transport/transport.js';
 import { udpMulticast } from '../../transport/udp/udp-multicast.js';
@@ -25,7 +25,7 @@ import { bytesOf } from './listener.js';
 const blocksMax = 1000;
 const ringOf = (limit = blocksMax): Keyring => new Keyring([keyOf('a')], limit);
 
-/** What each key of a stream of records has sealed, in blocks: a record of kind 2 ends its part. */
+/** What each key of a stream of records has encrypted, in blocks: a record of kind 2 ends its part. */
 function wearOf(stream: Buffer): number[] {
   const parts = [0];
   for (let from = 0; from < stream.length;) {
@@ -39,10 +39,10 @@ function wearOf(stream: Buffer): number[] {
 }
 
 /** Both ends of a connection that has just begun. */
-function begun(): readonly [connecting: Records, accepting: Records] {
+function begun(): readonly [connecting: RecordChannel, accepting: RecordChannel] {
   const options = { keyring: ringOf(), tag: domainTag('d'), address: '127.0.0.1:7000', magic: meshMagic };
   const [connecting, accepting] = [new ConnectingHandshake(options), new AcceptingHandshake(options)];
-  const answered = accepting.push(connecting.greeting);
+  const answered = accepting.push(connecting.handshakeMessage);
   const one = connecting.push((answered.kind === 'more' ? answered.answer : undefined) as Buffer);
   const other = accepting.push((one.kind === 'hello' ? one.answer : undefined) as Buffer);
   if (one.kind !== 'hello' || other.kind !== 'hello' || !one.records || !other.records)
@@ -52,15 +52,15 @@ function begun(): readonly [connecting: Records, accepting: Records] {
 
 test('a connection renews its keys in both directions before one reaches its limit', (t) => {
   const ends = begun();
-  for (const [from, to] of [ends, ends.toReversed() as [Records, Records]]) {
+  for (const [from, to] of [ends, ends.toReversed() as [RecordChannel, RecordChannel]]) {
     const said: Buffer[] = [];
     const heard: Uint8Array[] = [];
-    const sealed: Uint8Array[] = [];
+    const encrypted: Uint8Array[] = [];
     for (let i = 0; i < 300; i++) {
       const bytes = randomBytes(i * 10);
       said.push(bytes);
-      const pieces = from.writer.seal(bytes);
-      sealed.push(...pieces);
+      const pieces = from.writer.encrypt(bytes);
+      encrypted.push(...pieces);
       for (const piece of pieces)
         t.is(
           to.reader.push(piece, (each) => heard.push(each)),
@@ -68,7 +68,7 @@ test('a connection renews its keys in both directions before one reaches its lim
         );
     }
     t.true(Buffer.concat(said).equals(Buffer.concat(heard)));
-    const wear = wearOf(Buffer.concat(sealed));
+    const wear = wearOf(Buffer.concat(encrypted));
     t.true(wear.length > 25 && Math.max(...wear) <= blocksMax, wear.join());
     t.false(from.writer.isWorn);
   }
@@ -87,7 +87,7 @@ test('a connection also renews its keys after the domain has changed its key', (
   const heard: Uint8Array[] = [];
   for (let i = 0; i < 40; i++) {
     if (i % 10 === 5) ring.replace(ring.keys.toReversed());
-    for (const piece of writer.seal(Buffer.alloc(1600, i)))
+    for (const piece of writer.encrypt(Buffer.alloc(1600, i)))
       t.is(
         reader.push(piece, (each) => heard.push(each)),
         null,
@@ -138,7 +138,7 @@ test('datagrams go on under a new incarnation before a key reaches its limit, an
   const underWay: { readonly from: number; readonly frame: Buffer }[] = [];
   const ring = ringOf();
   const ends = [1, 2, 3].map((port) => {
-    const end = new SealedDatagrams({
+    const end = new EncryptedDatagrams({
       keyring: ring,
       domain: 'd',
       own: { host: '10.0.0.1', port, family: 4 },
@@ -150,7 +150,7 @@ test('datagrams go on under a new incarnation before a key reaches its limit, an
   function carry(from: number, pieces: readonly Uint8Array[]): void {
     const frame = Buffer.concat(pieces);
     const incarnation = frame.toString('hex', 20, 32);
-    wear.set(incarnation, (wear.get(incarnation) ?? 0) + blocksOf(frame.length - sealedBytes, 62));
+    wear.set(incarnation, (wear.get(incarnation) ?? 0) + blocksOf(frame.length - encryptedBytes, 62));
     underWay.push({ from, frame });
   }
   const refused: string[] = [];
@@ -165,12 +165,12 @@ test('datagrams go on under a new incarnation before a key reaches its limit, an
       }
     }
   };
-  for (const { end } of ends) end.greet();
+  for (const { end } of ends) end.sendHandshake();
   settle();
   const rounds = 400;
   for (let i = 0; i < rounds; i++) {
     clock.now += 100;
-    for (const { port, end } of ends) carry(port, end.sealMulticast(Buffer.alloc(i % 500)));
+    for (const { port, end } of ends) carry(port, end.encryptMulticast(Buffer.alloc(i % 500)));
     settle();
   }
   t.deepEqual(refused, []);

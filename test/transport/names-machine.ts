@@ -3,8 +3,8 @@
  * became of each look-up, as one object in JSON.
  */
 import { lookup } from 'node:dns/promises';
-import { startFinding } from '../../transport/finding/finding.js';
-import { addressesOf } from '../../transport/finding/names.js';
+import { startFinding } from '../../transport/discovery/discovery.js';
+import { addressesOf } from '../../transport/discovery/names.js';
 import { nameServer } from './name-server.js';
 
 /** What names led to. */

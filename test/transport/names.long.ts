@@ -8,7 +8,7 @@ import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { fullNames, hostsIn } from '../../transport/finding/names.js';
+import { fullNames, hostsIn } from '../../transport/discovery/names.js';
 import { whyNoHosts } from '../chaos/hosts.js';
 import type { Findings } from './names-machine.js';
 

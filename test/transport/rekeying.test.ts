@@ -6,16 +6,22 @@ import test from 'ava';
 import { ProtocolBug } from '../../lib/assert.js';
 import type { DomainId, NodeId } from '../../lib/ids.js';
 import { incarnationOf, nodeId } from '../../lib/ids.js';
-import { beginEpoch, createGroupKeys, open as openSealed, seal, type GroupKeys } from '../../lib/keying/group-keys.js';
-import { formerKeyMillis, sealedBlocksMax, streamBacklogBytesMax } from '../../lib/limits.js';
-import type { DomainState, NodeInfo } from '../../lib/membership/state.js';
+import {
+  beginEpoch,
+  createGroupKeys,
+  open as openEncrypted,
+  encrypt,
+  type GroupKeys,
+} from '../../lib/keying/group-keys.js';
+import { formerKeyMillis, encryptedBlocksMax, streamBacklogBytesMax } from '../../lib/limits.js';
+import type { Config, NodeInfo } from '../../lib/membership/configuration.js';
 import { Reader } from '../../lib/wire/bytes.js';
 import { Section, sectionHeaderBytes, tagOf } from '../../lib/wire/packet.js';
 import { takeApart } from '../../lib/wire/parts.js';
-import { blocksOf } from '../../transport/sealing/encryption.js';
-import { cipherOf } from '../../transport/sealing/group-key.js';
-import { KeyPair } from '../../transport/sealing/key-agreement.js';
-import { Rekeying, type Clock } from '../../transport/sealing/rekeying.js';
+import { blocksOf } from '../../transport/encryption/aes-gcm.js';
+import { cipherOf } from '../../transport/encryption/group-key.js';
+import { KeyPair } from '../../transport/encryption/key-agreement.js';
+import { Rekeying, type RekeyingClock } from '../../transport/encryption/rekeying.js';
 import { open, packet } from '../lib/packets.js';
 import { capabilitiesOf } from '../../lib/wire/capabilities.js';
 import { Thief } from './thief.js';
@@ -35,7 +41,7 @@ interface Node {
 }
 
 const domain = 'd';
-const clock: Clock = {
+const clock: RekeyingClock = {
   now: () => performance.now(),
   after: (millis, run) => setTimeout(run, millis),
   cancel: (timer) => clearTimeout(timer as NodeJS.Timeout | undefined),
@@ -49,7 +55,7 @@ class Bench {
   readonly recorded: Uint8Array[] = [];
   /** Whether a packet is lost. */
   isLost: (by: string, from: string, to: string, bytes: Uint8Array) => boolean = () => false;
-  /** What one key may seal, if that is less than usual. */
+  /** What one key may encrypt, if that is less than usual. */
   blocksMax: number | undefined;
   /** Those who run the first release: the highest bit of their public keys is 0. */
   released: readonly string[] = [];
@@ -62,7 +68,7 @@ class Bench {
   }
 
   /** The next state: these nodes by age; who is new joins by it. */
-  state(...names: string[]): DomainState {
+  config(...names: string[]): Config {
     this.#number += 1;
     const joined = names
       .filter((name) => !this.#infos.some((info) => info.name === name))
@@ -73,8 +79,8 @@ class Bench {
   }
 
   /** Tells these nodes, or all in it, of a state, and carries what comes of that. */
-  tell(state: DomainState, names: readonly string[] = state.nodes.map(({ name }) => name)): void {
-    for (const name of names) this.node(name).rekeying.follow(state);
+  tell(config: Config, names: readonly string[] = config.nodes.map(({ name }) => name)): void {
+    for (const name of names) this.node(name).rekeying.follow(config);
     this.carry();
   }
 
@@ -135,7 +141,7 @@ class Bench {
   /** A packet as the core of a node would make it. */
   packet(name: string, ...sections: readonly (readonly [number, string])[]): Uint8Array {
     const source = incarnationOf(this.node(name).id);
-    const header = { version: 1, domain: tagOf(domain), source, destination: 0, founding: 7, number: this.#number };
+    const header = { version: 1, domain: tagOf(domain), source, destination: 0, lineage: 7, number: this.#number };
     return packet(
       header,
       sections.map(([kind, text]) => ({ kind, body: Buffer.from(text) })),
@@ -161,10 +167,10 @@ class Bench {
   }
 
   /** A node dies, and somebody has all that it had. */
-  rob(name: string, ...states: DomainState[]): Thief {
+  rob(name: string, ...configs: Config[]): Thief {
     const { id: own, keyPair } = this.node(name);
     const thief = new Thief(own, keyPair);
-    for (const state of states) thief.learn(state);
+    for (const config of configs) thief.learn(config);
     return thief;
   }
 
@@ -176,7 +182,7 @@ class Bench {
     return { opened: count(true), shut: count(false) };
   }
 
-  /** What each key has sealed of what was recorded from here on, in blocks, by sender and epoch; with how often it was renewed. */
+  /** What each key has encrypted of what was recorded from here on, in blocks, by sender and epoch; with how often it was renewed. */
   wear(from = 0): Map<string, { blocks: number; renewals: number }> {
     const wear = new Map<string, { blocks: number; renewals: number }>();
     for (const bytes of this.recorded.slice(from)) {
@@ -211,13 +217,13 @@ const data = (text: string) => [Section.data, text] as const;
 
 test('a node that is gone can decrypt earlier messages, and no later ones', (t) => {
   const bench = new Bench();
-  const first = bench.state('a', 'b', 'x');
+  const first = bench.config('a', 'b', 'x');
   bench.tell(first);
   for (const name of ['a', 'b', 'x']) bench.say(name, data(`before, by ${name}`));
   bench.carry();
   t.deepEqual(bench.told('x'), ['before, by a', 'before, by b']);
   const from = bench.recorded.length;
-  const second = bench.state('a', 'b');
+  const second = bench.config('a', 'b');
   bench.tell(second);
   for (const name of ['a', 'b']) bench.say(name, data(`after, by ${name}`));
   bench.carry();
@@ -239,12 +245,12 @@ test('a node that is gone can decrypt earlier messages, and no later ones', (t) 
 
 test('the oldest node cannot decrypt later messages either, though it drew the earlier keys', (t) => {
   const bench = new Bench();
-  const first = bench.state('x', 'a', 'b');
+  const first = bench.config('x', 'a', 'b');
   bench.tell(first);
   bench.say('a', data('before'));
   bench.carry();
   const from = bench.recorded.length;
-  const second = bench.state('a', 'b');
+  const second = bench.config('a', 'b');
   bench.tell(second);
   bench.say('b', data('after'));
   bench.carry();
@@ -262,21 +268,21 @@ test('the oldest node cannot decrypt later messages either, though it drew the e
 
 test("a node without the new key sends only protocol messages, and holds back the users'", async (t) => {
   const bench = new Bench();
-  bench.tell(bench.state('a', 'b', 'x'));
-  const state = bench.state('a', 'b');
+  bench.tell(bench.config('a', 'b', 'x'));
+  const config = bench.config('a', 'b');
   // b learns of it first
-  bench.tell(state, ['b']);
+  bench.tell(config, ['b']);
   bench.node('a').heard.length = 0;
-  bench.say('b', [Section.row, 'a row'], data('one'), [Section.control, 'a vote'], [Section.link, 'two']);
+  bench.say('b', [Section.ackVector, 'a row'], data('one'), [Section.control, 'a vote'], [Section.link, 'two']);
   bench.say('b', data('three'));
   bench.carry();
   const plain = [
-    { kind: Section.row, text: 'a row' },
+    { kind: Section.ackVector, text: 'a row' },
     { kind: Section.control, text: 'a vote' },
   ];
   t.deepEqual(bench.node('a').heard, [plain, []], 'and a sign of life');
   t.regex(bench.node('b').rekeying.obstacle ?? '', /waits for the group key of a#1/);
-  bench.tell(state, ['a']);
+  bench.tell(config, ['a']);
   await until(bench, () => bench.node('b').rekeying.obstacle === null);
   t.deepEqual(bench.told('a'), ['one', 'two', 'three']);
   t.deepEqual(bench.told('x'), []);
@@ -285,16 +291,20 @@ test("a node without the new key sends only protocol messages, and holds back th
 
 test('a node keeps messages under a key, or from a node, that it does not know yet', (t) => {
   const bench = new Bench();
-  bench.tell(bench.state('a', 'b', 'x'));
-  const state = bench.state('a', 'b', 'c');
+  bench.tell(bench.config('a', 'b', 'x'));
+  const config = bench.config('a', 'b', 'c');
   bench.isLost = (_by, _from, to) => to.startsWith('b');
-  bench.tell(state, ['a', 'c']);
+  bench.tell(config, ['a', 'c']);
   bench.isLost = () => false;
-  bench.say('a', data('one'), [Section.row, 'a row']);
+  bench.say('a', data('one'), [Section.ackVector, 'a row']);
   bench.say('c', data('two'));
   bench.carry();
-  t.deepEqual(bench.node('b').heard, [[{ kind: Section.row, text: 'a row' }]], 'what is not sealed does not wait');
-  bench.tell(state, ['b']);
+  t.deepEqual(
+    bench.node('b').heard,
+    [[{ kind: Section.ackVector, text: 'a row' }]],
+    'what is not sealed does not wait',
+  );
+  bench.tell(config, ['b']);
   // what b had missed was given again, since it asked
   return until(bench, () => bench.node('b').rekeying.obstacle === null).then(() => {
     t.deepEqual(bench.told('b'), ['one', 'two']);
@@ -304,17 +314,17 @@ test('a node keeps messages under a key, or from a node, that it does not know y
 
 test('a joiner gets the key even if unicasts are lost', async (t) => {
   const bench = new Bench();
-  bench.tell(bench.state('a'));
+  bench.tell(bench.config('a'));
   bench.say('a', data('alone'));
   bench.isLost = (by) => by === 'unicast';
-  bench.tell(bench.state('a', 'b', 'c'));
+  bench.tell(bench.config('a', 'b', 'c'));
   bench.say('a', data('one'));
   bench.say('b', data('two'));
   await until(bench, () => ['b', 'c'].every((name) => bench.node(name).rekeying.obstacle === null));
   t.deepEqual(bench.told('c').sort(), ['one', 'two']);
   t.deepEqual(bench.told('b'), ['one']);
   bench.isLost = () => false;
-  bench.tell(bench.state('a', 'b', 'c', 'd'));
+  bench.tell(bench.config('a', 'b', 'c', 'd'));
   bench.say('d', data('three'));
   bench.carry();
   t.deepEqual(bench.told('b'), ['three']);
@@ -323,9 +333,9 @@ test('a joiner gets the key even if unicasts are lost', async (t) => {
 
 test('the next oldest node gives out a new key if the oldest dies while giving out its own', async (t) => {
   const bench = new Bench();
-  const first = bench.state('a', 'b', 'c', 'd', 'x');
+  const first = bench.config('a', 'b', 'c', 'd', 'x');
   bench.tell(first);
-  const second = bench.state('a', 'b', 'c', 'd');
+  const second = bench.config('a', 'b', 'c', 'd');
   bench.isLost = (_by, from, to) => from === 'a' && !to.startsWith('c');
   bench.tell(second);
   bench.isLost = () => false;
@@ -337,7 +347,7 @@ test('the next oldest node gives out a new key if the oldest dies while giving o
   bench.say('c', data('under the key of a'));
   bench.carry();
   t.deepEqual(bench.told('d'), []);
-  const third = bench.state('b', 'c', 'd');
+  const third = bench.config('b', 'c', 'd');
   bench.tell(third);
   await until(bench, () => ['b', 'c', 'd'].every((name) => bench.node(name).rekeying.obstacle === null));
   bench.say('c', data('under that of b'));
@@ -355,14 +365,14 @@ test('the next oldest node gives out a new key if the oldest dies while giving o
 
 test('only the second new key counts if two nodes go in quick succession', (t) => {
   const bench = new Bench();
-  const first = bench.state('a', 'b', 'x', 'y');
+  const first = bench.config('a', 'b', 'x', 'y');
   bench.tell(first);
-  const second = bench.state('a', 'b', 'y');
+  const second = bench.config('a', 'b', 'y');
   bench.isLost = (_by, _from, to) => to.startsWith('b');
   bench.tell(second);
   bench.say('b', data('held'));
   bench.isLost = () => false;
-  const third = bench.state('a', 'b');
+  const third = bench.config('a', 'b');
   bench.tell(third);
   t.is(bench.node('b').rekeying.obstacle, null);
   t.deepEqual(bench.told('a'), ['held']);
@@ -371,7 +381,7 @@ test('only the second new key counts if two nodes go in quick succession', (t) =
 });
 
 /** A node gives the others a key as of a state that it makes up, in which it is the oldest. */
-function forge(bench: Bench, name: string, state: DomainState, to: string): void {
+function forge(bench: Bench, name: string, config: Config, to: string): void {
   const { id: self, keyPair } = bench.node(name);
   const forger = new Rekeying({
     ...{ domain, self, keyPair, clock, streamDown: () => {}, warn: () => {}, take: () => {} },
@@ -381,7 +391,7 @@ function forge(bench: Bench, name: string, state: DomainState, to: string): void
       unicast: (_, bytes) => bench.node(to).rekeying.receive('datagram', bytes, ''),
     },
   });
-  forger.follow(state);
+  forger.follow(config);
   bench.carry();
 }
 
@@ -389,7 +399,7 @@ const epochAt = (bench: Bench, name: string) => bench.node(name).rekeying.statis
 
 test('a node refuses a key that does not come from the oldest', (t) => {
   const bench = new Bench();
-  const first = bench.state('a', 'b', 'x');
+  const first = bench.config('a', 'b', 'x');
   bench.tell(first);
   const nodes = [...first.nodes].reverse();
   const forged = (number: number) => ({ ...first, number, nodes });
@@ -397,10 +407,10 @@ test('a node refuses a key that does not come from the oldest', (t) => {
     forge(bench, 'x', forged(number), 'b');
     t.is(epochAt(bench, 'b'), 1, `as of ${number}`);
   }
-  bench.tell(bench.state('a', 'b'));
+  bench.tell(bench.config('a', 'b'));
   t.is(epochAt(bench, 'b'), 2);
   for (const number of [2, 3, 50]) forge(bench, 'x', forged(number), 'b');
-  bench.tell(bench.state('a', 'b', 'c'));
+  bench.tell(bench.config('a', 'b', 'c'));
   bench.say('a', data('after'));
   bench.carry();
   t.deepEqual([epochAt(bench, 'b'), bench.told('b')], [2, ['after']]);
@@ -409,12 +419,12 @@ test('a node refuses a key that does not come from the oldest', (t) => {
 
 test('a node refuses a key that the oldest gave for a time after its own exclusion', (t) => {
   const bench = new Bench();
-  const first = bench.state('x', 'a', 'b');
+  const first = bench.config('x', 'a', 'b');
   bench.tell(first);
   forge(bench, 'x', { ...first, number: 2 }, 'b');
   t.is(epochAt(bench, 'b'), 1);
   bench.isLost = (_by, from) => from === 'a';
-  bench.tell(bench.state('a', 'b'));
+  bench.tell(bench.config('a', 'b'));
   t.is(epochAt(bench, 'b'), 1, 'it waits for that of a');
   t.not(bench.node('b').rekeying.obstacle, null);
   bench.close();
@@ -422,33 +432,33 @@ test('a node refuses a key that the oldest gave for a time after its own exclusi
 
 test('a joiner refuses a key from a node that has not yet heard of an exclusion', (t) => {
   const bench = new Bench();
-  bench.tell(bench.state('a', 'x'));
-  bench.tell(bench.state('a', 'x', 'b'), ['a']);
+  bench.tell(bench.config('a', 'x'));
+  bench.tell(bench.config('a', 'x', 'b'), ['a']);
   // the first state that b learns
-  const state = bench.state('a', 'b');
-  bench.tell(state, ['b']);
+  const config = bench.config('a', 'b');
+  bench.tell(config, ['b']);
   t.not(bench.node('b').rekeying.obstacle, null);
-  bench.tell(state, ['a']);
+  bench.tell(config, ['a']);
   t.is(bench.node('b').rekeying.obstacle, null);
   bench.close();
 });
 
 test('a node refuses payload in the clear or under an old key, but takes the rest of the packet', (t) => {
   const bench = new Bench();
-  bench.tell(bench.state('a', 'b', 'x'));
+  bench.tell(bench.config('a', 'b', 'x'));
   bench.node('b').heard.length = 0;
-  bench.node('b').rekeying.receive('datagram', bench.packet('a', [Section.row, 'a row'], data('forged')), 'at-a');
-  t.deepEqual(bench.node('b').heard, [[{ kind: Section.row, text: 'a row' }]]);
+  bench.node('b').rekeying.receive('datagram', bench.packet('a', [Section.ackVector, 'a row'], data('forged')), 'at-a');
+  t.deepEqual(bench.node('b').heard, [[{ kind: Section.ackVector, text: 'a row' }]]);
   t.is(bench.node('b').rekeying.statistics()['payloadsRefused'], 1);
   bench.say('a', data('real'));
-  const sealed = bench.recorded.at(-1) as Uint8Array;
+  const encrypted = bench.recorded.at(-1) as Uint8Array;
   bench.carry();
   t.deepEqual(bench.told('b'), ['real']);
-  for (let i = 0; i < sealed.length; i++) {
-    const flipped = sealed.slice();
+  for (let i = 0; i < encrypted.length; i++) {
+    const flipped = encrypted.slice();
     flipped[i] = (flipped[i] as number) ^ (1 << (i % 8));
     bench.node('b').rekeying.receive('datagram', flipped, 'at-a');
-    bench.node('b').rekeying.receive('datagram', sealed.slice(0, i), 'at-a');
+    bench.node('b').rekeying.receive('datagram', encrypted.slice(0, i), 'at-a');
   }
   t.deepEqual(bench.told('b'), [], 'nothing that was changed or cut');
   bench.close();
@@ -456,16 +466,16 @@ test('a node refuses payload in the clear or under an old key, but takes the res
 
 test('a packet that is too short to decrypt does not wait for a key, and does no harm', (t) => {
   const bench = new Bench();
-  bench.tell(bench.state('a', 'b', 'x'));
-  const state = bench.state('a', 'b', 'c');
-  const cutShort = bench.packet('b', [Section.sealed, String.fromCharCode(state.number)]);
+  bench.tell(bench.config('a', 'b', 'x'));
+  const config = bench.config('a', 'b', 'c');
+  const cutShort = bench.packet('b', [Section.encrypted, String.fromCharCode(config.number)]);
   const refused = (name: string) => bench.node(name).rekeying.statistics()['payloadsRefused'];
   for (const name of ['a', 'b']) bench.node(name).rekeying.receive('datagram', cutShort, 'at-x');
   t.deepEqual([refused('a'), refused('b')], [1, 1]);
-  bench.tell(state, ['a', 'c']);
+  bench.tell(config, ['a', 'c']);
   bench.say('a', data('waits'));
   bench.carry();
-  bench.tell(state, ['b']);
+  bench.tell(config, ['b']);
   return until(bench, () => bench.node('b').rekeying.obstacle === null).then(() => {
     t.deepEqual(bench.told('b'), ['waits']);
     t.deepEqual([refused('a'), refused('b')], [1, 1]);
@@ -475,16 +485,16 @@ test('a packet that is too short to decrypt does not wait for a key, and does no
 
 test('a node limits the messages that wait for a key, and drops the oldest', async (t) => {
   const bench = new Bench();
-  bench.tell(bench.state('a', 'b', 'x'));
-  const state = bench.state('a', 'b', 'c');
+  bench.tell(bench.config('a', 'b', 'x'));
+  const config = bench.config('a', 'b', 'c');
   bench.isLost = (_by, _from, to) => to.startsWith('b');
-  bench.tell(state, ['a', 'c']);
+  bench.tell(config, ['a', 'c']);
   bench.isLost = () => false;
   const texts = Array.from({ length: 6 }, (_, i) => String(i).repeat(1_000_000));
   for (const text of texts) bench.say('a', data(text));
   bench.carry();
   const dropped = bench.node('b').rekeying.statistics()['payloadsDropped'];
-  bench.tell(state, ['b']);
+  bench.tell(config, ['b']);
   await until(bench, () => bench.node('b').rekeying.obstacle === null);
   t.deepEqual([dropped, bench.told('b').map(([digit]) => digit)], [2, ['2', '3', '4', '5']]);
   bench.close();
@@ -492,8 +502,8 @@ test('a node limits the messages that wait for a key, and drops the oldest', asy
 
 test('a sender without a key limits what it holds back: it drops datagrams and reports streams as down', async (t) => {
   const bench = new Bench();
-  bench.tell(bench.state('a', 'b', 'x'));
-  bench.tell(bench.state('a', 'b'), ['b']);
+  bench.tell(bench.config('a', 'b', 'x'));
+  bench.tell(bench.config('a', 'b'), ['b']);
   const large = bench.packet('b', [Section.link, 'x'.repeat(1_000_000)]);
   const { rekeying, downs } = bench.node('b');
   for (let bytes = 0; bytes <= 9_000_000; bytes += large.length) rekeying.multicast(large);
@@ -506,12 +516,15 @@ test('a sender without a key limits what it holds back: it drops datagrams and r
 
 test('a node accepts a former key only for a while, and uses no nonce twice', (t) => {
   const [a, b] = [new KeyPair(), new KeyPair()];
-  const [ofA, ofB] = [a, b].map((pair) => createGroupKeys(cipherOf(pair), sealedBlocksMax)) as [GroupKeys, GroupKeys];
+  const [ofA, ofB] = [a, b].map((pair) => createGroupKeys(cipherOf(pair), encryptedBlocksMax)) as [
+    GroupKeys,
+    GroupKeys,
+  ];
   const head = Buffer.from('head');
   const nothing = new Uint8Array(0);
   const keys = [1, 2].map((epoch) => new Uint8Array(32).fill(epoch)) as [Uint8Array, Uint8Array];
   for (const each of [ofA, ofB]) beginEpoch(each, 1, keys[0], 0);
-  const frames = [0, 1, 2].map(() => seal(ofA, head, nothing, Buffer.from('hello')));
+  const frames = [0, 1, 2].map(() => encrypt(ofA, head, nothing, Buffer.from('hello')));
   t.is(new Set(frames.map(String)).size, 3);
   const [first, second, third] = frames.map((bytes) => bytes.subarray(head.length)) as [
     Uint8Array,
@@ -519,7 +532,7 @@ test('a node accepts a former key only for a while, and uses no nonce twice', (t
     Uint8Array,
   ];
   const read = (section: Uint8Array, now: number, from = a, under: Uint8Array = head) =>
-    openSealed(ofB, under, section, from.publicKey, now);
+    openEncrypted(ofB, under, section, from.publicKey, now);
   t.is(String(Buffer.from(read(first, 0) ?? [])), 'hello');
   t.is(read(first, 0, a, Buffer.from('heat')), null, 'of another packet');
   t.is(read(first, 0, b), null, 'of another sender');
@@ -554,13 +567,13 @@ test('a sender renews its key before the limit, unless a node of the first relea
     }
     for (const name of names) t.is(bench.told(name).length, 100 * (names.length - 1), name);
   };
-  bench.tell(bench.state('a', 'b', 'c'));
+  bench.tell(bench.config('a', 'b', 'c'));
   talk('a', 'b', 'c');
   const among = [...bench.wear().values()];
   t.true(among.every(({ blocks }) => blocks <= 500) && among.filter(({ renewals }) => renewals > 2).length > 3);
 
   let from = bench.recorded.length;
-  bench.tell(bench.state('a', 'b', 'c', 'd'));
+  bench.tell(bench.config('a', 'b', 'c', 'd'));
   talk('a', 'b', 'c', 'd');
   const mixed = [...bench.wear(from)];
   t.true(mixed.every(([, { renewals }]) => renewals === 0));
@@ -571,10 +584,10 @@ test('a sender renews its key before the limit, unless a node of the first relea
 
   // a key that is worn lasts until the next state
   from = bench.recorded.length;
-  bench.tell(bench.state('a', 'b', 'c', 'd'));
+  bench.tell(bench.config('a', 'b', 'c', 'd'));
   talk('a', 'b', 'c', 'd');
   t.true([...bench.wear(from).keys()].every((key) => key.endsWith(' 3')));
-  bench.tell(bench.state('a', 'b', 'c'));
+  bench.tell(bench.config('a', 'b', 'c'));
   from = bench.recorded.length;
   talk('a', 'b', 'c');
   t.true([...bench.wear(from).values()].some(({ renewals }) => renewals > 2));

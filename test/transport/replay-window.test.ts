@@ -1,7 +1,7 @@
 /** A replay window accepts each counter once, in any order within the window, and nothing below it. */
 import fc from 'fast-check';
 import test from 'ava';
-import { ReplayWindow } from '../../transport/sealing/replay-window.js';
+import { ReplayWindow } from '../../transport/encryption/replay-window.js';
 
 test('a window accepts each counter once, and none that is far behind', (t) => {
   fc.assert(

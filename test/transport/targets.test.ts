@@ -3,7 +3,7 @@ import test from 'ava';
 import { seedDialsMax } from '../../lib/limits.js';
 import { parseAddress } from '../../transport/addresses.js';
 import { Targets } from '../../transport/mesh/targets.js';
-import { Backoff } from '../../transport/patience.js';
+import { Backoff } from '../../transport/waiting.js';
 
 const self = '10.0.0.1:7000';
 const [one, two] = ['10.0.0.2:7000', '10.0.0.3:7000'];
@@ -23,7 +23,7 @@ test('the waits between attempts double up to a limit, and begin anew after a su
   t.is(backoff.next(), 100);
 });
 
-test('a node connects to seeds, nodes and tethers, but never to itself or twice', (t) => {
+test('a node connects to seeds, nodes and liveness connections, but never to itself or twice', (t) => {
   const targets = new Targets(self);
   targets.setSeeds([self, one].map((each) => parseAddress(each)));
   targets.setNodes([self, two, 'nonsense']);

@@ -9,7 +9,7 @@ import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import { domainTag, parseAddress } from '../../transport/addresses.js';
 import { TransportError } from '../../transport/errors.js';
-import { encodeGreeting, meshMagic } from '../../transport/connections/greeting.js';
+import { encodeHandshake, meshMagic } from '../../transport/connections/handshake.js';
 import { MessageKind } from '../../transport/connections/messages.js';
 import { tcp } from '../../transport/tcp/tcp.js';
 import type { TcpOptions } from '../../transport/tcp/tcp-options.js';
@@ -47,7 +47,7 @@ function frame(kind: number, bytes: Uint8Array): Uint8Array {
 }
 
 /** Connects to a node and sends bytes; resolves with what it said when it hangs up. */
-async function knock(address: string, bytes: Uint8Array): Promise<Buffer> {
+async function connectSync(address: string, bytes: Uint8Array): Promise<Buffer> {
   const { host, port } = parseAddress(address);
   const socket = connect({ host, port });
   const answer: Buffer[] = [];
@@ -188,7 +188,7 @@ async function twoOf(t: ExecutionContext, domain = freshDomain()): Promise<[List
   return [a, await node(t, domain, { seeds: [a.address] })];
 }
 
-test('tcp: a restarted peer takes the place of its former life', async (t) => {
+test('tcp: a restarted peer takes the place of its former incarnation', async (t) => {
   const domain = freshDomain();
   const a = await node(t, domain);
   const proxy = await openProxy(t, a.address);
@@ -214,22 +214,22 @@ for (const [what, bytes, words] of [
   ['text', () => bytesOf('GET / HTTP/1.1\r\n\r\n'), /does not speak this protocol/],
   [
     'the streams of a UDP node',
-    (tag: Uint8Array) => encodeGreeting(tag, '127.0.0.1:9'),
+    (tag: Uint8Array) => encodeHandshake(tag, '127.0.0.1:9'),
     /does not speak this protocol/,
   ],
-  ['another version', (tag: Uint8Array) => encodeGreeting(tag, '127.0.0.1:9', meshMagic).with(4, 77), /version 77/],
-  ['another domain', () => encodeGreeting(domainTag('another'), '127.0.0.1:9', meshMagic), /another domain/],
-  ['no address', (tag: Uint8Array) => encodeGreeting(tag, 'nonsense', meshMagic), /not an address/],
+  ['another version', (tag: Uint8Array) => encodeHandshake(tag, '127.0.0.1:9', meshMagic).with(4, 77), /version 77/],
+  ['another domain', () => encodeHandshake(domainTag('another'), '127.0.0.1:9', meshMagic), /another domain/],
+  ['no address', (tag: Uint8Array) => encodeHandshake(tag, 'nonsense', meshMagic), /not an address/],
   [
     'an odd address',
-    (tag: Uint8Array) => encodeGreeting(tag, '[::0001]:9', meshMagic),
+    (tag: Uint8Array) => encodeHandshake(tag, '[::0001]:9', meshMagic),
     /not how an address is written/,
   ],
 ] as const) {
   test(`tcp: a node closes a connection that begins with ${what}, and gives the reason`, async (t) => {
     const domain = freshDomain();
     const [a, b] = await twoOf(t, domain);
-    await knock(a.address, bytes(domainTag(domain)));
+    await connectSync(a.address, bytes(domainTag(domain)));
     await a.until(() => a.errors.some(({ message }) => words.test(message)));
     b.transport.multicast(bytesOf('undisturbed'));
     await a.until(() => a.datagrams.length === 1);
@@ -250,8 +250,8 @@ for (const [what, after, words] of [
   test(`tcp: a node closes the connection of a peer that sends ${what}`, async (t) => {
     const domain = freshDomain();
     const a = await node(t, domain);
-    const greeting = encodeGreeting(domainTag(domain), '127.0.0.1:9', meshMagic);
-    await knock(a.address, Buffer.concat([greeting, ...after]));
+    const handshake = encodeHandshake(domainTag(domain), '127.0.0.1:9', meshMagic);
+    await connectSync(a.address, Buffer.concat([handshake, ...after]));
     // a go made it the connection of that peer, so its end is told
     if (words !== null) await a.until(() => a.downs.length === 1);
     t.is(a.downs.length, words === null ? 0 : 1);
@@ -267,21 +267,21 @@ test('tcp: a node drops a message that is cut off, and reports the break', async
   const socket = connect({ host, port }).on('error', () => {});
   const whole = frame(MessageKind.stream, bytesOf('whole'));
   const cut = frame(MessageKind.stream, pattern(100_000, 1)).subarray(0, 50_000);
-  const greeting = encodeGreeting(domainTag(domain), '127.0.0.1:9', meshMagic);
-  socket.resume().end(Buffer.concat([greeting, frame(MessageKind.go, bytesOf('')), whole, cut]));
+  const handshake = encodeHandshake(domainTag(domain), '127.0.0.1:9', meshMagic);
+  socket.resume().end(Buffer.concat([handshake, frame(MessageKind.go, bytesOf('')), whole, cut]));
   await a.until(() => a.downs.length === 1);
   t.deepEqual(a.messages.map(textOf), ['whole']);
   t.deepEqual(a.downs, [{ to: '127.0.0.1:9', why: 'closed by the peer in the middle of a message', wasUp: true }]);
 });
 
-test('tcp: greetings and messages may arrive in any pieces', async (t) => {
+test('tcp: handshakes and messages may arrive in any pieces', async (t) => {
   const domain = freshDomain();
   const a = await node(t, domain);
   const { host, port } = parseAddress(a.address);
   const socket = connect({ host, port, noDelay: true });
-  const greeting = encodeGreeting(domainTag(domain), '127.0.0.1:9', meshMagic);
+  const handshake = encodeHandshake(domainTag(domain), '127.0.0.1:9', meshMagic);
   const all = Buffer.concat([
-    greeting,
+    handshake,
     frame(MessageKind.go, bytesOf('')),
     frame(MessageKind.datagram, bytesOf('one')),
     frame(MessageKind.stream, bytesOf('two')),
@@ -304,7 +304,7 @@ async function deafPeer(
   t.teardown(() => socket.destroy());
   socket.on('error', () => {});
   socket.write(
-    Buffer.concat([encodeGreeting(domainTag(domain), address, meshMagic), frame(MessageKind.go, bytesOf(''))]),
+    Buffer.concat([encodeHandshake(domainTag(domain), address, meshMagic), frame(MessageKind.go, bytesOf(''))]),
   );
   socket.write(frame(MessageKind.stream, bytesOf('here')));
   await a.until(() => a.messages.length === 1);
@@ -353,7 +353,7 @@ test('tcp: a heartbeat does not wait behind megabytes on the streams', async (t)
   t.true(b.messages.every(({ bytes }, i) => same(bytes, pattern(1024 * 1024, i))));
 });
 
-test('tcp: a node reports each useless seed once, and finds it when it comes to life', async (t) => {
+test('tcp: a node reports each useless seed once, and finds it when it comes to incarnation', async (t) => {
   t.timeout(30_000);
   const domain = freshDomain();
   const other = await node(t, freshDomain());

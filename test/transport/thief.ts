@@ -6,16 +6,16 @@ import { createHmac } from 'node:crypto';
 import type { Incarnation } from '../../lib/ids.js';
 import { incarnationOf } from '../../lib/ids.js';
 import { contextOf, groupKeyMessage } from '../../lib/keying/messages.js';
-import type { DomainState } from '../../lib/membership/state.js';
+import type { Config } from '../../lib/membership/configuration.js';
 import { Reader } from '../../lib/wire/bytes.js';
 import { sectionHeaderBytes } from '../../lib/wire/packet.js';
 import { takeApart } from '../../lib/wire/parts.js';
-import { decrypt } from '../../transport/sealing/encryption.js';
-import type { KeyPair } from '../../transport/sealing/key-agreement.js';
+import { decrypt } from '../../transport/encryption/aes-gcm.js';
+import type { KeyPair } from '../../transport/encryption/key-agreement.js';
 
 /** What a thief learns from a packet with users' messages. */
 export interface Stolen {
-  /** The number of the domain's state that the sender showed in the packet. */
+  /** The number of the domain's configuration that the sender showed in the packet. */
   readonly number: number;
   readonly source: Incarnation;
   /** The sections in the clear; null if none of the thief's keys opens them. */
@@ -26,7 +26,7 @@ export interface Stolen {
 export class Thief {
   readonly #keyPair: KeyPair;
   readonly #own: Incarnation;
-  readonly #states: DomainState[] = [];
+  readonly #configs: Config[] = [];
   readonly #roots: Uint8Array[] = [];
 
   constructor(id: string, keyPair: KeyPair) {
@@ -39,9 +39,9 @@ export class Thief {
     return this.#roots.length;
   }
 
-  /** The thief learns a state of the domain: control messages are no secret to it. */
-  learn(state: DomainState): void {
-    this.#states.push(state);
+  /** The thief learns a configuration of the domain: control messages are no secret to it. */
+  learn(config: Config): void {
+    this.#configs.push(config);
   }
 
   /** Takes the group keys out of these packets. */
@@ -61,8 +61,8 @@ export class Thief {
     if (!source || !destination) return;
     // the thief tries its secret with either end
     for (const other of from === this.#own ? [destination] : [source, destination]) {
-      for (const state of this.#states) {
-        const context = contextOf(state, said.epoch, said.at, source.id, destination.id);
+      for (const config of this.#configs) {
+        const context = contextOf(config, said.epoch, said.at, source.id, destination.id);
         const key = this.#keyPair.take(other.publicKey, context, said.given);
         if (key !== null && !this.#roots.some((root) => Buffer.compare(root, key) === 0)) this.#roots.push(key);
       }
@@ -96,7 +96,7 @@ export class Thief {
   }
 
   #nodeOf(incarnation: Incarnation) {
-    for (const { nodes } of this.#states) {
+    for (const { nodes } of this.#configs) {
       const found = nodes.find((node) => node.incarnation === incarnation);
       if (found) return found;
     }

@@ -10,8 +10,8 @@ import test from 'ava';
 import type { ExecutionContext } from 'ava';
 import { domainMulticast, domainTag, parseAddress, usableInterfaces } from '../../transport/addresses.js';
 import { TransportError } from '../../transport/errors.js';
-import { encodeGreeting } from '../../transport/connections/greeting.js';
-import { sealBytes, sealOf } from '../../transport/sealing/seal.js';
+import { encodeHandshake } from '../../transport/connections/handshake.js';
+import { checksumBytes, checksumOf } from '../../transport/encryption/checksum.js';
 import { udpMulticast } from '../../transport/udp/udp-multicast.js';
 import type { UdpMulticastOptions } from '../../transport/udp/multicast-options.js';
 import { compliance, freshDomain, nodes } from './compliance.js';
@@ -26,13 +26,13 @@ compliance({ name: 'udp', network: () => udpMulticast() });
 for (const family of [4, 6] as const) {
   const on = outwardAddress(`udp over IPv${family} off the machine`, family);
   if (on === undefined) continue;
-  // what is sealed is four bytes longer
-  const network = () => udpMulticast({ interface: on, datagramBytesMax: 60_000 + sealBytes });
+  // what is encrypted is four bytes longer
+  const network = () => udpMulticast({ interface: on, datagramBytesMax: 60_000 + checksumBytes });
   compliance({ name: `udp over IPv${family} off the machine`, network });
 }
 
 /** Connects to a node's streams and sends bytes; resolves when the node hangs up. */
-async function knock(address: string, bytes: Uint8Array): Promise<void> {
+async function connectSync(address: string, bytes: Uint8Array): Promise<void> {
   const { host, port } = parseAddress(address);
   const socket = connect({ host, port });
   socket.on('error', () => {});
@@ -52,8 +52,8 @@ test('udp: a node closes a stream that begins with garbage, reports it, and goes
   const [a, b] = await nodes(t, udpMulticast(), 2, domain);
   a.transport.stream(b.address, bytesOf('before'));
   await b.until(() => b.messages.length === 1);
-  await knock(b.address, bytesOf('GET / HTTP/1.1\r\n\r\n'));
-  await knock(b.address, Buffer.concat([encodeGreeting(domainTag(domain), '127.0.0.1:9'), header(2 ** 31)]));
+  await connectSync(b.address, bytesOf('GET / HTTP/1.1\r\n\r\n'));
+  await connectSync(b.address, Buffer.concat([encodeHandshake(domainTag(domain), '127.0.0.1:9'), header(2 ** 31)]));
   await b.until(() => b.errors.length === 2);
   t.regex(b.errors[0]?.message ?? '', /does not speak this protocol/);
   t.regex(b.errors[1]?.message ?? '', /2147483648 bytes/);
@@ -69,29 +69,29 @@ test('udp: a node closes a stream that begins with garbage, reports it, and goes
 });
 
 for (const [what, bytes, words] of [
-  ['another version', (tag: Uint8Array) => encodeGreeting(tag, '127.0.0.1:9').with(4, 77), /version 77/],
-  ['another domain', () => encodeGreeting(domainTag('another'), '127.0.0.1:9'), /another domain/],
-  ['no address', (tag: Uint8Array) => encodeGreeting(tag, 'nonsense'), /not an address/],
-  ['an odd address', (tag: Uint8Array) => encodeGreeting(tag, '127.0.0.1:0099'), /not how an address is written/],
-  ['a foreign address', (tag: Uint8Array) => encodeGreeting(tag, '192.0.2.77:99'), /it says it is 192.0.2.77:99/],
+  ['another version', (tag: Uint8Array) => encodeHandshake(tag, '127.0.0.1:9').with(4, 77), /version 77/],
+  ['another domain', () => encodeHandshake(domainTag('another'), '127.0.0.1:9'), /another domain/],
+  ['no address', (tag: Uint8Array) => encodeHandshake(tag, 'nonsense'), /not an address/],
+  ['an odd address', (tag: Uint8Array) => encodeHandshake(tag, '127.0.0.1:0099'), /not how an address is written/],
+  ['a foreign address', (tag: Uint8Array) => encodeHandshake(tag, '192.0.2.77:99'), /it says it is 192.0.2.77:99/],
 ] as const) {
-  test(`udp: a node refuses a greeting with ${what}, and gives the reason`, async (t) => {
+  test(`udp: a node refuses a handshake with ${what}, and gives the reason`, async (t) => {
     const domain = freshDomain();
     const [a] = await nodes(t, udpMulticast(), 1, domain);
-    await knock(a.address, bytes(domainTag(domain)));
+    await connectSync(a.address, bytes(domainTag(domain)));
     await a.until(() => a.errors.length > 0);
     t.regex(a.errors[0]?.message ?? '', words);
     t.deepEqual(a.downs, []);
   });
 }
 
-test('udp: greetings and messages may arrive in any pieces', async (t) => {
+test('udp: handshakes and messages may arrive in any pieces', async (t) => {
   const domain = freshDomain();
   const [a] = await nodes(t, udpMulticast(), 1, domain);
   const { host, port } = parseAddress(a.address);
   const socket = connect({ host, port, noDelay: true });
   const message = bytesOf('in pieces');
-  const all = Buffer.concat([encodeGreeting(domainTag(domain), '127.0.0.1:9'), header(message.length), message]);
+  const all = Buffer.concat([encodeHandshake(domainTag(domain), '127.0.0.1:9'), header(message.length), message]);
   for (const byte of all) await new Promise((resolve) => socket.write(Uint8Array.of(byte), resolve));
   await a.until(() => a.messages.length === 1);
   t.deepEqual([textOf(a.messages[0]), a.messages[0]?.from], ['in pieces', '127.0.0.1:9']);
@@ -120,7 +120,7 @@ async function handmade(t: ExecutionContext, to: string, domain: string) {
   const say = (text: string): void => {
     socket.write(Buffer.concat([header(text.length), bytesOf(text)]));
   };
-  socket.write(encodeGreeting(domainTag(domain), address));
+  socket.write(encodeHandshake(domainTag(domain), address));
   return { server, address, accepted, socket, say };
 }
 
@@ -187,7 +187,7 @@ test('udp: a closing node hears nothing, and does not wait for ever for a peer t
   t.deepEqual([b.datagrams, b.messages, b.downs], [[], [], []]);
 });
 
-test('udp: silent connections make room for peers that greet', async (t) => {
+test('udp: silent connections make room for peers that send a handshake', async (t) => {
   const [a, b] = await nodes(t, udpMulticast(), 2, freshDomain());
   const { host, port } = parseAddress(b.address);
   const silent = Array.from({ length: 300 }, () => connect({ host, port }));
@@ -367,12 +367,12 @@ const outward = outwardAddress('udp off the machine');
   async (t) => {
     const domain = freshDomain();
     const [a, b] = await nodes(t, udpMulticast({ interface: outward ?? '' }), 2, domain);
-    t.is(a.transport.datagramBytesMax, 60_000 - sealBytes);
+    t.is(a.transport.datagramBytesMax, 60_000 - checksumBytes);
     const outsider = createSocket('udp4');
     t.teardown(() => outsider.close());
     const bytes = bytesOf('damaged');
     const { host, port } = parseAddress(b.address);
-    outsider.send([bytes.with(0, 1), sealOf(bytes)], port, host);
+    outsider.send([bytes.with(0, 1), checksumOf(bytes)], port, host);
     await b.until(() => b.errors.length === 1);
     t.regex(b.errors[0]?.message ?? '', /damaged/);
     const large = pattern(a.transport.datagramBytesMax, 1);

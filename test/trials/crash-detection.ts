@@ -62,7 +62,7 @@ export function judge(report: Report, what: string, times: readonly number[]): v
   report.atMost(`${what}: median`, median, viewMillisMedian, 'ms');
 }
 
-/** Kills that are noticed by the tether. */
+/** Kills that are noticed by the liveness connection. */
 export const crashDetection: Trial = {
   name: 'kill-9',
   shows: 'a process that is killed is out of the view of all survivors within 200 ms, half of the time within 40',

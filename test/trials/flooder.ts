@@ -26,8 +26,11 @@ const kinds = ['noise', 'posing', 'noise', 'replayed', 'cut'] as const;
 
 /** Of a datagram in the clear what says that it is one of the domain: magic, version, hash of the name. */
 const plainHeadBytes = 7;
-/** The same under a key: all that precedes the tag, with the length at 6 and the counter at 32 (see transport/sealing/sealed-datagrams.ts). */
-const sealedHeadBytes = 62;
+/**
+ * The same under a key: all that precedes the tag, with the length at 6 and the counter at 32 (see
+ * transport/encryption/encrypted-datagrams.ts).
+ */
+const encryptedHeadBytes = 62;
 const lengthAt = 6;
 const counterAt = 32;
 /** No counter of a trial is as high: what poses is in front of the window, so that its tag has to be looked at. */
@@ -55,7 +58,7 @@ function noiseOf(length: number): Buffer {
 
 /** What is one of the domain's by its first bytes, and by nothing else. */
 function posing(from: Buffer): Buffer {
-  const head = from.subarray(0, hasKey ? sealedHeadBytes : plainHeadBytes);
+  const head = from.subarray(0, hasKey ? encryptedHeadBytes : plainHeadBytes);
   const all = Buffer.concat([head, noiseOf(1 + Math.floor(Math.random() * (datagramBytesMax - head.length)))]);
   if (hasKey) {
     all.writeUInt16BE(all.length, lengthAt);
@@ -76,18 +79,18 @@ function make(kind: (typeof kinds)[number]): Buffer {
 const served = {
   /** Listens until it has enough of the domain's datagrams. */
   async record(_: null): Promise<void> {
-    const ear = createSocket({ type: 'udp4', reuseAddr: true });
+    const packetTap = createSocket({ type: 'udp4', reuseAddr: true });
     const heard: { readonly small: Buffer[]; readonly large: Buffer[] } = { small: [], large: [] };
-    ear.on('message', (bytes, from) => {
+    packetTap.on('message', (bytes, from) => {
       const sort = bytes.length <= datagramBytesMax ? heard.small : heard.large;
       if (from.port !== ownPort && sort.length < recordedMax) sort.push(bytes);
     });
-    await new Promise<void>((resolve) => ear.bind(port, address, resolve));
-    ear.addMembership(address, '127.0.0.1');
+    await new Promise<void>((resolve) => packetTap.bind(port, address, resolve));
+    packetTap.addMembership(address, '127.0.0.1');
     const isEnough = () => heard.small.length >= recordedMin;
     const until = performance.now() + recordMillisMax;
     while (!isEnough() && performance.now() < until) await new Promise((resolve) => setTimeout(resolve, 20));
-    await new Promise<void>((resolve) => ear.close(resolve));
+    await new Promise<void>((resolve) => packetTap.close(resolve));
     if (!isEnough())
       throw new Error(`${heard.small.length} small datagrams of the domain came by, ${heard.large.length} large`);
     small = heard.small;

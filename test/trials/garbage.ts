@@ -88,17 +88,17 @@ function openStream(stage: Stage, to: string, number: number): void {
 export async function throwEchoes(stage: Stage, { multicast }: Target, count: number): Promise<number> {
   const socket = await openSocket(stage);
   const { port: own } = socket.address();
-  const ear = createSocket({ type: 'udp4', reuseAddr: true });
-  stage.defer(() => ear.close());
+  const packetTap = createSocket({ type: 'udp4', reuseAddr: true });
+  stage.defer(() => packetTap.close());
   let echoes = 0;
-  ear.on('message', (bytes, { port }) => {
+  packetTap.on('message', (bytes, { port }) => {
     if (port === own || echoes >= count) return;
     echoes += 1;
     const echo = echoes % 2 === 0 ? bytes : bytes.subarray(0, randomInt(bytes.length));
     void send(socket, echo, multicast.port, multicast.address);
   });
-  await new Promise<void>((resolve) => ear.bind(multicast.port, multicast.address, resolve));
-  ear.addMembership(multicast.address, '127.0.0.1');
+  await new Promise<void>((resolve) => packetTap.bind(multicast.port, multicast.address, resolve));
+  packetTap.addMembership(multicast.address, '127.0.0.1');
   for (const until = monotonic() + echoMillisMax; echoes < count && monotonic() < until;) await sleep(20);
   return echoes;
 }

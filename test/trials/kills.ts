@@ -4,7 +4,7 @@
  * Five `nact-groups member` processes, each sending 200 multicasts a second of 256 B, half in total and half in fifo
  * order. In each round one is killed with SIGKILL, every rank in turn, and restarted. Survivors must have the new view
  * within two seconds, the restarted member the state; in the end all digests are equal, and `check` finds in the traces
- * of all lives no property violated.
+ * of all incarnations no property violated.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { checkTraces, conclude, killOne, startAll, type Times } from './churn.js';

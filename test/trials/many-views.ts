@@ -1,7 +1,8 @@
 /**
- * A crash changes the views of all groups of a domain soon, however many there are: one decree excludes the node from
- * all, and the flushes of all groups share packets. Four nodes with 200 groups, idle and under load; the youngest and
- * the oldest (which coordinates) are killed, and nodes that come back get into all groups with their states.
+ * A crash changes the views of all groups of a domain soon, however many there are: one configuration change excludes
+ * the node from all, and the flushes of all groups share packets. Four nodes with 200 groups, idle and under load; the
+ * youngest and the oldest (which coordinates) are killed, and nodes that come back get into all groups with their
+ * states.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addNode, agreed, assemble, killNode } from './many-crew.js';

@@ -1,6 +1,6 @@
 /**
  * Five members under a mixed load for ten minutes, killed and restarted in turn: all orders, uniform and not, barriers and
- * asks. In the end all digests are equal, and `check` finds in the traces of all lives no property violated.
+ * asks. In the end all digests are equal, and `check` finds in the traces of all incarnations no property violated.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { checkTraces, conclude, killOne, startAll, type Times } from './churn.js';

@@ -29,7 +29,7 @@ export async function assembleTable(stage: Stage, variant: Variant, names: reado
 /** One more node. */
 export function addTableNode(stage: Stage, crew: TableCrew, name: string, pace: Pace = prompt): Remote<TableNode> {
   const { domain, variant, nodes } = crew;
-  const assignment: TableAssignment = { domain, name, variant, founder: nodes.length === 0, ...pace };
+  const assignment: TableAssignment = { domain, name, variant, bootstrapper: nodes.length === 0, ...pace };
   const node = startRemote<TableNode>(
     stage,
     `${name}-${variant.kind}`,

@@ -36,7 +36,7 @@ export interface TableAssignment {
   readonly name: string;
   readonly variant: Variant;
   /** The first node builds the table; the others get it. */
-  readonly founder: boolean;
+  readonly bootstrapper: boolean;
   /** What this process does with each chunk of the state, and with the first, in milliseconds: it may be slow. */
   readonly chunkMillis: number;
   readonly firstChunkMillis: number;
@@ -62,8 +62,15 @@ export interface Sent {
 
 type Message = Change | Uint8Array;
 
-const { domain: name, name: self, variant, founder, chunkMillis, firstChunkMillis } = assignmentOf<TableAssignment>();
-const table = founder ? buildTable(variant) : undefined;
+const {
+  domain: name,
+  name: self,
+  variant,
+  bootstrapper,
+  chunkMillis,
+  firstChunkMillis,
+} = assignmentOf<TableAssignment>();
+const table = bootstrapper ? buildTable(variant) : undefined;
 const meter = startMeter();
 const suspicions: string[] = [];
 const departures: string[] = [];

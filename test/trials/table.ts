@@ -47,7 +47,7 @@ interface Account {
 
 const bucketsCount = 1000;
 
-/** A table as its founder builds it. */
+/** A table as its bootstrapper builds it. */
 export function buildTable({ kind, entries, bytes }: Variant): Table {
   return { applied: 0, loads: 0, lastLoad: '', entries: build(kind, entries, bytes) };
 }

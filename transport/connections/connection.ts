@@ -8,8 +8,8 @@
 import type { Socket } from 'node:net';
 import { silentMillisMax } from '../../lib/limits.js';
 import { codeOf, reasonOf } from '../errors.js';
-import { afterAwake, type Patience } from '../patience.js';
-import type { Handshake, Records } from './greeting.js';
+import { afterAwake, type CancellableWait } from '../waiting.js';
+import type { Handshake, RecordChannel } from './handshake.js';
 import { MessageKind, messageKindMax, MessageReader, writeMessages } from './messages.js';
 
 /** What a connection tells, always from the event loop, except for what {@link Connection.take} is given. */
@@ -17,8 +17,8 @@ export interface ConnectionEvents {
   /** Asked before whoever answered hears more: why it is not wanted, or null. */
   objection?(address: string): string | null;
   /** The other end has said who it is. */
-  greeted?(address: string): void;
-  /** A message came; its bytes are the receiver's. Without this method nothing may come after the greetings: it ends the connection. */
+  identified?(address: string): void;
+  /** A message came; its bytes are the receiver's. Without this method nothing may come after the handshakes: it ends the connection. */
   message?(kind: number, bytes: Uint8Array): void;
   /** It is over, once. `code`: the system's name for the reason, such as ECONNRESET; see {@link brokenProtocol} and {@link noAnswer}. */
   ended(why: string, code?: string): void;
@@ -52,8 +52,8 @@ export class Connection {
   heardAt = performance.now();
   readonly #messages: MessageReader;
   #handshake: Handshake | null;
-  #records: Records | undefined;
-  #patience: Patience | undefined;
+  #records: RecordChannel | undefined;
+  #patience: CancellableWait | undefined;
   #timer: NodeJS.Timeout | undefined;
   #hasEnded = false;
   #bytesRead = 0;
@@ -64,7 +64,7 @@ export class Connection {
   /** `beginning`: this end of the handshake, or what came of it; undefined: there is none. `kindMax`: the last kind of message that may come. */
   constructor(
     socket: Socket,
-    beginning: Handshake | Records | undefined,
+    beginning: Handshake | RecordChannel | undefined,
     private readonly events: ConnectionEvents,
     kindMax: number = messageKindMax,
   ) {
@@ -110,7 +110,7 @@ export class Connection {
     this.#records = result.records;
     this.#noteStep();
     if (result.answer !== undefined) this.socket.write(result.answer);
-    this.events.greeted?.(result.address);
+    this.events.identified?.(result.address);
     this.take(result.rest);
   }
 
@@ -132,7 +132,7 @@ export class Connection {
   write(piece: Uint8Array, taken?: () => void): void {
     if (this.#records === undefined) return void this.socket.write(piece, taken);
     const { writer } = this.#records;
-    writeAll(this.socket, writer.seal(piece), taken);
+    writeAll(this.socket, writer.encrypt(piece), taken);
     if (!writer.isWorn || this.#isWornOut) return;
     this.#isWornOut = true;
     setImmediate(() => this.fail(wornOut));
@@ -144,8 +144,8 @@ export class Connection {
   }
 
   /**
-   * Gives the other end two seconds for each step, as each takes a round trip: to accept the connection, to greet, and
-   * to bring about the call of {@link keep}. Otherwise the connection ends.
+   * Gives the other end two seconds for each step, as each takes a round trip: to accept the connection, to send a
+   * handshake, and to bring about the call of {@link keep}. Otherwise the connection ends.
    */
   hurry(): void {
     this.#awaitStep();

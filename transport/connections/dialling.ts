@@ -1,14 +1,14 @@
 /** Dials another node: opens the socket and starts the handshake. */
 import { connect, isIP, type Socket } from 'node:net';
-import type { Endpoint } from '../addresses.js';
+import type { HostPort } from '../addresses.js';
 import { Connection, type ConnectionEvents } from './connection.js';
-import type { Opening } from './greeter.js';
+import type { Opening } from './handshaker.js';
 
 /** An idle connection is probed by the system after this time, so that one to a machine that is gone does not stay for ever. */
 const keepAliveMillis = 5000;
 
 /** Where the connections that a node makes come from. */
-export interface Origin {
+export interface DialOrigin {
   /** A local address; undefined: the system chooses. */
   readonly localAddress: string | undefined;
   /** The connections that this node has made and that are open. Destroying one ends whatever it was made for. */
@@ -21,8 +21,13 @@ export interface DialEvents extends ConnectionEvents {
   connected?(): void;
 }
 
-/** Connects to an endpoint and greets whoever answers. The connection ends itself unless its `keep` is called in time. */
-export function dial(to: Endpoint, origin: Origin, { greeting, handshake }: Opening, events: DialEvents): Connection {
+/** Connects to an endpoint and sends a handshake to whoever answers. The connection ends itself unless its `keep` is called in time. */
+export function dial(
+  to: HostPort,
+  origin: DialOrigin,
+  { handshakeMessage, handshake }: Opening,
+  events: DialEvents,
+): Connection {
   const socket = openSocket(to, origin);
   const connection = new Connection(socket, handshake, events);
   connection.hurry();
@@ -30,12 +35,12 @@ export function dial(to: Endpoint, origin: Origin, { greeting, handshake }: Open
     if (isToItself(socket)) connection.fail('nobody listens there (connected to itself)');
     else events.connected?.();
   });
-  socket.write(greeting);
+  socket.write(handshakeMessage);
   return connection;
 }
 
 /** Opens a socket to an endpoint. */
-export function openSocket({ host, port, family }: Endpoint, { localAddress, sockets }: Origin): Socket {
+export function openSocket({ host, port, family }: HostPort, { localAddress, sockets }: DialOrigin): Socket {
   const from = localAddress !== undefined && isIP(localAddress) === family ? { localAddress } : {};
   const socket = connect({
     host,

@@ -4,8 +4,8 @@
  * message = kind (1) · length (3, big-endian) · bytes
  *
  * With a key they travel in encrypted records (`records.ts`). Without one they have no checksum, unlike datagrams
- * (`seal.ts`): TCP has sequence numbers and checksums, and what the protocol decides by travels in datagrams wherever
- * it fits. A damaged header ends the connection.
+ * (`checksum.ts`): TCP has sequence numbers and checksums, and what the protocol decides by travels in datagrams
+ * wherever it fits. A damaged header ends the connection.
  */
 import { streamMessageBytesMax } from '../../lib/limits.js';
 
@@ -18,7 +18,7 @@ export const MessageKind = {
   datagram: 1,
   /** Empty: the sender lives. */
   alive: 2,
-  /** The answer to a greeting: one byte, 1 if the sender believes that the two nodes are connected already. */
+  /** The answer to a handshake: one byte, 1 if the sender believes that the two nodes are connected already. */
   reply: 3,
   /** The node that connected chooses this connection as the one that the two nodes use. */
   go: 4,

@@ -3,16 +3,16 @@
  * machine from an unreachable one.
  */
 import type { Found } from '../../lib/events.js';
-import { parseAddress, type Endpoint } from '../addresses.js';
+import { parseAddress, type HostPort } from '../addresses.js';
 import { codeOf } from '../errors.js';
-import { afterAwake } from '../patience.js';
+import { afterAwake } from '../waiting.js';
 import { answerMillisMax } from './connection.js';
-import { isToItself, openSocket, type Origin } from './dialling.js';
+import { isToItself, openSocket, type DialOrigin } from './dialling.js';
 
 /** Probes an address. Never rejects. */
-export function probeAt(to: string, origin: Origin): Promise<Found> {
+export function probeAt(to: string, origin: DialOrigin): Promise<Found> {
   return new Promise((resolve) => {
-    let endpoint: Endpoint;
+    let endpoint: HostPort;
     try {
       endpoint = parseAddress(to);
     } catch {

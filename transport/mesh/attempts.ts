@@ -3,18 +3,18 @@ import { addressFault, isLoopback } from '../addresses.js';
 import { noAnswer } from '../connections/connection.js';
 import { dial } from '../connections/dialling.js';
 import { MessageKind } from '../connections/messages.js';
-import { reportOwnAddress } from './namesakes.js';
-import type { Attempt } from './peers.js';
+import { reportOwnAddress } from './address-conflicts.js';
+import type { ConnectAttempt } from './peers.js';
 import type { Mesh } from './state.js';
-import type { Target } from './targets.js';
+import type { DialTarget } from './targets.js';
 
 /** Dials a target for which no attempt is under way. */
-export function beginAttempt(mesh: Mesh, target: Target): void {
-  const { origin, greeter, peers } = mesh;
+export function beginAttempt(mesh: Mesh, target: DialTarget): void {
+  const { origin, handshaker, peers } = mesh;
   if (origin.localAddress !== undefined && !isLoopback(target.endpoint.host)) return refuse(mesh, target);
-  const connection = dial(target.endpoint, origin, greeter.open(), {
+  const connection = dial(target.endpoint, origin, handshaker.open(), {
     connected: () => (target.muteSince ??= performance.now()),
-    greeted: (address) => identified(mesh, attempt, address),
+    identified: (address) => identified(mesh, attempt, address),
     message: (kind, bytes) => {
       if (attempt.peer.link === connection) peers.receive(attempt.peer, connection, kind, bytes);
       else replied(mesh, attempt, kind, bytes);
@@ -24,13 +24,13 @@ export function beginAttempt(mesh: Mesh, target: Target): void {
       else peers.noteEnd(attempt.peer, connection, why);
     },
   });
-  const attempt: Attempt = { target, connection, peer: peers.at(target.key), isHeld: false, peerHas: false };
+  const attempt: ConnectAttempt = { target, connection, peer: peers.at(target.key), isHeld: false, peerHas: false };
   target.isDialled = true;
   attempt.peer.attempts.add(attempt);
 }
 
 /** A node on loopback cannot dial another machine. The system would refuse too, with an error that helps nobody. */
-function refuse(mesh: Mesh, target: Target): void {
+function refuse(mesh: Mesh, target: DialTarget): void {
   const remedy = "have it listen on '0.0.0.0:0' (--listen), or on an address that the others reach";
   report(mesh, target, `it is no loopback address, and this node listens on the loopback interface only: ${remedy}`);
   target.retryAt = Infinity;
@@ -39,7 +39,7 @@ function refuse(mesh: Mesh, target: Target): void {
 }
 
 /** The handshake has told the other end's address. */
-function identified(mesh: Mesh, attempt: Attempt, address: string): void {
+function identified(mesh: Mesh, attempt: ConnectAttempt, address: string): void {
   const { self, targets, peers } = mesh;
   const { target, connection, peer: expected } = attempt;
   const fault = addressFault(address);
@@ -58,14 +58,14 @@ function identified(mesh: Mesh, attempt: Attempt, address: string): void {
 }
 
 /** The other end says whether it believes that the two nodes are connected. */
-function replied({ peers }: Mesh, attempt: Attempt, kind: number, bytes: Uint8Array): void {
+function replied({ peers }: Mesh, attempt: ConnectAttempt, kind: number, bytes: Uint8Array): void {
   if (kind !== MessageKind.reply || attempt.isHeld || bytes.length !== 1)
     return attempt.connection.fail('it broke the protocol: no answer to the greeting');
   attempt.peerHas = bytes[0] !== 0;
   peers.decide(attempt);
 }
 
-function failed(mesh: Mesh, attempt: Attempt, why: string, code: string | undefined): void {
+function failed(mesh: Mesh, attempt: ConnectAttempt, why: string, code: string | undefined): void {
   const { target, peer } = attempt;
   mesh.peers.forget(attempt);
   const how = code === noAnswer ? 'mute' : code === 'ECONNREFUSED' ? 'refused' : 'other';
@@ -75,7 +75,7 @@ function failed(mesh: Mesh, attempt: Attempt, why: string, code: string | undefi
 }
 
 /** Logs a seed's fault, unless it is the same as before. Faults of the domain's nodes are for the failure detector. */
-function report({ targets, reporter }: Mesh, target: Target, why: string): void {
+function report({ targets, reporter }: Mesh, target: DialTarget, why: string): void {
   if (!targets.isSeed(target.key) || target.fault === why) return;
   target.fault = why;
   reporter.report(`seed-${target.key}`, `seed ${target.key}: ${why}; it is tried again and again`);

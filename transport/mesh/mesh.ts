@@ -10,14 +10,14 @@
  * | dialling, and who answers | `attempts.ts` |
  * | which connection to a peer is used, and what its break means | `peers.ts` |
  * | what is sent to whom | `sending.ts` |
- * | the write queue of one peer | `outflow.ts` |
+ * | the write queue of one peer | `write-queue.ts` |
  */
 import type { Server } from 'node:net';
-import { addressFault, type Endpoint } from '../addresses.js';
+import { addressFault, type HostPort } from '../addresses.js';
 import { closeAll } from '../connections/closing.js';
-import { type Door, openDoor } from '../connections/door.js';
-import { meshMagic } from '../connections/greeting.js';
-import { Greeter } from '../connections/greeter.js';
+import { type Listener, openListener } from '../connections/listener.js';
+import { meshMagic } from '../connections/handshake.js';
+import { Handshaker } from '../connections/handshaker.js';
 import { probeAt } from '../connections/probe.js';
 import { checkSize } from '../errors.js';
 import type { Keyring } from '../keyring.js';
@@ -25,7 +25,7 @@ import type { Reporter } from '../reporter.js';
 import type { Transport, TransportHandlers } from '../transport.js';
 import { beginAttempt } from './attempts.js';
 import { Peers } from './peers.js';
-import { sightOf } from './seed-sight.js';
+import { localProbeOf } from './seed-probe.js';
 import { flush, multicast, stream, unicast } from './sending.js';
 import type { Mesh } from './state.js';
 import { Targets } from './targets.js';
@@ -50,14 +50,22 @@ export interface MeshOptions {
   readonly localAddress: string | undefined;
 }
 
-type Calls = 'multicast' | 'unicast' | 'stream' | 'streamBacklog' | 'tether' | 'setNodes' | 'probe' | 'statistics';
+type MeshMethods =
+  | 'multicast'
+  | 'unicast'
+  | 'stream'
+  | 'streamBacklog'
+  | 'tether'
+  | 'setNodes'
+  | 'probe'
+  | 'statistics';
 
 /** An open mesh. */
 export interface OpenMesh extends Required<Pick<Transport, 'look' | 'datagramsPending' | 'close'>> {
   /** The methods that the transport passes on unchanged. */
-  readonly calls: Pick<Transport, Calls>;
+  readonly calls: Pick<Transport, MeshMethods>;
   /** Replaces the addresses at which nodes may be. */
-  setSeeds(endpoints: readonly Endpoint[]): void;
+  setSeeds(endpoints: readonly HostPort[]): void;
   /** Resolves when no attempt to connect is under way. */
   settled(): Promise<void>;
 }
@@ -66,7 +74,7 @@ export interface OpenMesh extends Required<Pick<Transport, 'look' | 'datagramsPe
 export function openMesh(options: MeshOptions): OpenMesh {
   const mesh = createMesh(options);
   const { targets, peers, origin } = mesh;
-  const door = acceptPeers(mesh, options.server);
+  const listener = acceptPeers(mesh, options.server);
   const timer = setInterval(() => {
     dialDue(mesh);
     peers.tellOfParts();
@@ -96,14 +104,14 @@ export function openMesh(options: MeshOptions): OpenMesh {
         dialDue(mesh);
       },
       probe: (to) => probeAt(to, origin),
-      statistics: () => ({ datagramsDropped: peers.droppedCount, connectionsRefused: door.refused }),
+      statistics: () => ({ datagramsDropped: peers.droppedCount, connectionsRefused: listener.refused }),
     },
     setSeeds(endpoints) {
       targets.setSeeds(endpoints);
       dialDue(mesh);
     },
     settled: () => targets.settled(),
-    look: () => sightOf(mesh, performance.now()),
+    look: () => localProbeOf(mesh, performance.now()),
     get datagramsPending() {
       return [...peers.all()].reduce((sum, { flow }) => sum + flow.datagrams, 0);
     },
@@ -111,7 +119,7 @@ export function openMesh(options: MeshOptions): OpenMesh {
       flush(mesh);
       clearInterval(timer);
       unwatch?.();
-      return closeAll(door, origin.sockets, peers.finish());
+      return closeAll(listener, origin.sockets, peers.finish());
     },
   };
 }
@@ -120,7 +128,7 @@ function createMesh({ address: self, domain, keyring, handlers, reporter, localA
   const targets = new Targets(self);
   return {
     self,
-    greeter: new Greeter({ domain, address: self, keyring, magic: meshMagic, isAnswered: true }),
+    handshaker: new Handshaker({ domain, address: self, keyring, magic: meshMagic, isAnswered: true }),
     origin: { localAddress, sockets: new Set() },
     targets,
     peers: new Peers(self, targets, handlers, reporter),
@@ -132,22 +140,22 @@ function createMesh({ address: self, domain, keyring, handlers, reporter, localA
   };
 }
 
-function acceptPeers({ self, greeter, peers, reporter, selfChecks }: Mesh, server: Server): Door {
-  return openDoor({
+function acceptPeers({ self, handshaker, peers, reporter, selfChecks }: Mesh, server: Server): Listener {
+  return openListener({
     server,
     address: self,
     reporter,
-    handshake: (remoteHost) => greeter.accept(remoteHost),
-    ...(greeter.plain === undefined ? {} : { farewell: greeter.plain }),
+    handshake: (remoteHost) => handshaker.accept(remoteHost),
+    ...(handshaker.plain === undefined ? {} : { farewell: handshaker.plain }),
     objection: (_, address) => addressFault(address),
-    greeted(socket, address, rest, records) {
+    identified(socket, address, rest, records) {
       if (selfChecks.has(address)) {
         selfChecks.set(address, true);
         socket.destroy();
         return;
       }
       // without a key this is also the answer; under a key the handshake has given it
-      if (greeter.plain !== undefined) socket.write(greeter.plain);
+      if (handshaker.plain !== undefined) socket.write(handshaker.plain);
       if (address === self) socket.end(() => socket.destroy());
       else peers.arrive(address, socket, rest, records);
     },

@@ -17,24 +17,24 @@
  */
 import type { Socket } from 'node:net';
 import { Connection } from '../connections/connection.js';
-import type { Records } from '../connections/greeting.js';
+import type { RecordChannel } from '../connections/handshake.js';
 import { MessageKind } from '../connections/messages.js';
-import { strayAddress } from '../finding/own-address.js';
+import { strayAddress } from '../discovery/own-address.js';
 import type { Reporter } from '../reporter.js';
 import type { TransportHandlers } from '../transport.js';
-import { Outflow } from './outflow.js';
-import type { Target, Targets } from './targets.js';
+import { WriteQueue } from './write-queue.js';
+import type { DialTarget, Targets } from './targets.js';
 
 /** Another node, by its own address. */
-export interface Peer {
+export interface MeshPeer {
   readonly address: string;
-  readonly flow: Outflow;
+  readonly flow: WriteQueue;
   /** The connection in use. */
   link: Connection | null;
   /** Connections that it has opened and not decided about. */
   readonly arriving: Set<Connection>;
   /** Connections that this node has opened and not decided about, and that lead to the peer or may. */
-  readonly attempts: Set<Attempt>;
+  readonly attempts: Set<ConnectAttempt>;
   /** A send has found the connection broken. The handler hears of it in the next turn; until then sends are dropped. */
   isDoomed: boolean;
   /** Stream messages may be lost with it. */
@@ -46,11 +46,11 @@ export interface Peer {
 }
 
 /** A connection that this node has opened, before it is decided about. */
-export interface Attempt {
-  readonly target: Target;
+export interface ConnectAttempt {
+  readonly target: DialTarget;
   readonly connection: Connection;
   /** Who answered; until somebody has, the node of the target's address. */
-  peer: Peer;
+  peer: MeshPeer;
   /** It waits for what becomes of the peer's own connection. */
   isHeld: boolean;
   /** The peer believes that it has a connection already. */
@@ -63,7 +63,7 @@ export class Peers {
   droppedCount = 0;
   /** The node is closing: no handler is called any more. */
   isClosing = false;
-  readonly #peers = new Map<string, Peer>();
+  readonly #peers = new Map<string, MeshPeer>();
   /** Connections that are finished and that the other end has not closed yet. */
   #finishing = 0;
   #finished: (() => void) | undefined;
@@ -76,22 +76,22 @@ export class Peers {
   ) {}
 
   /** All that are known. */
-  all(): Iterable<Peer> {
+  all(): Iterable<MeshPeer> {
     return this.#peers.values();
   }
 
   /** The peer of this address, if it is known. */
-  get(address: string): Peer | undefined {
+  get(address: string): MeshPeer | undefined {
     return this.#peers.get(address);
   }
 
   /** The peer of this address. */
-  at(address: string): Peer {
+  at(address: string): MeshPeer {
     const known = this.#peers.get(address);
     if (known !== undefined) return known;
-    const peer: Peer = {
+    const peer: MeshPeer = {
       address,
-      flow: new Outflow(() => {
+      flow: new WriteQueue(() => {
         if (peer.link !== null) peer.flow.pump(peer.link);
         this.#finishIdle();
       }),
@@ -108,7 +108,7 @@ export class Peers {
   }
 
   /** Forgets a peer to which nothing leads. */
-  prune(peer: Peer): void {
+  prune(peer: MeshPeer): void {
     if (!isReachable(peer) && !peer.isDoomed && this.#peers.get(peer.address) === peer) {
       this.#peers.delete(peer.address);
     }
@@ -116,8 +116,8 @@ export class Peers {
 
   // --- choosing a connection ---
 
-  /** Takes in a connection that a peer has opened; `rest` is what came behind its greeting. */
-  arrive(address: string, socket: Socket, rest: Uint8Array, records: Records | undefined): void {
+  /** Takes in a connection that a peer has opened; `rest` is what came behind its handshake. */
+  arrive(address: string, socket: Socket, rest: Uint8Array, records: RecordChannel | undefined): void {
     const peer = this.at(address);
     const connection = new Connection(socket, records, {
       message: (kind, bytes) => {
@@ -139,7 +139,7 @@ export class Peers {
   }
 
   /** Decides whether a connection that this node has opened is the one to use. */
-  decide(attempt: Attempt): void {
+  decide(attempt: ConnectAttempt): void {
     const { peer, connection, target } = attempt;
     if (peer.link !== null) {
       this.targets.noteSuccess(target);
@@ -156,19 +156,19 @@ export class Peers {
   }
 
   /** An attempt is over, one way or the other. */
-  forget(attempt: Attempt): void {
+  forget(attempt: ConnectAttempt): void {
     attempt.peer.attempts.delete(attempt);
     this.targets.noteEnd(attempt.target);
   }
 
   /** An attempt is not needed. */
-  abandon(attempt: Attempt): void {
+  abandon(attempt: ConnectAttempt): void {
     attempt.connection.drop();
     this.forget(attempt);
   }
 
   /** Something that might have led to a connection has ended. If nothing else may, what waits for it is lost. */
-  settle(peer: Peer, why: string): void {
+  settle(peer: MeshPeer, why: string): void {
     if (peer.link !== null) return;
     if (peer.arriving.size === 0) for (const attempt of peer.attempts) if (attempt.isHeld) this.decide(attempt);
     if (isReachable(peer)) return;
@@ -177,7 +177,7 @@ export class Peers {
     if (!peer.isDoomed) this.#lose(peer, why, false);
   }
 
-  #use(peer: Peer, connection: Connection): void {
+  #use(peer: MeshPeer, connection: Connection): void {
     const { self, targets, reporter } = this;
     const former = peer.link;
     peer.link = connection;
@@ -203,7 +203,7 @@ export class Peers {
   // --- the connection in use ---
 
   /** A message came over the connection in use. */
-  receive(peer: Peer, connection: Connection, kind: number, bytes: Uint8Array): void {
+  receive(peer: MeshPeer, connection: Connection, kind: number, bytes: Uint8Array): void {
     if (this.isClosing) return;
     const { handlers } = this;
     peer.toldAt = connection.heardAt;
@@ -223,7 +223,7 @@ export class Peers {
   }
 
   /** A connection has ended; if it was the one in use, that is a break. */
-  noteEnd(peer: Peer, connection: Connection, why: string): void {
+  noteEnd(peer: MeshPeer, connection: Connection, why: string): void {
     if (peer.link !== connection) return;
     peer.link = null;
     this.targets.noteBreak(peer.address, performance.now());
@@ -232,7 +232,7 @@ export class Peers {
   }
 
   /** For breaks found inside a call: handlers are called from the event loop only. */
-  doom(peer: Peer, why: string): void {
+  doom(peer: MeshPeer, why: string): void {
     peer.isDoomed = true;
     const { link } = peer;
     peer.link = null;
@@ -247,7 +247,7 @@ export class Peers {
   }
 
   /** Drops what waits for a peer, and tells of it if there was a connection or if more than datagrams waited. */
-  #lose(peer: Peer, why: string, wasUp: boolean, mustTell = wasUp): void {
+  #lose(peer: MeshPeer, why: string, wasUp: boolean, mustTell = wasUp): void {
     const isNews = mustTell || peer.hasMessages;
     this.droppedCount += peer.flow.clear();
     peer.hasMessages = false;
@@ -256,7 +256,7 @@ export class Peers {
   }
 
   /** Counts datagrams that a peer does not get. */
-  drop(peer: Peer, count: number): void {
+  drop(peer: MeshPeer, count: number): void {
     this.droppedCount += count;
     // that a peer is not connected the core knows, or will be told
     if (peer.link === null) return;
@@ -295,6 +295,6 @@ export class Peers {
 }
 
 /** True if there is a connection to a peer, or may soon be one. */
-export function isReachable({ link, arriving, attempts }: Peer): boolean {
+export function isReachable({ link, arriving, attempts }: MeshPeer): boolean {
   return link !== null || arriving.size > 0 || attempts.size > 0;
 }

@@ -9,8 +9,8 @@ import { addressFault, parseAddress } from '../addresses.js';
 import { MessageKind } from '../connections/messages.js';
 import { checkSize } from '../errors.js';
 import { beginAttempt } from './attempts.js';
-import { unitsOf } from './outflow.js';
-import { isReachable, type Peer } from './peers.js';
+import { unitsOf } from './write-queue.js';
+import { isReachable, type MeshPeer } from './peers.js';
 import type { Mesh } from './state.js';
 
 /** Sends a datagram to every peer that is connected or may soon be. */
@@ -62,7 +62,7 @@ function loopBack({ self, peers, handlers }: Mesh, by: 'datagram' | 'stream', by
 }
 
 /** True if a peer is connected or may soon be. Dials it if need be; what is urgent does not wait for the back-off. */
-function reach(mesh: Mesh, peer: Peer, isUrgent: boolean): boolean {
+function reach(mesh: Mesh, peer: MeshPeer, isUrgent: boolean): boolean {
   if (peer.isDoomed) return false;
   if (isReachable(peer)) return true;
   const target = mesh.targets.at(parseAddress(peer.address));
@@ -93,6 +93,6 @@ export function flush(mesh: Mesh): void {
   }
 }
 
-function hasRoom({ flow, link }: Peer, bytes: number): boolean {
+function hasRoom({ flow, link }: MeshPeer, bytes: number): boolean {
   return flow.datagramBytes + bytes <= (link === null ? connectingBytesMax : datagramBacklogBytesMax);
 }

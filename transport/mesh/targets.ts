@@ -6,8 +6,8 @@
  * this node itself, or to another node each time (a load balancer). So a target remembers who answered there last.
  */
 import { seedDialsMax } from '../../lib/limits.js';
-import { addressFault, canonicalAddress, parseAddress, type Endpoint } from '../addresses.js';
-import { Backoff } from '../patience.js';
+import { addressFault, canonicalAddress, parseAddress, type HostPort } from '../addresses.js';
+import { Backoff } from '../waiting.js';
 
 /** A target that cannot be connected to is tried again after 100 ms, then after twice as long each time, up to a second. */
 const retryMillisMin = 100;
@@ -20,8 +20,8 @@ const retryMillisMax = 1000;
 const aliasMillisMax = 5000;
 
 /** An address to connect to. */
-export interface Target {
-  readonly endpoint: Endpoint;
+export interface DialTarget {
+  readonly endpoint: HostPort;
   /** The endpoint as an address is written. */
   readonly key: string;
   /** Who answered there last, maybe this node itself; until somebody has answered, the node of this address. */
@@ -36,31 +36,31 @@ export interface Target {
   fault: string;
   /** It was reported that this node's own address answers there. */
   isOwnTold: boolean;
-  /** Since when a greeting waits for its answer there, over all attempts; null: none does. */
+  /** Since when a handshake waits for its answer there, over all attempts; null: none does. */
   muteSince: number | null;
-  /** When another node first greeted from there; null: none has, or it has gone. */
-  greetedAt: number | null;
+  /** When another node first sent a handshake from there; null: none has, or it has gone. */
+  handshakeAt: number | null;
   /** When it was last tried, nobody listened there, or nobody else of this domain. */
   isFree: boolean;
 }
 
 /** All targets of a node. */
 export class Targets {
-  readonly #targets = new Map<string, Target>();
+  readonly #targets = new Map<string, DialTarget>();
   #seeds: ReadonlySet<string> = new Set();
   #nodes: ReadonlySet<string> = new Set();
-  #tethers: ReadonlySet<string> = new Set();
+  #livenessConnections: ReadonlySet<string> = new Set();
   readonly #settling: (() => void)[] = [];
 
   /** `self`: this node's own address. */
   constructor(private readonly self: string) {}
 
   /** The target at an endpoint. */
-  at(endpoint: Endpoint): Target {
+  at(endpoint: HostPort): DialTarget {
     const key = canonicalAddress(endpoint);
     const known = this.#targets.get(key);
     if (known !== undefined) return known;
-    const target: Target = {
+    const target: DialTarget = {
       endpoint,
       key,
       peer: key,
@@ -71,7 +71,7 @@ export class Targets {
       fault: '',
       isOwnTold: false,
       muteSince: null,
-      greetedAt: null,
+      handshakeAt: null,
       isFree: false,
     };
     this.#targets.set(key, target);
@@ -79,7 +79,7 @@ export class Targets {
   }
 
   /** Replaces the seeds. */
-  setSeeds(endpoints: readonly Endpoint[]): void {
+  setSeeds(endpoints: readonly HostPort[]): void {
     this.#seeds = new Set(endpoints.map(canonicalAddress));
     for (const endpoint of endpoints) this.at(endpoint);
   }
@@ -92,7 +92,7 @@ export class Targets {
 
   /** Replaces those to whom connections are to be kept besides. */
   tether(addresses: readonly string[]): void {
-    this.#tethers = new Set(addresses);
+    this.#livenessConnections = new Set(addresses);
     this.#want(addresses);
   }
 
@@ -113,7 +113,7 @@ export class Targets {
   }
 
   /** The seeds, except for this node itself. */
-  *seeds(): Generator<Target> {
+  *seeds(): Generator<DialTarget> {
     for (const key of this.#seeds) {
       const target = this.#targets.get(key);
       if (target !== undefined && key !== this.self) yield target;
@@ -121,8 +121,8 @@ export class Targets {
   }
 
   /** Those to connect to now. `isLinked` tells whether there is a connection to a node. */
-  due(now: number, isLinked: (peer: string) => boolean): readonly Target[] {
-    const due: Target[] = [];
+  due(now: number, isLinked: (peer: string) => boolean): readonly DialTarget[] {
+    const due: DialTarget[] = [];
     let seedDials = 0;
     for (const { key, isDialled } of this.#targets.values()) if (isDialled && this.#isOnlySeed(key)) seedDials += 1;
     for (const target of this.#targets.values()) {
@@ -151,30 +151,30 @@ export class Targets {
   }
 
   #isOnlySeed(key: string): boolean {
-    return !this.#nodes.has(key) && !this.#tethers.has(key);
+    return !this.#nodes.has(key) && !this.#livenessConnections.has(key);
   }
 
   // --- what became of an attempt ---
 
   /** An attempt is over, one way or the other. */
-  noteEnd(target: Target): void {
+  noteEnd(target: DialTarget): void {
     target.isDialled = false;
     this.#noteSettled();
   }
 
   /** The node of this address has answered at a target. */
-  noteAnswer(target: Target, address: string, now: number): void {
+  noteAnswer(target: DialTarget, address: string, now: number): void {
     target.muteSince = null;
     target.isFree = address === this.self;
-    if (!target.isFree) target.greetedAt ??= now;
+    if (!target.isFree) target.handshakeAt ??= now;
     target.peer = address;
     if (address !== target.key) target.retryAt = now + target.aliasRetry.next();
   }
 
   /** An attempt has failed: no answer came in time, the machine says that nobody listens there, or something else. */
-  noteFailure(target: Target, how: 'mute' | 'refused' | 'other', now: number): void {
+  noteFailure(target: DialTarget, how: 'mute' | 'refused' | 'other', now: number): void {
     target.isFree = how === 'refused' || (how === 'other' && target.muteSince !== null);
-    if (target.isFree) target.greetedAt = null;
+    if (target.isFree) target.handshakeAt = null;
     if (how !== 'mute') target.muteSince = null;
     target.retryAt = now + target.retry.next();
   }
@@ -185,7 +185,7 @@ export class Targets {
   }
 
   /** A target leads to a node that is connected. */
-  noteSuccess(target: Target): void {
+  noteSuccess(target: DialTarget): void {
     target.retry.reset();
     target.fault = '';
   }
@@ -195,7 +195,7 @@ export class Targets {
     for (const target of this.#leadingTo(peer)) target.retryAt = now + retryMillisMin / 2;
   }
 
-  *#leadingTo(peer: string): Generator<Target> {
+  *#leadingTo(peer: string): Generator<DialTarget> {
     for (const target of this.#targets.values()) if (target.peer === peer) yield target;
   }
 

@@ -27,7 +27,7 @@ export interface AudienceActions {
   report(id: string): void;
 }
 
-interface Listener {
+interface NatsSubscriber {
   /** The count of common bytes when the node was last heard, less the bytes that have gone to it alone since. */
   heardAt: number;
   /** The number of the last probe since then. */
@@ -38,7 +38,7 @@ interface Listener {
 export class Audience {
   /** The domain's other nodes. */
   members: readonly string[] = [];
-  readonly #listeners = new Map<string, Listener>();
+  readonly #listeners = new Map<string, NatsSubscriber>();
   /** The clogged nodes, each with its ticks so far, and whether this node has seen it itself. */
   readonly #clogged = new Map<string, { ticks: number; readonly isSeen: boolean }>();
   /** The bytes of all nodes on the common subject, and their count at the last look. */
@@ -113,7 +113,7 @@ export class Audience {
     }
   }
 
-  #look(id: string, listener: Listener): void {
+  #look(id: string, listener: NatsSubscriber): void {
     const unanswered = this.#bytes - listener.heardAt;
     if (unanswered >= probeBytes) listener.probe ??= this.actions.probe(id);
     if (unanswered < cloggedBytes || this.isClogged(id)) return;

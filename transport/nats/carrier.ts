@@ -3,16 +3,16 @@
  * that on arrival.
  */
 import { datagramBacklogBytesMax } from '../../lib/limits.js';
-import { formatAddress, parseAddress, type Endpoint } from '../addresses.js';
+import { formatAddress, parseAddress, type HostPort } from '../addresses.js';
 import type { Keyring } from '../keyring.js';
 import type { Reporter } from '../reporter.js';
-import { isUnderKey } from '../sealing/frame.js';
-import { SealedDatagrams } from '../sealing/sealed-datagrams.js';
+import { isUnderKey } from '../encryption/frame.js';
+import { EncryptedDatagrams } from '../encryption/encrypted-datagrams.js';
 import { Audience, cloggedBytes, type AudienceActions } from './audience.js';
-import type { Client } from './client.js';
+import type { NatsClient } from './client.js';
 import { payloadBytesMin, type NatsSettings } from './nats-options.js';
-import { Cutter, Joiner } from './pieces.js';
-import type { Interest, Session } from './session.js';
+import { Fragmenter, Joiner } from './pieces.js';
+import type { Interest, NatsSession } from './session.js';
 import { PacketKind, writeSignal, type Signal, type Signalling } from './signals.js';
 import { addressOf, domainSubject, drawId, idLength, idOf } from './subjects.js';
 import { startTicks } from './ticks.js';
@@ -20,7 +20,7 @@ import { Uplink } from './uplink.js';
 
 /** What a carrier needs. */
 export interface CarrierOptions {
-  readonly client: Client;
+  readonly client: NatsClient;
   readonly settings: NatsSettings;
   readonly domain: string;
   readonly keyring: Keyring | undefined;
@@ -47,8 +47,8 @@ export class Carrier implements Signalling {
   /** How the domain's subjects begin. */
   readonly subject: string;
   readonly #uplink: Uplink;
-  readonly #sealed: SealedDatagrams | undefined;
-  readonly #cutter = new Cutter(this.id);
+  readonly #encrypted: EncryptedDatagrams | undefined;
+  readonly #cutter = new Fragmenter(this.id);
   readonly #joiner = new Joiner();
   readonly #counts = { dropped: 0, 'not authentic': 0, 'seen before': 0, 'not proven yet': 0 };
   readonly #audience = new Audience(this.#audienceActions());
@@ -60,17 +60,17 @@ export class Carrier implements Signalling {
     const { client, settings, domain, keyring, reporter } = options;
     this.subject = domainSubject(settings.subject, domain);
     this.#uplink = new Uplink(client, settings, this.#interest(), reporter);
-    const send = (parts: readonly Uint8Array[], to: Endpoint | null): void =>
+    const send = (parts: readonly Uint8Array[], to: HostPort | null): void =>
       this.#publish((to && idOf(formatAddress(to.host, to.port))) ?? all, parts);
-    this.#sealed = keyring && new SealedDatagrams({ keyring, domain, own: parseAddress(this.address), send });
+    this.#encrypted = keyring && new EncryptedDatagrams({ keyring, domain, own: parseAddress(this.address), send });
   }
 
-  /** Connects, and greets the other nodes. Rejects if no server serves this node. */
-  async open(events: CarrierEvents): Promise<Session> {
+  /** Connects, and sends a handshake to the other nodes. Rejects if no server serves this node. */
+  async open(events: CarrierEvents): Promise<NatsSession> {
     const session = await this.#uplink.open((why) => events.lost(why));
     this.#events = events;
     this.#timer = startTicks(() => this.#audience.tick());
-    this.#sealed?.greet();
+    this.#encrypted?.sendHandshake();
     return session;
   }
 
@@ -85,7 +85,7 @@ export class Carrier implements Signalling {
     const packet = Buffer.concat([Uint8Array.of(PacketKind.datagram), bytes]);
     if (id !== all) this.#carry(id, packet);
     else {
-      const parts = this.#sealed?.sealMulticast(packet) ?? [packet];
+      const parts = this.#encrypted?.encryptMulticast(packet) ?? [packet];
       for (const each of receivers) this.#publish(each, parts);
     }
     for (const each of receivers) {
@@ -122,7 +122,7 @@ export class Carrier implements Signalling {
       datagramsNotAuthentic: this.#counts['not authentic'],
       datagramsSeenBefore: this.#counts['seen before'],
       datagramsNotProven: this.#counts['not proven yet'],
-      sendersProven: this.#sealed?.provenCount ?? 0,
+      sendersProven: this.#encrypted?.provenCount ?? 0,
       serversLost: this.#uplink.losses,
     };
   }
@@ -166,10 +166,10 @@ export class Carrier implements Signalling {
   }
 
   #carry(id: string, packet: Uint8Array, reply?: string): void {
-    const sealed = this.#sealed;
+    const encrypted = this.#encrypted;
     if (id === this.id) setImmediate(() => this.#events?.packet(new Uint8Array(packet), this.address));
-    else if (sealed === undefined) this.#publish(id, [packet], reply);
-    else this.#publish(id, id === all ? sealed.sealMulticast(packet) : sealed.sealUnicast(packet), reply);
+    else if (encrypted === undefined) this.#publish(id, [packet], reply);
+    else this.#publish(id, id === all ? encrypted.encryptMulticast(packet) : encrypted.encryptUnicast(packet), reply);
   }
 
   #publish(id: string, parts: readonly Uint8Array[], reply?: string): void {
@@ -187,12 +187,12 @@ export class Carrier implements Signalling {
     const joined = this.#joiner.join(message);
     if (joined === null) return;
     const { id, frame } = joined;
-    if (this.#sealed === undefined) {
+    if (this.#encrypted === undefined) {
       if (isUnderKey(frame)) this.#refuse(id, 'it is under a key, and this node has none');
       else this.#hear(new Uint8Array(frame), addressOf(id));
       return;
     }
-    const opened = this.#sealed.open(frame);
+    const opened = this.#encrypted.open(frame);
     if (opened.kind === 'datagram') this.#hear(opened.bytes, opened.from);
     if (opened.kind !== 'refused') return;
     if (opened.why === 'not authentic') this.#refuse(id, 'it is under no key of this domain');

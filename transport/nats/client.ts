@@ -5,17 +5,17 @@ import { readFile } from 'node:fs/promises';
 import { isIP, type Socket } from 'node:net';
 import type * as Nats from '@nats-io/transport-node';
 import { codeOf, reasonOf, TransportError } from '../errors.js';
-import { afterAwake, type Patience } from '../patience.js';
-import type { Server } from './nats-options.js';
+import { afterAwake, type CancellableWait } from '../waiting.js';
+import type { NatsServer } from './nats-options.js';
 
 /** The client's package. */
-export type Client = typeof Nats;
+export type NatsClient = typeof Nats;
 
 /** How long a server may take to let a node in: TLS and the login take five round trips. */
 export const loginMillisMax = 3000;
 
 /** Loads the client. Rejects with a {@link TransportError} if it is not installed. */
-export async function loadClient(): Promise<Client> {
+export async function loadClient(): Promise<NatsClient> {
   try {
     return await import('@nats-io/transport-node');
   } catch (error) {
@@ -27,7 +27,7 @@ export async function loadClient(): Promise<Client> {
 }
 
 /** Connects to one server. The connection does not come back by itself. `signal` ends the attempt. */
-export async function logIn(client: Client, server: Server, signal: AbortSignal): Promise<Nats.NatsConnection> {
+export async function logIn(client: NatsClient, server: NatsServer, signal: AbortSignal): Promise<Nats.NatsConnection> {
   const { address, host, tls } = server;
   const certified = isIP(host) === 0 ? { servername: host } : { host };
   const options: Nats.ConnectionOptions = {
@@ -43,7 +43,7 @@ export async function logIn(client: Client, server: Server, signal: AbortSignal)
   return leavingNoSocket(() => client.connect(options), signal);
 }
 
-async function authenticatorsOf(client: Client, server: Server): Promise<Nats.Authenticator[]> {
+async function authenticatorsOf(client: NatsClient, server: NatsServer): Promise<Nats.Authenticator[]> {
   const { user, pass, token, nkey, credsFile } = server;
   const all: Nats.Authenticator[] = [];
   if (user !== undefined) all.push(client.usernamePasswordAuthenticator(user, pass));
@@ -74,7 +74,7 @@ function tried(authenticator: Nats.Authenticator, fault: string): Nats.Authentic
 async function leavingNoSocket<T>(connect: () => Promise<T>, signal: AbortSignal): Promise<T> {
   const attempt = new AsyncLocalStorage<true>();
   let latest: Socket | undefined;
-  let patience: Patience | undefined;
+  let patience: CancellableWait | undefined;
   let late: Error | undefined;
   const end = (): void => void latest?.destroy();
   const note = (message: unknown): void => {
@@ -104,7 +104,7 @@ async function leavingNoSocket<T>(connect: () => Promise<T>, signal: AbortSignal
 }
 
 /** Why a server did not serve this node, and what to do about it. `subject`: how the node's subjects begin. */
-export function explain(client: Client, error: unknown, subject: string): string {
+export function explain(client: NatsClient, error: unknown, subject: string): string {
   if (!(error instanceof Error)) return 'it closed the connection';
   if (error instanceof client.AuthorizationError || error instanceof client.UserAuthenticationExpiredError) {
     return `it refuses the credentials (${error.message}): check the user and password, token, NKey or credentials file`;

@@ -49,7 +49,7 @@ export interface NatsOptions {
 }
 
 /** One server, and how this node gets in there. */
-export interface Server extends Pick<NatsOptions, 'user' | 'pass' | 'token' | 'nkey' | 'credsFile'> {
+export interface NatsServer extends Pick<NatsOptions, 'user' | 'pass' | 'token' | 'nkey' | 'credsFile'> {
   /** "host:port". Only this may be logged. */
   readonly address: string;
   /** The name or address that its certificate must have. */
@@ -59,7 +59,7 @@ export interface Server extends Pick<NatsOptions, 'user' | 'pass' | 'token' | 'n
 
 /** Options that have passed the checks. */
 export interface NatsSettings {
-  readonly servers: readonly Server[];
+  readonly servers: readonly NatsServer[];
   readonly subject: string;
   readonly payloadBytesMax: number;
 }
@@ -114,7 +114,7 @@ function checkTls(tls: NatsTls): void {
   if ((tls.certFile === undefined) !== (tls.keyFile === undefined)) refuse('give both tls.certFile and tls.keyFile');
 }
 
-function serversOf(options: NatsOptions): Server[] {
+function serversOf(options: NatsOptions): NatsServer[] {
   const texts: unknown[] = [options.servers].flat();
   if (texts.length === 0 || !texts.every((text) => typeof text === 'string')) {
     refuse(`servers must be an address or a list of them, ${example}`);
@@ -129,7 +129,7 @@ function serversOf(options: NatsOptions): Server[] {
 }
 
 /** Null if the text is no address. */
-function serverAt(text: string, { user, pass, token, nkey, credsFile, tls }: NatsOptions): Server | null {
+function serverAt(text: string, { user, pass, token, nkey, credsFile, tls }: NatsOptions): NatsServer | null {
   try {
     const url = new URL(text.includes('://') ? text : `nats://${text}`);
     const isBare = ['', '/'].includes(url.pathname + url.search + url.hash) && /^[\w.:[\]-]+$/.test(url.hostname);
@@ -145,7 +145,7 @@ function serverAt(text: string, { user, pass, token, nkey, credsFile, tls }: Nat
   }
 }
 
-function credentialsIn({ username, password }: URL): Pick<Server, 'user' | 'pass' | 'token'> {
+function credentialsIn({ username, password }: URL): Pick<NatsServer, 'user' | 'pass' | 'token'> {
   const user = decodeURIComponent(username);
   return password === '' ? { token: user } : { user, pass: decodeURIComponent(password) };
 }

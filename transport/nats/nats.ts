@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { streamMessageBytesMax } from '../../lib/limits.js';
 import { checkSize } from '../errors.js';
 import { createReporter } from '../reporter.js';
-import { refuseExposure } from '../sealing/exposure.js';
+import { refuseExposure } from '../encryption/exposure.js';
 import type { Transport, TransportFactory, TransportHandlers } from '../transport.js';
 import { all, Carrier, type CarrierEvents, type CarrierOptions } from './carrier.js';
 import { loadClient } from './client.js';
@@ -16,7 +16,7 @@ import { idOf } from './subjects.js';
 const datagramBytesMax = 60_000;
 /** The server holds what a node has not read, by default up to 64 MiB. */
 const receiveBufferBytes = 4 * 1024 * 1024;
-/** Time for a new subscription to spread in a cluster, and for the others to answer a greeting under a key. */
+/** Time for a new subscription to spread in a cluster, and for the others to answer a handshake under a key. */
 const introductionMillis = 20;
 
 /**

@@ -14,7 +14,7 @@ const at = { id: 1, number: 9, length: 13, offset: 15, bytes: 17 };
 const incompleteMax = 256;
 
 /** Cuts the frames of one node. */
-export class Cutter {
+export class Fragmenter {
   readonly #id: Buffer;
   #number = 0;
 

@@ -8,7 +8,7 @@
 import type { Found } from '../../lib/events.js';
 import { knownAddressesMax } from '../../lib/limits.js';
 import { answerMillisMax } from '../connections/connection.js';
-import { afterAwake } from '../patience.js';
+import { afterAwake } from '../waiting.js';
 import { keepAsking, PacketKind, type Signal, type Signalling } from './signals.js';
 
 interface Probe {

@@ -2,9 +2,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { NatsConnection, ServerInfo } from '@nats-io/transport-node';
 import { silentMillisMax } from '../../lib/limits.js';
-import { within } from '../patience.js';
+import { within } from '../waiting.js';
 import { loginMillisMax } from './client.js';
-import { payloadBytesMin, type Server } from './nats-options.js';
+import { payloadBytesMin, type NatsServer } from './nats-options.js';
 import { startTicks, tickMillis } from './ticks.js';
 
 /** What a node hears and says on every connection. */
@@ -19,8 +19,8 @@ export interface Interest {
 const confirmBytes = 256 * 1024;
 
 /** A connection on which the server has let the node in. */
-export class Session {
-  readonly server: Server;
+export class NatsSession {
+  readonly server: NatsServer;
   /** Resolves when the connection is over, with the reason if one is known. */
   readonly ended: Promise<unknown>;
   /** The client forgets this when the connection ends. */
@@ -33,7 +33,7 @@ export class Session {
 
   constructor(
     private readonly connection: NatsConnection,
-    server: Server,
+    server: NatsServer,
   ) {
     this.server = server;
     this.#info = connection.info;
@@ -56,7 +56,7 @@ export class Session {
   }
 
   /** The servers of this one's cluster, as it announces them. They get the same credentials, so TLS stays a demand. */
-  get cluster(): Server[] {
+  get cluster(): NatsServer[] {
     const info = this.#info;
     const tls = this.server.tls ?? (info?.tls_required === true ? {} : undefined);
     return (info?.connect_urls ?? []).map((address) => ({ ...this.server, address, tls }));

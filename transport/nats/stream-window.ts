@@ -11,12 +11,12 @@ const bytesMax = 4 * 1024 * 1024;
 const queueMillisMax = 200;
 
 /** A time in milliseconds, and how long the process has had nothing to do until then. */
-export interface Moment {
+export interface IdleClock {
   readonly at: number;
   readonly idle: number;
 }
 
-function now(): Moment {
+function now(): IdleClock {
   return { at: performance.now(), idle: performance.nodeTiming.idleTime };
 }
 
@@ -25,7 +25,7 @@ export class StreamWindow {
   /** Offsets in the stream: taken ≤ sent. */
   sent = 0;
   taken = 0;
-  readonly #chunks = new Queue<Moment & { readonly bytes: number }>();
+  readonly #chunks = new Queue<IdleClock & { readonly bytes: number }>();
   #bytes = bytesMin;
   #roundTrip = Infinity;
 

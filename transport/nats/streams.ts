@@ -6,21 +6,22 @@
  * - A reader hands on a beginning of the stream: nothing after a gap, and nothing of a stream that a newer one replaced.
  * - The writer learns of each loss: the reader says so, the server knows no reader, or the reader stays silent.
  * - A break of both directions is told once.
- * - A tether is a stream without messages. Its break says that the peer is out of reach, not that it is dead.
+ * - A liveness connection is a stream without messages. Its break says that the peer is out of reach, not that it is
+ *   dead.
  */
 import { guestsMax, silentMillisMax, streamBacklogBytesMax } from '../../lib/limits.js';
 import { MessageReader } from '../connections/messages.js';
-import { Backoff, within } from '../patience.js';
+import { Backoff, within } from '../waiting.js';
 import type { TransportHandlers } from '../transport.js';
 import { PacketKind, type Signal, type Signalling } from './signals.js';
 import { silentTicksMax, StreamWriter } from './stream-writer.js';
 import { startTicks, tickMillis } from './ticks.js';
 
-/** A stream that is no tether ends after so many ticks without a message, since each costs two packets a tick. */
+/** A stream that is no liveness connection ends after so many ticks without a message, since each costs two packets a tick. */
 const idleTicksMax = 60;
 const silent = `silent for ${silentMillisMax / 1000} s`;
 
-interface Reader {
+interface NatsStreamReader {
   readonly number: number;
   readonly messages: MessageReader;
   offset: number;
@@ -29,7 +30,7 @@ interface Reader {
   isTold: boolean;
 }
 
-interface Tether {
+interface NatsLivenessConnection {
   readonly backoff: Backoff;
   /** Time left until the next attempt, in milliseconds. */
   wait: number;
@@ -38,8 +39,8 @@ interface Tether {
 /** The streams of one node, to and from any number of addresses. */
 export class NatsStreams {
   readonly #writers = new Map<string, StreamWriter>();
-  readonly #readers = new Map<string, Reader>();
-  readonly #tethers = new Map<string, Tether>();
+  readonly #readers = new Map<string, NatsStreamReader>();
+  readonly #livenessConnections = new Map<string, NatsLivenessConnection>();
   readonly #timer: NodeJS.Timeout;
   /** Undefined from the call of `close` on. */
   #handlers: Pick<TransportHandlers, 'stream' | 'streamDown'> | undefined;
@@ -70,9 +71,10 @@ export class NatsStreams {
 
   /** Keeps streams to these addresses open. */
   tether(addresses: readonly string[]): void {
-    for (const to of this.#tethers.keys()) if (!addresses.includes(to)) this.#tethers.delete(to);
-    for (const to of addresses.filter((each) => !this.#tethers.has(each))) {
-      this.#tethers.set(to, { backoff: new Backoff(tickMillis, silentMillisMax), wait: 0 });
+    for (const to of this.#livenessConnections.keys())
+      if (!addresses.includes(to)) this.#livenessConnections.delete(to);
+    for (const to of addresses.filter((each) => !this.#livenessConnections.has(each))) {
+      this.#livenessConnections.set(to, { backoff: new Backoff(tickMillis, silentMillisMax), wait: 0 });
       this.#writerTo(to);
     }
   }
@@ -87,7 +89,7 @@ export class NatsStreams {
     else if (kind === PacketKind.broken && writer?.number === number) this.#break(writer, 'NATS lost a part of it');
     else if (kind === PacketKind.taken && writer?.number === number) {
       writer.confirm(offset);
-      this.#tethers.get(from)?.backoff.reset();
+      this.#livenessConnections.get(from)?.backoff.reset();
       this.#noteDrained();
     }
   }
@@ -115,7 +117,7 @@ export class NatsStreams {
   /** Waits a while for the readers to confirm what was written. Calls no handler any more. */
   async close(): Promise<void> {
     this.#handlers = undefined;
-    this.#tethers.clear();
+    this.#livenessConnections.clear();
     const drained = new Promise<void>((resolve) => (this.#drained = resolve));
     this.#noteDrained();
     await within(silentMillisMax, drained, undefined);
@@ -138,9 +140,9 @@ export class NatsStreams {
     if (this.#writers.get(to) !== writer) return;
     this.#writers.delete(to);
     writer.stop();
-    const [reader, tether] = [this.#readers.get(to), this.#tethers.get(to)];
+    const [reader, livenessConnection] = [this.#readers.get(to), this.#livenessConnections.get(to)];
     if (reader !== undefined && wasUp) reader.isTold = true;
-    if (tether !== undefined) tether.wait = tether.backoff.next();
+    if (livenessConnection !== undefined) livenessConnection.wait = livenessConnection.backoff.next();
     this.#noteDrained();
     if (wasUp || writer.hasMessages) this.#handlers?.streamDown(to, why, wasUp);
   }
@@ -176,9 +178,9 @@ export class NatsStreams {
       if (reader.isTold || this.#writers.get(from)?.isUp === true) this.#readers.delete(from);
       else this.gone(from, silent);
     }
-    for (const [to, tether] of this.#tethers) {
-      tether.wait -= tickMillis;
-      if (tether.wait <= 0) this.#writerTo(to);
+    for (const [to, livenessConnection] of this.#livenessConnections) {
+      livenessConnection.wait -= tickMillis;
+      if (livenessConnection.wait <= 0) this.#writerTo(to);
     }
   }
 
@@ -186,7 +188,8 @@ export class NatsStreams {
     const { to, number } = writer;
     writer.silentTicks += weight;
     if (writer.silentTicks > silentTicksMax) return this.#break(writer, silent);
-    if (++writer.idleTicks < idleTicksMax || writer.backlog > 0 || this.#tethers.has(to)) return writer.check();
+    if (++writer.idleTicks < idleTicksMax || writer.backlog > 0 || this.#livenessConnections.has(to))
+      return writer.check();
     this.#writers.delete(to);
     this.signalling.send(to, { kind: PacketKind.end, number, offset: 0 });
   }

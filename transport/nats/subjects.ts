@@ -2,7 +2,7 @@
  * The names of nodes and domains in NATS.
  *
  * A node draws an id of 16 hexadecimal digits. Its address is that id in the IPv6 block 100::/64, which leads nowhere
- * (RFC 6666). So sealed frames name their sender as they do over UDP, and the address outlasts a change of server.
+ * (RFC 6666). So encrypted frames name their sender as they do over UDP, and the address outlasts a change of server.
  *
  * A domain's subjects hold a hash of its name, so dots, spaces and wildcards in the name mean nothing to NATS.
  */

@@ -6,11 +6,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TransportError } from '../errors.js';
-import { Backoff } from '../patience.js';
+import { Backoff } from '../waiting.js';
 import type { Reporter } from '../reporter.js';
-import { explain, hintFor, logIn, type Client } from './client.js';
-import type { NatsSettings, Server } from './nats-options.js';
-import { Session, type Interest } from './session.js';
+import { explain, hintFor, logIn, type NatsClient } from './client.js';
+import type { NatsSettings, NatsServer } from './nats-options.js';
+import { NatsSession, type Interest } from './session.js';
 
 /** Pauses between rounds of attempts. The nodes of a restarted server must all be back well within a detector's timeout. */
 const pauseMillisMin = 20;
@@ -19,20 +19,20 @@ const pauseMillisMax = 250;
 /** A node's connection to NATS, over whichever server it has at the moment. */
 export class Uplink {
   /** Undefined while the node has no server. */
-  session: Session | undefined;
+  session: NatsSession | undefined;
   /** How often the node has lost its server. */
   losses = 0;
   readonly #closing = new AbortController();
 
   constructor(
-    private readonly client: Client,
+    private readonly client: NatsClient,
     private readonly settings: NatsSettings,
     private readonly interest: Interest,
     private readonly reporter: Reporter,
   ) {}
 
   /** Connects. Rejects with a {@link TransportError} if no server serves the node. Later, calls `lost` for each loss. */
-  async open(lost: (why: string) => void): Promise<Session> {
+  async open(lost: (why: string) => void): Promise<NatsSession> {
     const session = await this.#tryEach(shuffled(this.settings.servers));
     if (typeof session === 'string') throw new TransportError(session);
     void this.#keep(session, lost);
@@ -51,8 +51,8 @@ export class Uplink {
     return this.#closing.signal.aborted;
   }
 
-  async #keep(first: Session, lost: (why: string) => void): Promise<void> {
-    let session: Session | undefined = first;
+  async #keep(first: NatsSession, lost: (why: string) => void): Promise<void> {
+    let session: NatsSession | undefined = first;
     while (session !== undefined && !this.#isClosed()) {
       this.session = session;
       const why = `lost ${this.#blame(session.server, await session.ended)}`;
@@ -67,7 +67,7 @@ export class Uplink {
   }
 
   /** Tries all known servers until one serves the node or the uplink is closed. */
-  async #replace({ server: lost, cluster }: Session): Promise<Session | undefined> {
+  async #replace({ server: lost, cluster }: NatsSession): Promise<NatsSession | undefined> {
     const { settings, reporter } = this;
     const others = new Map(shuffled(settings.servers).map((server) => [server.address, server]));
     // announced addresses come last: they may belong to a network that this node cannot reach
@@ -86,12 +86,12 @@ export class Uplink {
   }
 
   /** A session with the first server that serves the node; or a text with the fault of each. */
-  async #tryEach(servers: readonly Server[]): Promise<Session | string> {
+  async #tryEach(servers: readonly NatsServer[]): Promise<NatsSession | string> {
     const { client, interest } = this;
     const faults: string[] = [];
     for (const server of servers) {
       try {
-        const session = new Session(await logIn(client, server, this.#closing.signal), server);
+        const session = new NatsSession(await logIn(client, server, this.#closing.signal), server);
         await session.begin(interest);
         return session;
       } catch (error) {
@@ -101,13 +101,13 @@ export class Uplink {
     return `cannot use ${faults.join('; ')}`;
   }
 
-  #blame({ address }: Server, error: unknown): string {
+  #blame({ address }: NatsServer, error: unknown): string {
     return `NATS server ${address}: ${explain(this.client, error, this.settings.subject)}`;
   }
 }
 
 /** The same servers in a random order, so that nodes spread over them. */
-function shuffled(servers: readonly Server[]): Server[] {
+function shuffled(servers: readonly NatsServer[]): NatsServer[] {
   const drawn = servers.map((server) => ({ server, rank: Math.random() }));
   return drawn.sort((a, b) => a.rank - b.rank).map(({ server }) => server);
 }

@@ -6,10 +6,10 @@
  * cores, those of the test kit are whole nodes.
  */
 import type { Found, NodeEvent } from '../../lib/events.js';
-import { type Agenda, schedule } from './agenda.js';
+import { type EventQueue, schedule } from './event-queue.js';
 import {
   type Network,
-  type Packet,
+  type SimulatedPacket,
   breakStream,
   connectionOf,
   datagramDelays,
@@ -17,21 +17,21 @@ import {
   isStreamCut,
   sendOnStream,
 } from './network.js';
-import { type Random, between } from './random.js';
+import { type SimulationRandom, between } from './random.js';
 
 /** A process as the network sees it. */
 export interface Station {
   readonly address: string;
   /** Whatever runs there; null while it is down. */
   readonly node: unknown;
-  /** Counts starts and ends, so that nothing meant for an earlier life reaches a later one. */
-  readonly life: number;
+  /** Counts starts and ends, so that nothing meant for an earlier incarnation reaches a later one. */
+  readonly incarnation: number;
   /** It reads nothing, and its socket holds what comes. */
   readonly paused: boolean;
   /** What has come and was not read. */
   readonly inbox: readonly NodeEvent[];
-  /** The addresses to which it has tethers. */
-  readonly tethers: readonly string[];
+  /** The addresses to which it has liveness connections. */
+  readonly livenessConnections: readonly string[];
   /** It died with its machine, which answers nothing any more. */
   readonly machineGone: boolean;
 }
@@ -39,8 +39,8 @@ export interface Station {
 /** Processes, what connects them, and their time. */
 export interface Medium<S extends Station> {
   readonly network: Network;
-  readonly agenda: Agenda;
-  readonly random: Random;
+  readonly agenda: EventQueue;
+  readonly random: SimulationRandom;
   /** In milliseconds. */
   readonly now: number;
   readonly processes: readonly S[];
@@ -90,11 +90,11 @@ export function sendUnicast<S extends Station>(medium: Medium<S>, process: S, to
 }
 
 /** Sends one datagram to one process. Each receiver gets bytes of its own. */
-export function sendDatagram<S extends Station>(medium: Medium<S>, packet: Packet, peer: S): void {
+export function sendDatagram<S extends Station>(medium: Medium<S>, packet: SimulatedPacket, peer: S): void {
   for (const delay of datagramDelays(medium.network, packet)) arriveLater(medium, packet, peer, delay);
 }
 
-function arriveLater<S extends Station>(medium: Medium<S>, packet: Packet, peer: S, delay: number): void {
+function arriveLater<S extends Station>(medium: Medium<S>, packet: SimulatedPacket, peer: S, delay: number): void {
   after(medium, delay, () => {
     if (isCut(medium.network, packet.from, packet.to)) return;
     medium.counters.datagrams += 1;
@@ -111,7 +111,7 @@ function queuedBytes({ inbox }: Station): number {
 }
 
 /** Delivers a packet that a rule has held. No rule sees it again. */
-export function deliverHeld<S extends Station>(medium: Medium<S>, packet: Packet): void {
+export function deliverHeld<S extends Station>(medium: Medium<S>, packet: SimulatedPacket): void {
   const peer = processAt(medium, packet.to);
   if (peer === undefined) return;
   if (packet.kind !== 'stream') return arriveLater(medium, packet, peer, medium.options.delayMin);
@@ -128,7 +128,7 @@ export function sendStream<S extends Station>(medium: Medium<S>, process: S, to:
   for (const listener of medium.onSend) listener(process, bytes);
 }
 
-function sendStreamPacket<S extends Station>(medium: Medium<S>, packet: Packet): void {
+function sendStreamPacket<S extends Station>(medium: Medium<S>, packet: SimulatedPacket): void {
   const fate = sendOnStream(medium.network, packet, medium.now);
   if (fate.kind === 'arrives') arriveOnStream(medium, packet, fate.at, fate.epoch);
   else if (fate.kind === 'stalls' && fate.first) {
@@ -136,7 +136,12 @@ function sendStreamPacket<S extends Station>(medium: Medium<S>, packet: Packet):
   }
 }
 
-function arriveOnStream<S extends Station>(medium: Medium<S>, packet: Packet, at: number, epoch: number): void {
+function arriveOnStream<S extends Station>(
+  medium: Medium<S>,
+  packet: SimulatedPacket,
+  at: number,
+  epoch: number,
+): void {
   schedule(medium.agenda, at, () => {
     if (connectionOf(medium.network, packet.from, packet.to).epoch !== epoch) return;
     const peer = processAt(medium, packet.to);
@@ -165,19 +170,24 @@ function loseTouch<S extends Station>(medium: Medium<S>, a: string, b: string, e
   severStream(medium, a, b);
 }
 
-/** Has streams go on where they stalled. Call it when cuts have ended. */
+/** Has streams go on where they stalled. Call it when partitions have ended. */
 export function resumeStreams<S extends Station>(medium: Medium<S>): void {
   const open = [...medium.network.connections.values()].filter(({ ends }) => !isStreamCut(medium.network, ...ends));
   for (const packet of open.flatMap(({ stalled }) => stalled.splice(0))) sendStreamPacket(medium, packet);
 }
 
-/** Breaks all streams of a process, tethers included; the other ends hear of it unless the death was silent. */
-export function dropStreams<S extends Station>(medium: Medium<S>, { address, tethers }: S, silent = false): void {
+/** Breaks all streams of a process, liveness connections included; the other ends hear of it unless the death was silent. */
+export function dropStreams<S extends Station>(
+  medium: Medium<S>,
+  { address, livenessConnections }: S,
+  silent = false,
+): void {
   for (const peer of medium.processes) {
     if (peer.address === address) continue;
     const { lastArrival, stalled } = connectionOf(medium.network, address, peer.address);
-    const tethered = peer.node !== null && (tethers.includes(peer.address) || peer.tethers.includes(address));
-    if (!tethered && lastArrival.size === 0 && stalled.length === 0) continue;
+    const livenessAddresses =
+      peer.node !== null && (livenessConnections.includes(peer.address) || peer.livenessConnections.includes(address));
+    if (!livenessAddresses && lastArrival.size === 0 && stalled.length === 0) continue;
     breakStream(medium.network, address, peer.address);
     if (!silent && !isStreamCut(medium.network, address, peer.address))
       notifyStreamDown(medium, peer.address, address, true);
@@ -187,9 +197,9 @@ export function dropStreams<S extends Station>(medium: Medium<S>, { address, tet
 function notifyStreamDown<S extends Station>(medium: Medium<S>, address: string, to: string, wasUp: boolean): void {
   const process = processAt(medium, address);
   if (process === undefined) return;
-  const { life } = process;
+  const { incarnation } = process;
   after(medium, between(medium.random, medium.options.delayMin, 2 * medium.options.delayMax), () => {
-    if (process.life === life) medium.post(process, { kind: 'stream-down', to, wasUp });
+    if (process.incarnation === incarnation) medium.post(process, { kind: 'stream-down', to, wasUp });
   });
 }
 
@@ -206,11 +216,11 @@ export function look<S extends Station>(medium: Medium<S>, process: S): Found {
 
 /** Tries to connect to an address, and tells the process what it found. A machine answers for its processes, whether they run or not. */
 export function probe<S extends Station>(medium: Medium<S>, process: S, to: string): void {
-  const { life } = process;
+  const { incarnation } = process;
   const { delayMin, delayMax, streamPatience } = medium.options;
   const answer = (millis: number, found: Found): void =>
     after(medium, millis, () => {
-      if (process.life === life) medium.post(process, { kind: 'probed', to, found });
+      if (process.incarnation === incarnation) medium.post(process, { kind: 'probed', to, found });
     });
   after(medium, between(medium.random, delayMin, delayMax), () => {
     const target = processAt(medium, to);

@@ -7,11 +7,11 @@
  *
  * A rule may damage a datagram. It is then checked with the transport's own CRC, so it arrives intact or not at all.
  */
-import { sealBytes, sealOf, unseal } from '../sealing/seal.js';
-import { type Random, between } from './random.js';
+import { checksumBytes, checksumOf, decrypt } from '../encryption/checksum.js';
+import { type SimulationRandom, between } from './random.js';
 
 /** A packet on its way from one address to one other. */
-export interface Packet {
+export interface SimulatedPacket {
   readonly kind: 'multicast' | 'unicast' | 'stream';
   readonly from: string;
   readonly to: string;
@@ -19,45 +19,45 @@ export interface Packet {
 }
 
 /** What a rule does with a packet. A rule that returns nothing leaves the packet alone. */
-export type Verdict =
+export type PacketFate =
   | { readonly kind: 'drop' }
   /** The packet comes so many milliseconds later. */
   | { readonly kind: 'delay'; readonly millis: number }
   /** The packet comes once more, so many milliseconds after the first time. Datagrams only. */
   | { readonly kind: 'duplicate'; readonly millis: number }
-  /** The packet's bytes change on the way, seal and all. Datagrams only. */
-  | { readonly kind: 'damage'; readonly damage: (sealed: Uint8Array) => Uint8Array }
+  /** The packet's bytes change on the way, checksum and all. Datagrams only. */
+  | { readonly kind: 'damage'; readonly damage: (encrypted: Uint8Array) => Uint8Array }
   /** The rule keeps the packet. Whoever made the rule gives it back to the network. */
   | { readonly kind: 'hold' };
 
-export type Rule = (packet: Packet) => Verdict | undefined;
+export type NetworkRule = (packet: SimulatedPacket) => PacketFate | undefined;
 
 /** The stream connection between two addresses. */
-interface Connection {
+interface SimulatedConnection {
   readonly ends: readonly [string, string];
   /** Counts the breaks. Messages of an earlier epoch never arrive. */
   epoch: number;
   /** By receiving address: when the last message arrives, so that the next one arrives after it. */
   readonly lastArrival: Map<string, number>;
   /** The messages that wait for a partition to heal. */
-  readonly stalled: Packet[];
+  readonly stalled: SimulatedPacket[];
 }
 
 export interface Network {
-  readonly random: Random;
+  readonly random: SimulationRandom;
   readonly delayMin: number;
   readonly delayMax: number;
-  readonly rules: Set<Rule>;
-  /** By `from>to`: how many cuts keep packets of this direction from getting through. */
+  readonly rules: Set<NetworkRule>;
+  /** By `from>to`: how many partitions keep packets of this direction from getting through. */
   readonly cuts: Map<string, number>;
-  readonly connections: Map<string, Connection>;
+  readonly connections: Map<string, SimulatedConnection>;
 }
 
-export function createNetwork(random: Random, delayMin: number, delayMax: number): Network {
+export function createNetwork(random: SimulationRandom, delayMin: number, delayMax: number): Network {
   return { random, delayMin, delayMax, rules: new Set(), cuts: new Map(), connections: new Map() };
 }
 
-/** Stops packets from one address to another, including those on their way. {@link mend} must be called once for each cut. */
+/** Stops packets from one address to another, including those on their way. {@link mend} must be called once for each partition. */
 export function cut(network: Network, from: string, to: string): void {
   const key = `${from}>${to}`;
   network.cuts.set(key, (network.cuts.get(key) ?? 0) + 1);
@@ -83,17 +83,17 @@ function delayOf(network: Network): number {
   return between(network.random, network.delayMin, network.delayMax);
 }
 
-/** Seals a datagram, damages it, and opens it. Returns true if it is still what was sent. */
-function survives(bytes: Uint8Array, damage: (sealed: Uint8Array) => Uint8Array): boolean {
-  const sealed = new Uint8Array(bytes.length + sealBytes);
-  sealed.set(bytes);
-  sealed.set(sealOf(bytes), bytes.length);
-  const opened = unseal(damage(sealed));
+/** Checksums a datagram, damages it, and opens it. Returns true if it is still what was sent. */
+function survives(bytes: Uint8Array, damage: (encrypted: Uint8Array) => Uint8Array): boolean {
+  const encrypted = new Uint8Array(bytes.length + checksumBytes);
+  encrypted.set(bytes);
+  encrypted.set(checksumOf(bytes), bytes.length);
+  const opened = decrypt(damage(encrypted));
   return opened !== null && Buffer.compare(opened, bytes) === 0;
 }
 
 /** After how many milliseconds each copy of a datagram arrives; none if it is lost, damaged or held. */
-export function datagramDelays(network: Network, packet: Packet): number[] {
+export function datagramDelays(network: Network, packet: SimulatedPacket): number[] {
   if (isCut(network, packet.from, packet.to)) return [];
   const delays = [delayOf(network)];
   for (const rule of network.rules) {
@@ -108,7 +108,7 @@ export function datagramDelays(network: Network, packet: Packet): number[] {
   return delays;
 }
 
-export function connectionOf(network: Network, a: string, b: string): Connection {
+export function connectionOf(network: Network, a: string, b: string): SimulatedConnection {
   const ends = a < b ? ([a, b] as const) : ([b, a] as const);
   const key = `${ends[0]}|${ends[1]}`;
   let connection = network.connections.get(key);
@@ -127,7 +127,7 @@ export type StreamFate =
   | { readonly kind: 'held' };
 
 /** Takes a message for the stream between two addresses. Rules may delay or hold it. A stream itself loses nothing. */
-export function sendOnStream(network: Network, packet: Packet, now: number): StreamFate {
+export function sendOnStream(network: Network, packet: SimulatedPacket, now: number): StreamFate {
   const connection = connectionOf(network, packet.from, packet.to);
   let delay = delayOf(network);
   for (const rule of network.rules) {

@@ -5,9 +5,9 @@ import { inspect } from 'node:util';
 import { parseHostPort } from '../addresses.js';
 import { messageOf, TransportError } from '../errors.js';
 import { optionMillisMax, optionsFault } from '../options.js';
-import type { DnsOptions } from '../finding/dns-records.js';
-import type { FindingOptions } from '../finding/finding.js';
-import type { PlaceOptions } from '../finding/place.js';
+import type { DnsOptions } from '../discovery/dns-records.js';
+import type { PeerDiscoveryOptions } from '../discovery/discovery.js';
+import type { AddressOptions } from '../discovery/node-addresses.js';
 
 /**
  * Where to listen, and where the others are. Addresses are 'host:port', or '[host]:port' for IPv6.
@@ -39,7 +39,7 @@ export interface TcpOptions {
   readonly advertise?: string | undefined;
   /**
    * Some of the nodes that may be running. All nodes may have the same list, which may name this node too. Names are
-   * looked up again and again. Name several: a node that finds none of them founds a domain of its own.
+   * looked up again and again. Name several: a node that finds none of them bootstraps a domain of its own.
    */
   readonly seeds?: readonly string[] | undefined;
   /** DNS records of the nodes, as of a Kubernetes headless service: 'name:port' for A and AAAA, 'name' for SRV. */
@@ -63,7 +63,7 @@ const refreshMillisDefault = 5000;
 const refreshMillisMin = 100;
 
 /** Options that make sense, with their defaults. */
-export type CheckedTcpOptions = PlaceOptions & Omit<FindingOptions, 'reporter' | 'found'>;
+export type CheckedTcpOptions = AddressOptions & Omit<PeerDiscoveryOptions, 'reporter' | 'found'>;
 
 /** Checks the options. Throws a {@link TransportError} that says what to give instead. */
 export function checkTcpOptions(options: TcpOptions): CheckedTcpOptions {

@@ -7,15 +7,15 @@
  */
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { datagramBacklogBytesMax, streamMessageBytesMax } from '../../lib/limits.js';
-import { canonicalAddress, isLoopback, type Endpoint } from '../addresses.js';
-import { listen } from '../connections/door.js';
+import { canonicalAddress, isLoopback, type HostPort } from '../addresses.js';
+import { listen } from '../connections/listener.js';
 import { codeOf, failedTo } from '../errors.js';
-import { startFinding, type Finding } from '../finding/finding.js';
-import { doubtOf, placeOf, type Place } from '../finding/place.js';
+import { startFinding, type PeerDiscovery } from '../discovery/discovery.js';
+import { doubtOf, placeOf, type NodeAddresses } from '../discovery/node-addresses.js';
 import { datagramBytesMax, openMesh } from '../mesh/mesh.js';
-import { within } from '../patience.js';
+import { within } from '../waiting.js';
 import { createReporter, type Reporter } from '../reporter.js';
-import { refuseExposure } from '../sealing/exposure.js';
+import { refuseExposure } from '../encryption/exposure.js';
 import type { Transport, TransportFactory } from '../transport.js';
 import { checkTcpOptions, type CheckedTcpOptions, type TcpOptions } from './tcp-options.js';
 
@@ -39,16 +39,16 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
   return async (domain, handlers, keyring, insecure = false): Promise<Transport> => {
     const checked = checkTcpOptions(options);
     const reporter = createReporter((error) => handlers.error(error));
-    const seeking = seek(checked, reporter);
-    const refuse = (listens: Endpoint, reached: string): void => {
+    const discovering = seek(checked, reporter);
+    const refuse = (listens: HostPort, reached: string): void => {
       const what = `TCP mesh, listening on ${canonicalAddress(listens)}, advertised as ${reached},`;
       refuseExposure({ what, isLocal: isLoopback(listens.host) && isLoopback(reached), keyring, insecure });
     };
     const stop = (): void => {
-      seeking.stop();
+      discovering.stop();
       reporter.close();
     };
-    const { server, place, bound } = await openAt(checked, seeking, refuse).catch((error: unknown) => {
+    const { server, place, bound } = await openAt(checked, discovering, refuse).catch((error: unknown) => {
       stop();
       throw error;
     });
@@ -60,7 +60,7 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
     const mesh = openMesh({ server, address, domain, keyring, handlers, reporter, localAddress });
     let doubt = '';
     let isOnlySeed = false;
-    seeking.follow((endpoints) => {
+    discovering.follow((endpoints) => {
       mesh.setSeeds(endpoints);
       isOnlySeed = endpoints.length === 1 && endpoints.every((seed) => canonicalAddress(seed) === address);
       void doubtOf(place, address, endpoints).then((found) => {
@@ -68,7 +68,7 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
         doubt ||= found;
       });
     });
-    await seeking.soon();
+    await discovering.soon();
     await within(openMillisMax, mesh.settled(), undefined);
 
     const isAlone = checked.seeds.length === 0 && checked.dns === undefined && checked.file === undefined;
@@ -99,21 +99,21 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
 }
 
 /** Looks for other nodes. */
-interface Seeking {
+interface TcpDiscovery {
   /** Where they are, as far as that is known within a second. */
-  soon(): Promise<readonly Endpoint[]>;
+  soon(): Promise<readonly HostPort[]>;
   /** Tells where they are, at once and whenever that changes. */
-  follow(told: (endpoints: readonly Endpoint[]) => void): void;
+  follow(told: (endpoints: readonly HostPort[]) => void): void;
   stop(): void;
 }
 
 /** Begins to look when `soon` is called for the first time. */
-function seek(checked: CheckedTcpOptions, reporter: Reporter): Seeking {
-  let known: readonly Endpoint[] = [];
-  let told: ((endpoints: readonly Endpoint[]) => void) | undefined;
-  let finding: Finding | undefined;
+function seek(checked: CheckedTcpOptions, reporter: Reporter): TcpDiscovery {
+  let known: readonly HostPort[] = [];
+  let told: ((endpoints: readonly HostPort[]) => void) | undefined;
+  let finding: PeerDiscovery | undefined;
   let soon: Promise<void> | undefined;
-  const found = (endpoints: readonly Endpoint[]): void => {
+  const found = (endpoints: readonly HostPort[]): void => {
     known = endpoints;
     told?.(endpoints);
   };
@@ -134,13 +134,13 @@ function seek(checked: CheckedTcpOptions, reporter: Reporter): Seeking {
 /** Chooses the node's addresses and listens. `bound` has the port that it got. Refuses an exposed address first. */
 async function openAt(
   options: CheckedTcpOptions,
-  seeking: Seeking,
-  refuse: (listens: Endpoint, reached: string) => void,
-): Promise<{ server: Server; place: Place; bound: Endpoint }> {
+  discovering: TcpDiscovery,
+  refuse: (listens: HostPort, reached: string) => void,
+): Promise<{ server: Server; place: NodeAddresses; bound: HostPort }> {
   const place = await placeOf(options, (listens) => {
     // before the node looks for anybody
     refuse(listens, listens.host);
-    return seeking.soon();
+    return discovering.soon();
   });
   refuse(place.listens, place.advertised.host);
   const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: 5000 });

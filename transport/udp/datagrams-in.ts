@@ -6,26 +6,26 @@
  * On the loopback interface they never leave the machine's memory, and have neither.
  */
 import type { RemoteInfo } from 'node:dgram';
-import { formatAddress, isLoopback, type Endpoint } from '../addresses.js';
+import { formatAddress, isLoopback, type HostPort } from '../addresses.js';
 import type { Reporter } from '../reporter.js';
-import { isUnderKey } from '../sealing/frame.js';
-import { unseal } from '../sealing/seal.js';
-import type { Refusal, SealedDatagrams } from '../sealing/sealed-datagrams.js';
+import { isUnderKey } from '../encryption/frame.js';
+import { decrypt } from '../encryption/checksum.js';
+import type { FrameRefusal, EncryptedDatagrams } from '../encryption/encrypted-datagrams.js';
 
 /** What receiving needs. */
 export interface DatagramsInOptions {
   /** This node. */
-  readonly own: Endpoint;
+  readonly own: HostPort;
   /** Whether all nodes are on this machine. */
   readonly isLocal: boolean;
   /** Opens datagrams under a key; null: there is none. */
-  readonly sealed: SealedDatagrams | null;
+  readonly encrypted: EncryptedDatagrams | null;
   readonly reporter: Reporter;
   readonly received: (bytes: Uint8Array, from: string) => void;
 }
 
 /** Datagrams that were dropped, by reason. */
-export type DatagramsInCounts = Readonly<Record<'damaged' | 'foreign' | Refusal, number>>;
+export type DatagramsInCounts = Readonly<Record<'damaged' | 'foreign' | FrameRefusal, number>>;
 
 /** Receives datagrams. */
 export interface DatagramsIn {
@@ -40,7 +40,7 @@ export interface DatagramsIn {
 
 /** Opens what arrives, and hands it on. */
 export function receive(options: DatagramsInOptions): DatagramsIn {
-  const { own, isLocal, sealed, reporter, received } = options;
+  const { own, isLocal, encrypted, reporter, received } = options;
   const counts = { damaged: 0, foreign: 0, 'not authentic': 0, 'seen before': 0, 'not proven yet': 0 };
   let isClosed = false;
 
@@ -57,7 +57,7 @@ export function receive(options: DatagramsInOptions): DatagramsIn {
 
   function unicast(bytes: Buffer, from: RemoteInfo): void {
     if (isClosed) return;
-    if (sealed !== null) openSealed(sealed, bytes, from);
+    if (encrypted !== null) openEncrypted(encrypted, bytes, from);
     else if (isUnderKey(bytes)) refuse('it is under a key, and this node has none', from);
     else openPlain(bytes, from);
   }
@@ -66,7 +66,7 @@ export function receive(options: DatagramsInOptions): DatagramsIn {
     // Node allocates each datagram's memory anew: it is the receiver's. As a plain Uint8Array, because on a Buffer
     // `slice` means something else.
     const all = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    const plain = isLocal ? all : unseal(all);
+    const plain = isLocal ? all : decrypt(all);
     const source = formatAddress(from.address, from.port);
     if (plain !== null) {
       received(plain, source);
@@ -79,7 +79,7 @@ export function receive(options: DatagramsInOptions): DatagramsIn {
     );
   }
 
-  function openSealed(under: SealedDatagrams, bytes: Buffer, from: RemoteInfo): void {
+  function openEncrypted(under: EncryptedDatagrams, bytes: Buffer, from: RemoteInfo): void {
     const opened = under.open(bytes);
     if (opened.kind === 'datagram') received(opened.bytes, opened.from);
     if (opened.kind !== 'refused') return;

@@ -5,9 +5,9 @@
  */
 import type { Socket } from 'node:dgram';
 import { datagramBacklogBytesMax } from '../../lib/limits.js';
-import type { Endpoint } from '../addresses.js';
+import type { HostPort } from '../addresses.js';
 import { codeOf } from '../errors.js';
-import { afterAwake, Backoff } from '../patience.js';
+import { afterAwake, Backoff } from '../waiting.js';
 import type { Reporter } from '../reporter.js';
 import { withSendQueue } from './send-queue.js';
 
@@ -47,7 +47,7 @@ export interface DatagramsOutOptions {
   /** The address of this node, for the log. */
   readonly address: string;
   /** Protects a datagram: returns the pieces to send in its place; undefined: datagrams go as they are. */
-  readonly wrap: ((bytes: Uint8Array, to: Endpoint) => readonly Uint8Array[]) | undefined;
+  readonly wrap: ((bytes: Uint8Array, to: HostPort) => readonly Uint8Array[]) | undefined;
   readonly reporter: Reporter;
   /** The system found a datagram too large. */
   readonly tooLarge: () => void;
@@ -58,9 +58,9 @@ export interface DatagramsOutOptions {
 /** Sends datagrams. */
 export interface DatagramsOut {
   /** Sends a datagram. Returns true if the caller may change the bytes again. */
-  send(bytes: Uint8Array, to: Endpoint): boolean;
+  send(bytes: Uint8Array, to: HostPort): boolean;
   /** Sends a datagram that is protected already, or drops it if the system has no buffers. */
-  sendPieces(pieces: readonly Uint8Array[], to: Endpoint): void;
+  sendPieces(pieces: readonly Uint8Array[], to: HostPort): void;
   /** Datagrams that the system has not taken yet. */
   readonly pending: number;
   /** Datagrams that the system refused, and datagrams that were dropped because too many waited. */
@@ -74,7 +74,7 @@ export function sendOver(options: DatagramsOutOptions): DatagramsOut {
   const { reporter } = options;
   const socket = withSendQueue(options.socket);
   const counts = { refused: 0, dropped: 0 };
-  let held: { bytes: Uint8Array; to: Endpoint }[] = [];
+  let held: { bytes: Uint8Array; to: HostPort }[] = [];
   let heldBytes = 0;
   const backoff = new Backoff(restMillisMin, restMillisMax);
   let resting: NodeJS.Timeout | undefined;
@@ -82,7 +82,7 @@ export function sendOver(options: DatagramsOutOptions): DatagramsOut {
   let drained: (() => void) | undefined;
   let isOver = false;
 
-  function send(bytes: Uint8Array, to: Endpoint): boolean {
+  function send(bytes: Uint8Array, to: HostPort): boolean {
     if (heldBytes + socket.getSendQueueSize() + bytes.length > datagramBacklogBytesMax) {
       counts.dropped += 1;
       reporter.report(
@@ -98,7 +98,7 @@ export function sendOver(options: DatagramsOutOptions): DatagramsOut {
     return socket.getSendQueueCount() === 0;
   }
 
-  function put(bytes: Uint8Array, to: Endpoint): void {
+  function put(bytes: Uint8Array, to: HostPort): void {
     socket.send(options.wrap === undefined ? bytes : options.wrap(bytes, to), to.port, to.host, onSent);
   }
 

@@ -9,20 +9,20 @@ import type { Socket } from 'node:dgram';
 import type { RemoteInfo } from 'node:dgram';
 import { networkInterfaces } from 'node:os';
 import { formatAddress, usableInterfaces } from '../addresses.js';
-import type { Endpoint, Interface } from '../addresses.js';
+import type { HostPort, Interface } from '../addresses.js';
 import { codeOf } from '../errors.js';
 import type { Reporter } from '../reporter.js';
 import { closeSocket, openGroup, setBuffer } from './udp-sockets.js';
 
 /**
- * How often to look at the interface, in milliseconds. That is well within the time of discovery: otherwise a node whose interface is back would found a
- * domain of its own before it hears the others. Looking costs some tens of microseconds.
+ * How often to look at the interface, in milliseconds. That is well within the time of discovery: otherwise a node whose interface is back would
+ * bootstrap a domain of its own before it hears the others. Looking costs some tens of microseconds.
  */
 const lookMillis = 200;
 
 /** What membership needs. */
 export interface GroupMembershipOptions {
-  readonly multicast: Endpoint;
+  readonly multicast: HostPort;
   readonly on: Interface;
   readonly reporter: Reporter;
   /** A multicast arrived. */

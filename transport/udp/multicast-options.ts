@@ -1,5 +1,5 @@
 /** Validates the options of UDP multicast, and resolves them to an interface, an address and ports. */
-import { domainMulticast, multicastEndpoint, resolveInterface, type Endpoint, type Interface } from '../addresses.js';
+import { domainMulticast, multicastEndpoint, resolveInterface, type HostPort, type Interface } from '../addresses.js';
 import { TransportError } from '../errors.js';
 import { optionsFault } from '../options.js';
 
@@ -62,7 +62,7 @@ export interface MulticastPlace {
   readonly on: Interface;
   /** The user has named the interface, and not one of its addresses. */
   readonly isByName: boolean;
-  readonly multicast: Endpoint;
+  readonly multicast: HostPort;
   readonly unicastPort: number;
   readonly ttl: number;
   readonly datagramBytesMax: number;
@@ -91,7 +91,7 @@ export function multicastPlaceOf(options: UdpMulticastOptions, domain: string): 
     );
   }
   const derived = domainMulticast(domain, on.family);
-  const multicast: Endpoint = { host: given?.host ?? derived.address, port: port ?? derived.port, family: on.family };
+  const multicast: HostPort = { host: given?.host ?? derived.address, port: port ?? derived.port, family: on.family };
   return { on, isByName: options.interface === on.name, multicast, unicastPort, ttl, datagramBytesMax };
 }
 

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:dgram';
 
 /** What sending needs of a socket. */
-export interface Sender extends Pick<Socket, 'getSendQueueSize' | 'getSendQueueCount'> {
+export interface SendingSocket extends Pick<Socket, 'getSendQueueSize' | 'getSendQueueCount'> {
   send(
     bytes: Uint8Array | readonly Uint8Array[],
     port: number,
@@ -12,7 +12,7 @@ export interface Sender extends Pick<Socket, 'getSendQueueSize' | 'getSendQueueC
 }
 
 /** The socket itself if it counts. Otherwise a datagram counts as waiting until its callback, and so keeps its bytes. */
-export function withSendQueue(socket: Socket): Sender {
+export function withSendQueue(socket: Socket): SendingSocket {
   if (typeof socket.getSendQueueSize === 'function' && typeof socket.getSendQueueCount === 'function') return socket;
   let size = 0;
   let count = 0;

@@ -19,24 +19,24 @@
 import type { Server, Socket } from 'node:net';
 import type { Found } from '../../lib/events.js';
 import { streamBacklogBytesMax, streamMessageBytesMax } from '../../lib/limits.js';
-import { addressFault, parseAddress, type Endpoint } from '../addresses.js';
+import { addressFault, parseAddress, type HostPort } from '../addresses.js';
 import { closeAll } from '../connections/closing.js';
 import { brokenProtocol, Connection, type ConnectionEvents } from '../connections/connection.js';
-import { dial, type Origin } from '../connections/dialling.js';
-import { type Door, openDoor } from '../connections/door.js';
-import { type Records, streamsMagic } from '../connections/greeting.js';
+import { dial, type DialOrigin } from '../connections/dialling.js';
+import { type Listener, openListener } from '../connections/listener.js';
+import { type RecordChannel, streamsMagic } from '../connections/handshake.js';
 import { messageHeaderBytes, MessageKind, writeMessages } from '../connections/messages.js';
-import { Greeter } from '../connections/greeter.js';
+import { Handshaker } from '../connections/handshaker.js';
 import { probeAt } from '../connections/probe.js';
 import type { Keyring } from '../keyring.js';
-import { Backoff } from '../patience.js';
+import { Backoff } from '../waiting.js';
 import type { Reporter } from '../reporter.js';
 import type { TransportHandlers } from '../transport.js';
 import { whenStalled } from './stalling.js';
 
-/** A tether that could not be opened is tried again after 100 ms, then after twice as long each time, up to 5 s. */
-const tetherMillisMin = 100;
-const tetherMillisMax = 5000;
+/** A liveness connection that could not be opened is tried again after 100 ms, then after twice as long each time, up to 5 s. */
+const livenessConnectionMillisMin = 100;
+const livenessConnectionMillisMax = 5000;
 
 /** What streams need from their transport. */
 export interface StreamsOptions {
@@ -53,7 +53,7 @@ export interface StreamsOptions {
   readonly localAddress: string;
 }
 
-interface Outgoing {
+interface OutgoingStream {
   readonly to: string;
   /** Null if the address is invalid. */
   connection: Connection | null;
@@ -68,45 +68,45 @@ interface Outgoing {
   isDoomed: boolean;
 }
 
-interface Incoming {
+interface IncomingStream {
   readonly connection: Connection;
   /** The break that was reported before this connection ended; null if there was none. */
   told: { readonly wasUp: boolean } | null;
 }
 
 /** An address to which a connection is kept. */
-interface Tether {
+interface TcpLivenessConnection {
   readonly backoff: Backoff;
   timer: NodeJS.Timeout | undefined;
 }
 
 /** Message streams to and from any number of addresses. Connections are opened as they are needed. */
-export class Streams {
+export class TcpStreams {
   readonly #options: StreamsOptions;
-  readonly #greeter: Greeter;
-  readonly #origin: Origin;
-  readonly #door: Door;
+  readonly #handshaker: Handshaker;
+  readonly #origin: DialOrigin;
+  readonly #listener: Listener;
   readonly #unwatch: (() => void) | undefined;
-  readonly #outgoing = new Map<string, Outgoing>();
-  readonly #incoming = new Map<string, Incoming>();
-  readonly #tethers = new Map<string, Tether>();
+  readonly #outgoing = new Map<string, OutgoingStream>();
+  readonly #incoming = new Map<string, IncomingStream>();
+  readonly #livenessConnections = new Map<string, TcpLivenessConnection>();
   /** The outgoing streams with queued messages. */
-  #dirty: Outgoing[] = [];
+  #dirty: OutgoingStream[] = [];
   #isClosing = false;
   #closed: Promise<void> | undefined;
 
   constructor(options: StreamsOptions) {
     const { server, address, domain, keyring, reporter, localAddress } = options;
     this.#options = options;
-    this.#greeter = new Greeter({ domain, address, keyring, magic: streamsMagic, isAnswered: false });
+    this.#handshaker = new Handshaker({ domain, address, keyring, magic: streamsMagic, isAnswered: false });
     this.#origin = { localAddress, sockets: new Set() };
-    this.#door = openDoor({
+    this.#listener = openListener({
       server,
       address,
       reporter,
-      handshake: (remoteHost) => this.#greeter.accept(remoteHost),
+      handshake: (remoteHost) => this.#handshaker.accept(remoteHost),
       objection: (socket, from) => this.#objection(socket, from),
-      greeted: (socket, from, rest, records) => this.#accept(socket, from, rest, records),
+      identified: (socket, from, rest, records) => this.#accept(socket, from, rest, records),
     });
     this.#unwatch = keyring?.watch(() => {
       for (const { connection } of this.#outgoing.values()) connection?.rekey();
@@ -147,14 +147,17 @@ export class Streams {
 
   /** Keeps connections to these addresses open, and to no others unless something is written to them. */
   tether(to: readonly string[]): void {
-    for (const [address, { timer }] of this.#tethers) {
+    for (const [address, { timer }] of this.#livenessConnections) {
       if (to.includes(address)) continue;
       clearTimeout(timer);
-      this.#tethers.delete(address);
+      this.#livenessConnections.delete(address);
     }
     for (const address of to) {
-      if (this.#isClosing || this.#tethers.has(address)) continue;
-      this.#tethers.set(address, { backoff: new Backoff(tetherMillisMin, tetherMillisMax), timer: undefined });
+      if (this.#isClosing || this.#livenessConnections.has(address)) continue;
+      this.#livenessConnections.set(address, {
+        backoff: new Backoff(livenessConnectionMillisMin, livenessConnectionMillisMax),
+        timer: undefined,
+      });
       if (!this.#outgoing.has(address)) this.#open(address);
     }
   }
@@ -176,38 +179,38 @@ export class Streams {
       if (this.#mayWrite(isUp)) connection.finish();
       else if (queue.length === 0) connection.drop();
     }
-    await closeAll(this.#door, this.#origin.sockets, Promise.all(written));
+    await closeAll(this.#listener, this.#origin.sockets, Promise.all(written));
     this.#outgoing.clear();
     this.#incoming.clear();
   }
 
   // --- outgoing connections ---
 
-  #open(to: string): Outgoing {
+  #open(to: string): OutgoingStream {
     const out = outgoingTo(to);
     this.#outgoing.set(to, out);
-    let endpoint: Endpoint;
+    let endpoint: HostPort;
     try {
       endpoint = parseAddress(to);
     } catch (error) {
       this.#doom(out, error instanceof Error ? error.message : 'bad address');
       return out;
     }
-    const isSealed = this.#options.keyring !== undefined;
-    const connection = dial(endpoint, this.#origin, this.#greeter.open(), {
+    const isEncrypted = this.#options.keyring !== undefined;
+    const connection = dial(endpoint, this.#origin, this.#handshaker.open(), {
       connected: () => {
         whenStalled(connection.socket, (why) => connection.fail(why));
-        if (!isSealed) this.#establish(out, connection);
+        if (!isEncrypted) this.#establish(out, connection);
       },
       objection: (address) => (address === to ? null : `${address} answers there`),
-      greeted: () => {
+      identified: () => {
         this.#establish(out, connection);
         flush(out);
         if (this.#isClosing) connection.finish();
       },
       ended: (why, code) => {
         // a connection that was refused never was one; a connection that was reset was one, if only for a moment
-        if ((code === 'ECONNRESET' || code === 'ECONNABORTED') && !isSealed) out.isUp = true;
+        if ((code === 'ECONNRESET' || code === 'ECONNABORTED') && !isEncrypted) out.isUp = true;
         if (this.#outgoing.get(to) === out) this.#down(to, why, out.isUp);
       },
     });
@@ -215,10 +218,10 @@ export class Streams {
     return out;
   }
 
-  #establish(out: Outgoing, connection: Connection): void {
+  #establish(out: OutgoingStream, connection: Connection): void {
     connection.keep();
     out.isUp = true;
-    this.#tethers.get(out.to)?.backoff.reset();
+    this.#livenessConnections.get(out.to)?.backoff.reset();
     const peer = this.#incoming.get(out.to);
     if (peer !== undefined) peer.told = null;
   }
@@ -244,19 +247,22 @@ export class Streams {
     return isHost(parseAddress(address).host, socket.remoteAddress) ? null : `it says it is ${address}`;
   }
 
-  #accept(socket: Socket, from: string, rest: Uint8Array, records: Records | undefined): void {
+  #accept(socket: Socket, from: string, rest: Uint8Array, records: RecordChannel | undefined): void {
     const events: ConnectionEvents = {
       message: (_, bytes) => {
         if (!this.#isClosing) this.#options.handlers.stream(bytes, from);
       },
       ended: (why, code) => {
-        if (code === brokenProtocol) this.#door.hangUp(socket, 'message-bad', why);
+        if (code === brokenProtocol) this.#listener.hangUp(socket, 'message-bad', why);
         if (this.#incoming.get(from) !== peer) return;
         this.#incoming.delete(from);
         if (peer.told?.wasUp !== true) this.#down(from, why, true);
       },
     };
-    const peer: Incoming = { connection: new Connection(socket, records, events, MessageKind.stream), told: null };
+    const peer: IncomingStream = {
+      connection: new Connection(socket, records, events, MessageKind.stream),
+      told: null,
+    };
     // the peer opens a second connection only when it knows that its first is broken
     const former = this.#incoming.get(from);
     this.#incoming.set(from, peer);
@@ -274,20 +280,20 @@ export class Streams {
     const peer = this.#incoming.get(to);
     if (peer !== undefined) peer.told = { wasUp };
     if (this.#isClosing) return;
-    const tether = this.#tethers.get(to);
-    if (tether !== undefined) this.#tetherAgain(to, tether);
+    const livenessConnection = this.#livenessConnections.get(to);
+    if (livenessConnection !== undefined) this.#reconnectForLiveness(to, livenessConnection);
     if (wasUp || out === undefined || out.hasMessages) this.#options.handlers.streamDown(to, why, wasUp);
   }
 
-  #tetherAgain(to: string, tether: Tether): void {
-    clearTimeout(tether.timer);
-    tether.timer = setTimeout(() => {
+  #reconnectForLiveness(to: string, livenessConnection: TcpLivenessConnection): void {
+    clearTimeout(livenessConnection.timer);
+    livenessConnection.timer = setTimeout(() => {
       if (!this.#outgoing.has(to)) this.#open(to);
-    }, tether.backoff.next());
+    }, livenessConnection.backoff.next());
   }
 
   /** For breaks found inside a call: handlers are called from the event loop only. */
-  #doom(out: Outgoing, why: string): void {
+  #doom(out: OutgoingStream, why: string): void {
     out.isDoomed = true;
     out.queue = [];
     out.queuedBytes = 0;
@@ -298,15 +304,15 @@ export class Streams {
   }
 }
 
-function outgoingTo(to: string): Outgoing {
+function outgoingTo(to: string): OutgoingStream {
   return { to, connection: null, queue: [], queuedBytes: 0, isUp: false, hasMessages: false, isDoomed: false };
 }
 
-function waitingBytes({ connection, queuedBytes }: Outgoing): number {
+function waitingBytes({ connection, queuedBytes }: OutgoingStream): number {
   return queuedBytes + (connection?.socket.writableLength ?? 0);
 }
 
-function flush(out: Outgoing): void {
+function flush(out: OutgoingStream): void {
   const { queue, connection } = out;
   out.queue = [];
   out.queuedBytes = 0;

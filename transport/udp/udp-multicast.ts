@@ -13,21 +13,21 @@
 import type { Socket } from 'node:dgram';
 import type { Server } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatAddress, parseAddress, type Endpoint } from '../addresses.js';
+import { formatAddress, parseAddress, type HostPort } from '../addresses.js';
 import { codeOf, failedTo } from '../errors.js';
 import type { Keyring } from '../keyring.js';
 import { createReporter } from '../reporter.js';
-import { refuseExposure } from '../sealing/exposure.js';
-import { sealedBytes } from '../sealing/frame.js';
-import { sealBytes, sealOf } from '../sealing/seal.js';
-import { SealedDatagrams } from '../sealing/sealed-datagrams.js';
+import { refuseExposure } from '../encryption/exposure.js';
+import { encryptedBytes } from '../encryption/frame.js';
+import { checksumBytes, checksumOf } from '../encryption/checksum.js';
+import { EncryptedDatagrams } from '../encryption/encrypted-datagrams.js';
 import type { Transport, TransportFactory, TransportHandlers } from '../transport.js';
 import { receive } from './datagrams-in.js';
 import { type DatagramsOut, sendOver } from './datagrams-out.js';
 import { keepMembership } from './group-membership.js';
 import { multicastPlaceOf, type MulticastPlace, type UdpMulticastOptions } from './multicast-options.js';
-import { lookForUnread } from './standing-still.js';
-import { Streams } from './streams.js';
+import { lookForUnread } from './stall-probe.js';
+import { TcpStreams } from './streams.js';
 import { bufferBytesWanted, checkRoute, closeSocket, openGroup, openPair, setBuffer } from './udp-sockets.js';
 
 /**
@@ -80,7 +80,7 @@ export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactor
   };
 }
 
-interface Opened {
+interface OpenedUdp {
   readonly domain: string;
   readonly handlers: TransportHandlers;
   readonly keyring: Keyring | undefined;
@@ -92,21 +92,21 @@ interface Opened {
 }
 
 /** The transport over sockets that are open. */
-function run({ domain, handlers, keyring, place, group, unicast, server, port }: Opened): Transport {
+function run({ domain, handlers, keyring, place, group, unicast, server, port }: OpenedUdp): Transport {
   const { on, multicast } = place;
   const hasChecksums = keyring === undefined && !on.loopback;
   const datagramBytesMax =
-    place.datagramBytesMax - (keyring !== undefined ? sealedBytes : hasChecksums ? sealBytes : 0);
-  const own: Endpoint = { host: on.address, port, family: on.family };
+    place.datagramBytesMax - (keyring !== undefined ? encryptedBytes : hasChecksums ? checksumBytes : 0);
+  const own: HostPort = { host: on.address, port, family: on.family };
   const address = formatAddress(own.host, port);
   const reporter = createReporter((error) => handlers.error(error));
   let isClosing = false;
   let closed: Promise<void> | undefined;
 
-  const sealed =
+  const encrypted =
     keyring === undefined
       ? null
-      : new SealedDatagrams({
+      : new EncryptedDatagrams({
           keyring,
           domain,
           own,
@@ -117,7 +117,7 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
   const incoming = receive({
     own,
     isLocal: on.loopback,
-    sealed,
+    encrypted,
     reporter,
     received: (bytes, from) => handlers.datagram(bytes, from),
   });
@@ -138,14 +138,14 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
   const out: DatagramsOut = sendOver({
     socket: unicast,
     address,
-    wrap: wrapping(sealed, hasChecksums, multicast),
+    wrap: wrapping(encrypted, hasChecksums, multicast),
     reporter,
     tooLarge: () => handlers.tooLarge(),
     refused(host) {
       if (host === multicast.host) membership.suspect();
     },
   });
-  const streams = new Streams({
+  const streams = new TcpStreams({
     server,
     address,
     domain,
@@ -154,7 +154,7 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
     reporter,
     localAddress: own.host,
   });
-  sealed?.greet();
+  encrypted?.sendHandshake();
   unicast.on('message', incoming.unicast);
   unicast.on('error', (error) => reporter.report(`unicast-${codeOf(error)}`, `unicast socket: ${error.message}`));
 
@@ -190,8 +190,8 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
     unicast(to, bytes) {
       checkSize(bytes);
       if (isClosing) return;
-      if (sealed !== null && to === address) {
-        // a node does not open what it has sealed itself: it could be a reflection
+      if (encrypted !== null && to === address) {
+        // a node does not open what it has encrypted itself: it could be a reflection
         setImmediate(() => {
           if (!isClosing) handlers.datagram(bytes.slice(), address);
         });
@@ -223,7 +223,7 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
       datagramsNotAuthentic: incoming.counts['not authentic'],
       datagramsSeenBefore: incoming.counts['seen before'],
       datagramsNotProven: incoming.counts['not proven yet'],
-      sendersProven: sealed?.provenCount ?? 0,
+      sendersProven: encrypted?.provenCount ?? 0,
       multicastRejoined: membership.rejoined,
     }),
     close: () => (closed ??= close()),
@@ -232,18 +232,18 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
 
 /** How datagrams are protected on their way; undefined: they go as they are. */
 function wrapping(
-  sealed: SealedDatagrams | null,
+  encrypted: EncryptedDatagrams | null,
   hasChecksums: boolean,
-  multicast: Endpoint,
-): ((bytes: Uint8Array, to: Endpoint) => readonly Uint8Array[]) | undefined {
-  if (sealed !== null) {
-    return (bytes, to) => (to === multicast ? sealed.sealMulticast(bytes) : sealed.sealUnicast(bytes));
+  multicast: HostPort,
+): ((bytes: Uint8Array, to: HostPort) => readonly Uint8Array[]) | undefined {
+  if (encrypted !== null) {
+    return (bytes, to) => (to === multicast ? encrypted.encryptMulticast(bytes) : encrypted.encryptUnicast(bytes));
   }
-  return hasChecksums ? (bytes) => [bytes, sealOf(bytes)] : undefined;
+  return hasChecksums ? (bytes) => [bytes, checksumOf(bytes)] : undefined;
 }
 
 /** The endpoint of an address; null if the text is no address. It may have come over the network, so that is no error. */
-function endpointOf(address: string): Endpoint | null {
+function endpointOf(address: string): HostPort | null {
   try {
     return parseAddress(address);
   } catch {

@@ -5,8 +5,8 @@ import type { Socket } from 'node:dgram';
 import { createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { formatAddress } from '../addresses.js';
-import type { Endpoint, Interface } from '../addresses.js';
-import { listen } from '../connections/door.js';
+import type { HostPort, Interface } from '../addresses.js';
+import { listen } from '../connections/listener.js';
 import { codeOf, failedTo, TransportError } from '../errors.js';
 
 /**
@@ -88,7 +88,7 @@ export async function openPair(
 }
 
 /** Opens a socket that is a member of the multicast group on one interface. All nodes of a domain on a host share its port. */
-export async function openGroup({ host, port, family }: Endpoint, on: Interface): Promise<Socket> {
+export async function openGroup({ host, port, family }: HostPort, on: Interface): Promise<Socket> {
   const socket = open(family, true);
   // Bound to the group's address the socket hears nothing but this group; bound to any, Linux would also give it
   // what other processes have joined on the same port. Windows does not bind to a multicast address.
@@ -112,7 +112,7 @@ export async function openGroup({ host, port, family }: Endpoint, on: Interface)
  * Throws if multicasts cannot leave by this interface. IPv4 needs no route once the interface is named. IPv6 does, and a loopback interface has
  * none on Linux.
  */
-export async function checkRoute({ host, port, family }: Endpoint, on: Interface): Promise<void> {
+export async function checkRoute({ host, port, family }: HostPort, on: Interface): Promise<void> {
   if (family === 4) return;
   const socket = open(family, false);
   try {

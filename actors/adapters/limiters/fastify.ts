@@ -37,7 +37,7 @@ export interface LimiterCounts {
 }
 
 /** What the plugin tells a store about a limiter. */
-export interface Terms {
+export interface LimiterTerms {
   readonly max?: unknown;
   readonly timeWindow?: unknown;
   readonly continueExceeding?: boolean;
@@ -47,13 +47,13 @@ export interface Terms {
 }
 
 /** What the limiters of one store share. */
-export interface Source {
+export interface LimiterSource {
   readonly system: Ref<never>;
   /** Cheap enough for each request, whose window may be another. */
   open(name: string, window: number): RateLimit;
 }
 
-type Count = NonNullable<Parameters<CountCallback>[1]>;
+type LimiterCount = NonNullable<Parameters<CountCallback>[1]>;
 
 /** A longer part of a name is cut, so that the whole fits the name of a limit. */
 const partMax = 200;
@@ -61,14 +61,14 @@ const remedy = "give each rateLimit() and createRateLimit() a name, as in { grou
 
 /** The store that the plugin calls for one limiter. */
 export class Limiter implements LimiterCounts {
-  readonly #source: Source;
-  readonly #terms: Terms;
+  readonly #source: LimiterSource;
+  readonly #terms: LimiterTerms;
   readonly #findName: () => string;
   #name: string | undefined;
   #unnamed: Unnamed | undefined;
 
   /** `findName` is called at the first use, when the application has made its other limiters. */
-  constructor(source: Source, terms: Terms, findName: () => string) {
+  constructor(source: LimiterSource, terms: LimiterTerms, findName: () => string) {
     this.#source = source;
     this.#terms = terms;
     this.#findName = findName;
@@ -87,7 +87,7 @@ export class Limiter implements LimiterCounts {
     answer(callback, this.#ask('refund', textOf(key), timeWindow));
   }
 
-  child(terms: Terms): LimiterCounts {
+  child(terms: LimiterTerms): LimiterCounts {
     const part = this.#partFor(terms);
     return new Limiter(this.#source, terms, () => `${this.#fullName} > ${shortened(part())}`);
   }
@@ -101,7 +101,7 @@ export class Limiter implements LimiterCounts {
   }
 
   /** What tells a child from the others. */
-  #partFor(terms: Terms): () => string {
+  #partFor(terms: LimiterTerms): () => string {
     const { method, url, constraints = {} } = terms.routeInfo ?? {};
     if (url !== undefined) {
       const only = Object.keys(constraints).length > 0 ? ` ${inspect(constraints, { sorted: true })}` : '';
@@ -114,7 +114,7 @@ export class Limiter implements LimiterCounts {
     return this.#unnamed.add(textOfTerms(terms), originOf(this.child));
   }
 
-  async #take(key: string, window: number, max: number): Promise<Count> {
+  async #take(key: string, window: number, max: number): Promise<LimiterCount> {
     const limit = this.#limitFor(window);
     const allowance = await limit.take(key);
     const { continueExceeding, exponentialBackoff } = this.#terms;
@@ -128,7 +128,7 @@ export class Limiter implements LimiterCounts {
     );
   }
 
-  async #ask(call: 'get' | 'refund', key: string, window: number): Promise<Count> {
+  async #ask(call: 'get' | 'refund', key: string, window: number): Promise<LimiterCount> {
     return window === 0 ? { current: 0, ttl: 0 } : this.#countOf(await this.#limitFor(window)[call](key), window);
   }
 
@@ -137,7 +137,7 @@ export class Limiter implements LimiterCounts {
   }
 
   /** The group's clock may be a little ahead, which must not add a second to `Retry-After`. */
-  #countOf({ used, resetAt }: Allowance, window: number): Count {
+  #countOf({ used, resetAt }: Allowance, window: number): LimiterCount {
     const left = Math.max(0, Math.floor(resetAt - environment(this.#source.system).now()));
     const isProlonged = this.#terms.exponentialBackoff === true && used > 1;
     return { current: used, ttl: isProlonged ? left : Math.min(left, window) };
@@ -145,7 +145,7 @@ export class Limiter implements LimiterCounts {
 }
 
 /** A limiter's terms as part of its name. */
-export function textOfTerms({ max, timeWindow, continueExceeding, exponentialBackoff }: Terms): string {
+export function textOfTerms({ max, timeWindow, continueExceeding, exponentialBackoff }: LimiterTerms): string {
   const shown = (term: unknown) => (typeof term === 'function' ? `f${digestOfText(String(term))}` : String(term));
   const penalty = continueExceeding ? ', continueExceeding' : exponentialBackoff ? ', exponentialBackoff' : '';
   return `${shown(max)} in ${shown(timeWindow)} ms${penalty}`;
@@ -156,7 +156,7 @@ export function shortened(text: string): string {
   return textOf(text.length <= partMax ? text : `${text.slice(0, partMax)} ${digestOfText(text)}`);
 }
 
-function answer(callback: CountCallback, count: Promise<Count>): void {
+function answer(callback: CountCallback, count: Promise<LimiterCount>): void {
   count.then(
     (value) => callback(null, value),
     (error: Error) => callback(error),

@@ -12,10 +12,10 @@ import type { Ref } from 'nact';
 import { environment } from '../../index.js';
 
 /** A call in a stack. */
-type Frame = readonly [file: string, line: number, column: number];
+type StackFrame = readonly [file: string, line: number, column: number];
 
 /** The calls that have led to a limiter, innermost first. */
-export type Origin = readonly Frame[];
+export type CallSite = readonly StackFrame[];
 
 /** The options that the stores of both packages take. */
 export const limiterOptionNames = ['name', 'exact', 'slack', 'maxKeys', 'durable', 'replica', 'whileWedged'];
@@ -28,7 +28,7 @@ const foreign = /^$|^node:|[\\/]node_modules[\\/]/;
 const digests = new Map<string, string>();
 
 /** The calls of the user's own code that have led to this function. */
-export function originOf(callee: (...args: never[]) => unknown): Origin {
+export function originOf(callee: (...args: never[]) => unknown): CallSite {
   // eslint-disable-next-line @typescript-eslint/unbound-method -- it is only put back
   const { prepareStackTrace, stackTraceLimit } = Error;
   const holder: { stack?: unknown } = {};
@@ -38,7 +38,7 @@ export function originOf(callee: (...args: never[]) => unknown): Origin {
     Error.captureStackTrace(holder, callee);
     const sites = Array.isArray(holder.stack) ? (holder.stack as NodeJS.CallSite[]) : [];
     return sites
-      .map((site): Frame => [site.getFileName() ?? '', site.getLineNumber() ?? 0, site.getColumnNumber() ?? 0])
+      .map((site): StackFrame => [site.getFileName() ?? '', site.getLineNumber() ?? 0, site.getColumnNumber() ?? 0])
       .filter(([file]) => !foreign.test(file));
   } catch {
     // `Error` is frozen. Twins then differ only by their order
@@ -51,7 +51,7 @@ export function originOf(callee: (...args: never[]) => unknown): Origin {
 
 /** The limiters without a name of one adapter in one system. */
 export class Unnamed {
-  readonly #byTerms = new Map<string, { count: number; readonly origins: Origin[] }>();
+  readonly #byTerms = new Map<string, { count: number; readonly origins: CallSite[] }>();
   /** How many limiters were added. */
   size = 0;
 
@@ -62,7 +62,7 @@ export class Unnamed {
   ) {}
 
   /** Adds a limiter. Ask for its name at its first use: by then the program has made its twins. */
-  add(terms: string, origin: Origin): () => string {
+  add(terms: string, origin: CallSite): () => string {
     const twins = this.#byTerms.get(terms) ?? { count: 0, origins: [] };
     this.#byTerms.set(terms, twins);
     this.size += 1;
@@ -70,7 +70,7 @@ export class Unnamed {
     if (at >= comparedMax) return () => `${terms} (number ${at + 1})`;
     twins.origins.push(origin);
     // a deploy may overwrite the files later
-    if (at > 0) for (const [file] of [...origin, ...(twins.origins[0] as Origin)]) digestOfFile(file);
+    if (at > 0) for (const [file] of [...origin, ...(twins.origins[0] as CallSite)]) digestOfFile(file);
     if (at === 1) {
       const message = `two limiters are '${terms}', so a deploy may begin their counts anew; ${this.remedy}`;
       environment(this.system).warn('twins', message);
@@ -91,24 +91,24 @@ export function digestOfText(text: string | Buffer): string {
 }
 
 /** Tells a twin from the others: by the calls that they do not all share, and by its order among those with the same. */
-function placeOf(at: number, twins: readonly Origin[]): string {
-  const origin = twins[at] as Origin;
-  const isShared = (frame: Frame) => twins.every((twin) => twin.some((other) => isSame(frame, other)));
-  const shared = (twins[0] as Origin).filter(isShared);
-  const pathOf = (twin: Origin) =>
+function placeOf(at: number, twins: readonly CallSite[]): string {
+  const origin = twins[at] as CallSite;
+  const isShared = (frame: StackFrame) => twins.every((twin) => twin.some((other) => isSame(frame, other)));
+  const shared = (twins[0] as CallSite).filter(isShared);
+  const pathOf = (twin: CallSite) =>
     twin
       .filter((frame, depth) => depth === 0 || !shared.some((other) => isSame(frame, other)))
       .map(([file, line, column]) => `${digestOfFile(file)}:${line}:${column}`)
       .join();
   const path = pathOf(origin);
-  const alike = [...twins.keys()].filter((other) => pathOf(twins[other] as Origin) === path);
+  const alike = [...twins.keys()].filter((other) => pathOf(twins[other] as CallSite) === path);
   const order = `${alike.indexOf(at) + 1} of ${alike.length}`;
   // a list that a loop walks may be in any of the files, and not in the call that the twins share
   const files = alike.length > 1 ? origin.map(([file]) => digestOfFile(file)).join() : '';
   return `${digestOfText(path + files)}, ${order}`;
 }
 
-function isSame(one: Frame, other: Frame): boolean {
+function isSame(one: StackFrame, other: StackFrame): boolean {
   return one[1] === other[1] && one[2] === other[2] && one[0] === other[0];
 }
 

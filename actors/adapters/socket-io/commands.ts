@@ -2,14 +2,14 @@
 import type { BroadcastFlags, Room } from 'socket.io-adapter';
 
 /** The sockets that an operation is for. */
-export interface Target {
+export interface SocketSelection {
   readonly rooms: readonly Room[];
   readonly except: readonly Room[];
   readonly flags: BroadcastFlags;
 }
 
 /** A packet of Socket.IO. It has an id if it wants an acknowledgement. */
-export interface Packet {
+export interface SocketIoPacket {
   readonly type: number;
   readonly data: readonly unknown[];
   readonly id?: number;
@@ -19,27 +19,27 @@ export interface Packet {
 export const packetTypes = { event: 2, ack: 3 } as const;
 
 /** What a program can do with a namespace. */
-export type Operation =
-  | { readonly kind: 'broadcast' | 'broadcast-with-ack'; readonly packet: Packet }
+export type NamespaceOperation =
+  | { readonly kind: 'broadcast' | 'broadcast-with-ack'; readonly packet: SocketIoPacket }
   | { readonly kind: 'join' | 'leave'; readonly rooms: Room[] }
   | { readonly kind: 'disconnect'; readonly close: boolean }
   | { readonly kind: 'fetch' }
   | { readonly kind: 'emit' | 'emit-with-ack'; readonly args: readonly unknown[] };
 
 /** An operation on the sockets of one namespace. */
-export type Command = Operation & { readonly namespace: string; readonly target: Target };
+export type Command = NamespaceOperation & { readonly namespace: string; readonly target: SocketSelection };
 
 /** What servers ask each other for connection state recovery. `heir` and `owner` are ids of servers. */
-export type Errand =
+export type RecoveryRpc =
   | { readonly kind: 'claim'; readonly within: string; readonly pid: string; readonly offset: string }
   | { readonly kind: 'roll-call' }
   | { readonly kind: 'adopt' | 'back-up'; readonly heir: string; readonly owner: string }
   | { readonly kind: 'hand-over' | 'copy'; readonly owner: string };
 
-/** No namespace has this name. So a server of release 0.2.0 answers an errand with no results, and does nothing. */
+/** No namespace has this name. So a server of release 0.2.0 answers an RPC with no results, and does nothing. */
 export const noNamespace = { namespace: '' } as const;
 
-/** Tells an errand from a command. */
-export function isErrand(request: Command | Errand): request is Errand {
+/** Tells an RPC from a command. */
+export function isRecoveryRpc(request: Command | RecoveryRpc): request is RecoveryRpc {
   return (request as Command).namespace === noNamespace.namespace;
 }

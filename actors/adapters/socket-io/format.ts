@@ -10,20 +10,20 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Codec } from '../../index.js';
-import { type Command, type Errand, noNamespace, packetTypes } from './commands.js';
-import { bufferOf, pack, type Packed, unpack } from './values.js';
+import { type Command, type RecoveryRpc, noNamespace, packetTypes } from './commands.js';
+import { bufferOf, pack, type PackedJson, unpack } from './values.js';
 
 /** A list of values, exactly. */
-export type Exact = { readonly bytes: Uint8Array } | { readonly frames: Packed };
+export type Exact = { readonly bytes: Uint8Array } | { readonly frames: PackedJson };
 
 /** A packed command. `rest` is the command without its values. */
-export interface Parcel {
-  readonly command: Packed;
-  readonly exact?: { readonly rest: Packed; readonly values: Exact };
+export interface PackedCommand {
+  readonly command: PackedJson;
+  readonly exact?: { readonly rest: PackedJson; readonly values: Exact };
 }
 
 /** A packed result. */
-export type Result = { readonly result: Packed } | { readonly exact: Exact };
+export type PackedResult = { readonly result: PackedJson } | { readonly exact: Exact };
 
 /** Socket.IO's option `parser`. */
 export interface Parser {
@@ -62,7 +62,7 @@ export class Format {
   }
 
   /** Packs a command. Throws if its values cannot be sent. */
-  pack(command: Command): Parcel {
+  pack(command: Command): PackedCommand {
     const exactly = this.isExact && this.#valuesIn(command);
     if (!exactly) return { command: pack(command) };
     const exact = { rest: pack(withValues(command, [])), values: exactly };
@@ -71,19 +71,19 @@ export class Format {
   }
 
   /** Unpacks a command. Values that another parser than this server's has written come as JSON. */
-  unpack({ command, exact }: Parcel): Command | Errand {
+  unpack({ command, exact }: PackedCommand): Command | RecoveryRpc {
     const values = exact && attempt(() => this.#valuesOf(exact.values));
-    return values ? withValues(unpack(exact.rest) as Command, values) : (unpack(command) as Command | Errand);
+    return values ? withValues(unpack(exact.rest) as Command, values) : (unpack(command) as Command | RecoveryRpc);
   }
 
   /** Packs a result, `isExact` if the asker has a custom parser. Throws if it cannot be sent. */
-  packResult(value: unknown, isExact: boolean): Result {
+  packResult(value: unknown, isExact: boolean): PackedResult {
     const exact = isExact && this.#exactly([value], ackHead);
     return exact ? { exact } : { result: pack(value) };
   }
 
   /** Unpacks a result. Throws if another parser than this server's has written it. */
-  unpackResult(result: Result): unknown {
+  unpackResult(result: PackedResult): unknown {
     return 'exact' in result ? this.#valuesOf(result.exact)[0] : unpack(result.result);
   }
 
@@ -101,7 +101,7 @@ export class Format {
     return attempt(() => ({ bytes: this.#codec.encode(data) })) ?? this.#framed(data, head);
   }
 
-  #framed(data: readonly unknown[], head: object): { readonly frames: Packed } | undefined {
+  #framed(data: readonly unknown[], head: object): { readonly frames: PackedJson } | undefined {
     const parser = this.#parser;
     return parser && attempt(() => ({ frames: pack(new parser.Encoder().encode({ ...head, data })) }));
   }

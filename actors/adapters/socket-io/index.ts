@@ -8,7 +8,7 @@ import type { Ref } from 'nact';
 import type { Adapter } from 'socket.io-adapter';
 import { type GroupsOptions, InvalidOption } from '../../index.js';
 import { checkOptions, type Lease, openOn } from '../node.js';
-import { Link, type Server } from './link.js';
+import { ServerLink, type SocketIoServer } from './link.js';
 import { type Namespace, NamespaceAdapter } from './namespace.js';
 import { Servers } from './servers.js';
 
@@ -71,17 +71,17 @@ export function createAdapter(where: Ref<never> | GroupsOptions, options: Adapte
   if (!Number.isSafeInteger(maxBytes) || maxBytes < 1) {
     throw new InvalidOption(`maxBytes must be a whole number of bytes from 1, not ${inspect(maxBytes)}`);
   }
-  const opened = new Map<Server, { readonly link: Link; readonly lease: Lease<Servers> }>();
+  const opened = new Map<SocketIoServer, { readonly link: ServerLink; readonly lease: Lease<Servers> }>();
   const join = () => openOn(where, (system) => Servers.open(system, name));
   /** The lease that `ready` has taken for the first server. */
   let reserved: Lease<Servers> | undefined;
   let latest: Servers | undefined;
 
-  function linkOf(server: Server): Link {
+  function linkOf(server: SocketIoServer): ServerLink {
     const known = opened.get(server);
     if (known) return known.link;
     const lease = reserved ?? join();
-    const link = new Link(lease.system, lease.opened, server, { timeout, maxBytes });
+    const link = new ServerLink(lease.system, lease.opened, server, { timeout, maxBytes });
     opened.set(server, { link, lease });
     [reserved, latest] = [undefined, lease.opened];
     return link;

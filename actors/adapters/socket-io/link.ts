@@ -3,14 +3,14 @@ import { randomBytes } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import type { Ref } from 'nact';
 import { environment } from '../../index.js';
-import { type Command, type Errand, isErrand, noNamespace } from './commands.js';
-import { Format, type Parcel, type Parser } from './format.js';
-import { Recovery } from './recovery/recovery.js';
-import type { Answer, Answering, Listener, Request, Servers } from './servers.js';
+import { type Command, type RecoveryRpc, isRecoveryRpc, noNamespace } from './commands.js';
+import { Format, type PackedCommand, type Parser } from './format.js';
+import { SessionRecovery } from './recovery/recovery.js';
+import type { ServerAnswer, Answering, LocalServer, ServerRequest, Servers } from './servers.js';
 import { pack } from './values.js';
 
 /** The parts of Socket.IO's server that an adapter uses. */
-export interface Server {
+export interface SocketIoServer {
   readonly opts: {
     readonly parser?: Parser;
     readonly connectionStateRecovery?: { readonly maxDisconnectionDuration: number };
@@ -20,30 +20,30 @@ export interface Server {
 }
 
 /** The options of an adapter, with their defaults. */
-export interface Settings {
+export interface AdapterSettings {
   readonly timeout: number;
   readonly maxBytes: number;
 }
 
 /** The adapter of a namespace. `position` is the command's place in the journal, if it has one. */
-export interface Obeying {
+export interface ForceOrders {
   obey(command: Command, answering: Answering, position: number | undefined): void;
 }
 
 /** One server among the others. */
-export class Link implements Listener {
+export class ServerLink implements LocalServer {
   /** The adapters of the server, by namespace. */
-  readonly adapters = new Map<string, Obeying>();
+  readonly adapters = new Map<string, ForceOrders>();
   readonly servers: Servers;
   readonly timeout: number;
   /** Undefined without `connectionStateRecovery`. */
-  readonly recovery: Recovery | undefined;
+  readonly recovery: SessionRecovery | undefined;
   readonly #id = randomBytes(6).toString('base64url');
   readonly #format: Format;
   #sent = 0;
   #closing: Promise<void> | undefined;
 
-  constructor(system: Ref<never>, servers: Servers, { opts }: Server, { timeout, maxBytes }: Settings) {
+  constructor(system: Ref<never>, servers: Servers, { opts }: SocketIoServer, { timeout, maxBytes }: AdapterSettings) {
     const { codec, messageBytesMax } = environment(system);
     // the defaults of Engine.IO
     const { parser, connectionStateRecovery, pingInterval = 25_000, pingTimeout = 20_000 } = opts;
@@ -51,7 +51,7 @@ export class Link implements Listener {
     this.timeout = timeout;
     this.#format = new Format(parser, codec, messageBytesMax);
     this.recovery = connectionStateRecovery
-      ? new Recovery(this.#id, this.#format, (errand, take) => this.#run(errand, take), {
+      ? new SessionRecovery(this.#id, this.#format, (rpc, take) => this.#run(rpc, take), {
           maxBytes,
           awayMillis: connectionStateRecovery.maxDisconnectionDuration,
           unnoticedMillis: pingInterval + pingTimeout + timeout,
@@ -73,7 +73,7 @@ export class Link implements Listener {
   tell(command: Command): { readonly position?: number | undefined; readonly sent?: Promise<void> } {
     const { local } = command.target.flags;
     if (local && !this.recovery) return {};
-    let request: Request;
+    let request: ServerRequest;
     try {
       request = this.#requestOf(this.#format.pack(command), false);
     } catch (error) {
@@ -93,10 +93,10 @@ export class Link implements Listener {
     await this.#gather(this.#requestOf(this.#format.pack(command), this.#format.isExact), timeout, take);
   }
 
-  obey(request: Request, { give, count }: Answering<Answer>): void {
+  obey(request: ServerRequest, { give, count }: Answering<ServerAnswer>): void {
     const answering = { give: (result: unknown) => give(this.#answerOf(result, request.isExact)), count };
     const command = this.#format.unpack(request);
-    if (isErrand(command)) return this.recovery ? this.recovery.serve(command, answering) : count(0);
+    if (isRecoveryRpc(command)) return this.recovery ? this.recovery.serve(command, answering) : count(0);
     const position = this.recovery?.record(command, request);
     const adapter = this.adapters.get(command.namespace);
     // a dynamic namespace exists only where a client has entered it
@@ -116,19 +116,19 @@ export class Link implements Listener {
     await closed;
   }
 
-  #run(errand: Errand, take: (result: unknown) => void): Promise<void> {
-    return this.#gather(this.#requestOf({ command: pack({ ...errand, ...noNamespace }) }, false), this.timeout, take);
+  #run(rpc: RecoveryRpc, take: (result: unknown) => void): Promise<void> {
+    return this.#gather(this.#requestOf({ command: pack({ ...rpc, ...noNamespace }) }, false), this.timeout, take);
   }
 
-  #gather(request: Request, timeout: number, take: (result: unknown) => void): Promise<void> {
+  #gather(request: ServerRequest, timeout: number, take: (result: unknown) => void): Promise<void> {
     return this.servers.gather(this, request, timeout, (result) => take(this.#format.unpackResult(result)));
   }
 
-  #requestOf(parcel: Parcel, isExact: boolean): Request {
+  #requestOf(parcel: PackedCommand, isExact: boolean): ServerRequest {
     return { ...parcel, stamp: { origin: this.#id, number: ++this.#sent }, isExact };
   }
 
-  #answerOf(result: unknown, isExact: boolean): Answer {
+  #answerOf(result: unknown, isExact: boolean): ServerAnswer {
     try {
       return this.#format.packResult(result, isExact);
     } catch (error) {

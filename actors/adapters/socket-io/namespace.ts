@@ -3,15 +3,15 @@
  * and goes to the other servers as a command. Rooms stay with the server that has the socket.
  */
 import { Adapter, type BroadcastOptions, type Room, type Session } from 'socket.io-adapter';
-import type { Command, Operation, Packet } from './commands.js';
-import type { Link, Server } from './link.js';
+import type { Command, NamespaceOperation, SocketIoPacket } from './commands.js';
+import type { ServerLink, SocketIoServer } from './link.js';
 import type { Socket } from './recovery/recovery.js';
 import type { Answering } from './servers.js';
 
 /** The parts of Socket.IO's namespace that an adapter uses. */
 export interface Namespace {
   readonly name: string;
-  readonly server: Server;
+  readonly server: SocketIoServer;
   readonly sockets: ReadonlyMap<string, Socket & { readonly acks: Map<unknown, unknown> }>;
   use(middleware: (socket: unknown, next: (error?: unknown) => void) => void): unknown;
   _onServerSideEmit(args: readonly unknown[]): void;
@@ -36,12 +36,12 @@ const everybody: BroadcastOptions = { rooms: new Set() };
 /** An adapter that reaches the sockets of all servers. */
 export class NamespaceAdapter extends Adapter {
   declare readonly nsp: Namespace;
-  readonly #link: Link;
+  readonly #link: ServerLink;
   /** The sockets whose connection recovery has been told of. */
   readonly #connected = new WeakSet<Socket>();
   #isFailing = false;
 
-  constructor(namespace: Namespace, link: Link) {
+  constructor(namespace: Namespace, link: ServerLink) {
     super(namespace);
     this.#link = link;
     namespace.use((_socket, next) => {
@@ -95,7 +95,7 @@ export class NamespaceAdapter extends Adapter {
     return (await this.#link.recovery?.restore(this.nsp.name, pid, offset)) as Session;
   }
 
-  override broadcast(packet: Packet, options: BroadcastOptions): void {
+  override broadcast(packet: SocketIoPacket, options: BroadcastOptions): void {
     this.#broadcast(packet, options, this.#tell({ kind: 'broadcast', packet }, options));
   }
 
@@ -120,7 +120,7 @@ export class NamespaceAdapter extends Adapter {
    * and reports its own timeout.
    */
   override broadcastWithAck(
-    packet: Packet,
+    packet: SocketIoPacket,
     options: BroadcastOptions,
     count: (clients: number) => void,
     ack: (response: unknown) => void,
@@ -184,7 +184,7 @@ export class NamespaceAdapter extends Adapter {
   }
 
   /** Broadcasts to local clients. An event with a position in the journal gets its offset. */
-  #broadcast(packet: Packet, options: BroadcastOptions, position: number | undefined): void {
+  #broadcast(packet: SocketIoPacket, options: BroadcastOptions, position: number | undefined): void {
     const { recovery } = this.#link;
     if (!recovery || position === undefined) return super.broadcast(packet, options);
     const now = performance.now();
@@ -193,7 +193,7 @@ export class NamespaceAdapter extends Adapter {
   }
 
   /** Broadcasts to local clients, and forgets those that have not acknowledged when the asker stops waiting. */
-  #askClients(packet: Packet, options: BroadcastOptions, { give, count }: Answering): void {
+  #askClients(packet: SocketIoPacket, options: BroadcastOptions, { give, count }: Answering): void {
     let missing = 0;
     const forget = (): void => {
       if (missing > 0) for (const { acks } of this.nsp.sockets.values()) acks.delete(packet.id);
@@ -206,7 +206,7 @@ export class NamespaceAdapter extends Adapter {
     if (missing > 0) setTimeout(forget, options.flags?.timeout ?? this.#link.timeout).unref();
   }
 
-  #commandOf(operation: Operation, { rooms, except, flags = {} }: BroadcastOptions): Command {
+  #commandOf(operation: NamespaceOperation, { rooms, except, flags = {} }: BroadcastOptions): Command {
     return {
       ...operation,
       namespace: this.nsp.name,
@@ -214,7 +214,7 @@ export class NamespaceAdapter extends Adapter {
     };
   }
 
-  #gather(operation: Operation, options: BroadcastOptions, take: (result: unknown) => void): Promise<void> {
+  #gather(operation: NamespaceOperation, options: BroadcastOptions, take: (result: unknown) => void): Promise<void> {
     return this.#link.gather(this.#commandOf(operation, options), take);
   }
 
@@ -222,7 +222,7 @@ export class NamespaceAdapter extends Adapter {
    * Returns the command's position in the journal. The caller cannot learn of a failure. So a listener for `error` gets
    * it, or else the first of a series is printed.
    */
-  #tell(operation: Operation, options: BroadcastOptions): number | undefined {
+  #tell(operation: NamespaceOperation, options: BroadcastOptions): number | undefined {
     const { position, sent } = this.#link.tell(this.#commandOf(operation, options));
     sent?.then(
       () => (this.#isFailing = false),

@@ -23,17 +23,17 @@ import {
   type View,
   views,
 } from '../../index.js';
-import { nothing, owned, type Parcel, type Result } from './format.js';
+import { nothing, owned, type PackedCommand, type PackedResult } from './format.js';
 
 /** The name of a command, equal at all servers. The commands of one origin arrive with rising numbers. */
-export interface Stamp {
+export interface CommandId {
   readonly origin: string;
   readonly number: number;
 }
 
 /** A command on its way. `isExact` asks for exact results. */
-export interface Request extends Parcel {
-  readonly stamp: Stamp;
+export interface ServerRequest extends PackedCommand {
+  readonly stamp: CommandId;
   readonly isExact: boolean;
 }
 
@@ -46,27 +46,27 @@ export interface Answering<T = unknown> {
 }
 
 /** A result, or the reason why a server could not send it. */
-export type Answer = Result | { readonly fault: string };
+export type ServerAnswer = PackedResult | { readonly fault: string };
 
 /** A server of this node. */
-export interface Listener {
+export interface LocalServer {
   /** Gets the commands of all other servers. */
-  obey(request: Request, answering: Answering<Answer>): void;
+  obey(request: ServerRequest, answering: Answering<ServerAnswer>): void;
   /** Learns that the node was out of the group, and may have missed commands. */
   noteGap(): void;
 }
 
 /** Release 0.2.0 sends only `command` and `question`, and reads no more. */
-interface Message extends Parcel, Partial<Pick<Request, 'stamp' | 'isExact'>> {
+interface ServerMessage extends PackedCommand, Partial<Pick<ServerRequest, 'stamp' | 'isExact'>> {
   /** The number of the question at its sender; 0 if the sender wants no results. */
   readonly question: number;
   /** The number of servers on the sender's node. */
   readonly servers?: number;
 }
 
-type Letter = { readonly question: number } & Answer;
+type ServerEnvelope = { readonly question: number } & ServerAnswer;
 
-const unheard: Answering<Answer> = { give: () => undefined, count: () => undefined };
+const unheard: Answering<ServerAnswer> = { give: () => undefined, count: () => undefined };
 
 /** A program need not answer. If a server closes, the askers of older questions than these get their timeout. */
 const unansweredMax = 256;
@@ -77,11 +77,11 @@ const members = new WeakMap<object, Map<string, Servers>>();
 /** A node's link to all servers. */
 export class Servers {
   readonly #ready: Promise<void>;
-  readonly #group: GroupRef<Message, null, number>;
+  readonly #group: GroupRef<ServerMessage, null, number>;
   readonly #forget: () => void;
   /** The servers of this node, each with the questions that it has not answered. */
-  readonly #listeners = new Map<Listener, Set<Answering<Answer>>>();
-  readonly #questions = new Map<number, (answer: Answer, from: string) => void>();
+  readonly #listeners = new Map<LocalServer, Set<Answering<ServerAnswer>>>();
+  readonly #questions = new Map<number, (answer: ServerAnswer, from: string) => void>();
   /** For each member of the view: its servers, and how many messages without a stamp it has sent in this view. */
   #rows = new Map<string, { servers: number; unstamped: number }>();
   #view: View | undefined;
@@ -101,7 +101,7 @@ export class Servers {
 
   private constructor(parent: Ref<never>, name: string, forget: () => void) {
     this.#forget = forget;
-    const take = (state: null, message: Message, ctx: Context<Message, number>): null => {
+    const take = (state: null, message: ServerMessage, ctx: Context<ServerMessage, number>): null => {
       if (ctx.from.id === ctx.me.id) ctx.reply(0);
       else this.#take(message, ctx);
       return state;
@@ -110,8 +110,10 @@ export class Servers {
       initialState: null,
       order: 'causal',
       onView: (_state, view) => this.#takeView(view),
-      onDirect: (_state, letter, { from }) =>
-        queueMicrotask(() => this.#questions.get((letter as Letter).question)?.(letter as Letter, from.id)),
+      onDirect: (_state, p2pMessage, { from }) =>
+        queueMicrotask(() =>
+          this.#questions.get((p2pMessage as ServerEnvelope).question)?.(p2pMessage as ServerEnvelope, from.id),
+        ),
     });
     this.#ready = new Promise((resolve, reject) => {
       const complete = (): void => {
@@ -142,19 +144,24 @@ export class Servers {
   }
 
   /** Adds a server of this node. */
-  add(listener: Listener): void {
+  add(listener: LocalServer): void {
     this.#listeners.set(listener, new Set());
     if (this.isReady) this.#announce();
   }
 
   /** Sends a command to the other servers. Rejects if it could not be sent. */
-  async tell(from: Listener, request: Request): Promise<void> {
+  async tell(from: LocalServer, request: ServerRequest): Promise<void> {
     for (const sibling of this.#siblingsOf(from)) this.#pass(sibling, owned(request), unheard);
     await multicast(this.#group, { ...request, question: 0 }).accepted;
   }
 
   /** Sends a command, and passes each result to `take`. Resolves when all are there, and rejects after `timeout`. */
-  gather(from: Listener, request: Request, timeout: number, take: (result: Result) => void): Promise<void> {
+  gather(
+    from: LocalServer,
+    request: ServerRequest,
+    timeout: number,
+    take: (result: PackedResult) => void,
+  ): Promise<void> {
     const question = ++this.#asked;
     const siblings = this.#siblingsOf(from);
     const received = new Map<string, number>();
@@ -200,7 +207,7 @@ export class Servers {
   }
 
   /** Ends one use, and that of its server. The last one leaves the group. */
-  async close(listener?: Listener): Promise<void> {
+  async close(listener?: LocalServer): Promise<void> {
     if (listener) {
       // the member may stay for other servers, so no view tells the askers
       for (const { count } of this.#listeners.get(listener) ?? []) count(0);
@@ -211,15 +218,15 @@ export class Servers {
     await leave(this.#group);
   }
 
-  #siblingsOf(listener: Listener): Listener[] {
+  #siblingsOf(listener: LocalServer): LocalServer[] {
     return [...this.#listeners.keys()].filter((other) => other !== listener);
   }
 
-  #pass(listener: Listener, request: Request, answering: Answering<Answer>): void {
+  #pass(listener: LocalServer, request: ServerRequest, answering: Answering<ServerAnswer>): void {
     if (answering === unheard) return queueMicrotask(() => listener.obey(request, unheard));
     const open = this.#listeners.get(listener);
     let isCounted = false;
-    const once: Answering<Answer> = {
+    const once: Answering<ServerAnswer> = {
       give: answering.give,
       count(results) {
         open?.delete(once);
@@ -231,7 +238,7 @@ export class Servers {
     queueMicrotask(() => listener.obey(request, once));
   }
 
-  #take({ question, servers, ...message }: Message, ctx: Context<Message, number>): void {
+  #take({ question, servers, ...message }: ServerMessage, ctx: Context<ServerMessage, number>): void {
     const row = this.#rows.get(ctx.from.id) ?? { servers: 1, unstamped: 0 };
     if (servers !== undefined) return void (row.servers = servers);
     if (this.#listeners.size === 0) return ctx.reply(0);
@@ -270,7 +277,7 @@ export class Servers {
 }
 
 /** Makes one count of those of several servers. */
-function summing(servers: number, { give, count }: Answering<Answer>): Answering<Answer> {
+function summing(servers: number, { give, count }: Answering<ServerAnswer>): Answering<ServerAnswer> {
   let [missing, sum] = [servers, 0];
   return {
     give,
@@ -281,10 +288,10 @@ function summing(servers: number, { give, count }: Answering<Answer>): Answering
   };
 }
 
-function give(to: Ref<unknown>, letter: Letter): void {
+function give(to: Ref<unknown>, p2pMessage: ServerEnvelope): void {
   try {
-    dispatch(to, letter);
+    dispatch(to, p2pMessage);
   } catch (error) {
-    dispatch(to, { question: letter.question, fault: String(error) } satisfies Letter);
+    dispatch(to, { question: p2pMessage.question, fault: String(error) } satisfies ServerEnvelope);
   }
 }

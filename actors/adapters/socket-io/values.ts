@@ -5,14 +5,14 @@
 import { randomUUID } from 'node:crypto';
 
 /** A value as a message of a group. In the JSON, `mark` and an index stand for each of the binaries. */
-export interface Packed {
+export interface PackedJson {
   readonly json: string;
   readonly mark: string;
   readonly binaries: readonly Uint8Array[];
 }
 
 /** Packs a value. Throws what `JSON.stringify` throws. */
-export function pack(value: unknown): Packed {
+export function pack(value: unknown): PackedJson {
   const binaries: Uint8Array[] = [];
   let mark = '';
   const marked = (item: unknown): unknown => {
@@ -31,7 +31,7 @@ export function pack(value: unknown): Packed {
 }
 
 /** Unpacks a value. Binary data arrives as Buffers. */
-export function unpack({ json, mark, binaries }: Packed): unknown {
+export function unpack({ json, mark, binaries }: PackedJson): unknown {
   const revive = (_key: string, item: unknown): unknown => {
     const bytes = typeof item === 'string' && item.startsWith(mark) && binaries[Number(item.slice(mark.length))];
     return bytes ? bufferOf(bytes) : item;

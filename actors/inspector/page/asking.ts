@@ -36,7 +36,7 @@ export function findToken(): void {
 }
 
 /** Asks for an action in one group. Rejects with words for the user. */
-export type Ask = <A extends PageAction>(
+export type PageAsk = <A extends PageAction>(
   action: A,
   args: PageRequests[A]['args'],
 ) => Promise<PageRequests[A]['answer']>;
@@ -44,7 +44,7 @@ export type Ask = <A extends PageAction>(
 const noAnswer = 'The inspector does not answer. If you asked for a change, it may have been made: look first.';
 
 /** The way to a group through a node of the inspector's process. */
-export function askerOf(node: string | null, group: string | null): Ask {
+export function askerOf(node: string | null, group: string | null): PageAsk {
   return async (action, args) => {
     const { status, text } = await post(JSON.stringify({ node, group, action, args })).catch((cause: unknown) => {
       throw new Error(noAnswer, { cause });

@@ -1,5 +1,5 @@
 /** The surface on which the diagram is painted. */
-import type { Point } from './layout.js';
+import type { DiagramPoint } from './layout.js';
 
 /** The dimensions of the drawing. */
 export interface Canvas {
@@ -10,7 +10,7 @@ export interface Canvas {
   readonly height: number;
   readonly length: number;
   readonly breadth: number;
-  readonly place: (point: Point) => { readonly x: number; readonly y: number };
+  readonly place: (point: DiagramPoint) => { readonly x: number; readonly y: number };
 }
 
 /** Rounds to a tenth of a pixel. */
@@ -27,7 +27,7 @@ export function along(canvas: Canvas, v: number, { from, to }: { from: number; t
 }
 
 /** The path through these points. */
-export function line({ place }: Canvas, points: readonly Point[]): string {
+export function line({ place }: Canvas, points: readonly DiagramPoint[]): string {
   return points
     .map((point, i) => {
       const { x, y } = place(point);

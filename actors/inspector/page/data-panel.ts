@@ -3,7 +3,7 @@
  * search and a line in its log, and a list that moves cannot be read.
  */
 import type { PageRequests } from '../data-format.js';
-import type { Snapshot } from '../format.js';
+import type { DomainSnapshot } from '../format.js';
 import { askerOf, findToken, TokenNeeded, useToken } from './asking.js';
 import type { DataView, Panel } from './data-parts.js';
 import { byId, el, fill, setText } from './dom.js';
@@ -13,7 +13,7 @@ import { QueueView } from './queue-view.js';
 import { cutTo } from './spelling.js';
 
 /** Characters of a failure's text, which may quote a key of any length. */
-const failureLettersMax = 1000;
+const failureCharsMax = 1000;
 
 const kinds = [
   { prefix: 'tools.jobs.', word: 'Queue', View: QueueView },
@@ -69,7 +69,7 @@ export class DataPanel {
   }
 
   /** Follows the tools of the domain, and the node from which the page looks. */
-  follow({ domain, self, groups, groupsOmitted }: Snapshot): void {
+  follow({ domain, self, groups, groupsOmitted }: DomainSnapshot): void {
     const names = groups.map(({ name }) => name).filter(hasContents);
     const known = JSON.stringify([self, names, groupsOmitted]);
     if (known === this.#known) return;
@@ -151,7 +151,7 @@ export class DataPanel {
   }
 
   #fail(error: unknown): void {
-    const text = cutTo(error instanceof Error ? error.message : String(error), failureLettersMax);
+    const text = cutTo(error instanceof Error ? error.message : String(error), failureCharsMax);
     if (!(error instanceof TokenNeeded)) return this.#say('bad', text.charAt(0).toUpperCase() + text.slice(1));
     this.#showTools(null, text);
     void this.#choose(this.#group);

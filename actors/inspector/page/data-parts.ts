@@ -1,17 +1,17 @@
 /** What the views of maps, queues and locks are made of. */
 import type { ShownValue } from '../data-format.js';
-import type { Ask } from './asking.js';
-import { type Attributes, button, byId, el, fill } from './dom.js';
+import type { PageAsk } from './asking.js';
+import { type DomAttributes, button, byId, el, fill } from './dom.js';
 import { counted, cutTo, indented } from './spelling.js';
 
 /** Rows in one page of a list. */
 export const pageRows = 50;
 /** Characters of a reason or a stack on the page. */
-const textLettersMax = 100_000;
+const textCharsMax = 100_000;
 
 /** What a view needs of its panel. */
 export interface Panel {
-  readonly ask: Ask;
+  readonly ask: PageAsk;
   readonly canChange: boolean;
   /** Does the work of a click, and shows its failure. */
   readonly run: (work: () => Promise<void>) => void;
@@ -37,7 +37,7 @@ export function latestOnly(): <T>(read: Promise<T>, show: (answer: T) => void) =
 }
 
 /** A form that sends nothing by itself. */
-export function form(attributes: Attributes, submit: () => void, ...children: readonly Node[]): HTMLFormElement {
+export function form(attributes: DomAttributes, submit: () => void, ...children: readonly Node[]): HTMLFormElement {
   const made = el('form', attributes, ...children);
   made.addEventListener('submit', (event) => {
     event.preventDefault();
@@ -87,7 +87,7 @@ export function staleness(isCurrent: boolean): HTMLElement[] {
 
 /** A text of many lines below its title. */
 export function textBlock(title: string, text: string): HTMLElement {
-  return block(title, cutTo(text, textLettersMax));
+  return block(title, cutTo(text, textCharsMax));
 }
 
 /** A value below its title. The user can save the whole of one that is cut. */
@@ -116,7 +116,7 @@ function block(title: string, text: string, ...more: readonly Node[]): HTMLEleme
 }
 
 /** A row of a {@link Browser}. */
-export interface Row {
+export interface BrowserRow {
   readonly id: string;
   readonly label: string;
   readonly note?: string;
@@ -130,7 +130,7 @@ export class Browser {
   readonly #list: HTMLElement;
   readonly #pager = el('div', { class: 'tools' });
   readonly #detail = el('div', { class: 'card', tabindex: -1, role: 'region', 'aria-label': 'Details', hidden: true });
-  #rows: readonly Row[] = [];
+  #rows: readonly BrowserRow[] = [];
 
   constructor(name: string, choose: (id: string) => void) {
     this.#list = el('ul', { class: 'list rows', tabindex: -1, 'aria-label': name });
@@ -147,7 +147,12 @@ export class Browser {
   }
 
   /** Shows a page that has `offset` rows before it. `turn` has a function for each page that lies beside it. */
-  showRows(rows: readonly Row[], offset: number, ifEmpty: string, turn: Record<string, (() => void) | null>): void {
+  showRows(
+    rows: readonly BrowserRow[],
+    offset: number,
+    ifEmpty: string,
+    turn: Record<string, (() => void) | null>,
+  ): void {
     if (rows[0]?.id !== this.#rows[0]?.id) this.#list.scrollTop = 0;
     this.#rows = rows;
     this.#draw();

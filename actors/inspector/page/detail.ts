@@ -3,11 +3,19 @@
  * order.
  */
 import { el } from './dom.js';
-import { beganAt, type History, isSettled, lacking, type Multicast, nameOf, viewOfMulticast } from './history.js';
+import {
+  beganAt,
+  type PageHistory,
+  isSettled,
+  lacking,
+  type DrawnMulticast,
+  nameOf,
+  viewOfMulticast,
+} from './history.js';
 import { spellTime } from './layout.js';
 
 /** The details as an element. `isTrace` is true for traces, which have the deliveries of all processes. */
-export function detailOf(history: History, multicast: Multicast, isTrace: boolean): HTMLElement {
+export function detailOf(history: PageHistory, multicast: DrawnMulticast, isTrace: boolean): HTMLElement {
   const { id, order, uniform, view, failed } = multicast;
   const strength = `${uniform ? 'uniform ' : ''}${order === '' ? 'multicast' : order}`;
   const where = view === null ? 'not sent in a view yet' : `sent in view ${view}`;
@@ -26,7 +34,7 @@ export function detailOf(history: History, multicast: Multicast, isTrace: boolea
 }
 
 /** Its position in the total order, if any process reported one. */
-function placeOf({ delivered, order }: Multicast): string {
+function placeOf({ delivered, order }: DrawnMulticast): string {
   const positions = new Set([...delivered.values()].flatMap(({ position }) => (position === null ? [] : [position])));
   if (positions.size === 0)
     return order === 'total' || order === 'barrier' ? 'Its position in the order is not known here.' : '';
@@ -34,7 +42,7 @@ function placeOf({ delivered, order }: Multicast): string {
   return `Members delivered it at different positions: ${[...positions].join(', ')}.`;
 }
 
-function stateOf(history: History, multicast: Multicast): string {
+function stateOf(history: PageHistory, multicast: DrawnMulticast): string {
   if (multicast.failed !== null) return `Never sent: ${multicast.failed}.`;
   if (multicast.stable !== null) {
     return `Stable ${spellTime(multicast.stable - beganAt(multicast))} after it was sent: all members have it.`;
@@ -46,7 +54,7 @@ function stateOf(history: History, multicast: Multicast): string {
     : 'Not stable: some members may not have it yet.';
 }
 
-function tableOf(history: History, multicast: Multicast, isTrace: boolean): HTMLElement {
+function tableOf(history: PageHistory, multicast: DrawnMulticast, isTrace: boolean): HTMLElement {
   const { sender, delivered, received } = multicast;
   const view = viewOfMulticast(history, multicast);
   const ids = [...new Set([...(view?.members ?? [sender]), ...delivered.keys(), ...received.keys()])];

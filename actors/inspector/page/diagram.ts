@@ -4,10 +4,18 @@
  */
 import { shortened } from '../../../lib/ids.js';
 import { along, type Canvas, line, round } from './canvas.js';
-import { type Attributes, svg } from './dom.js';
-import { beganAt, type History, type Multicast, nameOf } from './history.js';
-import { type Arrows, type Diagram, type Found, layOut, type Lane, type Point, processesIn } from './layout.js';
-import { paintApart, paintJunction } from './side-shapes.js';
+import { type DomAttributes, svg } from './dom.js';
+import { beganAt, type PageHistory, type DrawnMulticast, nameOf } from './history.js';
+import {
+  type Arrows,
+  type Diagram,
+  type DrawnFinding,
+  layOut,
+  type Lane,
+  type DiagramPoint,
+  processesIn,
+} from './layout.js';
+import { paintApart, paintJunction } from './component-shapes.js';
 
 /** Number of colours for senders. */
 const coloursMax = 8;
@@ -21,7 +29,7 @@ const margins = {
   down: { start: 66, end: 12, before: 34, after: 14 },
 } as const;
 /** Most letters of a name. */
-const lettersMax = 12;
+const charsMax = 12;
 /** Length of the time axis if time runs down, in pixels. */
 const downLength = 560;
 /** Least distance between two multicasts, in pixels: closer arrows could not be told apart. */
@@ -31,18 +39,18 @@ const nameSize = { letter: 8, slanted: 18 } as const;
 
 /** The contents of the diagram. */
 export interface Picture {
-  readonly history: History;
+  readonly history: PageHistory;
   readonly group: string;
   readonly from: number;
   readonly to: number;
   /** The time from which the labels count; null counts back from the present. */
   readonly origin: number | null;
-  readonly chosen: Multicast | null;
-  readonly found: readonly Found[];
+  readonly chosen: DrawnMulticast | null;
+  readonly found: readonly DrawnFinding[];
 }
 
 /** Called when the user chooses a multicast, or none. */
-export type Choose = (multicast: Multicast | null) => void;
+export type Choose = (multicast: DrawnMulticast | null) => void;
 
 /** The diagram in the page. */
 export class DiagramView {
@@ -97,7 +105,7 @@ export class DiagramView {
   }
 
   /** The multicast that a key chooses; undefined if the key has another meaning. */
-  #next(key: string): Multicast | null | undefined {
+  #next(key: string): DrawnMulticast | null | undefined {
     const all = this.#diagram?.arrows.map(({ multicast }) => multicast) ?? [];
     const chosen = this.#picture?.chosen ?? null;
     const at = chosen === null ? -1 : all.findIndex(({ id }) => id === chosen.id);
@@ -121,7 +129,7 @@ export class DiagramView {
   }
 
   /** The multicast nearest in time by the next sender that has any. */
-  #beside(chosen: Multicast | null, step: 1 | -1): Multicast | null {
+  #beside(chosen: DrawnMulticast | null, step: 1 | -1): DrawnMulticast | null {
     if (chosen === null || !this.#diagram) return null;
     const { lanes, arrows } = this.#diagram;
     const from = lanes.findIndex(({ process }) => process === chosen.sender);
@@ -142,15 +150,16 @@ function canvasFor(width: number, names: readonly string[]): Canvas {
   const length = isDown ? downLength : width - start - end;
   const gap = Math.max(laneGap.least, Math.min(laneGap.most, laneGap.together / lanes));
   const breadth = isDown ? width - start - end : Math.max(2, lanes) * gap;
-  const letters = Math.min(lettersMax, Math.max(0, ...names.map((name) => name.length)));
-  const isSlanted = isDown && letters * nameSize.letter > breadth / lanes;
-  const before = isSlanted ? least + letters * nameSize.letter * Math.SQRT1_2 : least;
+  const chars = Math.min(charsMax, Math.max(0, ...names.map((name) => name.length)));
+  const isSlanted = isDown && chars * nameSize.letter > breadth / lanes;
+  const before = isSlanted ? least + chars * nameSize.letter * Math.SQRT1_2 : least;
   const height = isDown ? before + length + after : before + breadth + after;
-  const place = ({ u, v }: Point) => (isDown ? { x: start + v, y: before + u } : { x: start + u, y: before + v });
+  const place = ({ u, v }: DiagramPoint) =>
+    isDown ? { x: start + v, y: before + u } : { x: start + u, y: before + v };
   return { isDown, isSlanted, width, height, length, breadth, place };
 }
 
-function paint(diagram: Diagram, canvas: Canvas, chosen: Multicast | null): SVGSVGElement {
+function paint(diagram: Diagram, canvas: Canvas, chosen: DrawnMulticast | null): SVGSVGElement {
   const { width, height } = canvas;
   const classes = chosen === null ? 'diagram' : 'diagram dimmed';
   return svg(
@@ -174,7 +183,7 @@ function paint(diagram: Diagram, canvas: Canvas, chosen: Multicast | null): SVGS
 }
 
 /** The area of the time axis. Lines that begin earlier or end later are cut off there, with room for half a dot. */
-function shownTime({ isDown, width, height, length, place }: Canvas): Attributes {
+function shownTime({ isDown, width, height, length, place }: Canvas): DomAttributes {
   const { x, y } = place({ u: -5, v: 0 });
   return isDown ? { x: 0, y, width, height: length + 10 } : { x, y: 0, width: length + 10, height };
 }
@@ -203,7 +212,7 @@ function paintNames({ lanes }: Diagram, { isDown, isSlanted, breadth, place }: C
     const level = { x, y: y - 14, 'text-anchor': 'middle' };
     const slanted = { x, y: y - 8, 'text-anchor': 'end', transform: `rotate(45 ${round(x)} ${round(y - 8)})` };
     const at = isSlanted ? slanted : isDown ? level : { x: x - 14, y: y + 4.5, 'text-anchor': 'end' };
-    const text = shortened(name, lettersMax);
+    const text = shortened(name, charsMax);
     return [svg('text', { class: `lane-name ${colour(index)}`, ...at }, text, svg('title', {}, name))];
   });
 }
@@ -224,7 +233,11 @@ function shorten(text: string, most: number): string {
   return text.length <= most ? text : `${text.slice(0, most - 1)}…`;
 }
 
-function paintMulticast({ multicast, index, from, to }: Arrows, canvas: Canvas, chosen: Multicast | null): SVGElement {
+function paintMulticast(
+  { multicast, index, from, to }: Arrows,
+  canvas: Canvas,
+  chosen: DrawnMulticast | null,
+): SVGElement {
   const isChosen = chosen !== null && chosen.id === multicast.id;
   const group = svg('g', {
     class: `multicast ${colour(index)}${isChosen ? ' chosen' : ''}`,
@@ -251,7 +264,7 @@ function paintMulticast({ multicast, index, from, to }: Arrows, canvas: Canvas, 
 }
 
 /** A line with an arrowhead that ends just before the dot. */
-function arrow(canvas: Canvas, from: Point, to: Point): string {
+function arrow(canvas: Canvas, from: DiagramPoint, to: DiagramPoint): string {
   const [a, b] = [canvas.place(from), canvas.place(to)];
   const size = Math.hypot(b.x - a.x, b.y - a.y) || 1;
   const [dx, dy] = [(b.x - a.x) / size, (b.y - a.y) / size];
@@ -291,7 +304,12 @@ function paintBars({ bars }: Diagram, canvas: Canvas): SVGElement[] {
     });
 }
 
-function barNameAt({ u, v }: Point, row: number, isLate: boolean, { isDown, breadth, place }: Canvas): Attributes {
+function barNameAt(
+  { u, v }: DiagramPoint,
+  row: number,
+  isLate: boolean,
+  { isDown, breadth, place }: Canvas,
+): DomAttributes {
   const { x, y } = place({ u, v: isDown ? breadth : v });
   if (isDown) return { x: x - 2, y: y - 6, 'text-anchor': 'end' };
   return { x: isLate ? x + 4 : x - 4, y: 12 + 15 * row, 'text-anchor': isLate ? 'end' : 'start' };

@@ -1,15 +1,15 @@
 /** Creates elements without parsing markup. Names come from other machines, and whatever they contain stays text. */
 
 /** Attributes by name. Those with the value `false`, `null` or `undefined` are omitted. */
-export type Attributes = Readonly<Record<string, string | number | boolean | null | undefined>>;
+export type DomAttributes = Readonly<Record<string, string | number | boolean | null | undefined>>;
 
-type Child = Node | string;
+type DomChild = Node | string;
 
 /** Creates an HTML element. */
 export function el<Tag extends keyof HTMLElementTagNameMap>(
   tag: Tag,
-  attributes: Attributes = {},
-  ...children: readonly Child[]
+  attributes: DomAttributes = {},
+  ...children: readonly DomChild[]
 ): HTMLElementTagNameMap[Tag] {
   return dress(document.createElement(tag), attributes, children);
 }
@@ -17,13 +17,13 @@ export function el<Tag extends keyof HTMLElementTagNameMap>(
 /** Creates an SVG element. */
 export function svg<Tag extends keyof SVGElementTagNameMap>(
   tag: Tag,
-  attributes: Attributes = {},
-  ...children: readonly Child[]
+  attributes: DomAttributes = {},
+  ...children: readonly DomChild[]
 ): SVGElementTagNameMap[Tag] {
   return dress(document.createElementNS('http://www.w3.org/2000/svg', tag), attributes, children);
 }
 
-function dress<Type extends Element>(element: Type, attributes: Attributes, children: readonly Child[]): Type {
+function dress<Type extends Element>(element: Type, attributes: DomAttributes, children: readonly DomChild[]): Type {
   for (const [name, value] of Object.entries(attributes)) {
     if (value === false || value === null || value === undefined) continue;
     element.setAttribute(name, value === true ? '' : String(value));
@@ -33,7 +33,7 @@ function dress<Type extends Element>(element: Type, attributes: Attributes, chil
 }
 
 /** A button. */
-export function button(text: string, click: () => void, attributes: Attributes = {}): HTMLButtonElement {
+export function button(text: string, click: () => void, attributes: DomAttributes = {}): HTMLButtonElement {
   const made = el('button', { type: 'button', ...attributes }, text);
   made.addEventListener('click', click);
   return made;

@@ -5,15 +5,15 @@
  * Times are in nanoseconds of the machine's monotonic clock, as in the records.
  */
 import { entryOf } from '../../../lib/lists.js';
-import { spellCause } from '../../../lib/looking/causes.js';
+import { spellCause } from '../../../lib/inspection/causes.js';
 import { domainGroup, nodeName as nameOf } from '../../../lib/trace/history.js';
 import type { Seen } from '../format.js';
-import { endOf, type View } from './views.js';
+import { endOf, type DrawnView } from './views.js';
 
 export { domainGroup, nameOf };
 
-/** A process: one life of a node. */
-export interface Process {
+/** A process: one incarnation of a node. */
+export interface DrawnProcess {
   readonly id: string;
   first: number;
   last: number;
@@ -22,7 +22,7 @@ export interface Process {
 }
 
 /** A multicast and its deliveries. */
-export interface Multicast {
+export interface DrawnMulticast {
   readonly id: string;
   readonly group: string;
   /** The process that sent it. */
@@ -38,7 +38,7 @@ export interface Multicast {
   /** By process: the time at which the process was known to have it. */
   readonly received: Map<string, number>;
   /** By process. */
-  readonly delivered: Map<string, Delivered>;
+  readonly delivered: Map<string, DrawnDelivery>;
   /** The time at which all members were known to have it. */
   stable: number | null;
   /** The reason if it was never sent. */
@@ -46,7 +46,7 @@ export interface Multicast {
 }
 
 /** One delivery. */
-export interface Delivered {
+export interface DrawnDelivery {
   readonly t: number;
   readonly view: string;
   /** The position in the total order; null in other orders. */
@@ -63,7 +63,7 @@ export interface Merge {
 }
 
 /** An event at one process that is not a multicast. */
-export interface Mark {
+export interface ProcessEvent {
   readonly t: number;
   readonly process: string;
   readonly group: string | null;
@@ -74,20 +74,20 @@ export interface Mark {
 }
 
 /** All events so far. */
-export interface History {
-  readonly processes: Map<string, Process>;
+export interface PageHistory {
+  readonly processes: Map<string, DrawnProcess>;
   /** In the order in which they were first seen. */
-  readonly multicasts: Map<string, Multicast>;
-  /** By group, in the order in which they were first seen, then by id. If another founding has taken the id, the founding follows it. */
-  readonly views: Map<string, Map<string, View>>;
+  readonly multicasts: Map<string, DrawnMulticast>;
+  /** By group, in the order in which they were first seen, then by id. If another lineage has taken the id, the lineage follows it. */
+  readonly views: Map<string, Map<string, DrawnView>>;
   readonly merges: Map<string, Merge>;
-  marks: Mark[];
+  marks: ProcessEvent[];
   from: number;
   to: number;
 }
 
 /** A history without events. */
-export function createHistory(): History {
+export function createHistory(): PageHistory {
   return {
     processes: new Map(),
     multicasts: new Map(),
@@ -103,7 +103,7 @@ export function createHistory(): History {
  * Takes in a record. The records of one process must come in their order; those of different processes may come in any.
  * `every`: one of so many multicasts is reported.
  */
-export function take(history: History, record: Seen, every = 1): void {
+export function take(history: PageHistory, record: Seen, every = 1): void {
   history.from = Math.min(history.from, record.t);
   history.to = Math.max(history.to, record.t);
   // the observer from outside is not a process of the domain
@@ -166,7 +166,7 @@ export function take(history: History, record: Seen, every = 1): void {
   }
 }
 
-function touch(history: History, id: string, t: number): Process {
+function touch(history: PageHistory, id: string, t: number): DrawnProcess {
   const process = meet(history, id, t);
   process.first = Math.min(process.first, t);
   process.last = Math.max(process.last, t);
@@ -176,26 +176,32 @@ function touch(history: History, id: string, t: number): Process {
 }
 
 /** Notes a process that others name, even if none of its own records were seen. */
-function meet({ processes }: History, id: string, t: number): Process {
+function meet({ processes }: PageHistory, id: string, t: number): DrawnProcess {
   return entryOf(processes, id, () => ({ id, first: t, last: t, end: null }));
 }
 
-function finish(history: History, id: string, t: number, how: 'left' | 'excluded' | 'failed'): void {
+function finish(history: PageHistory, id: string, t: number, how: 'left' | 'excluded' | 'failed'): void {
   const process = touch(history, id, t);
   process.end ??= { t, how };
 }
 
-function mark({ marks }: History, record: Seen, kind: Mark['kind'], text: string, other: string | null = null): void {
+function mark(
+  { marks }: PageHistory,
+  record: Seen,
+  kind: ProcessEvent['kind'],
+  text: string,
+  other: string | null = null,
+): void {
   marks.push({ t: record.t, process: record.p, group: 'g' in record ? (record.g ?? null) : null, kind, text, other });
 }
 
-function takeView(history: History, record: Extract<Seen, { e: 'view' }>): void {
+function takeView(history: PageHistory, record: Extract<Seen, { e: 'view' }>): void {
   const { t, p, g, v, k, m, joined, left, dom, primary } = record;
-  const views = entryOf(history.views, g, () => new Map<string, View>());
+  const views = entryOf(history.views, g, () => new Map<string, DrawnView>());
   let view = findView(history, record);
   if (!view) {
     const cause = causeOf(record);
-    const side = { left: left.map(([id]) => id), founding: dom, isPrimary: primary, ended: Infinity };
+    const side = { left: left.map(([id]) => id), lineage: dom, isPrimary: primary, ended: Infinity };
     view = {
       group: g,
       id: v,
@@ -217,19 +223,22 @@ function takeView(history: History, record: Extract<Seen, { e: 'view' }>): void 
   for (const [id, how] of left) finish(history, id, history.processes.get(id)?.last ?? t, how);
 }
 
-function findView({ views }: History, { g, v, dom }: Readonly<Record<'g' | 'v' | 'dom', string>>): View | undefined {
-  return [v, `${v} ${dom}`].map((key) => views.get(g)?.get(key)).find((view) => view?.founding === dom);
+function findView(
+  { views }: PageHistory,
+  { g, v, dom }: Readonly<Record<'g' | 'v' | 'dom', string>>,
+): DrawnView | undefined {
+  return [v, `${v} ${dom}`].map((key) => views.get(g)?.get(key)).find((view) => view?.lineage === dom);
 }
 
 /** A view of the majority goes on without the member that takes a state away. */
-function takeCarry(history: History, record: Extract<Seen, { e: 'carry' }>): void {
+function takeCarry(history: PageHistory, record: Extract<Seen, { e: 'carry' }>): void {
   const view = findView(history, record);
   if (view?.isPrimary !== false) return;
   view.ended = Math.min(view.ended, record.t);
   view.carried.add(record.c);
 }
 
-function takeMerge({ merges }: History, { t, p, g, c, m, dom, pos }: Extract<Seen, { e: 'merge' }>): void {
+function takeMerge({ merges }: PageHistory, { t, p, g, c, m, dom, pos }: Extract<Seen, { e: 'merge' }>): void {
   const key = [g, c, dom, pos].join('\n');
   entryOf(merges, key, () => ({ group: g, names: m, at: new Map() })).at.set(p, t);
 }
@@ -250,13 +259,13 @@ type OfMulticast = Extract<
   { e: 'send' | 'xmit' | 'sendfail' | 'deliver' | 'transitional' | 'received' | 'stable' }
 >;
 
-function takeMulticast(history: History, record: OfMulticast, standsFor: number): void {
+function takeMulticast(history: PageHistory, record: OfMulticast, standsFor: number): void {
   const { t, p, g, id } = record;
   const sender = id.slice(0, id.lastIndexOf(':'));
   // the record may come from an observer instead of the sender
   const order = record.e === 'send' || record.e === 'deliver' ? record.o : '';
   const uniform = record.e === 'send' || record.e === 'deliver' ? record.u : false;
-  const multicast = entryOf(history.multicasts, `${g}\n${id}`, (): Multicast => {
+  const multicast = entryOf(history.multicasts, `${g}\n${id}`, (): DrawnMulticast => {
     const unknown = { view: null, sent: Infinity, stable: null, failed: null };
     return { id, group: g, sender, order, uniform, standsFor, ...unknown, received: new Map(), delivered: new Map() };
   });
@@ -288,7 +297,7 @@ function takeMulticast(history: History, record: OfMulticast, standsFor: number)
 }
 
 /** The time at which a multicast was sent, or, if unknown, first delivered. */
-export function beganAt({ sent, delivered }: Multicast): number {
+export function beganAt({ sent, delivered }: DrawnMulticast): number {
   if (sent !== Infinity) return sent;
   let first = Infinity;
   for (const { t } of delivered.values()) first = Math.min(first, t);
@@ -296,10 +305,10 @@ export function beganAt({ sent, delivered }: Multicast): number {
 }
 
 /** Finds a multicast by its id, in this group first. The process number may be missing, as in `ada:42`. */
-export function findMulticast({ multicasts }: History, group: string, id: string): Multicast | null {
+export function findMulticast({ multicasts }: PageHistory, group: string, id: string): DrawnMulticast | null {
   const known = multicasts.get(`${group}\n${id}`);
   if (known) return known;
-  const isWanted = (each: Multicast): boolean =>
+  const isWanted = (each: DrawnMulticast): boolean =>
     each.id === id || `${nameOf(each.sender)}${each.id.slice(each.sender.length)}` === id;
   const found = [...multicasts.values()].filter(isWanted);
   return found.find((each) => each.group === group) ?? found[0] ?? null;
@@ -309,7 +318,7 @@ export function findMulticast({ multicasts }: History, group: string, id: string
  * Forgets everything that ended before `t`, except views that are still current. A running domain keeps its last
  * minutes.
  */
-export function forget(history: History, t: number): void {
+export function forget(history: PageHistory, t: number): void {
   for (const [key, multicast] of history.multicasts) if (beganAt(multicast) < t) history.multicasts.delete(key);
   history.marks = history.marks.filter((each) => each.t >= t);
   for (const [key, { at }] of history.merges) if (Math.max(...at.values()) < t) history.merges.delete(key);
@@ -327,7 +336,7 @@ export function forget(history: History, t: number): void {
 }
 
 /** The groups with any events, those with the most multicasts first. */
-export function groupsIn(history: History): string[] {
+export function groupsIn(history: PageHistory): string[] {
   const counts = new Map<string, number>();
   for (const name of history.views.keys()) counts.set(name, 0);
   for (const { group } of history.multicasts.values()) counts.set(group, (counts.get(group) ?? 0) + 1);
@@ -336,7 +345,7 @@ export function groupsIn(history: History): string[] {
 }
 
 /** The members of a view that are not known to have a multicast. */
-export function lacking(history: History, multicast: Multicast): string[] {
+export function lacking(history: PageHistory, multicast: DrawnMulticast): string[] {
   if (multicast.stable !== null) return [];
   const view = viewOfMulticast(history, multicast);
   return (view?.members ?? []).filter(
@@ -348,21 +357,21 @@ export function lacking(history: History, multicast: Multicast): string[] {
  * True if the view of the multicast has ended. By virtual synchrony all members that went on to the next view then have
  * it.
  */
-export function isSettled(history: History, multicast: Multicast): boolean {
+export function isSettled(history: PageHistory, multicast: DrawnMulticast): boolean {
   const own = viewOfMulticast(history, multicast);
   return own !== undefined && endOf(viewsOf(history, own.group), own) < Infinity;
 }
 
 /** The view in which a multicast was sent. Other sides may have views with the same id. */
-export function viewOfMulticast(history: History, multicast: Multicast): View | undefined {
+export function viewOfMulticast(history: PageHistory, multicast: DrawnMulticast): DrawnView | undefined {
   const { group, view, sender } = multicast;
   const same = viewsOf(history, group).filter(({ id, members }) => id === view && members.includes(sender));
   return same.findLast(({ known }) => known <= beganAt(multicast)) ?? same[0];
 }
 
-/** The views of a group: founding after founding, and by number within each. */
-export function viewsOf(history: History, group: string): View[] {
+/** The views of a group: lineage after lineage, and by number within each. */
+export function viewsOf(history: PageHistory, group: string): DrawnView[] {
   const views = [...(history.views.get(group)?.values() ?? [])].sort((a, b) => a.known - b.known);
-  const foundings = [...new Set(views.map(({ founding }) => founding))];
-  return views.sort((a, b) => foundings.indexOf(a.founding) - foundings.indexOf(b.founding) || a.number - b.number);
+  const lineages = [...new Set(views.map(({ lineage }) => lineage))];
+  return views.sort((a, b) => lineages.indexOf(a.lineage) - lineages.indexOf(b.lineage) || a.number - b.number);
 }

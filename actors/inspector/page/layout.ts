@@ -4,13 +4,21 @@
  * Synchrony Replication Model". Time runs along one axis and the processes along the other; the painter decides which
  * axis is horizontal.
  */
-import { beganAt, type History, type Mark, type Multicast, nameOf, type Process, viewsOf } from './history.js';
-import { type Meeting, sidesOf, type Stay } from './sides.js';
-import { type Candidate, type Room, thinOut } from './thinning.js';
-import { endFor, endOf, installedAt, type View } from './views.js';
+import {
+  beganAt,
+  type PageHistory,
+  type ProcessEvent,
+  type DrawnMulticast,
+  nameOf,
+  type DrawnProcess,
+  viewsOf,
+} from './history.js';
+import { type Meeting, sidesOf, type ComponentStay } from './components.js';
+import { type DrawCandidate, type Room, thinOut } from './thinning.js';
+import { endFor, endOf, installedAt, type DrawnView } from './views.js';
 
 /** The contents and the size of the diagram. */
-export interface Frame {
+export interface DiagramFrame {
   readonly group: string;
   /** Start and end of the shown time, in nanoseconds. */
   readonly from: number;
@@ -25,7 +33,7 @@ export interface Frame {
 }
 
 /** A point: along the axis of time, and across the processes. */
-export interface Point {
+export interface DiagramPoint {
   readonly u: number;
   readonly v: number;
 }
@@ -43,34 +51,34 @@ export interface Lane {
   /** The parts where it is a member. */
   readonly member: readonly { readonly from: number; readonly to: number }[];
   /** The parts where it is at a side without a quorum, in pixels. */
-  readonly apart: readonly Stay[];
+  readonly apart: readonly ComponentStay[];
   /** Its end within the picture, and the kind of end. */
   readonly end: { readonly u: number; readonly how: string } | null;
 }
 
 /** A view, across the lines of its members. */
 export interface Bar {
-  readonly view: View;
+  readonly view: DrawnView;
   /**
    * By member, in the order of the lanes. `isSeen` is true if the installation was seen; otherwise the point is the
    * time at which the view was known.
    */
-  readonly points: readonly (Point & { readonly isSeen: boolean })[];
+  readonly points: readonly (DiagramPoint & { readonly isSeen: boolean })[];
 }
 
 /** A multicast, from its sender to each process that is known to have it. */
 export interface Arrows {
-  readonly multicast: Multicast;
+  readonly multicast: DrawnMulticast;
   /** The colour of its sender's lane. */
   readonly index: number;
-  readonly from: Point;
-  readonly to: readonly (Point & { readonly process: string; readonly kind: 'delivered' | 'received' })[];
+  readonly from: DiagramPoint;
+  readonly to: readonly (DiagramPoint & { readonly process: string; readonly kind: 'delivered' | 'received' })[];
 }
 
 /** An event at one process. */
 export interface Spot {
-  readonly at: Point;
-  readonly kind: Mark['kind'] | 'violation';
+  readonly at: DiagramPoint;
+  readonly kind: ProcessEvent['kind'] | 'violation';
   readonly text: string;
   /** The number of the violation, if it is one. */
   readonly number: number | null;
@@ -78,15 +86,15 @@ export interface Spot {
 
 /** A state transfer. */
 export interface Transfer {
-  readonly from: Point;
-  readonly to: Point;
+  readonly from: DiagramPoint;
+  readonly to: DiagramPoint;
 }
 
 /** A merge: from the members of a side to those that take in its state. */
 export interface Junction {
   readonly names: readonly string[];
-  readonly from: readonly Point[];
-  readonly to: readonly Point[];
+  readonly from: readonly DiagramPoint[];
+  readonly to: readonly DiagramPoint[];
 }
 
 /** Everything to draw. */
@@ -106,7 +114,7 @@ export interface Diagram {
 }
 
 /** A finding of the checker at one process. */
-export interface Found {
+export interface DrawnFinding {
   readonly t: number;
   readonly process: string;
   /** Null if it does not belong to one group. */
@@ -116,7 +124,7 @@ export interface Found {
 }
 
 /** True for findings that belong to this group or to none. */
-export function isFoundIn(group: string): (found: Found) => boolean {
+export function isFoundIn(group: string): (found: DrawnFinding) => boolean {
   return (found) => found.group === null || found.group === group;
 }
 
@@ -129,9 +137,9 @@ const farSteps = 10_000;
 
 /** What all parts of one layout share. */
 interface Scene {
-  readonly history: History;
-  readonly frame: Frame;
-  readonly views: readonly View[];
+  readonly history: PageHistory;
+  readonly frame: DiagramFrame;
+  readonly views: readonly DrawnView[];
   /** Turns a time into pixels. */
   readonly scale: (t: number) => number;
 }
@@ -141,10 +149,10 @@ type Lanes = ReadonlyMap<string, Lane>;
 
 /** Computes the layout. `colours` holds the colour index of each process, and grows with new ones. */
 export function layOut(
-  history: History,
-  frame: Frame,
+  history: PageHistory,
+  frame: DiagramFrame,
   colours: Map<string, number>,
-  found: readonly Found[] = [],
+  found: readonly DrawnFinding[] = [],
 ): Diagram {
   const scale = (t: number): number => ((t - frame.from) / (frame.to - frame.from)) * frame.length;
   const views = viewsOf(history, frame.group);
@@ -165,7 +173,7 @@ export function layOut(
   };
 }
 
-function isWithin(frame: Frame, t: number): boolean {
+function isWithin(frame: DiagramFrame, t: number): boolean {
   return t >= frame.from && t <= frame.to;
 }
 
@@ -173,27 +181,35 @@ function isWithin(frame: Frame, t: number): boolean {
  * The processes with a line: members of the group, past or present, that run at some time within the frame; oldest
  * first.
  */
-export function processesIn(history: History, frame: Pick<Frame, 'group' | 'from' | 'to' | 'origin'>): string[] {
+export function processesIn(
+  history: PageHistory,
+  frame: Pick<DiagramFrame, 'group' | 'from' | 'to' | 'origin'>,
+): string[] {
   const views = viewsOf(history, frame.group);
   const ids = new Set(views.filter((view) => reaches(views, view, frame)).flatMap(({ members }) => members));
   for (const { group, sender } of history.multicasts.values()) if (group === frame.group) ids.add(sender);
   const { stays } = sidesOf(history, frame.group, views);
   for (const { process, from, to } of stays) if (from <= frame.to && to >= frame.from) ids.add(process);
-  const lives = (id: string): boolean =>
+  const incarnations = (id: string): boolean =>
     (history.processes.get(id)?.first ?? -Infinity) <= frame.to &&
     (endOfProcess(history, id, stays, frame.origin === null)?.t ?? Infinity) >= frame.from;
-  return [...ids].filter(lives).slice(0, lanesMax);
+  return [...ids].filter(incarnations).slice(0, lanesMax);
 }
 
 /** The end of a process. One that the majority takes for failed may go on at its side. */
-function endOfProcess(history: History, id: string, stays: readonly Stay[], isLive: boolean): Process['end'] {
+function endOfProcess(
+  history: PageHistory,
+  id: string,
+  stays: readonly ComponentStay[],
+  isLive: boolean,
+): DrawnProcess['end'] {
   const end = history.processes.get(id)?.end ?? null;
   // a trace whose side has no end is that of a process that has crashed there
   const own = stays.filter(({ process, to }) => process === id && (isLive || to < Infinity));
   return end && { ...end, t: Math.max(end.t, ...own.map(({ to }) => to)) };
 }
 
-function layLanes(scene: Scene, stays: readonly Stay[], colours: Map<string, number>): Lane[] {
+function layLanes(scene: Scene, stays: readonly ComponentStay[], colours: Map<string, number>): Lane[] {
   const { history, frame, scale } = scene;
   const shown = processesIn(history, frame);
   const gap = frame.breadth / Math.max(1, shown.length);
@@ -220,7 +236,7 @@ function layLanes(scene: Scene, stays: readonly Stay[], colours: Map<string, num
 }
 
 /** True if the view is current at some time within the frame. */
-function reaches(views: readonly View[], view: View, frame: Pick<Frame, 'from' | 'to'>): boolean {
+function reaches(views: readonly DrawnView[], view: DrawnView, frame: Pick<DiagramFrame, 'from' | 'to'>): boolean {
   return view.known <= frame.to && endOf(views, view) >= frame.from;
 }
 
@@ -251,7 +267,7 @@ function layBars({ frame, views, scale }: Scene, lanes: readonly Lane[]): Bar[] 
 }
 
 function layArrows({ history, frame, scale }: Scene, places: Lanes): { arrows: Arrows[]; sent: number } {
-  const within: (Candidate & { readonly multicast: Multicast })[] = [];
+  const within: (DrawCandidate & { readonly multicast: DrawnMulticast })[] = [];
   let sent = 0;
   for (const multicast of history.multicasts.values()) {
     const { id, group, sender } = multicast;
@@ -275,14 +291,14 @@ function layArrows({ history, frame, scale }: Scene, places: Lanes): { arrows: A
   return { arrows, sent };
 }
 
-function lastOf({ delivered, received }: Multicast): number {
+function lastOf({ delivered, received }: DrawnMulticast): number {
   let last = -Infinity;
   for (const { t } of delivered.values()) last = Math.max(last, t);
   for (const t of received.values()) last = Math.max(last, t);
   return last;
 }
 
-function laySpots({ history, frame, scale }: Scene, places: Lanes, found: readonly Found[]): Spot[] {
+function laySpots({ history, frame, scale }: Scene, places: Lanes, found: readonly DrawnFinding[]): Spot[] {
   const spots: Spot[] = [];
   const add = (t: number, process: string, spot: Omit<Spot, 'at'>): void => {
     const lane = places.get(process);
@@ -310,7 +326,7 @@ function layTransfers({ history, frame, scale }: Scene, places: Lanes): Transfer
 }
 
 function layJunction({ frame, scale }: Scene, { merge, stays }: Meeting, lanes: readonly Lane[]): Junction[] {
-  const points = (times: ReadonlyMap<string, number>): Point[] =>
+  const points = (times: ReadonlyMap<string, number>): DiagramPoint[] =>
     lanes
       .filter(({ process }) => times.has(process))
       .map(({ process, v }) => ({ u: scale(times.get(process) ?? 0), v }));

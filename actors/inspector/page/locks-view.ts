@@ -15,7 +15,7 @@ import { button, el } from './dom.js';
 import { counted, cutTo, labelOf, timeOf } from './spelling.js';
 
 /** Characters of a list of nodes. */
-const namesLettersMax = 500;
+const namesCharsMax = 500;
 
 /** See the top of this file. */
 export class LocksView implements DataView {
@@ -89,5 +89,5 @@ function holdersOf({ holders }: LockRow): string {
 }
 
 function namesOf(nodes: readonly string[]): string {
-  return cutTo(nodes.join(', '), namesLettersMax);
+  return cutTo(nodes.join(', '), namesCharsMax);
 }

@@ -2,7 +2,7 @@
  * The inspector's page. It shows a running domain from the server's events, or opened traces. It inserts data only as
  * text and geometry, never as markup.
  */
-import type { Rates, Records, Snapshot } from '../format.js';
+import type { Rates, RecordsMessage, DomainSnapshot } from '../format.js';
 import { formatUntraced } from '../../../lib/trace/report.js';
 import type { TraceText } from '../../../lib/trace/shown.js';
 import { formatTextFault, readUserText } from '../../../lib/user-text.js';
@@ -16,8 +16,8 @@ import {
   findMulticast,
   forget,
   groupsIn,
-  type History,
-  type Multicast,
+  type PageHistory,
+  type DrawnMulticast,
   nameOf,
   take,
 } from './history.js';
@@ -27,7 +27,7 @@ import { showGroups, showSnapshot, showViewsOf, steadyGroups } from './panels.js
 import { Plots } from './plots.js';
 import { provenanceOf, traceProvenance } from './provenance.js';
 import { listenTo } from './stream.js';
-import { groupOf, type Opened, openTraces } from './traces.js';
+import { groupOf, type OpenedTraces, openTraces } from './traces.js';
 
 /** How long events of a running domain are kept, in nanoseconds. */
 const keptNanos = 120e9;
@@ -41,21 +41,21 @@ const spanNew = 1e9;
 /** Multicasts to show before and after the event that the user goes to, in a trace. */
 const multicastsAround = 6;
 
-interface Page {
-  history: History;
-  snapshot: Snapshot | null;
+interface InspectorPage {
+  history: PageHistory;
+  snapshot: DomainSnapshot | null;
   rates: Rates | null;
   /** The observing node and the selected group; empty means the first. */
   node: string;
   group: string;
   /** The opened traces; null while the page shows a running domain. */
-  opened: Opened | null;
+  opened: OpenedTraces | null;
   /** The end of the shown time; null follows the running domain. */
   to: number | null;
   span: number;
   /** The time span to return to when the running domain goes on. */
   spanAfter: number;
-  chosen: Multicast | null;
+  chosen: DrawnMulticast | null;
   lost: number;
   /** The domain's clock minus this page's clock, in nanoseconds. */
   clock: number;
@@ -63,7 +63,7 @@ interface Page {
   silentFrom: number | null;
 }
 
-const page: Page = {
+const page: InspectorPage = {
   history: createHistory(),
   snapshot: null,
   rates: null,
@@ -88,7 +88,7 @@ const overview = new Overview(byId('overview'), (middle) => {
 });
 let disconnect: (() => void) | null = null;
 /** The snapshot that waits for the next redraw. Undefined until a connection's first one, which is shown at once. */
-let unshown: Snapshot | null | undefined;
+let unshown: DomainSnapshot | null | undefined;
 
 function now(): number {
   return page.silentFrom ?? performance.now() * 1e6 + page.clock;
@@ -113,10 +113,10 @@ function opened(): void {
 }
 
 function told(event: string, data: unknown): void {
-  if (event === 'snapshot' && unshown !== undefined) unshown = data as Snapshot;
-  else if (event === 'snapshot') takeSnapshot(data as Snapshot);
+  if (event === 'snapshot' && unshown !== undefined) unshown = data as DomainSnapshot;
+  else if (event === 'snapshot') takeSnapshot(data as DomainSnapshot);
   else if (event === 'rates') takeRates(data as Rates);
-  else if (event === 'records') takeRecords(data as Records);
+  else if (event === 'records') takeRecords(data as RecordsMessage);
 }
 
 /** Stops the clock of the diagram, and says that the page shows an old state. */
@@ -131,7 +131,7 @@ function fallSilent(): void {
   setText(summary, 'The inspector does not answer; its process may have ended. Trying again …');
 }
 
-function takeSnapshot(snapshot: Snapshot): void {
+function takeSnapshot(snapshot: DomainSnapshot): void {
   unshown = null;
   page.snapshot = snapshot;
   const groups = snapshot.groups.map(({ name }) => name);
@@ -152,7 +152,7 @@ function takeRates(rates: Rates): void {
   plots.add(rates);
 }
 
-function takeRecords({ records, every, lost, clock }: Records): void {
+function takeRecords({ records, every, lost, clock }: RecordsMessage): void {
   page.lost += lost;
   page.clock = Math.max(page.clock, clock - performance.now() * 1e6);
   if (page.opened !== null) return;
@@ -168,7 +168,7 @@ function options(id: string, values: readonly string[], chosen: string, textOf =
   if (select.value !== chosen) select.value = chosen;
 }
 
-function choose(multicast: Multicast | null): void {
+function choose(multicast: DrawnMulticast | null): void {
   page.chosen = multicast;
   // keep the chosen multicast in sight
   if (multicast !== null && page.to === null) pause(true);
@@ -291,7 +291,7 @@ function showTraces(traces: readonly TraceText[]): void {
 }
 
 /** Shows the first violation, or the whole time if there is none. */
-function showBeginning({ history, found }: Opened): void {
+function showBeginning({ history, found }: OpenedTraces): void {
   const whole = Math.max(1, history.to - history.from);
   page.span = whole * 1.08;
   page.to = history.to + whole * 0.04;
@@ -299,7 +299,7 @@ function showBeginning({ history, found }: Opened): void {
 }
 
 /** The times at which multicasts of the group were sent, in order. */
-function sendTimes(history: History): number[] {
+function sendTimes(history: PageHistory): number[] {
   return [...history.multicasts.values()]
     .filter(({ group, sent }) => group === page.group && sent !== Infinity)
     .map(({ sent }) => sent)
@@ -317,7 +317,7 @@ function showAround(t: number): void {
 }
 
 /** Goes to a moment of a group, and chooses a multicast there. */
-function show(t: number, group: string, multicast: Multicast | null): void {
+function show(t: number, group: string, multicast: DrawnMulticast | null): void {
   if (group !== page.group) setGroup(group);
   showAround(t);
   choose(multicast);
@@ -333,7 +333,7 @@ function search(): void {
   field.reportValidity();
 }
 
-function showFindings({ report, found }: Opened): void {
+function showFindings({ report, found }: OpenedTraces): void {
   const { violations, omitted } = report;
   const more = Object.values(omitted).reduce((sum, count) => sum + count, 0);
   const note = byId('findings-note');

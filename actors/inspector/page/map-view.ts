@@ -16,14 +16,14 @@ import { button, el } from './dom.js';
 import { counted, indented, labelOf, timeOf } from './spelling.js';
 
 /** Characters of a key above its value. */
-const titleLettersMax = 1000;
+const titleCharsMax = 1000;
 
 /** Where a page of keys begins. */
-interface Place {
+interface KeyCursor {
   readonly prefix: string;
   readonly after: string | null;
   readonly offset: number;
-  readonly before: Place | null;
+  readonly before: KeyCursor | null;
 }
 
 /** See the top of this file. */
@@ -33,7 +33,7 @@ export class MapView implements DataView {
   readonly #browser = new Browser('Keys', (key) => this.#open(key));
   readonly #latestKeys = latestOnly();
   readonly #latestEntry = latestOnly();
-  #place: Place = { prefix: '', after: null, offset: 0, before: null };
+  #place: KeyCursor = { prefix: '', after: null, offset: 0, before: null };
   /** The form that was opened last. */
   #editor: HTMLElement | undefined;
 
@@ -56,7 +56,7 @@ export class MapView implements DataView {
     if (chosen !== null && !this.#editor?.isConnected) await this.#read(chosen);
   }
 
-  #list(place: Place): Promise<void> {
+  #list(place: KeyCursor): Promise<void> {
     const { ask, run } = this.panel;
     const { prefix, after, offset, before } = place;
     const read = Promise.all([ask('map.describe', null), ask('map.keys', { prefix, after, limit: pageRows })]);
@@ -65,7 +65,7 @@ export class MapView implements DataView {
       const figures = `Map ${labelOf(name)}: ${counted(entries, 'key')}, ${counted(bytes, 'byte')}`;
       this.#figures.replaceChildren(el('p', {}, figures), ...staleness(isCurrent));
       const next = { prefix, after: keys.at(-1) ?? null, offset: offset + keys.length, before: place };
-      const turnTo = (to: Place) => () => run(() => this.#list(to));
+      const turnTo = (to: KeyCursor) => () => run(() => this.#list(to));
       const rows = keys.map((key) => ({ id: key, label: labelOf(key) }));
       const ifEmpty = before ? 'No more keys.' : prefix === '' ? 'No keys.' : `No key begins with ${labelOf(prefix)}.`;
       const turn = { Previous: before && turnTo(before), Next: hasMore ? turnTo(next) : null };
@@ -80,7 +80,7 @@ export class MapView implements DataView {
   #read(key: string): Promise<void> {
     return this.#latestEntry(this.panel.ask('map.get', { key }), ({ entry, isCurrent }) => {
       const parts = entry ? this.#partsOf(key, entry) : [el('p', {}, 'The map does not have this key.')];
-      this.#browser.showDetail(key, labelOf(key, titleLettersMax), [...staleness(isCurrent), ...parts]);
+      this.#browser.showDetail(key, labelOf(key, titleCharsMax), [...staleness(isCurrent), ...parts]);
     });
   }
 
@@ -131,7 +131,7 @@ export class MapView implements DataView {
     );
     // an entry that is still on its way must not take the form's place
     void this.#latestEntry(Promise.resolve(this.#editor), (editor) => {
-      this.#browser.showDetail(key, key === null ? 'New key' : labelOf(key, titleLettersMax), [editor]);
+      this.#browser.showDetail(key, key === null ? 'New key' : labelOf(key, titleCharsMax), [editor]);
       (key === null ? name : json).focus();
     });
   }

@@ -3,8 +3,8 @@
  * part that the diagram shows. A click, a drag or a key moves the diagram.
  */
 import { svg } from './dom.js';
-import { beganAt, type History } from './history.js';
-import { type Found, isFoundIn, spellTime } from './layout.js';
+import { beganAt, type PageHistory } from './history.js';
+import { type DrawnFinding, isFoundIn, spellTime } from './layout.js';
 
 const height = 46;
 /** Width of one column of the curve, in pixels. */
@@ -14,9 +14,9 @@ const windowMin = 5;
 
 /** The contents of the strip. */
 export interface Whole {
-  readonly history: History;
+  readonly history: PageHistory;
   readonly group: string;
-  readonly found: readonly Found[];
+  readonly found: readonly DrawnFinding[];
   /** The part that the diagram shows. */
   readonly from: number;
   readonly to: number;
@@ -89,7 +89,7 @@ export class Overview {
   }
 }
 
-function scaleOf({ from, to }: History, width: number): (t: number) => number {
+function scaleOf({ from, to }: PageHistory, width: number): (t: number) => number {
   return (t) => ((t - from) / Math.max(1, to - from)) * width;
 }
 
@@ -112,7 +112,7 @@ function paint({ history, group, found }: Whole, width: number): SVGElement[] {
  * The number of multicasts in each column of time. The height is the square root of the number, so that few stay
  * visible beside many.
  */
-function curve(history: History, group: string, scale: (t: number) => number, width: number): string {
+function curve(history: PageHistory, group: string, scale: (t: number) => number, width: number): string {
   const counts = new Array<number>(Math.ceil(width / column) + 1).fill(0);
   for (const multicast of history.multicasts.values()) {
     const at = Math.floor(scale(beganAt(multicast)) / column);

@@ -1,24 +1,24 @@
-/** Tables and lists with the present state of a domain. */
+/** Tables and lists with the present configuration of a domain. */
 import { shortened } from '../../../lib/ids.js';
-import type { GroupSeen, MatrixSeen, NodeSeen, OwnMember, Rates, Snapshot } from '../format.js';
+import type { GroupSeen, MatrixSeen, NodeSeen, OwnMember, Rates, DomainSnapshot } from '../format.js';
 import { button, byId, el, fill, setText } from './dom.js';
 import { heat, type Cell } from './heat.js';
-import { type History, nameOf } from './history.js';
+import { type PageHistory, nameOf } from './history.js';
 import { spellTime } from './layout.js';
 import { counted } from './spelling.js';
 import { showSummaries } from './summaries.js';
-import type { View } from './views.js';
+import type { DrawnView } from './views.js';
 
 /** Number of groups from which the table has a filter. */
 const groupsToFilter = 9;
 /** Letters of a name in the matrix. More would make its columns too wide. */
-const lettersMax = 14;
+const charsMax = 14;
 /** Most views of a trace in the list. */
 const viewsMax = 500;
 const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 
 /** Shows a snapshot in all panels. */
-export function showSnapshot(snapshot: Snapshot, group: string, rates: Rates | null): void {
+export function showSnapshot(snapshot: DomainSnapshot, group: string, rates: Rates | null): void {
   const { nodes, groups, matrix } = snapshot;
   setText(byId('domain'), snapshot.domain);
   byId('summary').classList.toggle('bad', snapshot.lack !== null || snapshot.phase === 'refused');
@@ -34,7 +34,7 @@ export function showSnapshot(snapshot: Snapshot, group: string, rates: Rates | n
   showMatrix(matrix);
 }
 
-function summaryOf({ domain, isOutside, phase, lack, number, self, nodes, side }: Snapshot): string {
+function summaryOf({ domain, isOutside, phase, lack, number, self, nodes, side }: DomainSnapshot): string {
   // from outside there is no joining, only waiting for an answer
   if (isOutside && number === 0) {
     return lack ?? `no node of domain '${domain}' answers yet: does one run, with the same transport and key?`;
@@ -64,7 +64,7 @@ function nodeRow(node: NodeSeen, self: string): HTMLElement {
 }
 
 /** Lists the groups, those with the most multicasts first, and filters them by name if there are many. */
-export function showGroups({ groups, groupsOmitted }: Snapshot, group: string, rates: Rates | null): void {
+export function showGroups({ groups, groupsOmitted }: DomainSnapshot, group: string, rates: Rates | null): void {
   const table = byId('groups');
   const filter = byId<HTMLInputElement>('group-filter');
   filter.hidden = groups.length < groupsToFilter;
@@ -146,7 +146,11 @@ function viewRows(group: GroupSeen | undefined): HTMLElement[] {
   });
 }
 
-function viewRow(when: string, name: HTMLElement, view: Pick<View, 'members' | 'cause' | 'isPrimary'>): HTMLElement {
+function viewRow(
+  when: string,
+  name: HTMLElement,
+  view: Pick<DrawnView, 'members' | 'cause' | 'isPrimary'>,
+): HTMLElement {
   const members = ` ${view.members.map(nameOf).join(' ')} `;
   const text = el('span', {}, name, members, el('span', { class: 'soft' }, view.cause));
   if (!view.isPrimary) text.append(el('span', { class: 'warn' }, ' (side without a quorum)'));
@@ -154,7 +158,7 @@ function viewRow(when: string, name: HTMLElement, view: Pick<View, 'members' | '
 }
 
 /** Lists the views of a group in traces. A click leads to the view. */
-export function showViewsOf(history: History, group: string, go: (view: View) => void): void {
+export function showViewsOf(history: PageHistory, group: string, go: (view: DrawnView) => void): void {
   for (const each of document.querySelectorAll('.group-name')) setText(each, group);
   const views = [...(history.views.get(group)?.values() ?? [])].sort((a, b) => a.known - b.known);
   const rows = views.slice(0, viewsMax).map((view) => {
@@ -167,7 +171,7 @@ export function showViewsOf(history: History, group: string, go: (view: View) =>
   byId('views').replaceChildren(...rows);
 }
 
-function waitRows({ waits, lack, side }: Snapshot): HTMLElement[] {
+function waitRows({ waits, lack, side }: DomainSnapshot): HTMLElement[] {
   const rows = waits.flatMap(({ group, node, waiting }) =>
     waiting.map(({ what, who, millis }) => {
       const seconds = Math.floor(millis / 1000);
@@ -202,12 +206,12 @@ function showMatrix(matrix: MatrixSeen | null): void {
     'tr',
     {},
     el('th', { scope: 'col' }, 'member ↓ sender →'),
-    ...names.map((name) => el('th', { scope: 'col', title: name }, shortened(name, lettersMax))),
+    ...names.map((name) => el('th', { scope: 'col', title: name }, shortened(name, charsMax))),
   );
   const rows = cells.map((row, observer) => {
     const isPaused = matrix.paused[observer] === true;
     const title = names[observer] ?? '';
-    const text = `${shortened(title, lettersMax)}${isPaused ? ' (behind)' : ''}`;
+    const text = `${shortened(title, charsMax)}${isPaused ? ' (behind)' : ''}`;
     return el('tr', {}, el('th', { scope: 'row', class: isPaused ? 'warn' : '', title }, text), ...row.map(matrixCell));
   });
   fill(table, [el('thead', {}, head), el('tbody', {}, ...rows)]);

@@ -1,9 +1,9 @@
 /** The text at the end of the page: the origin of its data, and the limits of that origin. */
-import type { Snapshot } from '../format.js';
+import type { DomainSnapshot } from '../format.js';
 import { nameOf } from './history.js';
 
 /** Says how much the observing node can know. */
-export function provenanceOf({ self, isOutside, lookers, matrix }: Snapshot): string {
+export function provenanceOf({ self, isOutside, lookers, matrix }: DomainSnapshot): string {
   if (isOutside) return outsideProvenance;
   const seen =
     lookers.length > 1 ? `the nodes of one process (${lookers.map(nameOf).join(', ')})` : `one node (${nameOf(self)})`;

@@ -1,5 +1,5 @@
 /** A queue: its counts, its jobs by state, and one job. It begins with the failed jobs, if there are any. */
-import type { JobState } from '../../operating/requests.js';
+import type { JobStage } from '../../operating/requests.js';
 import type { JobValue, ShownJob } from '../data-format.js';
 import {
   Browser,
@@ -17,15 +17,15 @@ import {
 import { button, el } from './dom.js';
 import { counted, labelOf, timeOf } from './spelling.js';
 
-const states: readonly JobState[] = ['failed', 'running', 'waiting', 'delayed', 'done'];
+const states: readonly JobStage[] = ['failed', 'running', 'waiting', 'delayed', 'done'];
 /** The ids in one request. */
 const batchMax = 1000;
 
 /** Where a page of jobs begins. */
-interface Place {
-  readonly state: JobState;
+interface JobCursor {
+  readonly state: JobStage;
   readonly offset: number;
-  readonly before: Place | null;
+  readonly before: JobCursor | null;
 }
 
 /** See the top of this file. */
@@ -37,7 +37,7 @@ export class QueueView implements DataView {
   );
   readonly #latestJobs = latestOnly();
   readonly #latestJob = latestOnly();
-  #place: Place | null = null;
+  #place: JobCursor | null = null;
 
   constructor(private readonly panel: Panel) {
     this.element = el('div', {}, this.#head, this.#browser.element);
@@ -48,7 +48,7 @@ export class QueueView implements DataView {
     if (this.#browser.chosen !== null) await this.#read(this.#browser.chosen);
   }
 
-  #list(wanted: Place | null): Promise<void> {
+  #list(wanted: JobCursor | null): Promise<void> {
     const { ask } = this.panel;
     const read = ask('jobs.describe', null).then(async (queue) => {
       const first = states.find((state) => queue.counts[state] > 0) ?? 'failed';
@@ -73,11 +73,11 @@ export class QueueView implements DataView {
     });
   }
 
-  #turnTo(place: Place): () => void {
+  #turnTo(place: JobCursor): () => void {
     return () => this.panel.run(() => this.#list(place));
   }
 
-  #buttons(shown: JobState, counts: Readonly<Record<JobState, number>>, isPaused: boolean): HTMLElement[] {
+  #buttons(shown: JobStage, counts: Readonly<Record<JobStage, number>>, isPaused: boolean): HTMLElement[] {
     const { ask, change, canChange } = this.panel;
     const tabs = states.map((state) =>
       button(`${counts[state].toLocaleString('en')} ${state}`, this.#turnTo({ state, offset: 0, before: null }), {

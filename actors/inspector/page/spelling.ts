@@ -1,7 +1,7 @@
 /** Users' keys, values and texts in a form that people can read, and that a browser lays out quickly. */
 
 /** Characters of a key or an id in a list or a sentence. */
-const labelLettersMax = 120;
+const labelCharsMax = 120;
 /** Deeper levels of a value get no more indentation, which would outgrow the value. */
 const levelsMax = 16;
 /** Characters that cannot be seen, or that reorder the text around them. */
@@ -15,13 +15,13 @@ export function counted(count: number, noun: string): string {
 }
 
 /** The beginning of a long text. */
-export function cutTo(text: string, letters: number): string {
-  return text.length > letters ? `${text.slice(0, letters).replace(/[\ud800-\udbff]$/, '')}…` : text;
+export function cutTo(text: string, chars: number): string {
+  return text.length > chars ? `${text.slice(0, chars).replace(/[\ud800-\udbff]$/, '')}…` : text;
 }
 
 /** A key or an id. It gets quotes and escapes if it could be mistaken for another. A long one keeps both its ends. */
-export function labelOf(key: string, letters = labelLettersMax): string {
-  const short = key.length > letters ? `${key.slice(0, letters / 2)}…${key.slice(-letters / 2)}` : key;
+export function labelOf(key: string, chars = labelCharsMax): string {
+  const short = key.length > chars ? `${key.slice(0, chars / 2)}…${key.slice(-chars / 2)}` : key;
   if (!/^$|^[" ]| $| {2}/.test(short) && short.replaceAll(' ', '').search(unseen) < 0) return short;
   return JSON.stringify(short).replace(unseen, (char) =>
     char === ' ' ? char : `\\u{${(char.codePointAt(0) ?? 0).toString(16)}}`,

@@ -4,7 +4,7 @@
  */
 
 /** Callbacks for the state of the stream and for its events. */
-export interface Listener {
+export interface StreamListener {
   readonly opened: () => void;
   /** The connection is lost; the stream opens a new one by itself. */
   readonly lost: () => void;
@@ -22,7 +22,7 @@ const retryMillis = 1000;
 let isSocketKnown = false;
 
 /** Listens to the events for this query until the result is called. */
-export function listenTo(query: URLSearchParams, listener: Listener): () => void {
+export function listenTo(query: URLSearchParams, listener: StreamListener): () => void {
   const address = new URL(`/events?${query}`, location.href);
   let isOver = false;
   let close = openSocket();

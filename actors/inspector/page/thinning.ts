@@ -5,7 +5,7 @@
  */
 
 /** A multicast that may be drawn. */
-export interface Candidate {
+export interface DrawCandidate {
   readonly id: string;
   readonly sender: string;
   /** Its start on the axis of time, in pixels. */
@@ -29,7 +29,7 @@ export interface Room {
 }
 
 /** The multicasts to draw; `all` must be in the order of time. */
-export function thinOut<Each extends Candidate>(all: readonly Each[], room: Room): Each[] {
+export function thinOut<Each extends DrawCandidate>(all: readonly Each[], room: Room): Each[] {
   const { gap } = room;
   const before = keep(all, room);
   const drawn: Each[] = [];
@@ -62,7 +62,7 @@ export function thinOut<Each extends Candidate>(all: readonly Each[], room: Room
 }
 
 /** The multicasts that were drawn before and still have room. */
-function keep<Each extends Candidate>(all: readonly Each[], { gap, kept, pinned }: Room): Each[] {
+function keep<Each extends DrawCandidate>(all: readonly Each[], { gap, kept, pinned }: Room): Each[] {
   const least = gap * slack;
   const chosen = all.find(({ id }) => id === pinned);
   let last = -Infinity;

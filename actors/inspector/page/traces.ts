@@ -5,16 +5,16 @@
 import { check, type Report } from '../../../lib/trace/check.js';
 import type { Traced } from '../../../lib/trace/format.js';
 import { readShown, type TraceText } from '../../../lib/trace/shown.js';
-import { createHistory, domainGroup, type History, take } from './history.js';
-import type { Found } from './layout.js';
+import { createHistory, domainGroup, type PageHistory, take } from './history.js';
+import type { DrawnFinding } from './layout.js';
 
 /** Traces with their check. */
-export interface Opened {
+export interface OpenedTraces {
   readonly files: readonly string[];
-  readonly history: History;
+  readonly history: PageHistory;
   readonly report: Report;
   /** Places of the violations, in the order of the report. */
-  readonly found: readonly Found[];
+  readonly found: readonly DrawnFinding[];
   /**
    * Number of deliveries with an earlier time than their sends. Then the traces come from machines with different
    * clocks.
@@ -23,10 +23,12 @@ export interface Opened {
 }
 
 /** The traces, or the reason why they cannot be opened. */
-export type Outcome = { readonly ok: true; readonly opened: Opened } | { readonly ok: false; readonly why: string };
+export type OpenOutcome =
+  | { readonly ok: true; readonly opened: OpenedTraces }
+  | { readonly ok: false; readonly why: string };
 
 /** Reads and checks traces. */
-export function openTraces(traces: readonly TraceText[]): Outcome {
+export function openTraces(traces: readonly TraceText[]): OpenOutcome {
   const read = readShown(traces);
   if (!read.ok) return read;
   const history = createHistory();
@@ -37,7 +39,7 @@ export function openTraces(traces: readonly TraceText[]): Outcome {
 }
 
 /** The places of each violation: those of the events that it names. */
-function foundIn({ violations }: Report): Found[] {
+function foundIn({ violations }: Report): DrawnFinding[] {
   return violations.flatMap(({ property, sentence, events }, number) =>
     events.map((event) => {
       const { t, p } = event;
@@ -46,7 +48,7 @@ function foundIn({ violations }: Report): Found[] {
   );
 }
 
-function countBackward({ multicasts }: History): number {
+function countBackward({ multicasts }: PageHistory): number {
   let count = 0;
   for (const { sent, delivered } of multicasts.values()) {
     if (sent === Infinity) continue;

@@ -1,14 +1,14 @@
 /** Views, and how long each lasts. The functions take all views of a group, in the order of `viewsOf`. */
 
 /** A view of a group. */
-export interface View {
+export interface DrawnView {
   readonly group: string;
   readonly id: string;
   readonly number: number;
   readonly members: readonly string[];
   readonly left: readonly string[];
-  /** The founding of the domain, or the side of a cut. Each counts its views by itself. */
-  readonly founding: string;
+  /** The lineage of the domain, or the side of a partition. Each counts its views by itself. */
+  readonly lineage: string;
   /** False at a side without a quorum. */
   readonly isPrimary: boolean;
   /** The time at which a member took its state away for a merge; otherwise Infinity. */
@@ -25,26 +25,26 @@ export interface View {
 }
 
 /** The time at which a process installed a view, or else at which the view was known. */
-export function installedAt({ installed, known }: View, id: string): number {
+export function installedAt({ installed, known }: DrawnView, id: string): number {
   return installed.get(id) ?? known;
 }
 
 /** The time at which a view ended for one of its members, or Infinity. */
-export function endFor(views: readonly View[], view: View, id: string): number {
+export function endFor(views: readonly DrawnView[], view: DrawnView, id: string): number {
   const after = views[views.indexOf(view) + 1];
-  const next = after?.founding === view.founding ? after : undefined;
+  const next = after?.lineage === view.lineage ? after : undefined;
   if (next?.members.includes(id)) return installedAt(next, id);
-  // the member may have gone on at another side, or in a new life
+  // the member may have gone on at another side, or in a new incarnation
   const name = id.slice(0, id.lastIndexOf('#') + 1);
   const elsewhere = views
-    .filter(({ founding }) => founding !== view.founding)
+    .filter(({ lineage }) => lineage !== view.lineage)
     .flatMap((other) => other.members.filter((one) => one.startsWith(name)).map((one) => installedAt(other, one)))
     .filter((t) => t > installedAt(view, id));
   return Math.min(view.ended, next?.known ?? Infinity, ...elsewhere);
 }
 
 /** The time at which a view had ended for all its members, or Infinity. */
-export function endOf(views: readonly View[], view: View): number {
+export function endOf(views: readonly DrawnView[], view: DrawnView): number {
   const next = views[views.indexOf(view) + 1];
-  return next?.founding === view.founding ? next.known : Math.max(...view.members.map((id) => endFor(views, view, id)));
+  return next?.lineage === view.lineage ? next.known : Math.max(...view.members.map((id) => endFor(views, view, id)));
 }

@@ -20,7 +20,7 @@ import { encode } from '../../codec/encoder.js';
 import { bodyOf, kindDigest } from '../../codec/internal.js';
 import { sizeOf } from '../../codec/snapshot.js';
 import { noRefs } from '../../codec/wire-format.js';
-import type { Digests, Member } from '../../host/host.js';
+import type { Digests, LocalMember } from '../../host/host.js';
 import { noteOf } from '../../host/registry.js';
 import { sendInternal } from '../../messages/sending.js';
 import { GroupFull, NotDecodable } from '../../types/errors.js';
@@ -35,10 +35,10 @@ import { withEntry } from '../../../lib/lazy-map.js';
 const stateBytesMax = 1024 * 1024;
 
 /** Computes and sends a digest if it is time for one. Called when the actor has applied a user's message. */
-export function noteApplied(member: Member, digests: Digests, { position, view }: Delivery): void {
+export function noteApplied(member: LocalMember, digests: Digests, { position, view }: Delivery): void {
   const { viewInfo, comparing } = member.membership;
   if (position % digests.every !== 0) return;
-  // the message may belong to an earlier life of the node
+  // the message may belong to an earlier incarnation of the node
   if (!isSettled(member) || viewInfo?.id !== view.id) return;
   const digest = digestOfState(member, digests);
   traceDigest(member, view, position, digest);
@@ -58,7 +58,7 @@ export function noteApplied(member: Member, digests: Digests, { position, view }
   }
 }
 
-function digestOfState(member: Member, digests: Digests): string {
+function digestOfState(member: LocalMember, digests: Digests): string {
   const { membership, host, group } = member;
   const { state } = membership;
   if (digests.digest) {
@@ -77,8 +77,8 @@ function digestOfState(member: Member, digests: Digests): string {
   return 'too large';
 }
 
-function traceDigest(member: Member, view: ViewInfo, position: number, h: string): void {
-  const { trace } = member.host.life;
+function traceDigest(member: LocalMember, view: ViewInfo, position: number, h: string): void {
+  const { trace } = member.host.incarnation;
   trace?.record({
     e: 'hash',
     g: member.group,
@@ -94,7 +94,7 @@ function traceDigest(member: Member, view: ViewInfo, position: number, h: string
  * Drops the oldest comparison, which has no result yet. The log reports only the first such case until a comparison has
  * a result again.
  */
-function giveUpOldest({ membership, group, log }: Member): void {
+function giveUpOldest({ membership, group, log }: LocalMember): void {
   const { comparing } = membership;
   for (const [position, poll] of comparing.digests) {
     comparing.digests.delete(position);
@@ -106,7 +106,7 @@ function giveUpOldest({ membership, group, log }: Member): void {
 }
 
 /** Takes the digest that a member has sent. Throws {@link NotDecodable}. */
-export function takeDigest(member: Member, { from, payload }: Delivery): void {
+export function takeDigest(member: LocalMember, { from, payload }: Delivery): void {
   const said = decode(bodyOf(payload), noRefs);
   const [position, digest] = Array.isArray(said) ? (said as unknown[]) : [];
   if (typeof position !== 'number' || typeof digest !== 'string') throw new NotDecodable('malformed digest');
@@ -115,7 +115,7 @@ export function takeDigest(member: Member, { from, payload }: Delivery): void {
 }
 
 /** Called when a view begins: the comparisons go on without the members that are gone. */
-export function endDigestsOf(member: Member, view: ViewInfo): void {
+export function endDigestsOf(member: LocalMember, view: ViewInfo): void {
   const { digests } = member.membership.comparing;
   if (digests.size === 0) return;
   dropGone(digests.values(), view);
@@ -123,7 +123,7 @@ export function endDigestsOf(member: Member, view: ViewInfo): void {
 }
 
 /** Compares the digests for a position, if all members have sent theirs. */
-function conclude(member: Member, position: number): void {
+function conclude(member: LocalMember, position: number): void {
   if (!isJoined(member) || !isCurrent(member)) return;
   const { comparing, viewInfo } = member.membership;
   const poll = comparing.digests.get(position);

@@ -23,8 +23,8 @@ import { decode } from '../../codec/decoder.js';
 import { encode } from '../../codec/encoder.js';
 import { bodyOf, kindVerdict } from '../../codec/internal.js';
 import { noRefs } from '../../codec/wire-format.js';
-import type { Member } from '../../host/host.js';
-import { omissionsOf, type Poll, type SaidVerdict, type Verdict } from '../../host/membership.js';
+import type { LocalMember } from '../../host/host.js';
+import { omissionsOf, type MemberPoll, type SaidVerdict, type OmissionVerdict } from '../../host/member-stay.js';
 import { noteOf } from '../../host/registry.js';
 import { sendInternal } from '../../messages/sending.js';
 import { GroupFull, NotDecodable } from '../../types/errors.js';
@@ -38,7 +38,7 @@ function idOf({ from, message }: Delivery): string {
 }
 
 /** Called when this member has left out a multicast and goes on. */
-export function noteLeftOut(member: Member, item: Delivery, why: 'unreadable' | 'thrown'): void {
+export function noteLeftOut(member: LocalMember, item: Delivery, why: 'unreadable' | 'thrown'): void {
   const omissions = omissionsOf(member.membership);
   const isFifo = item.order === 'fifo';
   if (why === 'thrown' && member.settings.kind === 'plain') {
@@ -57,7 +57,7 @@ export function noteLeftOut(member: Member, item: Delivery, why: 'unreadable' | 
 }
 
 /** Called when this member has applied a FIFO multicast. Answers a poll that has been waiting for it. */
-export function noteFifoApplied(member: Member, item: Delivery): void {
+export function noteFifoApplied(member: LocalMember, item: Delivery): void {
   const { fifoDone, awaited, toTell } = omissionsOf(member.membership);
   fifoDone[item.fromRank] = item.message;
   if (awaited.size === 0) return;
@@ -73,7 +73,7 @@ function idOfView(view: number): string {
 }
 
 /** Called when `onView` threw and the member goes on with the state that it had. */
-export function noteViewThrown(member: Member, view: ViewInfo): void {
+export function noteViewThrown(member: LocalMember, view: ViewInfo): void {
   const { settings, behavior, membership } = member;
   const omissions = omissionsOf(membership);
   // an `onCrash` of the user may decide differently at each member
@@ -89,7 +89,7 @@ export function noteViewThrown(member: Member, view: ViewInfo): void {
  * Called when `onView` has returned a state. If it returns none, the state stays as it was, just as at a member where
  * it threw.
  */
-export function noteViewApplied({ membership }: Member, view: ViewInfo): void {
+export function noteViewApplied({ membership }: LocalMember, view: ViewInfo): void {
   const { viewsApplied } = omissionsOf(membership);
   viewsApplied.push(idOfView(view.id));
   if (viewsApplied.length > viewsRememberedMax) viewsApplied.shift();
@@ -98,7 +98,7 @@ export function noteViewApplied({ membership }: Member, view: ViewInfo): void {
 /** This is enough, because members report an `onView` that threw right after its view. */
 const viewsRememberedMax = 64;
 
-function forgetOldest(member: Member, map: LazyMap<string, unknown>): void {
+function forgetOldest(member: LocalMember, map: LazyMap<string, unknown>): void {
   if (map.size <= verdictsRememberedMax) return;
   for (const oldest of map.keys()) {
     map.delete(oldest);
@@ -108,7 +108,7 @@ function forgetOldest(member: Member, map: LazyMap<string, unknown>): void {
 }
 
 /** Sends the waiting verdicts, if none are under way and the queue has room. */
-export function tellVerdicts(member: Member): void {
+export function tellVerdicts(member: LocalMember): void {
   const { group, membership } = member;
   const { omissions } = membership.comparing;
   if (!omissions || omissions.isTelling || omissions.toTell.size === 0 || !isJoined(member)) return;
@@ -134,7 +134,7 @@ export function tellVerdicts(member: Member): void {
 /**
  * Takes the verdicts of a member: what it did with multicasts that some member left out. Throws {@link NotDecodable}.
  */
-export function takeVerdicts(member: Member, item: Delivery): void {
+export function takeVerdicts(member: LocalMember, item: Delivery): void {
   const omissions = omissionsOf(member.membership);
   const said = decode(bodyOf(item.payload), noRefs);
   if (!Array.isArray(said)) throw new NotDecodable('malformed verdicts');
@@ -148,11 +148,11 @@ export function takeVerdicts(member: Member, item: Delivery): void {
   tellVerdicts(member);
 }
 
-function isVerdict(said: unknown): said is Verdict {
+function isVerdict(said: unknown): said is OmissionVerdict {
   return said === 'left out' || said === 'applied' || said === 'not there';
 }
 
-function takeVerdict(member: Member, { from, view: now }: Delivery, id: string, said: SaidVerdict): void {
+function takeVerdict(member: LocalMember, { from, view: now }: Delivery, id: string, said: SaidVerdict): void {
   const omissions = omissionsOf(member.membership);
   const { view, verdict, isFifo } = said;
   let poll = omissions.polls.get(id);
@@ -180,7 +180,7 @@ function takeVerdict(member: Member, { from, view: now }: Delivery, id: string, 
 }
 
 /** True if this member has not received this FIFO multicast of this view yet. */
-function isYetToCome({ membership }: Member, id: string, view: number): boolean {
+function isYetToCome({ membership }: LocalMember, id: string, view: number): boolean {
   const { viewInfo } = membership;
   // all multicasts of earlier views have arrived
   if (viewInfo === undefined || view < viewInfo.id) return false;
@@ -193,7 +193,7 @@ function isYetToCome({ membership }: Member, id: string, view: number): boolean 
  * Called when a view begins: all multicasts of the view before it have arrived, and polls go on without the members
  * that are gone.
  */
-export function endVerdictsOf(member: Member, view: ViewInfo): void {
+export function endVerdictsOf(member: LocalMember, view: ViewInfo): void {
   const { omissions } = member.membership.comparing;
   if (!omissions) return;
   const { polls, awaited, toTell } = omissions;
@@ -207,7 +207,7 @@ export function endVerdictsOf(member: Member, view: ViewInfo): void {
   for (const [id, poll] of polls) conclude(member, id, poll);
 }
 
-function conclude(member: Member, id: string, poll: Poll<Verdict>): void {
+function conclude(member: LocalMember, id: string, poll: MemberPoll<OmissionVerdict>): void {
   if (!isSettled(member)) return;
   const { group, membership } = member;
   const result = resultOf(poll, membership.viewInfo, 'not there');

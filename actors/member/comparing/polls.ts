@@ -4,7 +4,7 @@
  * result.
  */
 import type { MemberInfo, ViewInfo } from '../../../lib/events.js';
-import type { Poll } from '../../host/membership.js';
+import type { MemberPoll } from '../../host/member-stay.js';
 
 /** Identifies a member among all that the group ever had. */
 function keyOf({ id, joined }: Pick<MemberInfo, 'id' | 'joined'>): string {
@@ -17,12 +17,12 @@ function nodeOf(key: string): string {
 }
 
 /** Begins a poll among the members of a view. */
-export function openPoll<Said>({ members }: ViewInfo): Poll<Said> {
+export function openPoll<Said>({ members }: ViewInfo): MemberPoll<Said> {
   return new Map(members.map((one) => [keyOf(one), undefined]));
 }
 
 /** Records the answer of a member. Returns false if the member does not belong to the poll. */
-export function say<Said>(poll: Poll<Said>, member: MemberInfo, said: Said): boolean {
+export function say<Said>(poll: MemberPoll<Said>, member: MemberInfo, said: Said): boolean {
   const key = keyOf(member);
   if (!poll.has(key)) return false;
   poll.set(key, said);
@@ -30,18 +30,18 @@ export function say<Said>(poll: Poll<Said>, member: MemberInfo, said: Said): boo
 }
 
 /** Removes members that are not in the new view: the polls no longer wait for them, and their answers do not count. */
-export function dropGone(polls: Iterable<Poll<unknown>>, view: ViewInfo): void {
+export function dropGone(polls: Iterable<MemberPoll<unknown>>, view: ViewInfo): void {
   const present = new Set(view.members.map(keyOf));
   for (const poll of polls) for (const key of poll.keys()) if (!present.has(key)) poll.delete(key);
 }
 
 /** The nodes that have not answered yet. */
-export function missingFrom(poll: Poll<unknown>): string[] {
+export function missingFrom(poll: MemberPoll<unknown>): string[] {
   return [...poll].filter(([, said]) => said === undefined).map(([key]) => nodeOf(key));
 }
 
 /** The result of a poll. */
-export interface Result<Said> {
+export interface PollResult<Said> {
   /** The answer that counts. */
   readonly agreed: Said;
   /** The answer of this member; undefined if it does not belong to the poll. */
@@ -55,10 +55,10 @@ export interface Result<Said> {
  * count.
  */
 export function resultOf<Said>(
-  poll: Poll<Said>,
+  poll: MemberPoll<Said>,
   view: ViewInfo | undefined,
   abstention?: Said,
-): Result<Said> | undefined {
+): PollResult<Said> | undefined {
   if ([...poll.values()].includes(undefined)) return undefined;
   const counted = ([...poll] as [string, Said][]).filter(([, said]) => said !== abstention);
   const agreed = agreedOf(counted.map(([, said]) => said));

@@ -5,11 +5,11 @@
 import { fieldsOf, readRecord } from '../../../lib/durable/records.js';
 import { createSuffix, seekSuffix } from '../../../lib/durable/suffix.js';
 import type { GroupItem, TransferToken } from '../../../lib/events.js';
-import type { Copy } from '../../../lib/wire/durable-messages.js';
+import type { StateCopy } from '../../../lib/wire/durable-messages.js';
 import { sizeOf, snapshotDecoder, stateEncoder } from '../../codec/snapshot.js';
-import { tell, type Member } from '../../host/host.js';
+import { tell, type LocalMember } from '../../host/host.js';
 import { append, type Journal } from '../../host/journal.js';
-import { clearOmissions } from '../../host/membership.js';
+import { clearOmissions } from '../../host/member-stay.js';
 import { reportProgress } from '../restore.js';
 import { withHead } from '../state-head.js';
 import { startInstead, startSnapshots } from '../transfer.js';
@@ -18,10 +18,10 @@ import { recoverFrom } from './recovering.js';
 import { checksumOf, encodesBeside } from './snapshots.js';
 
 type ViewItem = Extract<GroupItem, { kind: 'view' }>;
-type StateItem = Extract<GroupItem, { kind: 'state' }>;
+type SuffixItem = Extract<GroupItem, { kind: 'state' }>;
 
 /** The joiner's log, and the records that follow its end. */
-interface Missed extends Pick<Copy, 'life' | 'end'> {
+interface Missed extends Pick<StateCopy, 'incarnation' | 'end'> {
   readonly records: readonly Uint8Array[];
 }
 
@@ -32,11 +32,11 @@ const stateBytesMin = 64 * 1024;
 const missedBytesMax = 64 * 1024 * 1024;
 
 /** At the donor: gives each joiner of a view the state, or what it lacks. The actor waits for a returned promise. */
-export function giveStates(member: Member, item: ViewItem): Promise<void> | undefined {
+export function giveStates(member: LocalMember, item: ViewItem): Promise<void> | undefined {
   return item.durable?.older.length ? giveEither(member, item) : startSnapshots(member, item.snapshots);
 }
 
-async function giveEither(member: Member, item: ViewItem): Promise<void> {
+async function giveEither(member: LocalMember, item: ViewItem): Promise<void> {
   const whole: TransferToken[] = [];
   for (const token of item.snapshots) {
     const missed = await missedBy(member, item, token);
@@ -55,7 +55,7 @@ async function giveEither(member: Member, item: ViewItem): Promise<void> {
 
 /** What a joiner lacks; undefined if this member's log does not have it, or if the state is smaller. */
 async function missedBy(
-  member: Member,
+  member: LocalMember,
   { durable, view }: ViewItem,
   { joiner }: TransferToken,
 ): Promise<Missed | undefined> {
@@ -79,11 +79,11 @@ async function missedBy(
     return undefined;
   }
   const records = suffix.records.map((record) => withHead(fieldsOf(record), record.body ?? new Uint8Array(0)));
-  return { life: older.life, end: older.end, records };
+  return { incarnation: older.incarnation, end: older.end, records };
 }
 
 /** At the joiner: takes a chunk of the records that it lacks. False if the chunk is part of a state. */
-export function takeMissed(member: Member, journal: Journal, { token, chunk, first, last }: StateItem): boolean {
+export function takeMissed(member: LocalMember, journal: Journal, { token, chunk, first, last }: SuffixItem): boolean {
   const { host, group } = member;
   if (first)
     journal.suffix = head.every((byte, i) => chunk[i] === byte)

@@ -6,7 +6,7 @@
  */
 import { advance, createCursor, type Cursor } from '../../../lib/durable/cursor.js';
 import { readRecord } from '../../../lib/durable/records.js';
-import { isBefore, type Moment, momentOf, tombstoneOf } from '../../../lib/membership/restart/ledger.js';
+import { isBefore, type ConfigId, momentOf, tombstoneOf } from '../../../lib/membership/restart/ledger.js';
 import type { Fate, LogFile } from '../../disk/store.js';
 import type { Host } from '../../host/host.js';
 import type { Disk } from '../../host/journal.js';
@@ -15,12 +15,12 @@ import type { Disk } from '../../host/journal.js';
 const sweeps = new WeakMap<Disk, Promise<unknown>>();
 
 /** When a group was last deleted, as far as this node knows. */
-export function deletionOf({ life }: Host, group: string): Moment | undefined {
-  return life.core && tombstoneOf(life.core.membership.ledger, group);
+export function deletionOf({ incarnation }: Host, group: string): ConfigId | undefined {
+  return incarnation.core && tombstoneOf(incarnation.core.membership.ledger, group);
 }
 
 /** True if a log, as far as it was read, ends before a deletion. */
-export function isDeadLog({ view }: Cursor, deletion: Moment | undefined): boolean {
+export function isDeadLog({ view }: Cursor, deletion: ConfigId | undefined): boolean {
   return view !== null && isBefore(momentOf(view.domain, view.id), deletion);
 }
 
@@ -42,7 +42,7 @@ export function sweepLogs(
   const sweep = async (): Promise<void> => {
     await before;
     const fateOf = (group: string, file: LogFile) =>
-      judge(host, group, deletions.get(group) as Moment, file, isWitness);
+      judge(host, group, deletions.get(group) as ConfigId, file, isWitness);
     for (const path of await disk.folder.discardLogs({ groups: deleted, withAside: isWitness, fateOf }))
       host.log.warn(`a log of a deleted group is from an earlier founding of the domain, and was set aside as ${path}`);
   };
@@ -51,7 +51,7 @@ export function sweepLogs(
   return done;
 }
 
-async function judge(host: Host, group: string, deletion: Moment, file: LogFile, isWitness: boolean): Promise<Fate> {
+async function judge(host: Host, group: string, deletion: ConfigId, file: LogFile, isWitness: boolean): Promise<Fate> {
   const cursor = createCursor();
   let isWhole = true;
   try {
@@ -64,9 +64,9 @@ async function judge(host: Host, group: string, deletion: Moment, file: LogFile,
   }
   if (cursor.view !== null) {
     if (!isDeadLog(cursor, deletion)) return 'keep';
-    return isWitness || momentOf(cursor.view.domain, 0).founder === deletion.founder ? 'remove' : 'aside';
+    return isWitness || momentOf(cursor.view.domain, 0).bootstrapper === deletion.bootstrapper ? 'remove' : 'aside';
   }
   // a log without a state may speak for a member of the new group
-  const isAnew = host.members.has(group) || host.life.core?.membership.ledger.rolls.has(group) !== false;
+  const isAnew = host.members.has(group) || host.incarnation.core?.membership.ledger.groupRecords.has(group) !== false;
   return !isAnew && (isWhole || isWitness) ? 'remove' : 'keep';
 }

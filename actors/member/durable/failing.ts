@@ -1,12 +1,12 @@
 /** What a member does when its disk fails. It never goes on with a log after a failed write or sync. */
 import type { NodeId } from '../../../lib/ids.js';
 import { isGone, isLeaving } from '../../../lib/member/phase.js';
-import type { Member } from '../../host/host.js';
+import type { LocalMember } from '../../host/host.js';
 import { failRest } from '../../queues/receipts.js';
 import { advance, beginLeave, beginRejoin } from '../lifecycle.js';
 
 /** Leaves the group, so that the others can confirm again, and fetches the state anew. A lone member stops its node. */
-export function giveUpLog(member: Member, failure: unknown): void {
+export function giveUpLog(member: LocalMember, failure: unknown): void {
   const { group, log } = member;
   const error = failure instanceof Error ? failure : new Error(String(failure));
   if (othersOf(member).length === 0) return stopNode(member, error);
@@ -16,18 +16,18 @@ export function giveUpLog(member: Member, failure: unknown): void {
 }
 
 /** The nodes of the group's other members. */
-export function othersOf({ host, group }: Member): NodeId[] {
+export function othersOf({ host, group }: LocalMember): NodeId[] {
   const members = host.domain.value?.groups.get(group)?.members ?? [];
-  return members.map(({ node }) => node).filter((node) => node !== host.life.id);
+  return members.map(({ node }) => node).filter((node) => node !== host.incarnation.id);
 }
 
 /** Ends the member with this error, and makes its node leave the domain. The logs stay as they are. */
-export function stopNode(member: Member, error: Error): void {
+export function stopNode(member: LocalMember, error: Error): void {
   const { host, group, log, outbox } = member;
   if (isGone(member)) return;
   // a broken disk fails every group of the node
   const level = host.diskFailure === undefined ? 'error' : 'info';
-  log[level](`${host.life.id} stops, because it cannot keep '${group}' on disk: ${error.message}`);
+  log[level](`${host.incarnation.id} stops, because it cannot keep '${group}' on disk: ${error.message}`);
   host.diskFailure ??= error;
   advance(member, { kind: 'end', error, status: 'left', fault: error.message });
   failRest(outbox, error.message);

@@ -6,7 +6,7 @@ import { loggedView, messagesOf, upToDate } from '../../../lib/durable/records.j
 import type { GroupItem } from '../../../lib/events.js';
 import { must } from '../../../lib/assert.js';
 import { hasState, isCurrent, isGone } from '../../../lib/member/phase.js';
-import { type Member, tell } from '../../host/host.js';
+import { type LocalMember, tell } from '../../host/host.js';
 import { append, Journal, type Disk } from '../../host/journal.js';
 import { takeMissed } from './catching-up.js';
 import { giveUpLog, stopNode } from './failing.js';
@@ -18,12 +18,12 @@ import { beginSnapshot, snapshotAtEnd, snapshotIfDue } from './snapshots.js';
 const incomingBytesMax = 32 * 1024 * 1024;
 
 /** Logs an item and puts it into the mailbox. `schedule` wakes the actor for what comes into its mailbox later. */
-export function logAndPut(member: Member, item: GroupItem, schedule: (member: Member) => void): void {
+export function logAndPut(member: LocalMember, item: GroupItem, schedule: (member: LocalMember) => void): void {
   const disk = must(member.host.disk, 'the disk of a durable member');
   let journal = disk.journals.get(member.group);
   if (isGone(member)) return;
   if (item.kind === 'survey' && item.isFirst) journal = openJournal(member, disk, schedule);
-  if (!journal || journal.isOver || journal.life !== member.host.life) return member.mailbox.put(item);
+  if (!journal || journal.isOver || journal.incarnation !== member.host.incarnation) return member.mailbox.put(item);
   try {
     take(member, journal, item);
   } catch (error) {
@@ -32,21 +32,25 @@ export function logAndPut(member: Member, item: GroupItem, schedule: (member: Me
   }
 }
 
-function openJournal(member: Member, { folder, journals }: Disk, schedule: (member: Member) => void): Journal {
+function openJournal(
+  member: LocalMember,
+  { folder, journals }: Disk,
+  schedule: (member: LocalMember) => void,
+): Journal {
   const { host, group, mailbox } = member;
-  const { life } = host;
+  const { incarnation } = host;
   const journal = new Journal(
     folder,
     group,
-    life,
+    incarnation,
     {
       now: () => host.runtime.now(),
       synced({ view, position, bytes }) {
-        if (host.life === life) tell(host, { kind: 'synced', group, view, position, bytes });
+        if (host.incarnation === incarnation) tell(host, { kind: 'synced', group, view, position, bytes });
       },
       applied: () => (hasState(member) && isCurrent(member) ? member.membership.position : 0),
       failed(error) {
-        if (host.life !== life) return;
+        if (host.incarnation !== incarnation) return;
         // in the mailbox, because the actor may still be busy with an earlier stay
         mailbox.put({ kind: 'task', run: () => void giveUpLog(member, error) });
         schedule(member);
@@ -58,7 +62,7 @@ function openJournal(member: Member, { folder, journals }: Disk, schedule: (memb
   return journal;
 }
 
-function take(member: Member, journal: Journal, item: GroupItem): void {
+function take(member: LocalMember, journal: Journal, item: GroupItem): void {
   if (item.kind === 'view') return takeView(member, journal, item);
   if (item.kind === 'state') return takeState(member, journal, item);
   if (item.kind === 'deliveries') {
@@ -76,7 +80,7 @@ function take(member: Member, journal: Journal, item: GroupItem): void {
 }
 
 /** Takes the items that say where the state of this stay comes from. */
-function takeBeginning(member: Member, journal: Journal, item: GroupItem): void {
+function takeBeginning(member: LocalMember, journal: Journal, item: GroupItem): void {
   if (item.kind === 'found') journal.atFirstView = 'snapshot';
   else if (item.kind === 'resume') {
     journal.atFirstView = 'publish';
@@ -85,12 +89,14 @@ function takeBeginning(member: Member, journal: Journal, item: GroupItem): void 
     if (refuseOtherHistory(member, journal, item.history) || refuseOlderCopy(member, journal, item)) return;
     append(journal.begin(), { kind: 'start', codec: member.codec.name, served: item.served, within: null });
   } else if (item.kind === 'irreplaceable') {
-    const lost = [...journal.old.values()].find(({ file, damage }) => damage && item.lives.includes(file.life));
+    const lost = [...journal.old.values()].find(
+      ({ file, damage }) => damage && item.incarnations.includes(file.incarnation),
+    );
     if (lost?.damage) stopNode(member, lost.damage);
   }
 }
 
-function takeView(member: Member, journal: Journal, item: GroupItem & { kind: 'view' }): void {
+function takeView(member: LocalMember, journal: Journal, item: GroupItem & { kind: 'view' }): void {
   const view = loggedView(item.view, must(item.durable, 'the history of a durable group').history);
   const { atFirstView } = journal;
   journal.atFirstView = undefined;
@@ -107,7 +113,7 @@ function takeView(member: Member, journal: Journal, item: GroupItem & { kind: 'v
 }
 
 /** Writes a state as it comes. It counts only when the actor has accepted it: the donor may have sent a refusal. */
-function takeState(member: Member, journal: Journal, item: GroupItem & { kind: 'state' }): void {
+function takeState(member: LocalMember, journal: Journal, item: GroupItem & { kind: 'state' }): void {
   if (takeMissed(member, journal, item)) return;
   const draft = must(journal.draft, 'the log of an incoming state');
   append(draft, { kind: 'chunk', last: item.last, body: item.chunk });
@@ -121,6 +127,6 @@ function takeState(member: Member, journal: Journal, item: GroupItem & { kind: '
 }
 
 /** Closes the journal when the stay is over. After a last snapshot, the end of the member closes it. */
-function takeStatus(member: Member, journal: Journal, { status }: GroupItem & { kind: 'status' }): void {
+function takeStatus(member: LocalMember, journal: Journal, { status }: GroupItem & { kind: 'status' }): void {
   if (status === 'excluded' || (status === 'left' && !snapshotAtEnd(member, journal))) void journal.close();
 }

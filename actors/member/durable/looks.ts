@@ -1,6 +1,6 @@
 /**
  * Looks at the directory. A look lists whole folders and blocks the event loop, and each group that is ready asks for a
- * decree. So the groups that start together look together, a batch at a time.
+ * configuration change. So the groups that start together look together, a batch at a time.
  *
  * Invariant: a group gets only what a look has found that began after the group had asked, and had written its blank log.
  */
@@ -13,8 +13,8 @@ import type { Disk, Journal, Look } from '../../host/journal.js';
 const batchMax = 128;
 
 /**
- * Takes over the group's logs of dead nodes, and resolves with all its logs in the folder. One of them is of this life.
- * Resolves with undefined if the journal has no use for them any more.
+ * Takes over the group's logs of dead nodes, and resolves with all its logs in the folder. One of them is of this
+ * incarnation. Resolves with undefined if the journal has no use for them any more.
  */
 export function lookForLogs(disk: Disk, journal: Journal, domain: DomainId): Promise<readonly LogFile[] | undefined> {
   return new Promise((resolve, reject) => {
@@ -48,7 +48,9 @@ async function lookTogether({ folder, journals }: Disk, batch: readonly Look[]):
   const along = (): string[] =>
     [...journals.values()].filter(({ isSurveying, isOver }) => isSurveying && !isOver).map(({ group }) => group);
   let found = folder.inheritLogs(groups, along);
-  const blank = batch.filter(({ journal: { life } }, at) => !found[at]?.some((file) => file.life === life.incarnation));
+  const blank = batch.filter(
+    ({ journal: { incarnation } }, at) => !found[at]?.some((file) => file.incarnation === incarnation.number),
+  );
   if (blank.length > 0) {
     await Promise.all(blank.map((look) => writeBlank(look).catch(look.reject)));
     found = folder.inheritLogs(groups);
@@ -57,9 +59,9 @@ async function lookTogether({ folder, journals }: Disk, batch: readonly Look[]):
   for (const [at, look] of batch.entries()) if (isStillWanted(look)) look.resolve(found[at]);
 }
 
-/** Writes down that this life has no state yet. Without that, nobody could tell it from a life whose log is lost. */
-async function writeBlank({ journal: { folder, group, life }, domain }: Look): Promise<void> {
-  const writer = folder.createLog(group, life.incarnation);
+/** Writes down that this incarnation has no state yet. Without that, nobody could tell it from an incarnation whose log is lost. */
+async function writeBlank({ journal: { folder, group, incarnation }, domain }: Look): Promise<void> {
+  const writer = folder.createLog(group, incarnation.number);
   writer.append(fieldsOf({ kind: 'blank', domain }));
   try {
     await writer.publish();

@@ -1,15 +1,15 @@
 /** The logs of earlier stays: a member reads them before it joins, and removes them once they are useless (rule P6). */
 import { compareOrigins } from '../../../lib/durable/choosing.js';
 import { advance, createCursor, foundAt } from '../../../lib/durable/cursor.js';
-import { isSameLog } from '../../../lib/durable/founding.js';
+import { isSameLog } from '../../../lib/durable/bootstrap.js';
 import { readRecord } from '../../../lib/durable/records.js';
 import type { GroupItem } from '../../../lib/events.js';
 import type { DomainId } from '../../../lib/ids.js';
 import { must } from '../../../lib/assert.js';
 import { Malformed } from '../../../lib/wire/bytes.js';
-import type { Copy, History } from '../../../lib/wire/durable-messages.js';
+import type { StateCopy, HistoryId } from '../../../lib/wire/durable-messages.js';
 import type { LogFile } from '../../disk/store.js';
-import { tell, type Member } from '../../host/host.js';
+import { tell, type LocalMember } from '../../host/host.js';
 import type { Journal, OldLog } from '../../host/journal.js';
 import { DiskFailed } from '../../types/disk-failed.js';
 import { deletionOf, isDeadLog, sweepLogs } from './dead-logs.js';
@@ -17,29 +17,29 @@ import { stopNode } from './failing.js';
 import { lookForLogs } from './looks.js';
 
 /** Takes over the logs of dead nodes, reads those that are new, and tells the core what the folder holds. */
-export function survey(member: Member, journal: Journal, domain: DomainId): void {
+export function survey(member: LocalMember, journal: Journal, domain: DomainId): void {
   // nobody has the state, so the rest of one that was coming in will never follow
   journal.dropDraft();
   if (journal.isSurveying) return;
   journal.isSurveying = true;
   journal.later(async () => {
-    const { group, life, old } = journal;
+    const { group, incarnation, old } = journal;
     if (deletionOf(member.host, group)) await sweepLogs(member.host, [group]);
     const files = await lookForLogs(must(member.host.disk, 'the disk of a durable member'), journal, domain);
     journal.isSurveying = files !== undefined;
     if (!files) return;
     for (const file of files.filter(({ path }) => !old.has(path))) old.set(file.path, await readOld(member, file));
     journal.isSurveying = false;
-    if (journal.isOver || member.host.life !== life || refuseOtherCodec(member, journal)) return;
+    if (journal.isOver || member.host.incarnation !== incarnation || refuseOtherCodec(member, journal)) return;
     tell(member.host, { kind: 'logs', group, logs: [...old.values()].map(({ found }) => found) });
   });
 }
 
-async function readOld({ host, log, group }: Member, file: LogFile): Promise<OldLog> {
+async function readOld({ host, log, group }: LocalMember, file: LogFile): Promise<OldLog> {
   const cursor = createCursor();
   try {
     for await (const batch of file.read()) for (const bytes of batch) advance(cursor, readRecord(bytes));
-    const found = foundAt(cursor, file.life);
+    const found = foundAt(cursor, file.incarnation);
     // its node may have died between the sweep and the look
     const isDead = isDeadLog(cursor, deletionOf(host, group));
     return {
@@ -60,14 +60,14 @@ async function readOld({ host, log, group }: Member, file: LogFile): Promise<Old
     return {
       file,
       cursor,
-      found: { life: file.life, isDamaged: true, domain: cursor.domain, copy: null, served: [] },
+      found: { incarnation: file.incarnation, isDamaged: true, domain: cursor.domain, copy: null, served: [] },
       damage,
     };
   }
 }
 
 /** Stops the node if its codec could not read the logged messages. True if it has. */
-function refuseOtherCodec(member: Member, { old }: Journal): boolean {
+function refuseOtherCodec(member: LocalMember, { old }: Journal): boolean {
   const { name } = member.codec;
   const other = [...old.values()].find(({ found, cursor }) => found.copy !== null && cursor.codec !== name);
   if (!other) return false;
@@ -77,7 +77,7 @@ function refuseOtherCodec(member: Member, { old }: Journal): boolean {
 }
 
 /** Stops the node if its group has begun from nothing, although this folder has an older state of it. True if it has. */
-export function refuseOtherHistory(member: Member, { old }: Journal, history: History): boolean {
+export function refuseOtherHistory(member: LocalMember, { old }: Journal, history: HistoryId): boolean {
   const older = [...old.values()].find(({ found }) => found.copy && compareOrigins(found.copy.history, history) < 0);
   if (!older || history.forced > 0) return false;
   const why =
@@ -92,7 +92,7 @@ export function refuseOtherHistory(member: Member, { old }: Journal, history: Hi
  * A copy of the disks can cause that, or a log that was given up and has come back first. True if it has stopped.
  */
 export function refuseOlderCopy(
-  member: Member,
+  member: LocalMember,
   { old }: Journal,
   { history, position }: GroupItem & { kind: 'incoming' },
 ): boolean {
@@ -121,7 +121,7 @@ export function refuseOlderCopy(
 }
 
 /** The old log that the group or a donor has chosen. */
-export function oldLogOf({ old }: Journal, copy: Pick<Copy, 'life' | 'end'>): OldLog {
+export function oldLogOf({ old }: Journal, copy: Pick<StateCopy, 'incarnation' | 'end'>): OldLog {
   return must(
     [...old.values()].find(({ found }) => isSameLog(found.copy, copy)),
     'the log that the member has reported',
@@ -129,10 +129,10 @@ export function oldLogOf({ old }: Journal, copy: Pick<Copy, 'life' | 'end'>): Ol
 }
 
 /** Called when all members have the state on disk. Sets a log aside if it may hold what that state lacks. */
-export function removeOldLogs({ log, group }: Member, journal: Journal): void {
+export function removeOldLogs({ log, group }: LocalMember, journal: Journal): void {
   const history = journal.current?.cursor.view?.history;
   if (journal.old.size === 0 || !history) return;
-  const useless = [...journal.old.values()].filter(({ file }) => file.life !== journal.life.incarnation);
+  const useless = [...journal.old.values()].filter(({ file }) => file.incarnation !== journal.incarnation.number);
   journal.old.clear();
   journal.later(async () => {
     for (const { file, found, cursor } of useless) {
@@ -153,6 +153,6 @@ export function removeOldLogs({ log, group }: Member, journal: Journal): void {
   });
 }
 
-function leadsTo(old: History, present: History): boolean {
+function leadsTo(old: HistoryId, present: HistoryId): boolean {
   return compareOrigins(old, present) === 0 && present.forced <= old.generation && old.generation <= present.generation;
 }

@@ -14,7 +14,7 @@ import type { TransferToken, ViewInfo } from '../../../lib/events.js';
 import { must } from '../../../lib/assert.js';
 import { isDiscarding } from '../../../lib/member/phase.js';
 import { takeOne } from '../../../lib/multicasts/deliveries.js';
-import type { Member } from '../../host/host.js';
+import type { LocalMember } from '../../host/host.js';
 import type { Journal, OpenLog } from '../../host/journal.js';
 import { emitStatus } from '../../host/observables.js';
 import { Budget, nextRound } from '../../host/run-loop.js';
@@ -28,8 +28,8 @@ import { stopNode } from './failing.js';
 import { beginRejoin } from '../lifecycle.js';
 import { checksumOf } from './snapshots.js';
 
-interface Recovery {
-  readonly member: Member;
+interface LogRecovery {
+  readonly member: LocalMember;
   readonly journal: Journal;
   readonly log: OpenLog;
   /** Set if the function throws at something that it once took. */
@@ -47,14 +47,14 @@ interface Recovery {
  * Has the actor recover what this log holds now, when it comes to this point of its mailbox. A joiner passes the
  * checksum of its donor's state, and fetches that state whole if its own log leads to another.
  */
-export function recoverFrom(member: Member, journal: Journal, log: OpenLog, checksum?: string): void {
+export function recoverFrom(member: LocalMember, journal: Journal, log: OpenLog, checksum?: string): void {
   const { records, snapshotBytes, messages } = log.cursor;
   const what = `${snapshotBytes} bytes of state and ${messages} messages`;
   const run = async () => {
     const { membership, stream, group } = member;
-    const token = { view: 0, donor: journal.life.id, joiner: journal.life.id };
+    const token = { view: 0, donor: journal.incarnation.id, joiner: journal.incarnation.id };
     const budget = new Budget(member.host.runtime.scheduler);
-    const recovery: Recovery = { member, journal, log, token, early: [], chunks: 0, bytes: 0, budget };
+    const recovery: LogRecovery = { member, journal, log, token, early: [], chunks: 0, bytes: 0, budget };
     emitStatus(stream, 'transferring', `reads ${what} from its disk`);
     noteReplica(member, { kind: 'state-dropped' });
     membership.isRecovering = membership.isLater = true;
@@ -80,7 +80,7 @@ export function recoverFrom(member: Member, journal: Journal, log: OpenLog, chec
 }
 
 /** The log has not given the right state. The log stays as it is, so that a corrected program can read it. */
-function reject({ member, log }: Recovery, fault: string, isJoiner: boolean): void {
+function reject({ member, log }: LogRecovery, fault: string, isJoiner: boolean): void {
   if (!isJoiner)
     return stopNode(member, new DiskFailed(log.writer.path, `${fault}; correct the function and start again`));
   member.log.warn(`this replica of '${member.group}' fetches the whole state, because ${fault}`);
@@ -88,15 +88,15 @@ function reject({ member, log }: Recovery, fault: string, isJoiner: boolean): vo
 }
 
 /** Notes in the log of a durable member that its function threw at this message or view. */
-export function noteThrown({ host, group, isDurable }: Member, { position }: { readonly position: number }): void {
+export function noteThrown({ host, group, isDurable }: LocalMember, { position }: { readonly position: number }): void {
   if (isDurable) host.disk?.journals.get(group)?.thrown.push(position);
 }
 
-function isOver({ member, journal, fault }: Recovery): boolean {
+function isOver({ member, journal, fault }: LogRecovery): boolean {
   return fault !== undefined || journal.isOver || isDiscarding(member);
 }
 
-async function readLog(recovery: Recovery, { writer }: OpenLog, records: number): Promise<void> {
+async function readLog(recovery: LogRecovery, { writer }: OpenLog, records: number): Promise<void> {
   if (!isOver(recovery)) await writer.sync();
   if (isOver(recovery)) return;
   let left = records;
@@ -111,7 +111,7 @@ async function readLog(recovery: Recovery, { writer }: OpenLog, records: number)
   throw new DiskFailed(writer.path, `${left} records have vanished from it: let nothing else write to the directory`);
 }
 
-async function takeRecord(recovery: Recovery, record: LogRecord): Promise<void> {
+async function takeRecord(recovery: LogRecovery, record: LogRecord): Promise<void> {
   const { member, token, early } = recovery;
   if (record.kind === 'chunk') {
     const { last, body } = record;
@@ -122,7 +122,7 @@ async function takeRecord(recovery: Recovery, record: LogRecord): Promise<void> 
       first: recovery.chunks++ === 0,
       last,
     });
-    if (!last) return recovery.budget.isSpent ? breathe(recovery) : undefined;
+    if (!last) return recovery.budget.isSpent ? yieldIfDue(recovery) : undefined;
     recovery.early = undefined;
     for (const next of early ?? []) if (!isOver(recovery)) await takeRecord(recovery, next);
   } else if (early) early.push(record);
@@ -134,19 +134,19 @@ async function takeRecord(recovery: Recovery, record: LogRecord): Promise<void> 
     while (deliveries.count > 0) {
       const pending = skippingFaults(recovery, applyMessage, takeOne(deliveries));
       if (pending) await pending;
-      if (recovery.budget.spend()) await breathe(recovery);
+      if (recovery.budget.spend()) await yieldIfDue(recovery);
     }
   }
 }
 
 /** Gives the event loop a round, so that the node stays in touch. */
-async function breathe(recovery: Recovery): Promise<void> {
+async function yieldIfDue(recovery: LogRecovery): Promise<void> {
   const { scheduler } = recovery.member.host.runtime;
   await nextRound(scheduler);
   recovery.budget = new Budget(scheduler);
 }
 
-function enterView({ membership, host, group }: Member, logged: LoggedView, isUpToDate = false): ViewInfo {
+function enterView({ membership, host, group }: LocalMember, logged: LoggedView, isUpToDate = false): ViewInfo {
   const info = (membership.viewInfo = viewInfoOf(group, logged));
   membership.view = withRelease(viewOf(info, memberMaker(host, group)), isUpToDate);
   return info;
@@ -157,8 +157,8 @@ function enterView({ membership, host, group }: Member, logged: LoggedView, isUp
  * start. But if the function has once taken the item, leaving it out would lose what was confirmed.
  */
 function skippingFaults<Item extends { readonly position: number }>(
-  recovery: Recovery,
-  apply: (member: Member, item: Item) => Promise<void> | undefined,
+  recovery: LogRecovery,
+  apply: (member: LocalMember, item: Item) => Promise<void> | undefined,
   item: Item,
 ): Promise<void> | undefined {
   const { member, log } = recovery;

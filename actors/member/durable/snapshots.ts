@@ -7,7 +7,7 @@ import { servedAt, type Cursor } from '../../../lib/durable/cursor.js';
 import type { LogRecordOf } from '../../../lib/durable/records.js';
 import { hasState, isDiscarding, isLeaving } from '../../../lib/member/phase.js';
 import { snapshotEncoder, stateEncoder, type SnapshotEncoder } from '../../codec/snapshot.js';
-import type { Member } from '../../host/host.js';
+import type { LocalMember } from '../../host/host.js';
 import { append, type Journal, type OpenLog } from '../../host/journal.js';
 import { nextRound } from '../../host/run-loop.js';
 import { headOf, withHead } from '../state-head.js';
@@ -24,7 +24,7 @@ const sliceBytes = 2 * 1024 * 1024;
 const lastSnapshotBytesMax = 128 * 1024 * 1024;
 
 /** Begins a snapshot if the log has grown enough. By default, snapshots never cost more bytes than the messages do. */
-export function snapshotIfDue(member: Member, journal: Journal): void {
+export function snapshotIfDue(member: LocalMember, journal: Journal): void {
   const cursor = journal.current?.cursor;
   if (!cursor || journal.draft || cursor.messages < journal.snapshotFrom) return;
   const { snapshotEvery } = member;
@@ -41,7 +41,7 @@ export function snapshotIfDue(member: Member, journal: Journal): void {
  * Begins the last snapshot of a member that has left in good order; false if it takes none. The next start then applies
  * no message again, and so may bring another version of the function.
  */
-export function snapshotAtEnd(member: Member, journal: Journal): boolean {
+export function snapshotAtEnd(member: LocalMember, journal: Journal): boolean {
   if (!wantsLastSnapshot(member, journal)) return false;
   const run = async (): Promise<void> => {
     if (journal.draft && wantsLastSnapshot(member, journal)) {
@@ -56,29 +56,29 @@ export function snapshotAtEnd(member: Member, journal: Journal): boolean {
   return true;
 }
 
-function wantsLastSnapshot(member: Member, { current, isOver }: Journal): boolean {
+function wantsLastSnapshot(member: LocalMember, { current, isOver }: Journal): boolean {
   if (!current || isOver || !isLeaving(member) || isDiscarding(member)) return false;
   const { messages, messageBytes, snapshotBytes } = current.cursor;
   return messages > 0 && snapshotBytes + messageBytes <= lastSnapshotBytesMax;
 }
 
 /** What a new log takes over from the point of the order at which it begins. */
-type Start = Pick<LogRecordOf<'start'>, 'served' | 'within'>;
+type SnapshotStart = Pick<LogRecordOf<'start'>, 'served' | 'within'>;
 
-function startAt(journal: Journal, cursor: Cursor): Start {
+function startAt(journal: Journal, cursor: Cursor): SnapshotStart {
   const { view, position, time, order } = cursor;
   // a client that is out of the domain never asks again
-  const served = servedAt(cursor).filter(({ client }) => journal.life.core?.addresses.has(client) ?? true);
+  const served = servedAt(cursor).filter(({ client }) => journal.incarnation.core?.addresses.has(client) ?? true);
   return { served, within: view && { view, position, time, order } };
 }
 
 /** Begins a new log here, and has the actor add its state once it has applied all that is in its mailbox now. */
-export function beginSnapshot(member: Member, journal: Journal, at: Start): void {
+export function beginSnapshot(member: LocalMember, journal: Journal, at: SnapshotStart): void {
   const draft = beginDraft(member, journal, at);
   member.mailbox.put({ kind: 'task', run: () => addState(member, journal, draft) });
 }
 
-function beginDraft({ host, codec }: Member, journal: Journal, at: Start): OpenLog {
+function beginDraft({ host, codec }: LocalMember, journal: Journal, at: SnapshotStart): OpenLog {
   const draft = journal.begin();
   journal.snapshotAfter = host.runtime.now() + logMillisMin;
   append(draft, { kind: 'start', codec: codec.name, ...at });
@@ -86,7 +86,7 @@ function beginDraft({ host, codec }: Member, journal: Journal, at: Start): OpenL
 }
 
 /** Writes the actor's state into the draft, and publishes that. Returns what the actor has to wait for. */
-function addState(member: Member, journal: Journal, draft: OpenLog): Promise<void> | undefined {
+function addState(member: LocalMember, journal: Journal, draft: OpenLog): Promise<void> | undefined {
   if (journal.isOver || !hasState(member)) return undefined;
   const encoded = encode(member, journal, draft);
   const written = (journal.snapshotting = encoded
@@ -106,16 +106,16 @@ function addState(member: Member, journal: Journal, draft: OpenLog): Promise<voi
 }
 
 /** True if the actor may go on while its state is encoded, because what is encoded cannot change. */
-export function encodesBeside({ behavior }: Member): boolean {
+export function encodesBeside({ behavior }: LocalMember): boolean {
   return behavior.snapshot !== undefined || behavior.immutable === true;
 }
 
-function encoderOf({ behavior, membership: { state }, host }: Member): SnapshotEncoder {
+function encoderOf({ behavior, membership: { state }, host }: LocalMember): SnapshotEncoder {
   return behavior.snapshot ? snapshotEncoder(behavior.snapshot(state), host.refs) : stateEncoder(state, host.refs);
 }
 
 /** A checksum of the snapshot that the actor's state gives now. */
-export async function checksumOf(member: Member): Promise<string> {
+export async function checksumOf(member: LocalMember): Promise<string> {
   const encoder = encoderOf(member);
   const hash = createHash('sha256');
   for (;;) {
@@ -127,7 +127,7 @@ export async function checksumOf(member: Member): Promise<string> {
 }
 
 /** Writes the state into the draft. False if the stay ends first. */
-async function encode(member: Member, journal: Journal, draft: OpenLog): Promise<boolean> {
+async function encode(member: LocalMember, journal: Journal, draft: OpenLog): Promise<boolean> {
   const encoder = encoderOf(member);
   let head: Uint8Array | undefined = headOf(member);
   try {
@@ -145,7 +145,7 @@ async function encode(member: Member, journal: Journal, draft: OpenLog): Promise
 }
 
 /** A snapshot has failed. The old log goes on if there is one. */
-function drop({ log, group }: Member, journal: Journal, error: unknown): void {
+function drop({ log, group }: LocalMember, journal: Journal, error: unknown): void {
   if (!journal.current || journal.isOver) return journal.fail(error);
   journal.dropDraft();
   journal.snapshotFrom = 2 * journal.current.cursor.messages;

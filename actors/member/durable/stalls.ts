@@ -9,7 +9,7 @@
 import type { NodeId } from '../../../lib/ids.js';
 import { isCurrent, isDiscarding, isGone, isJoined, isLeaving } from '../../../lib/member/phase.js';
 import { DiskWatch, type OpenCall } from '../../host/disk-watch.js';
-import { tell, type Host, type Member } from '../../host/host.js';
+import { tell, type Host, type LocalMember } from '../../host/host.js';
 import type { Journal } from '../../host/journal.js';
 import { giveUpLog, othersOf } from './failing.js';
 
@@ -28,7 +28,7 @@ export function watchDisk(host: Host): DiskWatch {
       for (const journal of host.disk?.journals.values() ?? []) look(host, journal);
     },
     blocked(millis) {
-      const text = `the disk of ${host.life.id} is slow: one call has held up the process for ${Math.round(millis)} ms`;
+      const text = `the disk of ${host.incarnation.id} is slow: one call has held up the process for ${Math.round(millis)} ms`;
       host.notes.note('warn', 'disk-blocked', text);
     },
   });
@@ -44,11 +44,11 @@ function stallOf(host: Host): number {
 }
 
 /** The journal of a member that is in its group now. */
-function journalOf(member: Member): Journal | undefined {
+function journalOf(member: LocalMember): Journal | undefined {
   const { host, group } = member;
   const journal = host.disk?.journals.get(group);
   const isIn = isCurrent(member) && (isJoined(member) || isLeaving(member));
-  return isIn && journal?.life === host.life && !journal.isOver ? journal : undefined;
+  return isIn && journal?.incarnation === host.incarnation && !journal.isOver ? journal : undefined;
 }
 
 function look(host: Host, journal: Journal): void {
@@ -68,21 +68,21 @@ function look(host: Host, journal: Journal): void {
   if (now - stall.toldAt < stallOf(host)) return;
   stall.toldAt = now;
   tell(host, { kind: 'notice', group: member.group, notice: 'disk-stalls' });
-  nameDisk(member, host.life.id);
+  nameDisk(member, host.incarnation.id);
 }
 
 /** Why the member has to step out; undefined if it need not. */
-function faultOf({ host }: Member, journal: Journal, call: OpenCall, now: number): string | undefined {
+function faultOf({ host }: LocalMember, journal: Journal, call: OpenCall, now: number): string | undefined {
   const { timeout, behindMax = Infinity } = host.options;
   // a large state must get onto a slow disk in the end
   const patience = journal.current ? 1 : 2 ** journal.stall.joinsInVain;
   if (now - call.since >= timeout + (patience * call.bytes) / bytesPerMilli)
-    return `the disk of ${host.life.id} has not answered for ${Math.round(now - call.since)} ms`;
+    return `the disk of ${host.incarnation.id} has not answered for ${Math.round(now - call.since)} ms`;
   if (now - journal.awaitedSince < behindMax) return undefined;
-  return `the disk of ${host.life.id} has been behind for ${behindMax} ms (limits.behindMax)`;
+  return `the disk of ${host.incarnation.id} has been behind for ${behindMax} ms (limits.behindMax)`;
 }
 
-function stepOut(member: Member, journal: Journal, why: string): void {
+function stepOut(member: LocalMember, journal: Journal, why: string): void {
   const others = othersOf(member);
   if (others.length === 0) return;
   journal.stall.joinsInVain = journal.current ? 0 : journal.stall.joinsInVain + 1;
@@ -93,12 +93,12 @@ function stepOut(member: Member, journal: Journal, why: string): void {
 }
 
 /** Tries the disk until it is quick. Gives up when none is left of the members that went on: they may need this log. */
-async function awaitQuickDisk(member: Member, journal: Journal, others: readonly NodeId[]): Promise<void> {
+async function awaitQuickDisk(member: LocalMember, journal: Journal, others: readonly NodeId[]): Promise<void> {
   const { host, group } = member;
   const { runtime } = host;
   await journal.syncing;
   while (host.phase === 'running' && !isGone(member) && othersOf(member).some((id) => others.includes(id))) {
-    const writer = journal.folder.createLog(group, journal.life.incarnation);
+    const writer = journal.folder.createLog(group, journal.incarnation.number);
     const from = runtime.now();
     const millis = await writer
       .sync()
@@ -111,7 +111,7 @@ async function awaitQuickDisk(member: Member, journal: Journal, others: readonly
 }
 
 /** Another member says that its disk stalls. Answers if the disk of this one is quick. */
-export function tryOwnDisk(member: Member, stalled: NodeId): void {
+export function tryOwnDisk(member: LocalMember, stalled: NodeId): void {
   const { host, group } = member;
   const journal = journalOf(member);
   nameDisk(member, stalled);
@@ -127,13 +127,13 @@ export function tryOwnDisk(member: Member, stalled: NodeId): void {
 }
 
 /** Another member says that its disk is quick. */
-export function noteQuickDisk(member: Member): void {
+export function noteQuickDisk(member: LocalMember): void {
   const stall = journalOf(member)?.stall;
   // answers to another member's question count too, but only the first of a stall
   if (stall?.answeredAt === -Infinity) stall.answeredAt = member.host.runtime.now();
 }
 
-function nameDisk({ host, group, log }: Member, node: NodeId): void {
+function nameDisk({ host, group, log }: LocalMember, node: NodeId): void {
   if (!host.disk) return;
   const { stalls } = host.disk;
   const now = host.runtime.now();

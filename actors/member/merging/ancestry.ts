@@ -1,22 +1,22 @@
-/** Keeps track of what has gone into a state, so that no side is merged twice and none is left out (X7). */
+/** Keeps track of what has gone into a state, so that no component is merged twice and none is left out (X7). */
 import type { Delivery, ViewInfo } from '../../../lib/events.js';
 import { missingMax } from '../../../lib/limits.js';
-import type { Member } from '../../host/host.js';
-import type { Ancestry, Contents } from '../../host/merging.js';
+import type { LocalMember } from '../../host/host.js';
+import type { Ancestry, MergedContents } from '../../host/merging.js';
 import { NotDecodable } from '../../types/errors.js';
 import { traceAt } from './tracing.js';
 import { keyOf, raise, shorten, unite } from './contents.js';
 
 /** The ancestry of the member's present state. */
-export function ancestryOf({ membership }: Member): Ancestry {
+export function ancestryOf({ membership }: LocalMember): Ancestry {
   return (membership.ancestry ??= { contents: new Map(), missing: [], senders: [], order: 0, orders: [], own: [] });
 }
 
 /** Notes a view, before a joiner gets the state for it: the joiner does not know who has left. */
-export function noteView(member: Member, view: ViewInfo): void {
+export function noteView(member: LocalMember, view: ViewInfo): void {
   const { domain, groupId, members, left } = view;
-  const { founder, viewInfo } = member.membership;
-  const adopted = founder && !viewInfo ? member.merging?.carried.at(-1) : undefined;
+  const { bootstrapper, viewInfo } = member.membership;
+  const adopted = bootstrapper && !viewInfo ? member.merging?.carried.at(-1) : undefined;
   if (adopted) traceAt(member, view, view.position, { e: 'adopt', c: adopted.id });
   const ancestry = ancestryOf(member);
   markOrders(member);
@@ -32,7 +32,7 @@ export function noteView(member: Member, view: ViewInfo): void {
 const ownMarksMax = 4;
 
 /** Ends a view: leaves a mark for each of its senders. */
-function markOrders(member: Member): void {
+function markOrders(member: LocalMember): void {
   const ancestry = ancestryOf(member);
   ancestry.senders.forEach((key, rank) => {
     const mark = `~${keyOf(`${key} ${member.membership.viewInfo?.id ?? 0} ${ancestry.orders[rank] ?? 0}`)}`;
@@ -46,7 +46,7 @@ function markOrders(member: Member): void {
  * The contents at the end of a membership. The group may have applied this member's multicasts in another order, with
  * other results than those that the member has told its user. Its own marks show that (X10).
  */
-export function finalContents(member: Member): Contents {
+export function finalContents(member: LocalMember): MergedContents {
   markOrders(member);
   const { contents, own } = ancestryOf(member);
   for (const mark of own) raise(contents, mark, 1);
@@ -54,7 +54,7 @@ export function finalContents(member: Member): Contents {
 }
 
 /** Notes a multicast of the user. */
-export function noteMulticast(member: Member, { from, fromRank, message, view }: Delivery): void {
+export function noteMulticast(member: LocalMember, { from, fromRank, message, view }: Delivery): void {
   const ancestry = ancestryOf(member);
   const { contents, senders, order } = ancestry;
   ancestry.orders[fromRank] = ancestry.order = Math.imul((order ^ (order >>> 15)) + fromRank + 1, 0x9e3779b1);
@@ -64,14 +64,14 @@ export function noteMulticast(member: Member, { from, fromRank, message, view }:
 }
 
 /** Notes that a state was merged into the member's. */
-export function noteMerged(member: Member, other: Contents): void {
+export function noteMerged(member: LocalMember, other: MergedContents): void {
   unite(ancestryOf(member).contents, other);
 }
 
 /** Checks contents that another member has sent. Throws {@link NotDecodable}. */
-export function asContents(value: unknown): Contents {
+export function asContents(value: unknown): MergedContents {
   if (value instanceof Map && [...value].every(([key, last]) => typeof key === 'string' && Number.isSafeInteger(last)))
-    return value as Contents;
+    return value as MergedContents;
   throw new NotDecodable('malformed ancestry of a state');
 }
 

@@ -1,11 +1,11 @@
-/** The last state of a side as bytes, which a member keeps until its group has merged them. */
+/** The last state of a component as bytes, which a member keeps until its group has merged them. */
 import { carriedBytesMax } from '../../../lib/limits.js';
 import { hasState, isGone } from '../../../lib/member/phase.js';
 import { bodyOf, internal, kindCarried } from '../../codec/internal.js';
 import { snapshotDecoder, snapshotEncoder, stateEncoder } from '../../codec/snapshot.js';
-import { type Member, recordMerging } from '../../host/host.js';
+import { type LocalMember, recordMerging } from '../../host/host.js';
 import { textOf } from '../../host/logging.js';
-import type { Carried, Merging } from '../../host/merging.js';
+import type { CarriedState, Merging } from '../../host/merging.js';
 import { nextRound, type Scheduler } from '../../host/run-loop.js';
 import { NotDecodable } from '../../types/errors.js';
 import { asContents, asNames, finalContents } from './ancestry.js';
@@ -17,7 +17,7 @@ import { contains } from './contents.js';
 import { noteLoss } from '../flushes.js';
 
 /** Keeps the member's state, whose membership has ended. Never rejects: the log says if the state cannot be kept. */
-export async function carryState(member: Member, merging: Merging): Promise<void> {
+export async function carryState(member: LocalMember, merging: Merging): Promise<void> {
   const { membership } = member;
   const { viewInfo: view, position: pos } = membership;
   if (!hasState(member) || !view) return;
@@ -36,7 +36,7 @@ export async function carryState(member: Member, merging: Merging): Promise<void
 }
 
 async function chunksOf(
-  { behavior: { snapshot }, membership: { state }, host }: Member,
+  { behavior: { snapshot }, membership: { state }, host }: LocalMember,
   room: number,
 ): Promise<Uint8Array[]> {
   const encoder = snapshot ? snapshotEncoder(snapshot(state), host.refs) : stateEncoder(state, host.refs);
@@ -53,8 +53,12 @@ async function chunksOf(
   }
 }
 
-/** Says in the log and in the trace that this member gives up the state of a side (X9). */
-export function reportLoss(member: Member, { id, members }: Pick<Carried, 'id' | 'members'>, why: string): void {
+/** Says in the log and in the trace that this member gives up the state of a component (X9). */
+export function reportLoss(
+  member: LocalMember,
+  { id, members }: Pick<CarriedState, 'id' | 'members'>,
+  why: string,
+): void {
   const { log, group, host } = member;
   if (members.includes(host.options.name)) noteLoss(member, `the state of its side is not merged: ${why}`);
   log.error(`the state that '${group}' had at the side of ${members.join(', ')} is not merged: ${why}`);
@@ -62,7 +66,10 @@ export function reportLoss(member: Member, { id, members }: Pick<Carried, 'id' |
 }
 
 /** Makes a state of its own from the bytes, through the user's `restore` if there is one. */
-export async function stateOf({ behavior: { restore }, host, group }: Member, { chunks }: Carried): Promise<unknown> {
+export async function stateOf(
+  { behavior: { restore }, host, group }: LocalMember,
+  { chunks }: CarriedState,
+): Promise<unknown> {
   const decoder = snapshotDecoder(host.refs);
   const batches: unknown[][] = [];
   for (const chunk of chunks) {
@@ -84,13 +91,13 @@ async function* valuesIn(batches: readonly unknown[][], scheduler: Scheduler): A
 }
 
 /** The payload of the multicast that brings states to the group. */
-export function packCarried(carried: readonly Carried[]): Uint8Array {
+export function packCarried(carried: readonly CarriedState[]): Uint8Array {
   const fields = carried.map(({ id, members, contents, chunks }) => [id, members, contents, chunks]);
   return internal(kindCarried, encode(fields, noRefs));
 }
 
 /** The states in such a payload. Throws {@link NotDecodable}. */
-export function unpackCarried(payload: Uint8Array): Carried[] {
+export function unpackCarried(payload: Uint8Array): CarriedState[] {
   const all = decode(bodyOf(payload), noRefs);
   if (!Array.isArray(all)) throw new NotDecodable('malformed states of a side');
   return all.map((one: unknown) => {

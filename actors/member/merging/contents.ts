@@ -1,7 +1,7 @@
 /** Compares, unites and bounds the lists of what has gone into states. A doubt always leads to a merge. */
 import { createHash } from 'node:crypto';
 import { ancestorsMax } from '../../../lib/limits.js';
-import type { Contents } from '../../host/merging.js';
+import type { MergedContents } from '../../host/merging.js';
 
 /** A short key for a text of any length. */
 export function keyOf(text: string): string {
@@ -10,8 +10,8 @@ export function keyOf(text: string): string {
 
 const isMark = (key: string): boolean => key.startsWith('~');
 
-/** A mark that stands for all entries but the marks. The members of a side have the same. */
-function markOfAll(contents: Contents): string {
+/** A mark that stands for all entries but the marks. The members of a component have the same. */
+function markOfAll(contents: MergedContents): string {
   return `~${keyOf(
     [...contents]
       .filter(([key]) => !isMark(key))
@@ -22,20 +22,20 @@ function markOfAll(contents: Contents): string {
 }
 
 /** Raises an entry, and makes it the youngest. */
-export function raise(contents: Contents, key: string, number: number): void {
+export function raise(contents: MergedContents, key: string, number: number): void {
   const highest = Math.max(number, contents.get(key) ?? 0);
   contents.delete(key);
   contents.set(key, highest);
 }
 
 /** Adds the contents of a merged state. A last mark says so for longer than its old entries stay. */
-export function unite(own: Contents, other: Contents): void {
+export function unite(own: MergedContents, other: MergedContents): void {
   for (const [key, number] of other) raise(own, key, number);
   raise(own, markOfAll(other), 0);
 }
 
 /** Replaces the oldest entries by one, if there are too many. Only a state that has had them all has that one. */
-export function shorten(contents: Contents): void {
+export function shorten(contents: MergedContents): void {
   if (contents.size <= ancestorsMax) return;
   const oldest = [...contents].slice(0, -ancestorsMax / 2);
   for (const [key] of oldest) contents.delete(key);
@@ -43,7 +43,7 @@ export function shorten(contents: Contents): void {
 }
 
 /** True if everything that has gone into `other` has gone into `own`. */
-export function contains(own: Contents, other: Contents): boolean {
+export function contains(own: MergedContents, other: MergedContents): boolean {
   const isMerged = own.has(markOfAll(other));
   return [...other].every(([key, number]) =>
     isMark(key) ? number === 0 || own.has(key) : isMerged || (own.get(key) ?? 0) >= number,

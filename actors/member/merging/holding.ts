@@ -1,11 +1,11 @@
 /** What becomes of the states and multicasts that a merging member holds: it sends them, or reports their loss (X9). */
-import { type Member, tell } from '../../host/host.js';
+import { type LocalMember, tell } from '../../host/host.js';
 import type { Merging } from '../../host/merging.js';
 import { failRest } from '../../queues/receipts.js';
 import { packCarried, reportLoss } from './carried.js';
 
 /** Sends the states that are left, and then everything that the member has held back. */
-export function sendHeld(member: Member): void {
+export function sendHeld(member: LocalMember): void {
   const { merging, host } = member;
   if (!merging) return;
   stopWaiting(member, merging);
@@ -17,13 +17,13 @@ export function sendHeld(member: Member): void {
 }
 
 /** Ends the wait for an older member to send the same states. */
-export function stopWaiting({ host }: Member, merging: Merging): void {
+export function stopWaiting({ host }: LocalMember, merging: Merging): void {
   host.runtime.cancel(merging.timer);
   merging.timer = undefined;
 }
 
 /** Called when a member ends. Reports the states that end with it. */
-export function abandonSide(member: Member, merging: Merging): void {
+export function abandonComponent(member: LocalMember, merging: Merging): void {
   const { view, me, viewInfo } = member.membership;
   // a discarded state is lost too
   const hasState = member.phase.replica !== 'awaited';

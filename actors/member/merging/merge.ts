@@ -1,10 +1,10 @@
-/** Calls the user's `merge` for the states that a member has brought back from its side. */
+/** Calls the user's `merge` for the states that a member has brought back from its component. */
 import type { Delivery } from '../../../lib/events.js';
 import { isGone } from '../../../lib/member/phase.js';
 import { call } from '../../host/calls.js';
-import type { Member } from '../../host/host.js';
+import type { LocalMember } from '../../host/host.js';
 import { textOf } from '../../host/logging.js';
-import type { Carried, Merging } from '../../host/merging.js';
+import type { CarriedState, Merging } from '../../host/merging.js';
 import { contextOf } from '../context.js';
 import { account } from '../deliveries.js';
 import { installState } from '../stepping.js';
@@ -19,7 +19,7 @@ import { contains } from './contents.js';
  * Merges each state of a multicast that the group's state does not contain. Rejects with the first error, after it has
  * tried all. A state at which `merge` throws is not tried again: it would throw each time, at every member.
  */
-export async function takeCarried(member: Member, merging: Merging, item: Delivery): Promise<void> {
+export async function takeCarried(member: LocalMember, merging: Merging, item: Delivery): Promise<void> {
   const errors: unknown[] = [];
   member.membership.position = item.position;
   for (const other of unpackCarried(item.payload)) {
@@ -39,7 +39,7 @@ export async function takeCarried(member: Member, merging: Merging, item: Delive
   account(member, item);
 }
 
-async function mergeOne(member: Member, { merge }: Merging, item: Delivery, other: Carried): Promise<void> {
+async function mergeOne(member: LocalMember, { merge }: Merging, item: Delivery, other: CarriedState): Promise<void> {
   const { membership, group, log } = member;
   const from = membership.view?.members[item.fromRank];
   const state = await stateOf(member, other);
@@ -58,8 +58,8 @@ async function mergeOne(member: Member, { merge }: Merging, item: Delivery, othe
   log.info(`'${group}' has merged the state of the side of ${m.join(', ')}`);
 }
 
-/** Gives the founder of a group the last state that it has brought along. */
-export async function foundWith(member: Member, merging: Merging): Promise<void> {
+/** Gives the bootstrapper of a group the last state that it has brought along. */
+export async function bootstrapWith(member: LocalMember, merging: Merging): Promise<void> {
   const carried = must(merging.carried.at(-1), 'a carried state');
   installState(member, await stateOf(member, carried));
   noteMerged(member, carried.contents);

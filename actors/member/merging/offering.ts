@@ -1,11 +1,11 @@
 /**
- * How a member that has come back from a side brings its states to the group.
+ * How a member that has come back from a component brings its states to the group.
  *
  * They travel in its first multicast, so whatever it sends next takes effect after the merge (X8). The member holds that
  * multicast back until it has the group's state. If this contains its own by then, the multicast stays empty.
  */
 import { hasState, isCurrent } from '../../../lib/member/phase.js';
-import type { Member } from '../../host/host.js';
+import type { LocalMember } from '../../host/host.js';
 import type { Merging } from '../../host/merging.js';
 import { emitStatus } from '../../host/observables.js';
 import { ancestryOf } from './ancestry.js';
@@ -13,11 +13,11 @@ import { traceAt } from './tracing.js';
 import { advance } from '../lifecycle.js';
 import { contains } from './contents.js';
 
-/** A member waits a timeout for an older member of its side to send the state, and another for each so many chunks. */
+/** A member waits a timeout for an older member of its component to send the state, and another for each so many chunks. */
 const chunksPerTimeout = 64;
 
 /** Drops the states that the group's state contains. */
-export function dropContained(member: Member, merging: Merging): void {
+export function dropContained(member: LocalMember, merging: Merging): void {
   const { viewInfo: view, position: pos } = member.membership;
   const merged = merging.carried.filter(({ contents }) => contains(ancestryOf(member).contents, contents));
   if (view) for (const { id } of merged) traceAt(member, view, pos, { e: 'contained', c: id });
@@ -25,7 +25,7 @@ export function dropContained(member: Member, merging: Merging): void {
 }
 
 /** Called after a view and after a merge. Sends the states that the group lacks, if it is this member's turn. */
-export function offerInTurn(member: Member, merging: Merging): void {
+export function offerInTurn(member: LocalMember, merging: Merging): void {
   const { host, membership, stream } = member;
   const { view } = membership;
   if (!view || !hasState(member)) return;
@@ -35,7 +35,7 @@ export function offerInTurn(member: Member, merging: Merging): void {
     emitStatus(stream, merging.status.status, merging.status.why);
     merging.status = undefined;
   }
-  // this view may belong to a life that is over
+  // this view may belong to an incarnation that is over
   if (member.phase.kind !== 'merging' || !isCurrent(member)) return;
   const hasElder = view.members.slice(0, view.rank).some(({ name }) => latest?.members.includes(name));
   const offer = (): void => advance(member, { kind: 'offered' });

@@ -1,20 +1,20 @@
 /** Writes the records from which the checker works out what has gone into a state. */
 import type { ViewInfo } from '../../../lib/events.js';
-import { type Member, recordMerging } from '../../host/host.js';
+import { type LocalMember, recordMerging } from '../../host/host.js';
 
 /** What a member does with a carried state. */
-type Deed = { readonly c: string } & (
+type CarryAction = { readonly c: string } & (
   | { readonly e: 'carry' | 'contained' | 'adopt' }
   | { readonly e: 'merge'; readonly m: readonly string[] }
 );
 
 /** Traces a deed at a position of a view, before it takes effect. */
 export function traceAt(
-  { host, group }: Member,
+  { host, group }: LocalMember,
   { domain, id, members, rank }: ViewInfo,
   pos: number,
-  deed: Deed,
+  deed: CarryAction,
 ): void {
   recordMerging(host, { ...deed, g: group, by: members[rank]?.id ?? '', dom: domain, v: String(id), pos });
-  host.life.trace?.flush();
+  host.incarnation.trace?.flush();
 }

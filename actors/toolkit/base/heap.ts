@@ -38,8 +38,8 @@ export class Heap<Item extends Record<Key, number>, Key extends symbol = typeof 
 
   /** The first `count` items, in order. */
   firsts(count: number): Item[] {
-    type Candidate = { readonly item: Item; [place]: number };
-    const next = new Heap<Candidate>(place, (one, other) => this.isBefore(one.item, other.item));
+    type HeapItem = { readonly item: Item; [place]: number };
+    const next = new Heap<HeapItem>(place, (one, other) => this.isBefore(one.item, other.item));
     const found: Item[] = [];
     if (this.first) next.add({ item: this.first, [place]: -1 });
     for (let best = next.first; best && found.length < count; best = next.first) {

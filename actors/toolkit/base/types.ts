@@ -31,7 +31,7 @@ export interface ToolOptions {
   readonly replica?: boolean | undefined;
   /**
    * While this process is cut off from the majority, calls fail with `GroupWedged` (`refuse`) or wait (`queue`). By default
-   * they wait only while a process of this machine stands still.
+   * they wait only while a process of this machine stalls.
    */
   readonly whileWedged?: 'refuse' | 'queue' | undefined;
 }

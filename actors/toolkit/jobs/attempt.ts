@@ -3,22 +3,22 @@ import { thrownText } from '../base/errors.js';
 import { LateSignal } from '../base/late-signal.js';
 import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
 import { ignore } from '../base/waiting.js';
-import type { Link } from '../link/link.js';
+import type { ToolLink } from '../link/link.js';
 import { Unsendable } from './pool/messages.js';
 import type { JobPool } from './pool/pool.js';
-import type { End, Run } from './records.js';
+import type { End, RunJob } from './records.js';
 import type { JobState } from './state.js';
 import { packDetails, stackOf, thrownOf } from './thrown.js';
 import type { JobContext } from './types.js';
 
 /** The function of a queue. */
-export type Work = (data: unknown, context: JobContext) => unknown;
+export type JobWork = (data: unknown, context: JobContext) => unknown;
 
 /** How an attempt has ended. */
-export type Ending = readonly [how: End[2], outcome: Packed, details: Packed];
+export type AttemptOutcome = readonly [how: End[2], outcome: Packed, details: Packed];
 
 /** The ending of an attempt that has to be made again, and does not count as a failure. */
-export const interrupted: Ending = ['interrupted', '', ''];
+export const interrupted: AttemptOutcome = ['interrupted', '', ''];
 
 /** A function that was cancelled, or is over its time, keeps its place for so long. In milliseconds. */
 const graceMillis = 2000;
@@ -36,14 +36,14 @@ export class Attempt extends LateSignal {
   #hasSignal = false;
   /** Set when the time limit is over. */
   #overtime: Error | undefined;
-  #end: ((ending: Ending) => void) | undefined;
+  #end: ((ending: AttemptOutcome) => void) | undefined;
   #cancelTimer = ignore;
   #progressUnderWay = 0;
   #newestProgress: Packed | undefined;
 
   constructor(
-    private readonly link: Link<JobState>,
-    private readonly notice: Run,
+    private readonly link: ToolLink<JobState>,
+    private readonly notice: RunJob,
   ) {
     super();
     [, , this.id, , , this.ticket = 0, this.addedAt = 0] = notice;
@@ -56,7 +56,7 @@ export class Attempt extends LateSignal {
   }
 
   /** Calls `end` once: when the function has ended, or when it is given up. `timeLimit` holds if the job has none. */
-  run(f: Work | JobPool, timeLimit: number, end: (ending: Ending) => void): void {
+  run(f: JobWork | JobPool, timeLimit: number, end: (ending: AttemptOutcome) => void): void {
     const { env } = this.link;
     const [, , id, data, attempt, , , ownLimit] = this.notice;
     const limit = ownLimit || timeLimit;
@@ -112,7 +112,7 @@ export class Attempt extends LateSignal {
     return `attempt ${this.notice[4]} at job '${this.id}' of '${this.link.group}'`;
   }
 
-  #settle(ending: () => Ending): void {
+  #settle(ending: () => AttemptOutcome): void {
     const end = this.#end;
     if (!end) return;
     if (this.#newestProgress !== undefined) this.#progress(this.#newestProgress, true);
@@ -121,7 +121,7 @@ export class Attempt extends LateSignal {
     end(this.#overtime ? this.#threw(this.#overtime) : ending());
   }
 
-  #returned(result: unknown): Ending {
+  #returned(result: unknown): AttemptOutcome {
     // a loop that leaves when its signal aborts has not done its work
     if (result === undefined && this.isStopping) return interrupted;
     const { env, group } = this.link;
@@ -137,7 +137,7 @@ export class Attempt extends LateSignal {
     }
   }
 
-  #threw(error: unknown): Ending {
+  #threw(error: unknown): AttemptOutcome {
     const { env, group } = this.link;
     const thrown = thrownOf(error);
     const details = packDetails(env.codec, thrown);

@@ -2,43 +2,43 @@
 import { place } from '../base/heap.js';
 import type { Packed } from '../base/packing.js';
 import type { Full, Turn } from '../link/machine.js';
-import { type Extras, setDetails } from './extras.js';
+import { type JobExtras, setDetails } from './extras.js';
 import {
-  type Add,
+  type AddJob,
   boundsDefault,
   type Event,
   type JobRecord,
-  type JobRow,
-  type Notice,
-  type Settings,
+  type JobMessage,
+  type JobNotice,
+  type QueueSettings,
   type WorkerRecord,
 } from './records.js';
-import { bytesOf, Shelves } from './shelves.js';
+import { bytesOf, StageIndex } from './stage-index.js';
 
 /** The pause before another attempt doubles up to this, in milliseconds. */
 const backoffMax = 3_600_000;
 /** The most that is kept of jobs that are done, and of those that have failed. */
 const keptBytesMax = 64 * 1024 * 1024;
 
-/** The data of a queue's state machine. A move that gets a `loose` job expects one that {@link Backlog.loosen} has taken. */
-export class Backlog {
+/** The data of a queue's state machine. A move that gets a `loose` job expects one that {@link JobTable.loosen} has taken. */
+export class JobTable {
   readonly jobs = new Map<string, JobRecord>();
   readonly workers = new Map<string, WorkerRecord>();
-  bounds: Settings = { ...boundsDefault };
+  bounds: QueueSettings = { ...boundsDefault };
   count = 0;
   /** Absent while the queue follows the rules of release 0.2.0. */
-  declare extras?: Extras;
-  readonly #shelves = new Shelves((id) => this.extras?.suspicions.has(id) === true);
+  declare extras?: JobExtras;
+  readonly #stageIndex = new StageIndex((id) => this.extras?.suspicions.has(id) === true);
 
-  get shelves(): Shelves {
-    return this.#shelves;
+  get shelves(): StageIndex {
+    return this.#stageIndex;
   }
 
   /** Returns false if the id is known. */
-  add(op: Add, watchers: readonly string[], time: number): boolean | Full {
+  add(op: AddJob, watchers: readonly string[], time: number): boolean | Full {
     const [, id, data, priority, delay, attempts, backoff, timeLimit] = op;
     if (this.jobs.has(id)) return false;
-    const job: JobRow = {
+    const job: JobMessage = {
       id,
       data,
       priority,
@@ -62,17 +62,17 @@ export class Backlog {
     return true;
   }
 
-  loadRow(row: JobRow): void {
+  loadRow(row: JobMessage): void {
     const job = row as JobRecord;
     job[place] = -1;
     this.jobs.set(job.id, job);
-    this.#shelves.put(job, job.stage);
+    this.#stageIndex.put(job, job.stage);
   }
 
   /** The limit that keeps this job out of the unfinished ones, if any does. */
-  refusal(job: JobRow): Full | undefined {
+  refusal(job: JobMessage): Full | undefined {
     const { maxBacklog, maxBytes } = this.bounds;
-    const { bytes, done, failed } = this.#shelves;
+    const { bytes, done, failed } = this.#stageIndex;
     if (this.jobs.size - done.size - failed.size >= maxBacklog) return { option: 'maxBacklog', limit: maxBacklog };
     const total = bytes.delayed + bytes.waiting + bytes.running + bytesOf(job);
     return total > maxBytes ? { option: 'maxBytes', limit: maxBytes } : undefined;
@@ -93,7 +93,7 @@ export class Backlog {
 
   /** Takes a job off its shelf, and from its worker. */
   loosen(job: JobRecord): void {
-    this.#shelves.takeOff(job);
+    this.#stageIndex.takeOff(job);
     if (job.stage !== 'running') return;
     const worker = this.workers.get(job.worker);
     job.worker = '';
@@ -104,14 +104,14 @@ export class Backlog {
   }
 
   /** Tells the worker of a job to stop, if it has one. */
-  abort({ id, worker: key }: JobRecord, why: 'cancelled' | 'removed' | 'taken', turn: Turn<Notice>): void {
+  abort({ id, worker: key }: JobRecord, why: 'cancelled' | 'removed' | 'taken', turn: Turn<JobNotice>): void {
     const worker = this.workers.get(key);
     const ticket = this.extras?.running.get(id)?.ticket ?? 0;
     if (worker) turn.notify(worker.session, ['abort', worker.number, ticket, id, why]);
   }
 
   /** Begins the next attempt. */
-  start(job: JobRecord, worker: WorkerRecord, turn: Turn<Notice>): void {
+  start(job: JobRecord, worker: WorkerRecord, turn: Turn<JobNotice>): void {
     const { id, data, addedAt } = job;
     const ticket = (worker.served = ++this.count);
     this.loosen(job);
@@ -127,38 +127,38 @@ export class Backlog {
     loose.worker = worker.key;
     worker.running += 1;
     this.extras?.running.set(loose.id, { ticket, startedAt });
-    this.#shelves.put(loose, 'running');
+    this.#stageIndex.put(loose, 'running');
   }
 
   /** Lets a job begin again as soon as may be. */
   requeue(loose: JobRecord, time: number): void {
     const isSuspect = this.extras?.suspicions.has(loose.id) === true;
     if (isSuspect) loose.dueAt = time;
-    this.#shelves.put(loose, isSuspect ? 'delayed' : 'waiting');
+    this.#stageIndex.put(loose, isSuspect ? 'delayed' : 'waiting');
   }
 
   /** Goes on after a function has thrown, which `failures` counts already. */
-  retryOrFail(loose: JobRecord, outcome: Packed, details: Packed, turn: Turn<Notice>): void {
+  retryOrFail(loose: JobRecord, outcome: Packed, details: Packed, turn: Turn<JobNotice>): void {
     if (loose.failures >= loose.attempts) return this.finish(loose, 'failed', outcome, details, turn);
     const pause = loose.backoff * 2 ** Math.min(loose.failures - 1, 32);
     loose.dueAt = turn.time + Math.min(pause, Math.max(backoffMax, loose.backoff));
     this.#conclude(loose, 'retrying', outcome, details, turn);
-    this.#shelves.put(loose, 'delayed');
+    this.#stageIndex.put(loose, 'delayed');
   }
 
-  finish(loose: JobRecord, stage: 'done' | 'failed', outcome: Packed, details: Packed, turn: Turn<Notice>): void {
+  finish(loose: JobRecord, stage: 'done' | 'failed', outcome: Packed, details: Packed, turn: Turn<JobNotice>): void {
     this.#conclude(loose, stage === 'done' ? 'completed' : 'failed', outcome, details, turn);
     loose.number = ++this.count;
-    this.#shelves.put(loose, stage);
+    this.#stageIndex.put(loose, stage);
     for (const session of loose.watchers) turn.notify(session, this.over(loose));
     loose.watchers = [];
-    const kept = this.#shelves[stage];
-    while (kept.size > this.bounds.keep || this.#shelves.bytes[stage] > keptBytesMax)
+    const kept = this.#stageIndex[stage];
+    while (kept.size > this.bounds.keep || this.#stageIndex.bytes[stage] > keptBytesMax)
       this.forget(kept.first as JobRecord);
   }
 
   /** What those learn who wait for a job that has ended. */
-  over({ id, stage, outcome }: JobRecord): Notice {
+  over({ id, stage, outcome }: JobRecord): JobNotice {
     const details = this.extras?.details.get(id);
     const how = stage === 'done' ? 'done' : 'failed';
     return details === undefined ? ['over', id, how, outcome] : ['over', id, how, outcome, details];
@@ -175,12 +175,12 @@ export class Backlog {
   }
 
   /** Tells all listeners. */
-  announce(kind: Event[1], { id, attempt }: JobRecord, value: Packed, details: Packed, turn: Turn<Notice>): void {
+  announce(kind: Event[1], { id, attempt }: JobRecord, value: Packed, details: Packed, turn: Turn<JobNotice>): void {
     if (!this.extras?.listeners.size) return;
     for (const session of this.extras.listeners) turn.notify(session, ['event', kind, id, attempt, value, details]);
   }
 
-  #conclude(loose: JobRecord, kind: Event[1], outcome: Packed, details: Packed, turn: Turn<Notice>): void {
+  #conclude(loose: JobRecord, kind: Event[1], outcome: Packed, details: Packed, turn: Turn<JobNotice>): void {
     loose.outcome = outcome;
     if (!this.extras) return;
     this.extras.suspicions.delete(loose.id);

@@ -1,10 +1,10 @@
 /** Jobs and schedules as users see them. */
 import type { Codec } from '../../index.js';
 import { type Packed, unpack } from '../base/packing.js';
-import type { Link } from '../link/link.js';
+import type { ToolLink } from '../link/link.js';
 import type { Described } from './records.js';
 import { schedulesIn } from './schedules.js';
-import type { JobState, Standing } from './state.js';
+import type { JobState, SettingsAnswer } from './state.js';
 import { stackOf, unpackDetails } from './thrown.js';
 import { tickAfter } from './timing.js';
 import type { JobInfo, JobSchedule } from './types.js';
@@ -17,7 +17,7 @@ export function failureOf(codec: Codec, details: Packed | undefined): { stack?: 
 }
 
 /** Describes a job. */
-export function infoOf({ env: { codec }, lead }: Link<JobState>, job: Described): JobInfo<unknown, unknown> {
+export function infoOf({ env: { codec }, lead }: ToolLink<JobState>, job: Described): JobInfo<unknown, unknown> {
   const { id, data, stage, attempt, priority, addedAt, dueAt, outcome, details, progress } = job;
   const isDone = stage === 'done';
   return {
@@ -40,7 +40,7 @@ export function infoOf({ env: { codec }, lead }: Link<JobState>, job: Described)
 }
 
 /** Describes the schedules of a queue. */
-export function schedulesOf({ env }: Link<JobState>, [settings, ticks]: Standing): JobSchedule<unknown>[] {
+export function schedulesOf({ env }: ToolLink<JobState>, [settings, ticks]: SettingsAnswer): JobSchedule<unknown>[] {
   return schedulesIn(settings).flatMap(([name, schedule]) => {
     if (!schedule) return [];
     const { every, cron, timeZone, data } = schedule;

@@ -1,18 +1,18 @@
 /** The subscribers of one process to the events of a queue. The group sends events only to processes that have some. */
 import type { Subscriber } from 'rxjs';
 import { unpack } from '../base/packing.js';
-import type { Link } from '../link/link.js';
-import type { Listener } from '../link/listener.js';
+import type { ToolLink } from '../link/link.js';
+import type { ToolListener } from '../link/listener.js';
 import { onePerLink } from '../link/registry.js';
 import { failureOf } from './describing.js';
-import type { Event, Notice } from './records.js';
+import type { Event, JobNotice } from './records.js';
 import type { JobState } from './state.js';
 import type { JobEvent } from './types.js';
 
-class Events implements Listener {
+class Events implements ToolListener {
   readonly #subscribers = new Set<Subscriber<JobEvent<unknown>>>();
 
-  constructor(private readonly link: Link<JobState>) {
+  constructor(private readonly link: ToolLink<JobState>) {
     link.listeners.add(this);
   }
 
@@ -30,7 +30,7 @@ class Events implements Listener {
     if (this.#subscribers.size > 0) this.link.tell(['listen', true], (isOn: boolean | undefined) => isOn ?? warn());
   }
 
-  notice(notice: Notice): void {
+  notice(notice: JobNotice): void {
     if (notice[0] === 'upgraded') this.opened();
     if (notice[0] === 'event') for (const subscriber of [...this.#subscribers]) subscriber.next(this.#eventOf(notice));
   }
@@ -44,4 +44,4 @@ class Events implements Listener {
 }
 
 /** The events of a process. */
-export const eventsOf = onePerLink((link: Link<JobState>) => new Events(link));
+export const eventsOf = onePerLink((link: ToolLink<JobState>) => new Events(link));

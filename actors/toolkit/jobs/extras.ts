@@ -13,7 +13,7 @@ export interface Running {
 }
 
 /** Why a job may have crashed a process. */
-export interface Suspicion {
+export interface CrashSuspicion {
   /** The attempts whose workers were lost, and have not come back. */
   readonly lost: readonly (readonly [ticket: number, worker: string])[];
   /** The most processes that had workers at such a loss. */
@@ -27,21 +27,21 @@ export interface Suspicion {
 }
 
 /** Where a schedule stands. Ticks are times of the workers' clocks; `dueAt` is a time of the group. */
-export interface Plan {
+export interface SchedulePlan {
   readonly last: number;
   /** Undefined until a worker has worked it out. */
   readonly next?: { readonly tick: number; readonly dueAt: number };
 }
 
 /** The state beyond that of release 0.2.0. Entries are replaced, never changed. The first four maps go by the id of a job. */
-export interface Extras {
+export interface JobExtras {
   readonly running: Map<string, Running>;
   readonly timeLimits: Map<string, number>;
-  readonly suspicions: Map<string, Suspicion>;
+  readonly suspicions: Map<string, CrashSuspicion>;
   /** The stack and the causes of what a job last threw, the oldest first. */
   readonly details: Map<string, Packed>;
   detailBytes: number;
-  readonly plans: Map<string, Plan>;
+  readonly plans: Map<string, SchedulePlan>;
   /** The sessions that get events. */
   readonly listeners: Set<string>;
 }
@@ -50,7 +50,7 @@ export interface Extras {
 const detailBytesMax = 32 * 1024 * 1024;
 
 /** Returns a copy, or empty extras. */
-export function copyOf(extras?: Extras): Extras {
+export function copyOf(extras?: JobExtras): JobExtras {
   return {
     running: new Map(extras?.running),
     timeLimits: new Map(extras?.timeLimits),
@@ -63,7 +63,7 @@ export function copyOf(extras?: Extras): Extras {
 }
 
 /** Replaces the details of a job. '' stands for none. */
-export function setDetails(extras: Extras, id: string, details: Packed): void {
+export function setDetails(extras: JobExtras, id: string, details: Packed): void {
   extras.detailBytes += sizeOf(details) - sizeOf(extras.details.get(id) ?? '');
   extras.details.delete(id);
   if (details !== '') extras.details.set(id, details);

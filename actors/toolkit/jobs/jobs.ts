@@ -4,9 +4,9 @@ import { checkOptions, invalid } from '../base/checks.js';
 import { none } from '../base/waiting.js';
 import { toolNames } from '../link/handle.js';
 import { serveJobs } from '../operating/jobs.js';
-import type { Work } from './attempt.js';
+import type { JobWork } from './attempt.js';
 import { termNames } from './options.js';
-import { Queue } from './queue.js';
+import { JobQueue } from './queue.js';
 import { boundsDefault } from './records.js';
 import type { JobContext, Jobs, JobsOptions } from './types.js';
 
@@ -60,7 +60,7 @@ export function jobs(
   if (f !== undefined && typeof f !== 'function' && !isModule)
     throw invalid('the third argument of jobs', 'a function, or the URL of a module', f);
   checkOptions('jobs', options, optionNames);
-  const queue = new Queue(parent, name, f as Work | URL | string | undefined, options);
+  const queue = new JobQueue(parent, name, f as JobWork | URL | string | undefined, options);
   if (options.replica !== false) serveJobs(queue);
   return queue;
 }

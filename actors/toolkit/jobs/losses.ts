@@ -3,10 +3,10 @@
  * job counts as a suspect, until the worker comes back and clears it. quarantine.ts runs the suspects.
  */
 import type { Turn } from '../link/machine.js';
-import type { Backlog } from './backlog.js';
-import type { Extras } from './extras.js';
+import type { JobTable } from './backlog.js';
+import type { JobExtras } from './extras.js';
 import { isGuilty, processesOf } from './quarantine.js';
-import { cancelled, type Claim, type End, type JobRecord, type Notice } from './records.js';
+import { cancelled, type AttemptId, type End, type JobRecord, type JobNotice } from './records.js';
 
 /** The pause after a loss grows by this with each one, up to three times as much. In milliseconds. */
 const pauseMillis = 1000;
@@ -16,7 +16,7 @@ const verdictMillis = 5000;
 const aloneMillisMax = 600_000;
 
 /** Takes back the jobs of sessions that have ended. Call it while the queue still has their workers. */
-export function takeBack(queue: Backlog, extras: Extras, sessions: ReadonlySet<string>, time: number): void {
+export function takeBack(queue: JobTable, extras: JobExtras, sessions: ReadonlySet<string>, time: number): void {
   const processes = processesOf(queue);
   for (const job of queue.shelves.list(['running'], Infinity)) {
     const worker = queue.workers.get(job.worker);
@@ -45,7 +45,7 @@ export function takeBack(queue: Backlog, extras: Extras, sessions: ReadonlySet<s
 }
 
 /** Begins the pauses of the jobs that were lost since the last message. */
-export function timeLosses(queue: Backlog, { suspicions }: Extras, time: number): void {
+export function timeLosses(queue: JobTable, { suspicions }: JobExtras, time: number): void {
   for (const [id, suspicion] of suspicions) {
     if (suspicion.untimedSince === undefined) continue;
     const job = queue.jobs.get(id) as JobRecord;
@@ -59,7 +59,7 @@ export function timeLosses(queue: Backlog, { suspicions }: Extras, time: number)
 }
 
 /** Takes the report of an attempt that the group has given up. A result counts if the job has no other. */
-export function endLate(queue: Backlog, extras: Extras, op: End, turn: Turn<Notice>): void {
+export function endLate(queue: JobTable, extras: JobExtras, op: End, turn: Turn<JobNotice>): void {
   const [, id, how, outcome, ticket = 0, addedAt = 0, details = ''] = op;
   const job = jobOf(queue, [id, ticket, addedAt]);
   if (!job) return;
@@ -86,11 +86,11 @@ export function endLate(queue: Backlog, extras: Extras, op: End, turn: Turn<Noti
  * tickets that go on.
  */
 export function comeBack(
-  queue: Backlog,
-  extras: Extras,
+  queue: JobTable,
+  extras: JobExtras,
   [number, session, former]: readonly [number, string, readonly string[]],
-  claims: readonly Claim[],
-  turn: Turn<Notice>,
+  claims: readonly AttemptId[],
+  turn: Turn<JobNotice>,
 ): number[] {
   const keys = former.map((each) => `${each}/${number}`);
   for (const id of [...extras.suspicions.keys()]) {
@@ -109,15 +109,15 @@ export function comeBack(
 }
 
 /** The job of an attempt. A job that was removed and added again, or that has failed and was retried, is another one. */
-function jobOf({ jobs }: Backlog, [id, ticket, addedAt]: Claim): JobRecord | undefined {
+function jobOf({ jobs }: JobTable, [id, ticket, addedAt]: AttemptId): JobRecord | undefined {
   const job = jobs.get(id);
   return job?.addedAt === addedAt && (ticket > job.number || job.stage === 'failed') ? job : undefined;
 }
 
 /** Takes back the chosen losses of a job. Without any, it is no suspect. */
 function clear(
-  queue: Backlog,
-  { suspicions }: Extras,
+  queue: JobTable,
+  { suspicions }: JobExtras,
   job: JobRecord,
   isChosen: (loss: readonly [ticket: number, worker: string]) => boolean,
   time: number,

@@ -1,22 +1,22 @@
 /** Checks the options of a queue and of its jobs. */
 import { checkCount, checkMillis, invalid, onlyGiven } from '../base/checks.js';
-import { type Bounds, boundsDefault } from './records.js';
+import { type QueueBounds, boundsDefault } from './records.js';
 import type { JobsOptions, JobTerms } from './types.js';
 
 /** The terms of a job, each with its value. A time limit of 0 is none. */
-export type Terms = Readonly<Record<keyof JobTerms, number>>;
+export type ResolvedTerms = Readonly<Record<keyof JobTerms, number>>;
 
 /** The names in {@link JobTerms}. */
 export const termNames = ['attempts', 'backoff', 'delay', 'priority', 'timeLimit'];
 
 /** The usual terms of a queue's jobs. */
-export function usualTerms(options: JobsOptions): Terms {
+export function usualTerms(options: JobsOptions): ResolvedTerms {
   const { attempts = 1, backoff = 1000, delay = 0, priority = 0 } = options;
   return termsOf({ attempts, backoff, delay, priority, timeLimit: 0 }, options);
 }
 
 /** The given terms, completed by the usual ones. */
-export function termsOf(usual: Terms, given: JobTerms): Terms {
+export function termsOf(usual: ResolvedTerms, given: JobTerms): ResolvedTerms {
   const { attempts = usual.attempts, backoff = usual.backoff, delay = usual.delay, priority = usual.priority } = given;
   checkCount('attempts', attempts);
   checkMillis('backoff', backoff, 0);
@@ -27,7 +27,7 @@ export function termsOf(usual: Terms, given: JobTerms): Terms {
 }
 
 /** Undefined if the options give no limit, so that those of other processes stay. */
-export function boundsOf(options: JobsOptions): Partial<Bounds> | undefined {
+export function boundsOf(options: JobsOptions): Partial<QueueBounds> | undefined {
   const {
     maxBacklog = boundsDefault.maxBacklog,
     maxBytes = boundsDefault.maxBytes,

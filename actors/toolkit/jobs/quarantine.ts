@@ -3,9 +3,9 @@
  * soon in the last one. A job that lasts twice as long as it had at the crash gets neighbours again.
  */
 import type { Turn } from '../link/machine.js';
-import type { Backlog } from './backlog.js';
-import type { Extras, Suspicion } from './extras.js';
-import type { JobRecord, Notice, WorkerRecord } from './records.js';
+import type { JobTable } from './backlog.js';
+import type { JobExtras, CrashSuspicion } from './extras.js';
+import type { JobRecord, JobNotice, WorkerRecord } from './records.js';
 
 /** A suspect waits so long for a process without other jobs, in milliseconds. Those may be waiting for the suspect. */
 const patienceMillis = 30_000;
@@ -14,7 +14,7 @@ const lastMillis = 5000;
 const lastMillisMax = 300_000;
 
 /** The workers of one session. */
-interface Process {
+interface WorkerSession {
   readonly workers: WorkerRecord[];
   running: number;
 }
@@ -31,8 +31,8 @@ export interface Quarantine {
 export const noQuarantine: Quarantine = { closed: new Set(), until: Infinity };
 
 /** The processes that have workers, by session. */
-export function processesOf({ workers }: Backlog): Map<string, Process> {
-  const processes = new Map<string, Process>();
+export function processesOf({ workers }: JobTable): Map<string, WorkerSession> {
+  const processes = new Map<string, WorkerSession>();
   for (const worker of workers.values()) {
     const process = processes.get(worker.session) ?? { workers: [], running: 0 };
     processes.set(worker.session, process);
@@ -43,17 +43,17 @@ export function processesOf({ workers }: Backlog): Map<string, Process> {
 }
 
 /** True if a job has lost too many processes. If it had neighbours the last time, it gets one more attempt. */
-export function isGuilty({ bounds, extras }: Backlog, { id, crashes }: JobRecord): boolean {
+export function isGuilty({ bounds, extras }: JobTable, { id, crashes }: JobRecord): boolean {
   return crashes >= bounds.maxCrashes + (extras?.suspicions.get(id)?.wasAlone ? 0 : 1);
 }
 
 /** Fails a job that has lost too many processes. */
-export function convict(queue: Backlog, loose: JobRecord, turn: Turn<Notice>): void {
+export function convict(queue: JobTable, loose: JobRecord, turn: Turn<JobNotice>): void {
   queue.finish(loose, 'failed', `its process was lost ${loose.crashes} times, which is maxCrashes`, '', turn);
 }
 
 /** Starts the suspects that can begin, and lets processes run dry for the others. */
-export function runSuspects(queue: Backlog, extras: Extras, turn: Turn<Notice>): Quarantine {
+export function runSuspects(queue: JobTable, extras: JobExtras, turn: Turn<JobNotice>): Quarantine {
   const { time } = turn;
   const closed = new Set<string>();
   let until = Infinity;
@@ -68,7 +68,7 @@ export function runSuspects(queue: Backlog, extras: Extras, turn: Turn<Notice>):
   for (const job of queue.shelves.suspects.firsts(processes.length + 8)) {
     if (awaits(job.dueAt)) break;
     const isOverdue = !awaits(job.dueAt + patienceMillis);
-    const suspicion = extras.suspicions.get(job.id) as Suspicion;
+    const suspicion = extras.suspicions.get(job.id) as CrashSuspicion;
     if (suspicion.untimedSince !== undefined) continue;
     const isGuiltyNow = isGuilty(queue, job);
     // one loss is mostly bad luck, so such jobs do not hold up a queue for long. If they crash again, they are alone

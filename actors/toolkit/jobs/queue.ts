@@ -10,13 +10,13 @@ import type { WaitOptions } from '../base/types.js';
 import { checkWait, ignore, limited, none, type Settler, waitNames } from '../base/waiting.js';
 import { Handle } from '../link/handle.js';
 import type { Full } from '../link/machine.js';
-import type { Work } from './attempt.js';
+import type { JobWork } from './attempt.js';
 import { infoOf, schedulesOf } from './describing.js';
 import { eventsOf } from './events.js';
-import { boundsOf, type Terms, termNames, termsOf, usualTerms } from './options.js';
+import { boundsOf, type ResolvedTerms, termNames, termsOf, usualTerms } from './options.js';
 import { JobPool } from './pool/pool.js';
 import {
-  type Add,
+  type AddJob,
   boundsDefault,
   type Described,
   type LaterOp,
@@ -26,7 +26,7 @@ import {
   stageNames,
 } from './records.js';
 import { Results } from './results.js';
-import { JobState, type Standing } from './state.js';
+import { JobState, type SettingsAnswer } from './state.js';
 import { planFor, timingOf } from './timing.js';
 import type {
   AddedJob,
@@ -49,8 +49,8 @@ const repeatNames = [...waitNames, ...termNames, 'every', 'cron', 'timeZone'];
 const givenUpMax = 10_000;
 
 /** What `jobs` returns. */
-export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, Result> {
-  readonly #terms: Terms;
+export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Data, Result> {
+  readonly #terms: ResolvedTerms;
   readonly #results = new Results(this.link);
   readonly #worker: Worker | undefined;
   /** No other object makes ids that begin like this. */
@@ -60,7 +60,7 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
   readonly #pool: JobPool | undefined;
   readonly #givenUp = new Set<string>();
 
-  constructor(parent: Ref<never>, name: string, work: Work | URL | string | undefined, options: JobsOptions) {
+  constructor(parent: Ref<never>, name: string, work: JobWork | URL | string | undefined, options: JobsOptions) {
     const { concurrency = 1, durable = false, isolation } = options;
     checkCount('concurrency', concurrency);
     const terms = usualTerms(options);
@@ -82,7 +82,7 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
     this.listen(this.#results);
     this.listen({ viewed: () => this.#warnOfLostPause() });
     planFor(this.link);
-    const f = pool ?? (work as Work | undefined);
+    const f = pool ?? (work as JobWork | undefined);
     this.#worker = f && new Worker(this.link, f, concurrency, terms.timeLimit);
     if (this.#worker) this.listen(this.#worker);
   }
@@ -97,7 +97,7 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
     checkName('id', id);
     const { priority, delay, attempts, backoff, timeLimit } =
       options === none ? this.#terms : termsOf(this.#terms, options);
-    const op: Add = ['add', id, pack(this.env.codec, value), priority, delay, attempts, backoff, timeLimit];
+    const op: AddJob = ['add', id, pack(this.env.codec, value), priority, delay, attempts, backoff, timeLimit];
     let added!: Promise<Awaited<AddedJob<Result>>>;
     const done: Promise<Result> = new Promise((resolve, reject) => {
       added = this.#submit(op, options, { resolve, reject }).then((isNew) => ({ id, isNew, done }));
@@ -238,8 +238,10 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
   }
 
   /** Replicas of release 0.2.0 give a client no answer. */
-  async #standing(options: WaitOptions): Promise<Standing> {
-    const standing = await this.#ask<Standing | undefined>(['settings'], options, (machine) => machine.standing());
+  async #standing(options: WaitOptions): Promise<SettingsAnswer> {
+    const standing = await this.#ask<SettingsAnswer | undefined>(['settings'], options, (machine) =>
+      machine.standing(),
+    );
     return standing ?? [{ ...boundsDefault }, new Map()];
   }
 
@@ -249,7 +251,7 @@ export class Queue<Data, Result> extends Handle<JobState> implements Jobs<Data, 
   }
 
   /** Sends a job. The wait for its result begins with the group's answer, ahead of any notice that follows. */
-  #submit(op: Add, options: WaitOptions, result: Settler<Result>): Promise<boolean> {
+  #submit(op: AddJob, options: WaitOptions, result: Settler<Result>): Promise<boolean> {
     const id = op[1];
     const since = options.timeout === undefined ? 0 : this.env.now();
     const submitted = new Promise<boolean>((resolve, reject) => {

@@ -36,7 +36,7 @@ export interface JobRecord {
 }
 
 /** A job in a message. */
-export type JobRow = Omit<JobRecord, typeof place>;
+export type JobMessage = Omit<JobRecord, typeof place>;
 
 /** One function that does jobs. */
 export interface WorkerRecord {
@@ -51,7 +51,7 @@ export interface WorkerRecord {
 }
 
 /** How much a queue may hold. */
-export interface Bounds {
+export interface QueueBounds {
   readonly maxBacklog: number;
   readonly maxBytes: number;
   readonly keep: number;
@@ -59,7 +59,12 @@ export interface Bounds {
 }
 
 /** The limits of a queue for which no process gives any. */
-export const boundsDefault: Bounds = { maxBacklog: 100_000, maxBytes: 256 * 1024 * 1024, keep: 10_000, maxCrashes: 10 };
+export const boundsDefault: QueueBounds = {
+  maxBacklog: 100_000,
+  maxBytes: 256 * 1024 * 1024,
+  keep: 10_000,
+  maxCrashes: 10,
+};
 
 /** When a job repeats: `every` or `cron` is set. */
 export interface Timing {
@@ -80,13 +85,13 @@ export interface Schedule extends Timing {
 export const scheduleMark = 'repeat ';
 
 /** What holds for a whole queue. Replicas of release 0.2.0 keep and pass on the keys that they do not know. */
-export interface Settings extends Bounds {
+export interface QueueSettings extends QueueBounds {
   readonly isPaused?: boolean;
   readonly [key: `${typeof scheduleMark}${string}`]: Schedule | undefined;
 }
 
 /** Adds a job. A time limit of 0 is none. Release 0.2.0 neither sends nor reads the optional fields, here and below. */
-export type Add = readonly [
+export type AddJob = readonly [
   'add',
   id: string,
   data: Packed,
@@ -98,7 +103,7 @@ export type Add = readonly [
 ];
 
 /** Names one attempt. Its ticket is 0 if it was begun by the rules of release 0.2.0. */
-export type Claim = readonly [id: string, ticket: number, addedAt: number];
+export type AttemptId = readonly [id: string, ticket: number, addedAt: number];
 
 /**
  * Reports the end of an attempt. One that was `interrupted` does not count as a failure. The report is `late` if the
@@ -127,21 +132,21 @@ export type LaterOp =
   | readonly ['progress', id: string, ticket: number, progress: Packed]
   | readonly ['pause' | 'listen', isOn: boolean]
   | readonly ['plan', name: string, last: number, tick: number, dueAt: number, timing: Timing]
-  | readonly ['back', worker: number, sessions: readonly string[], running: readonly Claim[]]
+  | readonly ['back', worker: number, sessions: readonly string[], running: readonly AttemptId[]]
   | readonly ['settings'];
 
 /** A worker with a concurrency of 0 gets no more jobs. */
-export type Op =
-  | Add
+export type JobOp =
+  | AddJob
   | End
   | Query
   | LaterOp
   | readonly ['watch' | 'remove' | 'retry', id: string]
   | readonly ['work', worker: number, concurrency: number]
-  | readonly ['bound', settings: Partial<Settings>];
+  | readonly ['bound', settings: Partial<QueueSettings>];
 
 /** Gives a job to a worker. */
-export type Run = readonly [
+export type RunJob = readonly [
   'run',
   worker: number,
   id: string,
@@ -163,8 +168,8 @@ export type Event = readonly [
 ];
 
 /** `abort`, `paused` and `plan` go to workers, `over` to those who wait for a job, and `upgraded` to all. */
-export type Notice =
-  | Run
+export type JobNotice =
+  | RunJob
   | Event
   | readonly ['abort', worker: number, ticket: number, id: string, why: 'cancelled' | 'removed' | 'taken']
   | readonly ['plan', name: string, last: number, timing: Timing]
@@ -173,7 +178,7 @@ export type Notice =
   | readonly ['over', id: string, how: 'done' | 'failed' | 'removed' | 'unknown', outcome: Packed, details?: Packed];
 
 /** A job as a query returns it. */
-export interface Described extends JobRow {
+export interface Described extends JobMessage {
   readonly details?: Packed | undefined;
   readonly progress?: Packed | undefined;
 }
@@ -182,7 +187,7 @@ export interface Described extends JobRow {
 export const cancelled = 'it was cancelled';
 
 /** A copy of a job as it is now. A rest pattern would be slow, and a snapshot copies all jobs at once. */
-export function rowOf(job: JobRecord): JobRow {
+export function rowOf(job: JobRecord): JobMessage {
   return {
     id: job.id,
     data: job.data,

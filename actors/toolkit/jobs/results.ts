@@ -2,17 +2,17 @@
 import { JobFailed } from '../base/errors.js';
 import { unpack } from '../base/packing.js';
 import type { Settler } from '../base/waiting.js';
-import type { Link } from '../link/link.js';
-import type { Listener } from '../link/listener.js';
-import { cancelled, type Notice } from './records.js';
+import type { ToolLink } from '../link/link.js';
+import type { ToolListener } from '../link/listener.js';
+import { cancelled, type JobNotice } from './records.js';
 import type { JobState } from './state.js';
 import { revive, stackOf, unpackDetails } from './thrown.js';
 
 /** The waiting callers, by the id of their job. */
-export class Results implements Listener {
+export class Results implements ToolListener {
   readonly #waiting = new Map<string, Settler<unknown>[]>();
 
-  constructor(private readonly link: Link<JobState>) {}
+  constructor(private readonly link: ToolLink<JobState>) {}
 
   /** `isWatched`: the group already knows that this session waits for the job. */
   add(id: string, settler: Settler<unknown>, isWatched: boolean): void {
@@ -32,7 +32,7 @@ export class Results implements Listener {
     for (const id of this.#waiting.keys()) this.link.tell(['watch', id]);
   }
 
-  notice(notice: Notice): void {
+  notice(notice: JobNotice): void {
     if (notice[0] !== 'over') return;
     const [, id, how, outcome, details] = notice;
     const { codec } = this.link.env;

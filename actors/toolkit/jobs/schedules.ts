@@ -3,18 +3,25 @@
  * out no tick themselves. They ask the workers, take the first answer, and add one job when that tick is due.
  */
 import type { Turn } from '../link/machine.js';
-import type { Backlog } from './backlog.js';
-import type { Extras } from './extras.js';
-import { type LaterOp, type Notice, type Schedule, scheduleMark, type Settings, type Timing } from './records.js';
+import type { JobTable } from './backlog.js';
+import type { JobExtras } from './extras.js';
+import {
+  type LaterOp,
+  type JobNotice,
+  type Schedule,
+  scheduleMark,
+  type QueueSettings,
+  type Timing,
+} from './records.js';
 
 /** The schedules of a queue, by name. */
-export function schedulesIn(settings: Partial<Settings>): [name: string, schedule: Schedule | undefined][] {
+export function schedulesIn(settings: Partial<QueueSettings>): [name: string, schedule: Schedule | undefined][] {
   const keys = Object.keys(settings).filter((key) => key.startsWith(scheduleMark));
   return keys.map((key) => key.slice(scheduleMark.length)).map((name) => [name, settings[`${scheduleMark}${name}`]]);
 }
 
 /** Follows a change of the settings. A schedule that keeps its timing keeps its next tick. */
-export function followSchedules(queue: Backlog, { plans }: Extras, before: Partial<Settings>): void {
+export function followSchedules(queue: JobTable, { plans }: JobExtras, before: Partial<QueueSettings>): void {
   for (const [name, schedule] of schedulesIn(queue.bounds)) {
     const key = `${scheduleMark}${name}` as const;
     const last = plans.get(name)?.last;
@@ -29,13 +36,18 @@ export function followSchedules(queue: Backlog, { plans }: Extras, before: Parti
 }
 
 /** Asks these sessions for the ticks that are not known. */
-export function askForTicks(queue: Backlog, { plans }: Extras, sessions: Iterable<string>, turn: Turn<Notice>): void {
+export function askForTicks(
+  queue: JobTable,
+  { plans }: JobExtras,
+  sessions: Iterable<string>,
+  turn: Turn<JobNotice>,
+): void {
   const asked = new Set(sessions);
   for (const [name, { last, next }] of plans) if (!next) ask(queue, name, last, asked, turn);
 }
 
 /** Takes a worker's answer, unless another one was quicker or the schedule has changed. */
-export function takeTick(queue: Backlog, { plans }: Extras, op: LaterOp & { 0: 'plan' }): void {
+export function takeTick(queue: JobTable, { plans }: JobExtras, op: LaterOp & { 0: 'plan' }): void {
   const [, name, last, tick, dueAt, timing] = op;
   const plan = plans.get(name);
   if (plan?.last !== last || plan.next || !isSameTiming(timing, queue.bounds[`${scheduleMark}${name}`])) return;
@@ -43,7 +55,7 @@ export function takeTick(queue: Backlog, { plans }: Extras, op: LaterOp & { 0: '
 }
 
 /** Adds the jobs of the ticks that are due. Returns when the next one is. A full queue misses the tick. */
-export function addTicks(queue: Backlog, { plans }: Extras, turn: Turn<Notice>): number {
+export function addTicks(queue: JobTable, { plans }: JobExtras, turn: Turn<JobNotice>): number {
   let due = Infinity;
   for (const [name, { next }] of plans) {
     if (!next) continue;
@@ -59,7 +71,7 @@ export function addTicks(queue: Backlog, { plans }: Extras, turn: Turn<Notice>):
   return due;
 }
 
-function ask({ bounds }: Backlog, name: string, last: number, sessions: Set<string>, turn: Turn<Notice>): void {
+function ask({ bounds }: JobTable, name: string, last: number, sessions: Set<string>, turn: Turn<JobNotice>): void {
   const { every, cron, timeZone } = bounds[`${scheduleMark}${name}`] as Schedule;
   for (const session of sessions) turn.notify(session, ['plan', name, last, { every, cron, timeZone }]);
 }

@@ -2,8 +2,8 @@
 import type { Codec, SummaryTable } from '../../index.js';
 import { sizeOf, unpack } from '../base/packing.js';
 import { dueMax, type Full, type Machine, nameOf, type Saved, type Turn } from '../link/machine.js';
-import { Backlog } from './backlog.js';
-import { copyOf, type Extras } from './extras.js';
+import { JobTable } from './backlog.js';
+import { copyOf, type JobExtras } from './extras.js';
 import { comeBack, endLate, takeBack, timeLosses } from './losses.js';
 import { convict, noQuarantine, runSuspects } from './quarantine.js';
 import {
@@ -12,21 +12,21 @@ import {
   type End,
   type JobRecord,
   type LaterOp,
-  type Notice,
-  type Op,
+  type JobNotice,
+  type JobOp,
   type Query,
   rowOf,
-  type Settings,
+  type QueueSettings,
   type WorkerRecord,
 } from './records.js';
 import { addTicks, askForTicks, followSchedules, takeTick } from './schedules.js';
-import { bytesOf } from './shelves.js';
+import { bytesOf } from './stage-index.js';
 
 /** The answer to the operation `settings`: the settings, and the next tick of each schedule that has one. */
-export type Standing = readonly [settings: Settings, ticks: ReadonlyMap<string, number | undefined>];
+export type SettingsAnswer = readonly [settings: QueueSettings, ticks: ReadonlyMap<string, number | undefined>];
 
 /** The state machine of a queue. Without `extras` it does exactly what release 0.2.0 does. */
-export class JobState extends Backlog implements Machine<Op, Notice> {
+export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
   /** When a suspect or a schedule needs the next step. */
   #wakeAt = Infinity;
 
@@ -39,7 +39,7 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
     return open.length === 0 ? undefined : new Map(open.map(([id, { data }]) => [id, unpack(codec, data)]));
   }
 
-  apply(op: Op, session: string, turn: Turn<Notice>): unknown {
+  apply(op: JobOp, session: string, turn: Turn<JobNotice>): unknown {
     switch (op[0]) {
       case 'add':
         return this.add(op, [session], turn.time);
@@ -88,12 +88,12 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
   }
 
   /** The settings as they act now. Beside a replica of release 0.2.0 a pause does not. */
-  standing(): Standing {
+  standing(): SettingsAnswer {
     const ticks = new Map([...(this.extras?.plans ?? [])].map(([name, { next }]) => [name, next?.tick]));
     return [this.extras ? this.bounds : { ...this.bounds, isPaused: false }, ticks];
   }
 
-  advance(turn: Turn<Notice>): void {
+  advance(turn: Turn<JobNotice>): void {
     const { extras } = this;
     const { delayed, waiting } = this.shelves;
     const isPaused = extras && this.bounds.isPaused;
@@ -118,7 +118,7 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
     return due === Infinity ? undefined : due;
   }
 
-  drop(sessions: ReadonlySet<string>, turn: Turn<Notice>): void {
+  drop(sessions: ReadonlySet<string>, turn: Turn<JobNotice>): void {
     if (this.extras) takeBack(this, this.extras, sessions, turn.time);
     for (const session of sessions) this.extras?.listeners.delete(session);
     for (const { key, session } of this.workers.values()) if (sessions.has(session)) this.workers.delete(key);
@@ -132,7 +132,7 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
     }
   }
 
-  changeRules(turn: Turn<Notice>, sessions: Iterable<string>): void {
+  changeRules(turn: Turn<JobNotice>, sessions: Iterable<string>): void {
     if (turn.isMixed) {
       const suspects = this.shelves.suspects.firsts(Infinity);
       for (const job of suspects) this.loosen(job);
@@ -152,7 +152,7 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
     return { head, rows: [...this.jobs.values()].map(rowOf), ...(extras && { extras: copyOf(extras) }) };
   }
 
-  loadHead(head: Pick<JobState, 'workers' | 'bounds' | 'count'>, extras: Extras | undefined): void {
+  loadHead(head: Pick<JobState, 'workers' | 'bounds' | 'count'>, extras: JobExtras | undefined): void {
     Object.assign(this, head, extras && { extras });
   }
 
@@ -166,7 +166,7 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
     return [...this.shelves.summary(now), { title, columns: ['process', 'running', 'concurrency'], rows }];
   }
 
-  #applyLater(op: LaterOp, extras: Extras, session: string, turn: Turn<Notice>): unknown {
+  #applyLater(op: LaterOp, extras: JobExtras, session: string, turn: Turn<JobNotice>): unknown {
     switch (op[0]) {
       case 'cancel':
         return this.#cancel(op[1], turn);
@@ -198,7 +198,7 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
   }
 
   /** Returns true unless the schedules among the settings have to wait for the last replica of release 0.2.0 to go. */
-  #set(settings: Partial<Settings>, session: string, turn: Turn<Notice>): true | undefined {
+  #set(settings: Partial<QueueSettings>, session: string, turn: Turn<JobNotice>): true | undefined {
     const before = this.bounds;
     this.bounds = { ...before, ...settings };
     if (!this.extras) return undefined;
@@ -207,14 +207,14 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
     return true;
   }
 
-  #watch(id: string, session: string, turn: Turn<Notice>): void {
+  #watch(id: string, session: string, turn: Turn<JobNotice>): void {
     const job = this.jobs.get(id);
     if (!job) turn.notify(session, ['over', id, 'unknown', 'the queue never had it, or does not keep it any more']);
     else if (job.stage === 'done' || job.stage === 'failed') turn.notify(session, this.over(job));
     else if (!job.watchers.includes(session)) job.watchers = [...job.watchers, session];
   }
 
-  #end(op: End, session: string, turn: Turn<Notice>): void {
+  #end(op: End, session: string, turn: Turn<JobNotice>): void {
     const [kind, id, how, outcome, ticket, , details = ''] = op;
     const { extras } = this;
     const job = this.jobs.get(id);
@@ -235,14 +235,14 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
     else this.finish(job, 'failed', outcome, details, turn);
   }
 
-  #progress([, id, ticket, progress]: LaterOp & { 0: 'progress' }, extras: Extras, turn: Turn<Notice>): void {
+  #progress([, id, ticket, progress]: LaterOp & { 0: 'progress' }, extras: JobExtras, turn: Turn<JobNotice>): void {
     const running = extras.running.get(id);
     if (running?.ticket !== ticket) return;
     extras.running.set(id, { ...running, progress });
     this.announce('progress', this.jobs.get(id) as JobRecord, progress, '', turn);
   }
 
-  #cancel(id: string, turn: Turn<Notice>): boolean {
+  #cancel(id: string, turn: Turn<JobNotice>): boolean {
     const job = this.jobs.get(id);
     if (!job || job.stage === 'done' || job.stage === 'failed') return false;
     this.abort(job, 'cancelled', turn);
@@ -251,7 +251,7 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
     return true;
   }
 
-  #remove(id: string, turn: Turn<Notice>): boolean {
+  #remove(id: string, turn: Turn<JobNotice>): boolean {
     const job = this.jobs.get(id);
     if (!job) return false;
     this.abort(job, 'removed', turn);
@@ -260,7 +260,7 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
     return true;
   }
 
-  #retry(id: string, { time }: Turn<Notice>): boolean | Full {
+  #retry(id: string, { time }: Turn<JobNotice>): boolean | Full {
     const job = this.jobs.get(id);
     if (job?.stage !== 'failed') return false;
     const full = this.refusal(job);
@@ -272,7 +272,7 @@ export class JobState extends Backlog implements Machine<Op, Notice> {
     return true;
   }
 
-  #work(session: string, number: number, concurrency: number, turn: Turn<Notice>): void {
+  #work(session: string, number: number, concurrency: number, turn: Turn<JobNotice>): void {
     const worker = this.employ(session, number);
     worker.concurrency = concurrency;
     this.retire(worker);

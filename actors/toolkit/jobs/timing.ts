@@ -2,9 +2,9 @@
 import { Cron } from 'croner';
 import { InvalidOption } from '../../index.js';
 import { invalid } from '../base/checks.js';
-import type { Link } from '../link/link.js';
+import type { ToolLink } from '../link/link.js';
 import { onePerLink } from '../link/registry.js';
-import type { Notice, Timing } from './records.js';
+import type { JobNotice, Timing } from './records.js';
 import type { JobState } from './state.js';
 import type { RepeatOptions } from './types.js';
 
@@ -45,8 +45,8 @@ export function tickAfter({ every, cron, timeZone }: Timing, time: number): numb
 }
 
 /** Lets this process answer the group's questions for ticks. */
-export const planFor = onePerLink((link: Link<JobState>) => {
-  const notice = (asked: Notice): void => {
+export const planFor = onePerLink((link: ToolLink<JobState>) => {
+  const notice = (asked: JobNotice): void => {
     if (asked[0] !== 'plan') return;
     const [, name, last, timing] = asked;
     const now = link.env.now();

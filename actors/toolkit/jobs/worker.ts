@@ -2,21 +2,21 @@
 import { NotAMember } from '../../index.js';
 import { nextNumber } from '../base/numbers.js';
 import { ignore } from '../base/waiting.js';
-import type { Link } from '../link/link.js';
-import type { Listener } from '../link/listener.js';
-import { Attempt, type Ending, interrupted, type Work } from './attempt.js';
+import type { ToolLink } from '../link/link.js';
+import type { ToolListener } from '../link/listener.js';
+import { Attempt, type AttemptOutcome, interrupted, type JobWork } from './attempt.js';
 import type { JobPool } from './pool/pool.js';
-import type { Claim, Notice } from './records.js';
+import type { AttemptId, JobNotice } from './records.js';
 import { inOwnTurn } from './starts.js';
 import type { JobState } from './state.js';
 
-/** A process that was cut off by its own standstill has so long to come back before its jobs abort. In milliseconds. */
+/** A process that was cut off by its own stall has so long to come back before its jobs abort. In milliseconds. */
 const returnMillis = 3000;
 
 const abortTexts = { cancelled: 'was cancelled', removed: 'was removed', taken: 'has gone to another attempt' };
 
 /** One function of a queue in this process, with its attempts. */
-export class Worker implements Listener {
+export class Worker implements ToolListener {
   readonly #number: number;
   /** The attempts that wait for their turn, and those that hold a place. */
   readonly #queued = new Set<Attempt>();
@@ -24,7 +24,7 @@ export class Worker implements Listener {
   /** The running attempts that the group does not count. */
   readonly #strays = new Set<Attempt>();
   /** The endings that the group may not have. */
-  readonly #unconfirmed = new Map<Attempt, Ending>();
+  readonly #unconfirmed = new Map<Attempt, AttemptOutcome>();
   /** The sessions whose end the group may hold against their jobs. */
   #former: string[] = [];
   #session: string | undefined;
@@ -34,8 +34,8 @@ export class Worker implements Listener {
   readonly #unwatch: () => void;
 
   constructor(
-    private readonly link: Link<JobState>,
-    private readonly f: Work | JobPool,
+    private readonly link: ToolLink<JobState>,
+    private readonly f: JobWork | JobPool,
     private readonly concurrency: number,
     private readonly timeLimit: number,
   ) {
@@ -52,17 +52,17 @@ export class Worker implements Listener {
     return this.#running.size + this.#queued.size === 0;
   }
 
-  /** Idle, and not about to come back with results after a standstill. */
+  /** Idle, and not about to come back with results after a stall. */
   get #isSettled(): boolean {
     if (!this.isIdle) return false;
     if (this.link.over || this.#unconfirmed.size + this.#former.length === 0) return true;
     return !this.#mayComeBack;
   }
 
-  /** True shortly after a standstill of this process. */
+  /** True shortly after a stall of this process. */
   get #mayComeBack(): boolean {
-    const { standstill, now } = this.link.env;
-    return standstill() > 0 && Math.abs(now() - standstill()) <= returnMillis;
+    const { standstill: stall, now } = this.link.env;
+    return stall() > 0 && Math.abs(now() - stall()) <= returnMillis;
   }
 
   opened(): void {
@@ -73,7 +73,7 @@ export class Worker implements Listener {
     if (this.#former.length > 0) this.#comeBack();
   }
 
-  notice(notice: Notice): void {
+  notice(notice: JobNotice): void {
     if (notice[1] !== this.#number) return;
     if (notice[0] === 'abort') return this.#giveUp(notice);
     if (notice[0] === 'paused') return this.#handBack();
@@ -162,7 +162,7 @@ export class Worker implements Listener {
 
   readonly #startNext = (): void => {
     const [attempt] = this.#queued;
-    // after a standstill the job may be another worker's by now
+    // after a stall the job may be another worker's by now
     if (!attempt || this.#running.size >= this.concurrency || !this.link.isSurelyMember()) return;
     this.#queued.delete(attempt);
     this.#running.add(attempt);
@@ -175,7 +175,7 @@ export class Worker implements Listener {
     this.#startSoon();
   };
 
-  #report(attempt: Attempt, ending: Ending): void {
+  #report(attempt: Attempt, ending: AttemptOutcome): void {
     const { id, ticket, addedAt, session } = attempt;
     const [how, outcome, details] = ending;
     const isOwn = session !== undefined && session === this.link.session;
@@ -191,7 +191,7 @@ export class Worker implements Listener {
     const { link } = this;
     const strays = [...this.#strays];
     const wanted = strays.filter(({ ticket, isStopping }) => ticket > 0 && !isStopping);
-    const claims = wanted.map(({ id, ticket, addedAt }): Claim => [id, ticket, addedAt]);
+    const claims = wanted.map(({ id, ticket, addedAt }): AttemptId => [id, ticket, addedAt]);
     link.tell(['back', this.#number, this.#former, claims], (tickets: readonly number[] | undefined) => {
       this.#former = [];
       for (const attempt of strays) {
@@ -212,7 +212,7 @@ export class Worker implements Listener {
     else this.abort(why);
   }
 
-  #giveUp([, , ticket, id, how]: Notice & { 0: 'abort' }): void {
+  #giveUp([, , ticket, id, how]: JobNotice & { 0: 'abort' }): void {
     const why = new DOMException(`job '${id}' ${abortTexts[how]}`, 'AbortError');
     for (const attempt of [...this.#queued, ...this.#running]) {
       if (attempt.id !== id || (ticket > 0 && attempt.ticket !== ticket) || this.#queued.delete(attempt)) continue;

@@ -1,8 +1,8 @@
 /** Rate limits that are not exact: a process decides alone, by its replica and by what the group does not know yet. */
-import type { Link } from '../link/link.js';
+import type { ToolLink } from '../link/link.js';
 import { type Full, skewMillisMax, timeOf } from '../link/machine.js';
 import { onePerLink } from '../link/registry.js';
-import { type Count, LimitState, type Take } from './state.js';
+import { type WindowCount, LimitState, type Take } from './state.js';
 
 class Estimates {
   /** What this process has taken and the group has not applied yet, by name and key. */
@@ -11,14 +11,14 @@ class Estimates {
   #alone = new LimitState();
   #lookedAt = 0;
 
-  constructor(private readonly link: Link<LimitState>) {}
+  constructor(private readonly link: ToolLink<LimitState>) {}
 
   /** The count as far as this process knows. With `isAsStored`, an open window keeps the length that it has. */
-  count(name: string, key: string, window: number, isAsStored: boolean): Count {
+  count(name: string, key: string, window: number, isAsStored: boolean): WindowCount {
     return this.#countAt(this.#now(), name, key, window, isAsStored);
   }
 
-  #countAt(now: number, name: string, key: string, window: number, isAsStored = false): Count {
+  #countAt(now: number, name: string, key: string, window: number, isAsStored = false): WindowCount {
     this.#alone.advance({ time: now });
     const agreed = this.link.machine?.look(name, key, window, { time: now, isMixed: isAsStored || this.link.isMixed });
     const alone = this.#alone.find(name, key, now);
@@ -27,7 +27,7 @@ class Estimates {
   }
 
   /** Decides at once. Returns undefined if the group has to decide, because `slack` or the room for keys is used up. */
-  take(op: Take, slack: number): Count | Full | undefined {
+  take(op: Take, slack: number): WindowCount | Full | undefined {
     const [, name, key, cost, limit, window, maxKeys] = op;
     const { link } = this;
     if (!link.machine) return undefined;
@@ -82,4 +82,4 @@ function idOf(name: string, key: string): string {
 }
 
 /** The estimates of a process. */
-export const estimatesOf = onePerLink((link: Link<LimitState>) => new Estimates(link));
+export const estimatesOf = onePerLink((link: ToolLink<LimitState>) => new Estimates(link));

@@ -6,7 +6,7 @@ import { checkWait, none, waitNames } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';
 import type { Full } from '../link/machine.js';
 import { estimatesOf } from './estimates.js';
-import { type Count, LimitState, type Take } from './state.js';
+import { type WindowCount, LimitState, type Take } from './state.js';
 import { noteSwitch } from './switching.js';
 import type { Allowance, RateLimit, RateLimitOptions, TakeOptions } from './types.js';
 
@@ -56,7 +56,7 @@ class Limit extends Handle<LimitState> implements RateLimit {
   async take(key: string, options: TakeOptions = none): Promise<Allowance> {
     const { limit, window, maxKeys } = this.#terms;
     const op: Take = ['take', this.name, key, costOf('take', key, options), limit, window, maxKeys];
-    const count = await (this.#isExact ? this.call<Count | Full>(op, options) : this.#estimate(op, options));
+    const count = await (this.#isExact ? this.call<WindowCount | Full>(op, options) : this.#estimate(op, options));
     if (this.#otherGroup) noteSwitch(this, this.#otherGroup);
     this.#otherGroup = undefined;
     return this.#allowance(count, this.#isExact);
@@ -71,7 +71,7 @@ class Limit extends Handle<LimitState> implements RateLimit {
     checkKey(key);
     checkMillis('the time of prolong', millis);
     checkWait('prolong', options);
-    const count = await this.call<Count>(['prolong', this.name, key, 0, this.#terms.window, millis], options);
+    const count = await this.call<WindowCount>(['prolong', this.name, key, 0, this.#terms.window, millis], options);
     return this.#allowance(count, this.#isExact);
   }
 
@@ -101,16 +101,18 @@ class Limit extends Handle<LimitState> implements RateLimit {
   async #lower(key: string, cost: number, options: WaitOptions): Promise<Allowance> {
     const fields = [this.name, key, cost] as const;
     const op = this.#hasWindow ? (['lower', ...fields, this.#terms.window] as const) : (['refund', ...fields] as const);
-    return this.#allowance(await this.call<Count | Full>(op, options), this.#isExact);
+    return this.#allowance(await this.call<WindowCount | Full>(op, options), this.#isExact);
   }
 
-  #estimate(op: Take, options: WaitOptions): Count | Full | Promise<Count | Full> {
+  #estimate(op: Take, options: WaitOptions): WindowCount | Full | Promise<WindowCount | Full> {
     this.admit('queue');
     const estimates = estimatesOf(this.link);
-    return estimates.take(op, this.#terms.slack) ?? this.call<Count | Full>(op, options).finally(estimates.track(op));
+    return (
+      estimates.take(op, this.#terms.slack) ?? this.call<WindowCount | Full>(op, options).finally(estimates.track(op))
+    );
   }
 
-  #allowance(count: Count | Full, isExact: boolean): Allowance {
+  #allowance(count: WindowCount | Full, isExact: boolean): Allowance {
     const { limit } = this.#terms;
     const [used, end, allowed = used < limit] = this.unlessFull(count);
     const resetAt = end - this.link.lead;

@@ -15,7 +15,7 @@ export type Take = readonly [
 ];
 
 /** Earlier releases take every kind that they do not know for a refund. So a later kind begins with a refund's fields. */
-type Op =
+type LimitOp =
   | Take
   | readonly ['refund', name: string, key: string, cost: number]
   | readonly ['lower', name: string, key: string, cost: number, window: number]
@@ -24,7 +24,7 @@ type Op =
   | readonly ['clear', name: string];
 
 /** A counter after an operation. `resetAt` is the present if no window is open. */
-export type Count = readonly [used: number, resetAt: number, allowed?: boolean];
+export type WindowCount = readonly [used: number, resetAt: number, allowed?: boolean];
 
 interface Counter {
   readonly name: string;
@@ -38,15 +38,15 @@ interface Counter {
   [place]: number;
 }
 
-type Row = readonly [name: string, key: string, used: number, resetAt: number, number: number, window?: number];
+type CounterRow = readonly [name: string, key: string, used: number, resetAt: number, number: number, window?: number];
 
-type Moment = Pick<Turn<never>, 'time' | 'isMixed'>;
+type LimitMoment = Pick<Turn<never>, 'time' | 'isMixed'>;
 
 /** Counters that have ended are only garbage, so an idle group sweeps them this much later, in milliseconds. */
 const sweepMillis = 1000;
 
 /** The state machine of the rate limits. */
-export class LimitState implements Machine<Op, never> {
+export class LimitState implements Machine<LimitOp, never> {
   readonly limits = new Map<string, Map<string, Counter>>();
   opened = 0;
   readonly #byEnd = new Heap<Counter>(
@@ -58,7 +58,7 @@ export class LimitState implements Machine<Op, never> {
     return this.opened > 0;
   }
 
-  apply(op: Op, _session: string, turn: Moment): Count | Full | undefined {
+  apply(op: LimitOp, _session: string, turn: LimitMoment): WindowCount | Full | undefined {
     const { time, isMixed } = turn;
     if (op[0] === 'take') return this.take(op, turn);
     if (op[0] === 'clear') return void this.limits.get(op[1])?.forEach((counter) => this.#remove(counter));
@@ -75,13 +75,13 @@ export class LimitState implements Machine<Op, never> {
   }
 
   /** Replicas of earlier releases do not keep the windows, and any replica may hand the state on. */
-  changeRules({ isMixed }: Moment): void {
+  changeRules({ isMixed }: LimitMoment): void {
     if (!isMixed) return;
     for (const counters of this.limits.values()) for (const counter of counters.values()) counter.window = 0;
   }
 
   /** What a take with this window would find; undefined if it would open a window. */
-  look(name: string, key: string, window: number, { time, isMixed }: Moment): Count | undefined {
+  look(name: string, key: string, window: number, { time, isMixed }: LimitMoment): WindowCount | undefined {
     const counter = this.find(name, key, time);
     if (!counter) return undefined;
     const end = isMixed ? counter.resetAt : endOf(counter, window, time);
@@ -94,7 +94,7 @@ export class LimitState implements Machine<Op, never> {
     return counter && counter.resetAt > time ? counter : undefined;
   }
 
-  take([, name, key, cost, limit, window, maxKeys]: Take, { time, isMixed }: Moment): Count | Full {
+  take([, name, key, cost, limit, window, maxKeys]: Take, { time, isMixed }: LimitMoment): WindowCount | Full {
     const counter = this.find(name, key, time);
     if (counter && !isMixed && counter.window !== window) {
       this.#move(counter, endOf(counter, window, time), counter.window && window);
@@ -144,7 +144,7 @@ export class LimitState implements Machine<Op, never> {
     this.opened = opened;
   }
 
-  loadRow([name, key, used, resetAt, number, window = 0]: Row): void {
+  loadRow([name, key, used, resetAt, number, window = 0]: CounterRow): void {
     const counter = { name, key, used, resetAt, window, number, [place]: -1 };
     this.limits.set(name, (this.limits.get(name) ?? new Map<string, Counter>()).set(key, counter));
     this.#byEnd.add(counter);

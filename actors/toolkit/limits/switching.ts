@@ -1,14 +1,14 @@
 /** Limits with and without `durable` are in two groups. So a deploy that changes the option begins the counts anew. */
 import { domain } from '../../index.js';
 import type { Handle } from '../link/handle.js';
-import type { Link } from '../link/link.js';
+import type { ToolLink } from '../link/link.js';
 import { onePerLink, replicaOf } from '../link/registry.js';
 import type { LimitState } from './state.js';
 
 /** A program may open a limit for each request or customer. The check is for so many names. */
 const namesMax = 100;
 
-const checkedAt = onePerLink((_: Link<LimitState>) => new Set<string>());
+const checkedAt = onePerLink((_: ToolLink<LimitState>) => new Set<string>());
 
 /** Warns, once for each name, if other processes may count under it in `otherGroup`. */
 export function noteSwitch({ env, link, name, title }: Handle<LimitState>, otherGroup: string): void {

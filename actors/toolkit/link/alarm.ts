@@ -1,4 +1,4 @@
-/** A timer for a time of a clock that may jump. Plain timers stand still while the machine sleeps. */
+/** A timer for a time of a clock that may jump. Plain timers stall while the machine sleeps. */
 import type { Environment } from '../../index.js';
 import { ignore } from '../base/waiting.js';
 

@@ -8,11 +8,11 @@
  * The claims are further keys of the bounds, which replicas of earlier releases store without reading them. While the
  * group has such a replica, the last process that has given a limit sets it, as they expect.
  */
-import type { Link } from './link.js';
+import type { ToolLink } from './link.js';
 import { type Machine, nextStamp, timeOf, type Turn } from './machine.js';
 import { onePerLink } from './registry.js';
 
-interface Claim {
+interface BoundsClaim {
   readonly given: object;
   /** Orders the claims. */
   readonly since: number;
@@ -20,16 +20,16 @@ interface Claim {
   readonly isNew?: boolean;
 }
 
-type Rules = Pick<Turn<never>, 'isMixed'>;
+type BoundsRules = Pick<Turn<never>, 'isMixed'>;
 
 const prefix = 'claim of ';
 
 /** Has the process give these limits in each of its sessions. Every object of a user calls this, also without limits. */
-export function claimBounds<M extends Machine>(link: Link<M>, given: object = {}): void {
+export function claimBounds<M extends Machine>(link: ToolLink<M>, given: object = {}): void {
   claimantOf(link)(given);
 }
 
-const claimantOf = onePerLink((link: Link) => {
+const claimantOf = onePerLink((link: ToolLink) => {
   let given: Readonly<Record<string, unknown>> | undefined;
   let since: number | undefined;
   const opened = () => {
@@ -51,11 +51,11 @@ const claimantOf = onePerLink((link: Link) => {
 });
 
 /** Works out the bounds of a machine. Each method returns the next bounds. Keys that have no default stay as they are. */
-export class Claims<Bounds extends object> {
+export class BoundsClaims<Bounds extends object> {
   constructor(private readonly defaults: Partial<Bounds>) {}
 
   /** For the operation `bound`. The second value is the operation's result. */
-  bind(bounds: Bounds, told: Partial<Bounds>, session: string, turn: Rules): [Bounds, number | undefined] {
+  bind(bounds: Bounds, told: Partial<Bounds>, session: string, turn: BoundsRules): [Bounds, number | undefined] {
     const next = { ...bounds, ...told };
     if (turn.isMixed) return [next, undefined];
     const claims = claimsIn(bounds);
@@ -71,14 +71,14 @@ export class Claims<Bounds extends object> {
   }
 
   /** For `Machine.drop`. */
-  drop(bounds: Bounds, sessions: ReadonlySet<string>, turn: Rules): Bounds {
+  drop(bounds: Bounds, sessions: ReadonlySet<string>, turn: BoundsRules): Bounds {
     if (turn.isMixed) return bounds;
     const claims = claimsIn(bounds);
     return [...sessions].filter((session) => claims.delete(session)).length > 0 ? this.#with(bounds, claims) : bounds;
   }
 
   /** For `Machine.changeRules`. A session without a claim may have given the present limits, so they last while it does. */
-  changeRules(bounds: Bounds, sessions: Iterable<string>, turn: Rules): Bounds {
+  changeRules(bounds: Bounds, sessions: Iterable<string>, turn: BoundsRules): Bounds {
     if (turn.isMixed) return bounds;
     const claims = claimsIn(bounds);
     const assumed = { given: this.#limitsIn(bounds), since: 0 };
@@ -89,7 +89,7 @@ export class Claims<Bounds extends object> {
     return Object.fromEntries(Object.entries(bounds).filter(([key]) => key in this.defaults));
   }
 
-  #with(bounds: Bounds, claims: ReadonlyMap<string, Claim>): Bounds {
+  #with(bounds: Bounds, claims: ReadonlyMap<string, BoundsClaim>): Bounds {
     const next: Record<string, unknown> = Object.fromEntries(
       Object.entries(bounds).filter(([key]) => !key.startsWith(prefix)),
     );
@@ -101,7 +101,7 @@ export class Claims<Bounds extends object> {
 }
 
 /** The claims by session. */
-function claimsIn(bounds: object): Map<string, Claim> {
+function claimsIn(bounds: object): Map<string, BoundsClaim> {
   const entries = Object.entries(bounds).filter(([key]) => key.startsWith(prefix));
-  return new Map(entries.map(([key, claim]) => [key.slice(prefix.length), claim as Claim]));
+  return new Map(entries.map(([key, claim]) => [key.slice(prefix.length), claim as BoundsClaim]));
 }

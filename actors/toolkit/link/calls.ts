@@ -5,16 +5,16 @@
 import { ignore, type Settler } from '../base/waiting.js';
 import type { Operation } from './machine.js';
 
-/** While the process is cut off, a call fails or waits. A `patient` one waits only for a process that stands still. */
+/** While the process is cut off, a call fails or waits. A `patient` one waits only for a process that stalls. */
 export type Mode = 'refuse' | 'patient' | 'queue';
 
 /** One operation and whoever waits for its result. */
-export interface Call {
+export interface ToolCall {
   /** Null only marks a place in the order. */
   op: Operation | null;
   /** The encoded operation has no more bytes than this. */
   readonly bytes: number;
-  /** A `session` call waits during a cut, and ends with its session. */
+  /** A `session` call waits during a partition, and ends with its session. */
   readonly mode: Mode | 'session';
   settler: Settler<unknown> | undefined;
   /** The number of the batch in which it was sent; 0 while it is queued. */
@@ -27,7 +27,7 @@ const queueBytesMax = 256 * 1024 * 1024;
 
 /** One list, with two cursors: answered calls, then sent ones, then queued ones. */
 export class Calls {
-  #calls: Call[] = [];
+  #calls: ToolCall[] = [];
   #firstSent = 0;
   #firstQueued = 0;
   #withdrawn = 0;
@@ -47,7 +47,9 @@ export class Calls {
 
   /** The number of batches from the oldest unanswered one on. */
   get sentBatches(): number {
-    return this.#firstSent < this.#firstQueued ? this.#batches + 1 - (this.#calls[this.#firstSent] as Call).batch : 0;
+    return this.#firstSent < this.#firstQueued
+      ? this.#batches + 1 - (this.#calls[this.#firstSent] as ToolCall).batch
+      : 0;
   }
 
   get isEmpty(): boolean {
@@ -58,14 +60,14 @@ export class Calls {
     return this.queuedBytes > queueBytesMax;
   }
 
-  add(call: Call): void {
+  add(call: ToolCall): void {
     call.batch = 0;
     this.#calls.push(call);
     this.queuedBytes += call.bytes;
   }
 
   /** Keeps a call from taking effect. Returns false if it is too late. */
-  withdraw(call: Call): boolean {
+  withdraw(call: ToolCall): boolean {
     if (call.batch > 0) return false;
     call.op = null;
     call.settler = undefined;
@@ -74,7 +76,7 @@ export class Calls {
   }
 
   /** Removes the chosen calls from the queued ones, and returns them. Drops those that were withdrawn. */
-  takeQueued(isChosen: (call: Call) => boolean = () => true): Call[] {
+  takeQueued(isChosen: (call: ToolCall) => boolean = () => true): ToolCall[] {
     const all = this.#calls.splice(this.#firstQueued).filter(({ op, settler }) => op ?? settler);
     this.queuedBytes = this.#withdrawn = 0;
     for (const call of all) if (!isChosen(call)) this.add(call);
@@ -98,22 +100,22 @@ export class Calls {
   }
 
   /** Fails the calls that may not wait while the process is cut off. */
-  refuse(unsent: Error, uncertain: Error, mayWait: (mode: Call['mode']) => boolean): void {
-    const isRefused = ({ mode }: Call) => !mayWait(mode);
+  refuse(unsent: Error, uncertain: Error, mayWait: (mode: ToolCall['mode']) => boolean): void {
+    const isRefused = ({ mode }: ToolCall) => !mayWait(mode);
     reject(this.takeQueued(isRefused), unsent);
     reject(this.#calls.slice(this.#firstSent, this.#firstQueued).filter(isRefused), uncertain);
   }
 
   /** Fails the queued calls: all, or all but the operations that may wait. */
   fail(why: Error, isAll: boolean): void {
-    const isRefused = ({ mode, op }: Call) => isAll || mode !== 'queue' || op === null;
+    const isRefused = ({ mode, op }: ToolCall) => isAll || mode !== 'queue' || op === null;
     reject(this.takeQueued(isRefused), why);
   }
 
   /** Sends an empty operation ahead of the queue. */
   sendProbe(resolve: () => void): void {
     this.send([null]);
-    const probe: Call = {
+    const probe: ToolCall = {
       op: null,
       bytes: 0,
       mode: 'session',
@@ -125,29 +127,29 @@ export class Calls {
 
   /** Sends the next batch. If that throws, the calls stay in the queue. */
   sendBatch(): void {
-    const ops: Call['op'][] = [];
+    const ops: ToolCall['op'][] = [];
     let bytes = 0;
     while (ops.length < Math.min(this.queued, batchCalls)) {
-      const call = this.#calls[this.#firstQueued + ops.length] as Call;
+      const call = this.#calls[this.#firstQueued + ops.length] as ToolCall;
       if (bytes > 0 && bytes + call.bytes > this.batchBytes) break;
       bytes += call.bytes;
       ops.push(call.op);
     }
     this.send(ops);
-    for (let left = ops.length; left > 0; left--) (this.#calls[this.#firstQueued++] as Call).batch = this.#batches;
+    for (let left = ops.length; left > 0; left--) (this.#calls[this.#firstQueued++] as ToolCall).batch = this.#batches;
     this.queuedBytes -= bytes;
     this.sentBytes += bytes;
   }
 
   /** Sends operations as the session's next batch. Each needs its call among the sent ones. */
-  send(ops: Call['op'][]): void {
+  send(ops: ToolCall['op'][]): void {
     this.transmit(this.#batches + 1, ops);
     this.#batches += 1;
   }
 
   /** Gives the oldest sent call its result. */
   answer(result: unknown): void {
-    const call = this.#calls[this.#firstSent++] as Call;
+    const call = this.#calls[this.#firstSent++] as ToolCall;
     this.sentBytes -= call.bytes;
     if (2 * this.#firstSent >= this.#calls.length) {
       this.#calls = this.#calls.slice(this.#firstSent);
@@ -158,7 +160,7 @@ export class Calls {
   }
 }
 
-function reject(calls: readonly Call[], why: Error): void {
+function reject(calls: readonly ToolCall[], why: Error): void {
   for (const call of calls) {
     call.settler?.reject(why);
     call.settler = undefined;

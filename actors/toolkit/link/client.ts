@@ -16,12 +16,12 @@ import {
 } from '../../index.js';
 import { nextNumber } from '../base/numbers.js';
 import { ignore } from '../base/waiting.js';
-import { Link } from './link.js';
+import { ToolLink } from './link.js';
 import { type Machine, skewMillisMax } from './machine.js';
-import type { Encoded } from './operations.js';
-import type { Letter, Message } from './sessions.js';
+import type { EncodedOperations } from './operations.js';
+import type { ClientUpdate, ToolMessage } from './sessions.js';
 
-/** Calls fail if no replica has answered a greeting for this long, in milliseconds. */
+/** Calls fail if no replica has answered a handshake for this long, in milliseconds. */
 const patienceMillis = 10_000;
 /** The pause before another attempt to begin a session, in milliseconds. */
 const pauseMillis = 500;
@@ -31,20 +31,20 @@ const confirmMillis = 20;
 const sentBytesMax = 16 * 1024 * 1024;
 
 /** A link that reaches the state machine in other processes. */
-export class ClientLink<M extends Machine> extends Link<M> {
+export class ClientLink<M extends Machine> extends ToolLink<M> {
   protected readonly member: GroupRef<never>;
-  readonly #target: GroupRef<Message>;
-  /** The same group, for greetings. */
-  readonly #door: GroupRef<Message>;
-  readonly #inbox: Ref<Letter>;
+  readonly #target: GroupRef<ToolMessage>;
+  /** The same group, for handshakes. */
+  readonly #door: GroupRef<ToolMessage>;
+  readonly #inbox: Ref<ClientUpdate>;
   #replicas: readonly string[] = [];
   #domainView = 0;
   /** The id of this node in its last view. */
   #node: string | undefined;
-  #isGreeting = false;
+  #isHandshaking = false;
   #received = 0;
   #isConfirming = false;
-  /** The group's time in the last letter, less this process's clock then. */
+  /** The group's time in the last point-to-point message, less this process's clock then. */
   #lead = 0;
 
   constructor(
@@ -54,13 +54,13 @@ export class ClientLink<M extends Machine> extends Link<M> {
   ) {
     super(env, group);
     const { system } = env;
-    // the default timeout waits for a process that stands still
+    // the default timeout waits for a process that stalls
     this.#target = groupRef(system, group);
     this.#door = groupRef(system, group, { timeout: patienceMillis });
     this.member = spawnMember(system, ignore, `${group}+clients`);
     this.#inbox = spawnStateless(
       system,
-      (letter: Letter) => this.#read(letter),
+      (p2pMessage: ClientUpdate) => this.#read(p2pMessage),
       `${group}+inbox${nextNumber(this.env)}`,
     );
     this.follow();
@@ -83,7 +83,7 @@ export class ClientLink<M extends Machine> extends Link<M> {
     return super.leave();
   }
 
-  protected transmit(session: string, number: number, ops: Encoded): void {
+  protected transmit(session: string, number: number, ops: EncodedOperations): void {
     multicast(this.#target, ['batch', session, number, ops, this.#received, this.#inbox]).delivered.catch(
       (error: Error) => session === this.session && this.#beginAnew(error.message),
     );
@@ -96,30 +96,30 @@ export class ClientLink<M extends Machine> extends Link<M> {
 
   #beginAnew(why: string): void {
     this.close(why);
-    this.#greet();
+    this.#sendHandshake();
   }
 
-  /** False between the end of a life of this node and its first view in the next. */
-  #lives(node: string | undefined): node is string {
+  /** False between the end of an incarnation of this node and its first view in the next. */
+  #incarnations(node: string | undefined): node is string {
     return !this.over && node === domain(this.env.system).self;
   }
 
-  #greet(): void {
+  #sendHandshake(): void {
     const node = this.#node;
-    if (this.#isGreeting || this.session !== undefined || !this.#lives(node)) return;
+    if (this.#isHandshaking || this.session !== undefined || !this.#incarnations(node)) return;
     const session = `${node}@c${nextNumber(this.env)}`;
-    const again = () => this.#greet();
+    const again = () => this.#sendHandshake();
     const welcomed = () => {
-      this.#isGreeting = false;
-      if (!this.#lives(node)) return again();
+      this.#isHandshaking = false;
+      if (!this.#incarnations(node)) return again();
       this.#received = 0;
       this.open(session);
     };
     const failed = (error: Error) => {
-      this.#isGreeting = false;
+      this.#isHandshaking = false;
       if (!(error instanceof RequestRefused))
         error.message += '; with replica: false, another process must open this tool with a replica';
-      if (this.#lives(node) && this.state === 'active') {
+      if (this.#incarnations(node) && this.state === 'active') {
         this.env.warn('no replica', error.message);
         this.fail(error, error instanceof RequestRefused);
       }
@@ -130,7 +130,7 @@ export class ClientLink<M extends Machine> extends Link<M> {
         welcomed,
         failed,
       );
-      this.#isGreeting = true;
+      this.#isHandshaking = true;
     }, again);
   }
 
@@ -146,7 +146,7 @@ export class ClientLink<M extends Machine> extends Link<M> {
     else this.#confirmSoon();
   }
 
-  #read([session, first, notes, time]: Letter): void {
+  #read([session, first, notes, time]: ClientUpdate): void {
     if (session !== this.session) return;
     if (time !== undefined) this.#lead = time - this.env.now();
     if (notes === null) return this.#beginAnew('the group has begun anew, or too much has waited for this process');

@@ -8,23 +8,23 @@ import { ToolFull } from '../base/errors.js';
 import type { Tool, ToolOptions, ToolStatus, WaitOptions } from '../base/types.js';
 import { checkWait, ignore, limited, none, type Settler } from '../base/waiting.js';
 import type { Mode } from './calls.js';
-import type { Link } from './link.js';
-import type { Listener } from './listener.js';
+import type { ToolLink } from './link.js';
+import type { ToolListener } from './listener.js';
 import type { Full, Machine } from './machine.js';
-import { groupFor, type Opened, openLink, type Sides } from './registry.js';
+import { groupFor, type OpenedLink, openLink, type Sides } from './registry.js';
 
 /** The names in {@link ToolOptions}. */
 export const toolNames = ['replica', 'whileWedged'];
 
 /** A kind of tool. */
-export interface Kind<M extends Machine> {
+export interface ToolKind<M extends Machine> {
   readonly noun: string;
   /** The group that all names share, in which a process stays. Without it, each name has a group of its own. */
   readonly group?: string;
   readonly create: () => M;
   readonly sides?: Sides<M>;
   /** Offers the actions of a shared group to operators. Called for each object that has a replica. */
-  readonly serve?: (link: Link<M>) => void;
+  readonly serve?: (link: ToolLink<M>) => void;
 }
 
 /** Returns the surroundings of a tool's parent, after checking the arguments that all tools take. */
@@ -39,22 +39,22 @@ export function checkedEnvironment(noun: string, parent: Ref<never>, name: strin
 /** One object of a user. If its name shares a group, nothing refers to it while it is idle, so it need not be closed. */
 export class Handle<M extends Machine> implements Tool {
   readonly env: Environment;
-  readonly link: Link<M>;
+  readonly link: ToolLink<M>;
   /** Such as `map 'carts'`. */
   readonly title: string;
   readonly mode: Mode;
   protected readonly hasReplica: boolean;
   /** Set if the last user of the link leaves its group. */
-  readonly #owned: Opened<M> | undefined;
+  readonly #owned: OpenedLink<M> | undefined;
   readonly #activities = new Set<(why: Error) => void>();
-  readonly #listeners: Listener[] = [];
+  readonly #listeners: ToolListener[] = [];
   #unwatch = ignore;
   #closing: Promise<void> | undefined;
   #isClosed = false;
   #isSettled = false;
 
   constructor(
-    { noun, group, create, sides, serve }: Kind<M>,
+    { noun, group, create, sides, serve }: ToolKind<M>,
     parent: Ref<never>,
     readonly name: string,
     options: ToolOptions,
@@ -182,7 +182,7 @@ export class Handle<M extends Machine> implements Tool {
   }
 
   /** Has a listener follow the link until this object is closed and its calls have their results. */
-  protected listen(listener: Listener): void {
+  protected listen(listener: ToolListener): void {
     this.#listeners.push(listener);
     this.link.listeners.add(listener);
     if (this.link.session !== undefined) listener.opened?.();

@@ -28,13 +28,13 @@ import {
 } from '../../index.js';
 import type { ToolStatus } from '../base/types.js';
 import { ignore } from '../base/waiting.js';
-import { type Call, Calls } from './calls.js';
-import type { Listener } from './listener.js';
+import { type ToolCall, Calls } from './calls.js';
+import type { ToolListener } from './listener.js';
 import type { Machine, Operation } from './machine.js';
-import { batchBytesMax, bytesAtMost, type Encoded, encodeOperations } from './operations.js';
-import type { Note } from './sessions.js';
+import { batchBytesMax, bytesAtMost, type EncodedOperations, encodeOperations } from './operations.js';
+import type { SessionNote } from './sessions.js';
 
-/** Calls that were under way at a cut fail after this time, unless they may wait. In milliseconds. */
+/** Calls that were under way at a partition fail after this time, unless they may wait. In milliseconds. */
 const graceMillis = 1000;
 /** The pause after the node's own queue was full, in milliseconds. */
 const retryMillis = 10;
@@ -53,8 +53,8 @@ const detached = new AsyncResource('nact-groups/toolkit');
 detached.emitDestroy();
 
 /** The client side of a replicated state machine: one session at a time, and its calls. */
-export abstract class Link<M extends Machine = Machine> {
-  readonly listeners = new Set<Listener>();
+export abstract class ToolLink<M extends Machine = Machine> {
+  readonly listeners = new Set<ToolListener>();
   session: string | undefined;
   /** The state at this process. After an exclusion it is the old one until the new one is whole. */
   machine: M | undefined;
@@ -62,9 +62,9 @@ export abstract class Link<M extends Machine = Machine> {
   observers = 0;
   /** The number of members in the last view. */
   members = 0;
-  /** Set from a cut until this process is connected again. */
+  /** Set from a partition until this process is connected again. */
   cutOff: Error | undefined;
-  /** True while this replica hands out notes just after letters to clients, which have not left yet. */
+  /** True while this replica hands out notes just after point-to-point messages to clients, which have not left yet. */
   hasPosted = false;
   /** Set when the link takes no more calls. */
   over: Error | undefined;
@@ -75,14 +75,14 @@ export abstract class Link<M extends Machine = Machine> {
   protected explained: string | undefined;
   protected state: GroupStatus = 'joining';
   protected abstract readonly member: GroupRef<never>;
-  /** Notices that came during a cut. A grant among them is worth something only if the session survives. */
-  readonly #held: Note[] = [];
+  /** Notices that came during a partition. A grant among them is worth something only if the session survives. */
+  readonly #held: SessionNote[] = [];
   /** Why this link has left its group by itself. */
   #fault: Error | undefined;
   #isScheduled = false;
-  /** The last standstill after which the group has answered. */
-  #standstill = 0;
-  /** The probe whose answer counts: none from before a cut does. */
+  /** The last stall after which the group has answered. */
+  #stall = 0;
+  /** The probe whose answer counts: none from before a partition does. */
   #probe: object | undefined;
   #cancelGrace = ignore;
 
@@ -95,7 +95,7 @@ export abstract class Link<M extends Machine = Machine> {
     );
   }
 
-  protected abstract transmit(session: string, number: number, ops: Encoded): void;
+  protected abstract transmit(session: string, number: number, ops: EncodedOperations): void;
   protected abstract viewed(view: View): void;
 
   get isCurrent(): boolean {
@@ -117,7 +117,7 @@ export abstract class Link<M extends Machine = Machine> {
     return false;
   }
 
-  /** False if the link goes on at every side of a cut. */
+  /** False if the link goes on at every side of a partition. */
   protected get needsQuorum(): boolean {
     return true;
   }
@@ -136,14 +136,14 @@ export abstract class Link<M extends Machine = Machine> {
   }
 
   /** Throws if a user's call cannot be taken now. */
-  admit(mode: Call['mode']): void {
+  admit(mode: ToolCall['mode']): void {
     if (this.over) throw this.over;
     if (this.cutOff && !this.mayWait(mode)) throw this.cutOff;
     if (this.calls.isFull) throw new GroupFull(this.group, this.calls.queued, this.calls.queuedBytes);
   }
 
   /** True if a call may go on waiting while this process is cut off. */
-  readonly mayWait = (mode: Call['mode']): boolean =>
+  readonly mayWait = (mode: ToolCall['mode']): boolean =>
     mode === 'patient' ? this.env.isOnlyDelayed() : mode !== 'refuse';
 
   /** An upper bound for the bytes of an operation. Throws `MessageTooLarge`. */
@@ -157,15 +157,15 @@ export abstract class Link<M extends Machine = Machine> {
   }
 
   /** Queues an operation until the node next sends. The caller may give the call a settler. */
-  enqueue(op: Operation | null, mode: Call['mode']): Call {
-    const call: Call = { op, bytes: this.measure(op), mode, settler: undefined, batch: 0 };
+  enqueue(op: Operation | null, mode: ToolCall['mode']): ToolCall {
+    const call: ToolCall = { op, bytes: this.measure(op), mode, settler: undefined, batch: 0 };
     this.calls.add(call);
     this.#schedule();
     return call;
   }
 
   /** Sends an operation, and resolves with its result. */
-  call<T>(op: Parameters<M['apply']>[0], mode: Call['mode']): Promise<T> {
+  call<T>(op: Parameters<M['apply']>[0], mode: ToolCall['mode']): Promise<T> {
     return new Promise((resolve, reject) => {
       this.admit(mode);
       this.enqueue(op, mode).settler = { resolve, reject };
@@ -187,12 +187,12 @@ export abstract class Link<M extends Machine = Machine> {
   }
 
   /**
-   * False if the others may have excluded this process: it is cut off, or has stood still since the group last
+   * False if the others may have excluded this process: it is cut off, or has stalled since the group last
    * answered. Then a probe asks the group, and the listeners get `confirmed` or `closed`.
    */
   isSurelyMember(): boolean {
     if (!this.isCurrent) return false;
-    if (!this.needsQuorum || this.#standstill === this.env.standstill()) return true;
+    if (!this.needsQuorum || this.#stall === this.env.standstill()) return true;
     this.#sendProbe();
     return false;
   }
@@ -235,7 +235,7 @@ export abstract class Link<M extends Machine = Machine> {
   protected open(session: string): void {
     if (this.over) return;
     this.session = session;
-    this.#standstill = this.env.standstill();
+    this.#stall = this.env.standstill();
     if (this.state !== 'wedged') this.#uncut();
     const waiting = this.calls.takeQueued();
     for (const listener of [...this.listeners]) detached.runInAsyncScope(() => listener.opened?.());
@@ -244,7 +244,7 @@ export abstract class Link<M extends Machine = Machine> {
   }
 
   /** Ends the session, after handing out its last notes. */
-  protected close(why: string, last: readonly Note[] = []): void {
+  protected close(why: string, last: readonly SessionNote[] = []): void {
     const { session } = this;
     if (session === undefined) return;
     this.#cut(this.#wedged(why));
@@ -273,7 +273,7 @@ export abstract class Link<M extends Machine = Machine> {
   }
 
   /** Hands out the results and notices of a session, unless that session is over. */
-  protected receive(session: string | undefined, notes: readonly Note[]): void {
+  protected receive(session: string | undefined, notes: readonly SessionNote[]): void {
     detached.runInAsyncScope(() => {
       for (const note of notes) {
         const { 0: isResult, 1: value } = note;
@@ -330,7 +330,7 @@ export abstract class Link<M extends Machine = Machine> {
       this.#probe = undefined;
       this.#cut(this.#wedged(why));
     } else if (state !== 'active' && state !== 'changing') this.close(`this process is out of the group: ${why}`);
-    // a process may hear a quorum that has gone on without it. So a cut ends only when the group has answered
+    // a process may hear a quorum that has gone on without it. So a partition ends only when the group has answered
     else if (this.cutOff) this.#sendProbe();
   }
 
@@ -343,12 +343,12 @@ export abstract class Link<M extends Machine = Machine> {
     send();
   }
 
-  #confirm(standstill: number): void {
+  #confirm(stall: number): void {
     this.#probe = undefined;
-    this.#standstill = standstill;
+    this.#stall = stall;
     if (this.over) return;
     this.#uncut();
-    // at once, or a process that stands still again and again would only ever send probes
+    // at once, or a process that stalls again and again would only ever send probes
     this.#send();
     this.receive(this.session, this.#held.splice(0));
     for (const listener of [...this.listeners]) listener.confirmed?.();
@@ -380,7 +380,7 @@ export abstract class Link<M extends Machine = Machine> {
       this.mayWait,
     );
     for (const listener of [...this.listeners]) listener.refused?.(why);
-    // the wait for a process that stands still may turn into a lasting one
+    // the wait for a process that stalls may turn into a lasting one
     if (this.cutOff && !this.over) this.#cancelGrace = this.env.after(graceMillis, () => this.#refuseWaiting(why));
   }
 

@@ -1,5 +1,5 @@
 /** The part of a tool that lives in one process and follows its link. */
-export interface Listener {
+export interface ToolListener {
   /** A session has begun. What this function tells the group goes ahead of the calls that have waited. */
   opened?(): void;
   /** This replica has applied a view. */
@@ -7,9 +7,9 @@ export interface Listener {
   notice?(notice: never): void;
   /** The others may go on without this process from now on. The session may still survive. */
   cut?(why: Error): void;
-  /** A cut has lasted so long that calls fail, unless they may wait. */
+  /** A partition has lasted so long that calls fail, unless they may wait. */
   refused?(why: Error): void;
-  /** The session has survived a cut or a standstill. */
+  /** The session has survived a partition or a stall. */
   confirmed?(): void;
   /** The process leaves the group. What this function tells the group is the last that is sent. */
   stopping?(): void;

@@ -52,8 +52,8 @@ export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   summary(now: number, title?: string): SummaryTable[];
 }
 
-/** A machine that goes on at every side of a cut. */
-export interface Divisible<Op extends Operation = Operation, Notice = unknown> extends Machine<Op, Notice> {
+/** A machine that goes on at every side of a partition. */
+export interface PartitionableMachine<Op extends Operation = Operation, Notice = unknown> extends Machine<Op, Notice> {
   /** How the group merges, in words. A replica with another rule must not take part. */
   readonly rule: string;
   /** How many operations of a session this state contains. */
@@ -79,7 +79,7 @@ export interface Full {
 /** Clocks that differ by no more than this count as equal, in milliseconds. */
 export const skewMillisMax = 1000;
 
-/** One `advance` handles so many items at most, so that the process never stands still for long. */
+/** One `advance` handles so many items at most, so that the process never stalls for long. */
 export const dueMax = 5000;
 
 /** The time of a link's group now, as far as this process knows. */

@@ -1,5 +1,6 @@
 /**
- * The link of a replica that goes on at every side of a cut. Its calls wait where those of other links are refused.
+ * The link of a replica that goes on at every side of a partition. Its calls wait where those of other links are
+ * refused.
  *
  * The process names each session itself, since two sides use the same view ids. The message that begins the session
  * follows the merge of the process's side. Until then the process reads its old state, so it never misses its own writes.
@@ -7,12 +8,12 @@
 import { type Environment, InvalidOption, type View } from '../../index.js';
 import { nextNumber } from '../base/numbers.js';
 import type { ToolStatus } from '../base/types.js';
-import type { Divisible } from './machine.js';
+import type { PartitionableMachine } from './machine.js';
 import { ReplicaLink } from './replica.js';
-import type { Shared, Step } from './sessions.js';
+import type { ToolState, ToolReducer } from './sessions.js';
 
 /** The link of a map with `whenCut: 'both'`. */
-export class MergingLink<M extends Divisible> extends ReplicaLink<M> {
+export class MergingLink<M extends PartitionableMachine> extends ReplicaLink<M> {
   #view: View | undefined;
   /** The session that this process has asked for. */
   #wanted: string | undefined;
@@ -44,7 +45,7 @@ export class MergingLink<M extends Divisible> extends ReplicaLink<M> {
     this.#begin(this.#wanted);
   }
 
-  protected override stepped({ machine, sessions }: Shared<M>): void {
+  protected override stepped({ machine, sessions }: ToolState<M>): void {
     const [session, former] = [this.#wanted, this.#former];
     if (session === undefined || !sessions.has(session)) return;
     if (machine.rule !== this.rule) {
@@ -74,11 +75,11 @@ export class MergingLink<M extends Divisible> extends ReplicaLink<M> {
 }
 
 /** Merges in steps, between which the process does its other work. */
-async function mergeStates<M extends Divisible>(
+async function mergeStates<M extends PartitionableMachine>(
   { soon }: Environment,
-  { machine, clients }: Shared<M>,
+  { machine, clients }: ToolState<M>,
   other: M,
-  step: () => Step,
+  step: () => ToolReducer,
 ): Promise<void> {
   // a batch that the other side has applied may still be on its way to this one
   const ahead = [...clients].filter(([session]) => other.applied(session) > machine.applied(session));

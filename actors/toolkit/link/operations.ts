@@ -9,7 +9,7 @@
 import type { Operation } from './machine.js';
 
 /** The bytes, and the values that are left to the library's codec. */
-export type Encoded = readonly [bytes: Uint8Array, others: readonly unknown[]];
+export type EncodedOperations = readonly [bytes: Uint8Array, others: readonly unknown[]];
 
 /** The operations of a batch may count so many bytes, unless there is only one. */
 export const batchBytesMax = 128 * 1024;
@@ -32,7 +32,7 @@ export function bytesAtMost(value: unknown): number {
 }
 
 /** Encodes a batch. The bytes are valid until the next call. */
-export function encodeOperations(ops: readonly (Operation | null)[]): Encoded {
+export function encodeOperations(ops: readonly (Operation | null)[]): EncodedOperations {
   const bytes = (scratch ??= Buffer.alloc(batchBytesMax));
   const others: unknown[] = [];
   let before: readonly unknown[] = [];
@@ -69,7 +69,7 @@ function write(bytes: Buffer, at: number, value: unknown, others: unknown[]): nu
 }
 
 /** Calls `f` for each operation. All calls get the same array. */
-export function forEachOperation([encoded, others]: Encoded, f: (op: Operation | null) => void): void {
+export function forEachOperation([encoded, others]: EncodedOperations, f: (op: Operation | null) => void): void {
   const bytes = Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length);
   const op: [string, ...unknown[]] = [''];
   for (let at = 0, other = 0; at < bytes.length;) {

@@ -2,26 +2,26 @@
 import { digestOf, environment, type Environment, InvalidOption } from '../../index.js';
 import { invalid } from '../base/checks.js';
 import { ClientLink } from './client.js';
-import type { Link } from './link.js';
+import type { ToolLink } from './link.js';
 import type { Machine } from './machine.js';
 import { ReplicaLink } from './replica.js';
 
 /** A link and the number of objects that have opened it. */
-export interface Opened<M extends Machine> {
-  readonly link: Link<M>;
+export interface OpenedLink<M extends Machine> {
+  readonly link: ToolLink<M>;
   readonly durable: boolean;
   readonly rule: string;
   users: number;
 }
 
-/** How a tool goes on at every side of a cut. */
+/** How a tool goes on at every side of a partition. */
 export interface Sides<M extends Machine> {
   /** The options that all replicas must share, in words. */
   readonly rule: string;
-  readonly link: (env: Environment, group: string) => Link<M>;
+  readonly link: (env: Environment, group: string) => ToolLink<M>;
 }
 
-const bySystem = new WeakMap<object, Map<string, Opened<Machine>>>();
+const bySystem = new WeakMap<object, Map<string, OpenedLink<Machine>>>();
 
 /** Returns the system's link to a group. Without `create`, the process holds no state. */
 export function openLink<M extends Machine>(
@@ -30,9 +30,9 @@ export function openLink<M extends Machine>(
   create: (() => M) | undefined,
   durable: boolean,
   sides?: Sides<M>,
-): Opened<M> {
+): OpenedLink<M> {
   const rule = sides?.rule ?? "whenCut: 'majority'";
-  const links = bySystem.get(system) ?? new Map<string, Opened<Machine>>();
+  const links = bySystem.get(system) ?? new Map<string, OpenedLink<Machine>>();
   bySystem.set(system, links);
   const key = create ? group : `${group}+clients`;
   let opened = links.get(key);
@@ -52,7 +52,7 @@ export function openLink<M extends Machine>(
     throw new InvalidOption(`this process has opened '${group}' with ${opened.rule}; give the same here, not ${rule}`);
   }
   opened.users += 1;
-  return opened as Opened<M>;
+  return opened as OpenedLink<M>;
 }
 
 /** The state of a group, if the system holds a replica of it. */
@@ -67,8 +67,8 @@ export function groupFor(kind: string, name: string): string {
 }
 
 /** Returns a function that gives each link one companion, made on first use. */
-export function onePerLink<M extends Machine, T>(create: (link: Link<M>) => T): (link: Link<M>) => T {
-  const known = new WeakMap<Link<M>, T>();
+export function onePerLink<M extends Machine, T>(create: (link: ToolLink<M>) => T): (link: ToolLink<M>) => T {
+  const known = new WeakMap<ToolLink<M>, T>();
   return (link) => {
     if (!known.has(link)) known.set(link, create(link));
     return known.get(link) as T;

@@ -19,26 +19,33 @@ import {
   type View,
 } from '../../index.js';
 import { Alarm } from './alarm.js';
-import { letterFor, post } from './courier.js';
-import { Link } from './link.js';
+import { p2pMessageFor, post } from './client-updates.js';
+import { ToolLink } from './link.js';
 import { type Machine, nodeOf, skewMillisMax, timeOf } from './machine.js';
-import type { Encoded } from './operations.js';
-import { type Letter, type Message, type Note, type Outlet, type Shared, Step } from './sessions.js';
+import type { EncodedOperations } from './operations.js';
+import {
+  type ClientUpdate,
+  type ToolMessage,
+  type SessionNote,
+  type EffectSink,
+  type ToolState,
+  ToolReducer,
+} from './sessions.js';
 import { emptyState, restore, snapshot } from './snapshots.js';
 
 const lossText = 'has lost its earlier state, confirmed writes included: the domain has gone on without it';
 const uniformly = { uniform: true };
 
 /** A link that runs the state machine in this process. */
-export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
-  protected readonly member: GroupRef<Message>;
-  #shared: Shared<M> | undefined;
+export class ReplicaLink<M extends Machine> extends ToolLink<M> implements EffectSink {
+  protected readonly member: GroupRef<ToolMessage>;
+  #shared: ToolState<M> | undefined;
   #origin: string | undefined;
   #isOldest = false;
-  #notes: Note[] = [];
+  #notes: SessionNote[] = [];
   /** Notes that wait for the disks, oldest first, and what lets them out. */
-  readonly #unsynced = new Map<Note[], () => void>();
-  readonly #addressees = new Map<string, Ref<Letter>>();
+  readonly #unsynced = new Map<SessionNote[], () => void>();
+  readonly #addressees = new Map<string, Ref<ClientUpdate>>();
   #isReleasing = false;
   /** The group's time at the last step. */
   #steppedAt = 0;
@@ -54,10 +61,10 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     group: string,
     create: () => M,
     private readonly durable: boolean,
-    merge?: (state: Shared<M>, other: M, step: () => Step) => Promise<void>,
+    merge?: (state: ToolState<M>, other: M, step: () => ToolReducer) => Promise<void>,
   ) {
     super(env, group);
-    const apply = (state: Shared<M>, message: Message, { time }: Context<Message>) => {
+    const apply = (state: ToolState<M>, message: ToolMessage, { time }: Context<ToolMessage>) => {
       this.#step(state, time).message(message);
       if (message[0] === 'hello') this.#dismissClients();
       if (message[0] === 'tick') this.#alarm.clear();
@@ -96,24 +103,24 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
     return this.#shared !== undefined && this.#shared.isUpToDate !== true;
   }
 
-  get emit(): Outlet['emit'] {
+  get emit(): EffectSink['emit'] {
     return this.observers > 0 && this.session !== undefined ? (notice) => this.take([false, notice]) : undefined;
   }
 
-  take(note: Note): void {
+  take(note: SessionNote): void {
     this.#notes.push(note);
   }
 
-  writeTo(session: string, ref: Ref<Letter>): void {
+  writeTo(session: string, ref: Ref<ClientUpdate>): void {
     if (this.#isOldest) this.#addressees.set(session, ref);
   }
 
-  protected transmit(session: string, number: number, ops: Encoded): void {
+  protected transmit(session: string, number: number, ops: EncodedOperations): void {
     multicast(this.member, ['batch', session, number, ops], uniformly);
   }
 
   protected viewed(view: View): void {
-    const shared = this.#shared as Shared<M>;
+    const shared = this.#shared as ToolState<M>;
     this.members = view.members.length;
     this.#isOldest = view.rank === 0;
     if (view.previous === null && this.durable) this.env.restoreLead(this.group, shared.lead ?? 0);
@@ -126,7 +133,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   }
 
   /** Takes the state of a view, and opens this process's session if it has none. */
-  protected enter({ members, rank }: View, { machine, origin, sessions, clients }: Shared<M>): void {
+  protected enter({ members, rank }: View, { machine, origin, sessions, clients }: ToolState<M>): void {
     const isLost =
       (this.#origin ?? origin) !== origin && (this.machine?.contents?.(this.env.codec) ?? this.machine?.isWritten);
     if (isLost) this.env.error(`loss ${this.group}`, `'${this.group}' ${lossText}`);
@@ -138,7 +145,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   }
 
   /** Called after some steps, outside the group's function. */
-  protected stepped(_state: Shared<M>): void {}
+  protected stepped(_state: ToolState<M>): void {}
 
   protected override close(why: string): void {
     const notes = [...this.#unsynced.keys(), this.#notes.splice(0)].flat();
@@ -151,31 +158,31 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   }
 
   /** Begins a step. Its effects follow when the group's function has returned. */
-  #step(state: Shared<M>, time: number): Step {
+  #step(state: ToolState<M>, time: number): ToolReducer {
     this.#shared = state;
     this.#steppedAt = time;
     this.time = Math.max(0, time - this.lead);
     if (!this.#isReleasing) this.env.beforeSend(this.#release);
     this.#isReleasing = true;
-    return new Step(state, this, time);
+    return new ToolReducer(state, this, time);
   }
 
   /** Lets out what the last steps have produced: in a durable group, once those steps are on the disks. */
   readonly #release = (): void => {
     this.#isReleasing = false;
-    this.stepped(this.#shared as Shared<M>);
+    this.stepped(this.#shared as ToolState<M>);
     this.#keepTime();
     if (this.#notes.length === 0 && this.#addressees.size === 0) return;
     const { session } = this;
     const notes = this.#notes;
     this.#notes = [];
-    const letters = [...this.#addressees].map(
-      ([client, ref]) => [ref, letterFor(client, this.#shared?.clients.get(client))] as const,
+    const p2pMessages = [...this.#addressees].map(
+      ([client, ref]) => [ref, p2pMessageFor(client, this.#shared?.clients.get(client))] as const,
     );
     this.#addressees.clear();
     const letOut = () => {
-      for (const [ref, letter] of letters) if (!this.over) post(ref, letter, timeOf(this));
-      this.hasPosted = letters.length > 0;
+      for (const [ref, p2pMessage] of p2pMessages) if (!this.over) post(ref, p2pMessage, timeOf(this));
+      this.hasPosted = p2pMessages.length > 0;
       this.receive(session, notes);
       this.hasPosted = false;
     };
@@ -185,7 +192,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   };
 
   /** Lets these notes out, and all earlier ones, once their steps are on the disks. */
-  #sync(notes: Note[]): void {
+  #sync(notes: SessionNote[]): void {
     const synced = () => {
       for (const [earlier, letOut] of this.#unsynced) {
         if (!this.#unsynced.has(notes)) return;
@@ -227,7 +234,7 @@ export class ReplicaLink<M extends Machine> extends Link<M> implements Outlet {
   }
 
   /** Sends a message that belongs to no session. Calls `again` a little later if the node's queue is full. */
-  protected announce(message: Message, again = (): void => this.announce(message)): void {
+  protected announce(message: ToolMessage, again = (): void => this.announce(message)): void {
     this.attempt(() => multicast(this.member, message, uniformly), again);
   }
 }

@@ -10,45 +10,50 @@
 import type { Ref } from 'nact';
 import type { View } from '../../index.js';
 import { type Machine, nodeOf, type Turn } from './machine.js';
-import { type Encoded, forEachOperation } from './operations.js';
+import { type EncodedOperations, forEachOperation } from './operations.js';
 
 /** The result of a session's next operation, or a notice. */
-export type Note = readonly [isResult: boolean, value: unknown];
+export type SessionNote = readonly [isResult: boolean, value: unknown];
 
-const noResult: Note = [true, undefined];
+const noResult: SessionNote = [true, undefined];
 
 /**
  * Notes for a client, beginning with its note number `first`. Null says that the group does not know the session.
  * `time` is the group's time at the sending. Earlier releases neither send nor read it.
  */
-export type Letter = readonly [session: string, first: number, notes: readonly Note[] | null, time?: number];
+export type ClientUpdate = readonly [
+  session: string,
+  first: number,
+  notes: readonly SessionNote[] | null,
+  time?: number,
+];
 
 /** The operations of one turn. A null operation only marks a place in the order. Clients add the last two fields. */
-type Batch = readonly [
+type OperationBatch = readonly [
   kind: 'batch',
   session: string,
   number: number,
-  ops: Encoded,
+  ops: EncodedOperations,
   confirmed?: number,
-  ref?: Ref<Letter>,
+  ref?: Ref<ClientUpdate>,
 ];
 
 /** A message to a tool's group. */
-export type Message =
-  | Batch
-  | readonly [kind: 'hello', session: string, ref: Ref<Letter>, domainView: number, durable: boolean]
+export type ToolMessage =
+  | OperationBatch
+  | readonly [kind: 'hello', session: string, ref: Ref<ClientUpdate>, domainView: number, durable: boolean]
   | readonly [kind: 'begin', session: string]
   | readonly [kind: 'end', sessions: readonly string[]]
   | readonly [kind: 'tick', lead?: number];
 
 /** What the group keeps for a client. */
-export interface Client {
-  readonly ref: Ref<Letter>;
+export interface ToolClient {
+  readonly ref: Ref<ClientUpdate>;
   /** The number of a view of the domain that had the client's node. */
   readonly domainView: number;
   /** The number of the first of `notes`. */
   confirmed: number;
-  readonly notes: Note[];
+  readonly notes: SessionNote[];
   /** The weight of all notes so far, and of the confirmed ones. */
   weight: number;
   confirmedWeight: number;
@@ -67,13 +72,13 @@ export function weightOf(value: unknown): number {
 }
 
 /** The whole state. */
-export interface Shared<M extends Machine = Machine> {
+export interface ToolState<M extends Machine = Machine> {
   readonly machine: M;
   /** The first session ever. A group that has begun anew has another one. */
   origin: string | undefined;
   /** The number of each session's last batch. */
   readonly sessions: Map<string, number>;
-  readonly clients: Map<string, Client>;
+  readonly clients: Map<string, ToolClient>;
   /**
    * How far the group's time was ahead of the oldest replica's clock at the last tick, if it was. No machine reads it,
    * so replicas of earlier releases may lack it.
@@ -84,23 +89,23 @@ export interface Shared<M extends Machine = Machine> {
 }
 
 /** Where a replica's effects go. Nothing in the state depends on it. */
-export interface Outlet {
+export interface EffectSink {
   /** This process's session. */
   readonly session: string | undefined;
   readonly emit: ((notice: unknown) => void) | undefined;
-  take(note: Note): void;
-  /** Says that a client has to get a letter. */
-  writeTo(session: string, ref: Ref<Letter>): void;
+  take(note: SessionNote): void;
+  /** Says that a client has to get a point-to-point message. */
+  writeTo(session: string, ref: Ref<ClientUpdate>): void;
 }
 
 /** Applies one message or view. */
-export class Step implements Turn<unknown> {
-  readonly emit: Outlet['emit'];
+export class ToolReducer implements Turn<unknown> {
+  readonly emit: EffectSink['emit'];
   isView = false;
 
   constructor(
-    private readonly state: Shared,
-    private readonly outlet: Outlet,
+    private readonly state: ToolState,
+    private readonly outlet: EffectSink,
     readonly time: number,
   ) {
     this.emit = outlet.emit;
@@ -114,7 +119,7 @@ export class Step implements Turn<unknown> {
     this.#receiverFor(session)?.([false, notice]);
   }
 
-  message(message: Message): void {
+  message(message: ToolMessage): void {
     if (message[0] === 'batch') this.#batch(message);
     else if (message[0] === 'hello') this.#hello(message[1], message[2], message[3]);
     else if (message[0] === 'begin') this.#begin(message[1]);
@@ -128,7 +133,7 @@ export class Step implements Turn<unknown> {
   }
 
   /** Ends the session of a client, and tells the client. */
-  dismiss(session: string, ref: Ref<Letter>): void {
+  dismiss(session: string, ref: Ref<ClientUpdate>): void {
     this.#end([session]);
     this.outlet.writeTo(session, ref);
   }
@@ -154,7 +159,7 @@ export class Step implements Turn<unknown> {
     machine.advance?.(this);
   }
 
-  #batch([, session, number, ops, confirmed = 0, ref]: Batch): void {
+  #batch([, session, number, ops, confirmed = 0, ref]: OperationBatch): void {
     const { sessions, clients, machine } = this.state;
     // results are matched to calls by their order, so nothing may follow a batch that was lost
     if (sessions.get(session) !== number - 1) {
@@ -179,7 +184,7 @@ export class Step implements Turn<unknown> {
     sessions.set(session, 0);
   }
 
-  #hello(session: string, ref: Ref<Letter>, domainView: number): void {
+  #hello(session: string, ref: Ref<ClientUpdate>, domainView: number): void {
     const { sessions, clients } = this.state;
     this.#end([...clients.keys()].filter((other) => nodeOf(other) === nodeOf(session)));
     sessions.set(session, 0);
@@ -193,7 +198,7 @@ export class Step implements Turn<unknown> {
     if (known.length > 0) machine.drop?.(new Set(known), this);
   }
 
-  #receiverFor(session: string): ((note: Note) => void) | undefined {
+  #receiverFor(session: string): ((note: SessionNote) => void) | undefined {
     if (session === this.outlet.session) return (note) => this.outlet.take(note);
     const client = this.state.clients.get(session);
     if (!client) return undefined;
@@ -205,7 +210,7 @@ export class Step implements Turn<unknown> {
   }
 }
 
-function confirm(client: Client, count: number): void {
+function confirm(client: ToolClient, count: number): void {
   for (const note of client.notes.splice(0, count - client.confirmed)) client.confirmedWeight += weightOf(note);
   client.confirmed = count;
 }

@@ -8,15 +8,15 @@ import { LateSignal } from '../base/late-signal.js';
 import type { WaitOptions } from '../base/types.js';
 import type { Settler } from '../base/waiting.js';
 import type { Mode } from '../link/calls.js';
-import type { Handle, Kind } from '../link/handle.js';
-import type { Link } from '../link/link.js';
-import type { Listener } from '../link/listener.js';
+import type { Handle, ToolKind } from '../link/handle.js';
+import type { ToolLink } from '../link/link.js';
+import type { ToolListener } from '../link/listener.js';
 import { onePerLink } from '../link/registry.js';
 import { serveLocks } from '../operating/locks.js';
-import { LockState, type Notice, reading } from './state.js';
+import { LockState, type LockNotice, reading } from './state.js';
 
 /** Locks and leaders share a group. */
-export const lockKind: Kind<LockState> = {
+export const lockKind: ToolKind<LockState> = {
   noun: 'lock',
   group: 'tools.locks',
   create: () => new LockState(),
@@ -32,7 +32,7 @@ interface Terms {
 }
 
 /** A claim that waits. */
-type Wish = Terms & { readonly name: string };
+type LockRequest = Terms & { readonly name: string };
 
 /** A claim that the group has granted. */
 interface Grant {
@@ -83,8 +83,8 @@ const stallMillis = 400;
 /** The log reports a claim that has waited this long for a holder in its own process. */
 const ownWaitMillis = 5000;
 
-class Claims implements Listener {
-  readonly #waiting = new Map<number, Wish>();
+class LockClaims implements ToolListener {
+  readonly #waiting = new Map<number, LockRequest>();
   readonly #granted = new Map<number, Grant>();
   /** The read locks that new readers may use, by name. */
   readonly #kept = new Map<string, Grant>();
@@ -96,7 +96,7 @@ class Claims implements Listener {
   /** Set when the node leaves. From its second call of `#finish` on, nobody gets a lock. */
   #leaving: { readonly why: Error; isFinal: boolean } | undefined;
 
-  constructor(private readonly link: Link<LockState>) {
+  constructor(private readonly link: ToolLink<LockState>) {
     const cancel = link.env.onLeave(() => this.#finish());
     link.listeners.add(this).add({ ended: cancel });
   }
@@ -144,7 +144,7 @@ class Claims implements Listener {
     for (const [ticket, wish] of this.#waiting) this.#send(wish, ticket);
   }
 
-  notice(notice: Notice): void {
+  notice(notice: LockNotice): void {
     if (notice[0] === 'holder') return;
     const ticket = notice[1];
     if (notice[0] === 'recalled') return this.#recall(ticket);
@@ -197,11 +197,11 @@ class Claims implements Listener {
     for (const use of grant.uses) use.lose(new Error(`an operator has released ${grant.name}`));
   }
 
-  #send({ name, permits, isTry }: Wish, ticket: number): void {
+  #send({ name, permits, isTry }: LockRequest, ticket: number): void {
     this.link.tell(['claim', name, ticket, permits, isTry]);
   }
 
-  #take({ name, permits }: Wish, ticket: number, fence: number): Use {
+  #take({ name, permits }: LockRequest, ticket: number, fence: number): Use {
     const grant = { name, ticket, permits, fence, uses: new Set<Use>() };
     this.#granted.set(ticket, grant);
     if (permits === reading && !this.#kept.has(name)) {
@@ -266,4 +266,4 @@ class Claims implements Listener {
 }
 
 /** The claims of a process. */
-export const claimsOf = onePerLink((link: Link<LockState>) => new Claims(link));
+export const claimsOf = onePerLink((link: ToolLink<LockState>) => new LockClaims(link));

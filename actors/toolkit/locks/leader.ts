@@ -4,11 +4,11 @@ import { distinctUntilChanged, type Observable, type Subscriber } from 'rxjs';
 import { domain } from '../../index.js';
 import { checkOptions } from '../base/checks.js';
 import { Handle } from '../link/handle.js';
-import type { Link } from '../link/link.js';
-import type { Listener } from '../link/listener.js';
+import type { ToolLink } from '../link/link.js';
+import type { ToolListener } from '../link/listener.js';
 import { nameOf, nodeOf } from '../link/machine.js';
 import { onePerLink } from '../link/registry.js';
-import type { LockState, Notice } from './state.js';
+import type { LockState, LockNotice } from './state.js';
 import { leaderKind, type LeaderOptions } from './while-leader.js';
 
 /**
@@ -46,10 +46,10 @@ export function leader(parent: Ref<never>, name: string, options: LeaderOptions 
 }
 
 /** The subscribers of one process. */
-class Watchers implements Listener {
+class Watchers implements ToolListener {
   readonly #byName = new Map<string, Set<Subscriber<Leader | null>>>();
 
-  constructor(private readonly link: Link<LockState>) {
+  constructor(private readonly link: ToolLink<LockState>) {
     link.listeners.add(this);
   }
 
@@ -75,7 +75,7 @@ class Watchers implements Listener {
     this.opened();
   }
 
-  notice(notice: Notice): void {
+  notice(notice: LockNotice): void {
     if (notice[0] !== 'holder') return;
     const who = notice[2] && this.#describe(...notice[2]);
     for (const subscriber of [...(this.#byName.get(notice[1]) ?? [])]) subscriber.next(who);
@@ -91,4 +91,4 @@ class Watchers implements Listener {
   }
 }
 
-const watchersOf = onePerLink((link: Link<LockState>) => new Watchers(link));
+const watchersOf = onePerLink((link: ToolLink<LockState>) => new Watchers(link));

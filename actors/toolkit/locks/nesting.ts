@@ -3,12 +3,12 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Use } from './claims.js';
 
 /** A lock that a function runs under. */
-interface Held {
+interface HeldLock {
   readonly system: object;
   readonly use: Use;
 }
 
-const storage = new AsyncLocalStorage<readonly Held[]>();
+const storage = new AsyncLocalStorage<readonly HeldLock[]>();
 let running = 0;
 let resting: NodeJS.Timeout | undefined;
 
@@ -21,7 +21,7 @@ export function usesAround(system: object, name: string): Use[] {
 }
 
 /** Runs a function under a lock. */
-export async function runWithin<T>(held: Held, f: () => T): Promise<Awaited<T>> {
+export async function runWithin<T>(held: HeldLock, f: () => T): Promise<Awaited<T>> {
   running += 1;
   try {
     return await storage.run([...(storage.getStore() ?? []).filter(({ use }) => use.isOpen), held], f);

@@ -6,21 +6,21 @@ import { type Machine, nameOf, nextStamp, type Saved, secondsSince, type Turn } 
 export const reading = 0;
 
 /** Who holds a lock, and with which fence. */
-export type Holder = readonly [session: string, fence: number] | null;
+export type LockHolder = readonly [session: string, fence: number] | null;
 
 /** A session names each of its claims by a ticket. `release` also withdraws a claim that waits. */
-type Op =
+type LockOp =
   | readonly ['claim', name: string, ticket: number, permits: number, isTry: boolean]
   | readonly ['release' | 'busy', name: string, ticket: number]
   | readonly ['watch' | 'unwatch' | 'revoke', name: string];
 
 /** `recalled` asks a reader to release as soon as it can, and to answer `busy` if that is not now. */
-export type Notice =
+export type LockNotice =
   | readonly ['granted', ticket: number, fence: number]
   | readonly ['refused' | 'recalled' | 'revoked', ticket: number]
-  | readonly ['holder', name: string, holder: Holder];
+  | readonly ['holder', name: string, holder: LockHolder];
 
-interface Claim {
+interface LockClaim {
   readonly session: string;
   readonly ticket: number;
   readonly permits: number;
@@ -30,20 +30,20 @@ interface Claim {
   readonly fence: number;
 }
 
-interface Lock {
+interface LockEntry {
   readonly name: string;
-  holders: Claim[];
-  queue: Claim[];
+  holders: LockClaim[];
+  queue: LockClaim[];
 }
 
 /** The state machine of the locks and leaders. */
-export class LockState implements Machine<Op, Notice> {
-  readonly locks = new Map<string, Lock>();
+export class LockState implements Machine<LockOp, LockNotice> {
+  readonly locks = new Map<string, LockEntry>();
   /** The sessions that want to know who holds a lock, by its name. */
   watchers = new Map<string, Set<string>>();
   fence = 0;
 
-  apply(op: Op, session: string, turn: Turn<Notice>): string[] | undefined {
+  apply(op: LockOp, session: string, turn: Turn<LockNotice>): string[] | undefined {
     const name = op[1];
     switch (op[0]) {
       case 'claim':
@@ -66,9 +66,9 @@ export class LockState implements Machine<Op, Notice> {
     }
   }
 
-  drop(sessions: ReadonlySet<string>, turn: Turn<Notice>): void {
+  drop(sessions: ReadonlySet<string>, turn: Turn<LockNotice>): void {
     for (const name of this.watchers.keys()) for (const session of sessions) this.#unwatch(name, session);
-    const stays = ({ session }: Claim) => !sessions.has(session);
+    const stays = ({ session }: LockClaim) => !sessions.has(session);
     for (const lock of this.locks.values()) {
       lock.holders = lock.holders.filter(stays);
       lock.queue = lock.queue.filter(stays);
@@ -77,7 +77,7 @@ export class LockState implements Machine<Op, Notice> {
   }
 
   save(): Saved {
-    const copy = ({ name, holders, queue }: Lock) => ({ name, holders: [...holders], queue: [...queue] });
+    const copy = ({ name, holders, queue }: LockEntry) => ({ name, holders: [...holders], queue: [...queue] });
     return { head: [this.fence, structuredClone(this.watchers)], rows: [...this.locks.values()].map(copy) };
   }
 
@@ -85,7 +85,7 @@ export class LockState implements Machine<Op, Notice> {
     [this.fence, this.watchers] = head;
   }
 
-  loadRow(lock: Lock): void {
+  loadRow(lock: LockEntry): void {
     this.locks.set(lock.name, lock);
   }
 
@@ -95,8 +95,8 @@ export class LockState implements Machine<Op, Notice> {
     return [{ title: 'Locks and leaders', columns, rows: described(locks, now), total: locks.length }];
   }
 
-  #claim(name: string, claim: Claim, turn: Turn<Notice>): void {
-    const lock: Lock = this.locks.get(name) ?? { name, holders: [], queue: [] };
+  #claim(name: string, claim: LockClaim, turn: Turn<LockNotice>): void {
+    const lock: LockEntry = this.locks.get(name) ?? { name, holders: [], queue: [] };
     if (lock.holders.length === 0) this.locks.set(name, lock);
     const isFirst = lock.queue.length === 0;
     if (isFirst && admits(lock, claim)) return this.#grant(lock, claim, turn);
@@ -107,21 +107,21 @@ export class LockState implements Machine<Op, Notice> {
     if (asksReaders) recall(lock, turn);
   }
 
-  #refuseTry(name: string, turn: Turn<Notice>): void {
+  #refuseTry(name: string, turn: Turn<LockNotice>): void {
     const first = this.locks.get(name)?.queue[0];
     if (!first?.isTry) return;
     turn.notify(first.session, ['refused', first.ticket]);
     this.#release(name, first.session, first.ticket, turn);
   }
 
-  #release(name: string, session: string, ticket: number, turn: Turn<Notice>): void {
+  #release(name: string, session: string, ticket: number, turn: Turn<LockNotice>): void {
     const lock = this.locks.get(name);
     if (lock && (takeOut(lock.holders, session, ticket) || takeOut(lock.queue, session, ticket)))
       this.#serve(lock, turn);
   }
 
   /** Takes a lock from its holders, and returns their names. */
-  #revoke(name: string, turn: Turn<Notice>): string[] {
+  #revoke(name: string, turn: Turn<LockNotice>): string[] {
     const lock = this.locks.get(name);
     const holders = lock?.holders.splice(0) ?? [];
     for (const { session, ticket } of holders) turn.notify(session, ['revoked', ticket]);
@@ -130,7 +130,7 @@ export class LockState implements Machine<Op, Notice> {
   }
 
   /** Grants the lock to the first claims of its queue, as far as it is free. */
-  #serve(lock: Lock, turn: Turn<Notice>): void {
+  #serve(lock: LockEntry, turn: Turn<LockNotice>): void {
     const { name, queue } = lock;
     let hasNewReaders = false;
     for (let claim = queue[0]; claim && admits(lock, claim); claim = queue[0]) {
@@ -144,18 +144,18 @@ export class LockState implements Machine<Op, Notice> {
     this.#tellWatchers(name, turn);
   }
 
-  #grant({ name, holders }: Lock, { session, ticket, permits, isTry }: Claim, turn: Turn<Notice>): void {
+  #grant({ name, holders }: LockEntry, { session, ticket, permits, isTry }: LockClaim, turn: Turn<LockNotice>): void {
     const fence = (this.fence = nextStamp(this.fence, turn.time));
     holders.push({ session, ticket, permits, isTry, since: turn.time, fence });
     turn.notify(session, ['granted', ticket, fence]);
     this.#tellWatchers(name, turn);
   }
 
-  #tellWatchers(name: string, turn: Turn<Notice>): void {
+  #tellWatchers(name: string, turn: Turn<LockNotice>): void {
     this.watchers.get(name)?.forEach((session) => turn.notify(session, ['holder', name, this.#holderOf(name)]));
   }
 
-  #holderOf(name: string): Holder {
+  #holderOf(name: string): LockHolder {
     const claim = this.locks.get(name)?.holders[0];
     return claim ? [claim.session, claim.fence] : null;
   }
@@ -167,7 +167,7 @@ export class LockState implements Machine<Op, Notice> {
 }
 
 /** Removes a claim. Returns false if the list does not have it. */
-function takeOut(claims: Claim[], session: string, ticket: number): boolean {
+function takeOut(claims: LockClaim[], session: string, ticket: number): boolean {
   const at = claims.findIndex((claim) => claim.ticket === ticket && claim.session === session);
   if (at === 0) claims.shift();
   else if (at > 0) claims.splice(at, 1);
@@ -175,21 +175,21 @@ function takeOut(claims: Claim[], session: string, ticket: number): boolean {
 }
 
 /** Only claims with the same `permits` hold a lock together, so each holder gets what it has asked for. */
-function admits({ holders }: Lock, { permits }: Claim): boolean {
+function admits({ holders }: LockEntry, { permits }: LockClaim): boolean {
   if (holders.length === 0) return true;
   return holders[0]?.permits === permits && (permits === reading || holders.length < permits);
 }
 
-function recall({ holders }: Lock, turn: Turn<Notice>): void {
+function recall({ holders }: LockEntry, turn: Turn<LockNotice>): void {
   for (const { session, ticket } of holders) turn.notify(session, ['recalled', ticket]);
 }
 
 /** A row for each lock, those with the longest queues first. */
-function* described(locks: Lock[], now: number): Iterable<(string | number)[]> {
-  const who = ({ session, permits }: Claim) => nameOf(session) + (permits === reading ? ' (read)' : '');
-  const names = (claims: Claim[]) => claims.slice(0, 10).map(who).join(', ');
+function* described(locks: LockEntry[], now: number): Iterable<(string | number)[]> {
+  const who = ({ session, permits }: LockClaim) => nameOf(session) + (permits === reading ? ' (read)' : '');
+  const names = (claims: LockClaim[]) => claims.slice(0, 10).map(who).join(', ');
   for (const { name, holders, queue } of locks.sort((one, other) => other.queue.length - one.queue.length)) {
-    const { fence, since } = holders[0] as Claim;
+    const { fence, since } = holders[0] as LockClaim;
     const waited = secondsSince(queue[0]?.since, now);
     yield [name, names(holders), String(fence), secondsSince(since, now), queue.length, names(queue), waited];
   }

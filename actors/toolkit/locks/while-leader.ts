@@ -74,10 +74,10 @@ export function whileLeader(
 ): Candidacy {
   checkFunction('the third argument of whileLeader', f);
   checkOptions('whileLeader', options, ['replica']);
-  return new Candidate(parent, name, f, options);
+  return new LeaderCandidate(parent, name, f, options);
 }
 
-class Candidate extends Handle<LockState> implements Candidacy {
+class LeaderCandidate extends Handle<LockState> implements Candidacy {
   readonly #f: (lead: Lead) => unknown;
   #use: Use | undefined;
   #term: Promise<void> | undefined;

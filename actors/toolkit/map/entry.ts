@@ -4,13 +4,13 @@ import { place } from '../base/heap.js';
 import { freeze, type Packed, sizeOf, unpack } from '../base/packing.js';
 
 /** An entry in a message. */
-export type Row = readonly [key: string, data: Packed, version: number, expiresAt: number];
+export type EntryMessage = readonly [key: string, data: Packed, version: number, expiresAt: number];
 
 /** The key of an entry's place among those that a map may evict. */
 export const agePlace = Symbol('place by age');
 
 /** A key's value. */
-export class Entry {
+export class StoredEntry {
   [place] = -1;
   [agePlace] = -1;
   #value: unknown;
@@ -23,7 +23,7 @@ export class Entry {
     public expiresAt: number,
   ) {}
 
-  get row(): Row {
+  get row(): EntryMessage {
     return [this.key, this.data, this.version, this.expiresAt];
   }
 

@@ -1,13 +1,13 @@
 /** Writes that are sent some time after their call, or in several steps. They go on while their map closes. */
 import type { WaitOptions } from '../base/types.js';
 import { limited, type Settler } from '../base/waiting.js';
-import type { Call } from '../link/calls.js';
+import type { ToolCall } from '../link/calls.js';
 import type { Handle } from '../link/handle.js';
 import type { Full } from '../link/machine.js';
-import type { MapState, Op, Pairs } from './state.js';
+import type { MapState, MapOp, Pairs } from './state.js';
 
 /** Entries that are written in one step. */
-export interface Part {
+export interface WritePart {
   readonly pairs: Pairs;
   readonly isLast: boolean;
 }
@@ -15,7 +15,7 @@ export interface Part {
 /** One call of a user. Its signal and its timeout count from the call on. */
 export class LateWrite<T> {
   readonly settler: Settler<T>;
-  #call: Call | undefined;
+  #call: ToolCall | undefined;
   #steps = 0;
   #isOver = false;
   /** Called when the caller has given up. */
@@ -25,7 +25,7 @@ export class LateWrite<T> {
     readonly map: Handle<MapState>,
     options: WaitOptions,
     caller: Settler<T>,
-    private readonly mode: Call['mode'],
+    private readonly mode: ToolCall['mode'],
   ) {
     this.settler = limited(map, options, caller, () => {
       this.#isOver = true;
@@ -35,7 +35,7 @@ export class LateWrite<T> {
   }
 
   /** Sends the next step, unless the caller has given up. */
-  send<Result>(op: Op | null, settler: Settler<Result>): void {
+  send<Result>(op: MapOp | null, settler: Settler<Result>): void {
     if (this.#isOver) return this.onOver?.();
     try {
       this.map.link.admit(this.mode);
@@ -51,8 +51,8 @@ export class LateWrite<T> {
 /** Sends each part when the one before is written. Returns a promise of the end if there are several. */
 export function sendParts(
   write: LateWrite<void>,
-  first: Part,
-  rest: Iterator<Part, undefined>,
+  first: WritePart,
+  rest: Iterator<WritePart, undefined>,
   ttl: number,
 ): Promise<void> | undefined {
   const ended = new Promise<void>((resolve) => (write.onOver = resolve));
@@ -60,12 +60,12 @@ export function sendParts(
     write.settler.reject(error);
     write.onOver?.();
   };
-  const send = ({ pairs, isLast }: Part) => {
+  const send = ({ pairs, isLast }: WritePart) => {
     const resolve = (full: Full | undefined) => {
       try {
         write.map.unlessFull(full);
         if (isLast) write.settler.resolve();
-        else send(rest.next().value as Part);
+        else send(rest.next().value as WritePart);
       } catch (error) {
         reject(error);
       }

@@ -1,7 +1,7 @@
 /** Keeps the writes to each key in the order of their calls, although `update` and `setMany` take several steps. */
 
 /** Sends a write. Returns a promise, which never rejects, if later writes have to wait. */
-type Task = () => Promise<void> | undefined;
+type WriteTask = () => Promise<void> | undefined;
 
 /** The writes of one map object that are not sent as a whole yet. */
 export class Sequence {
@@ -19,7 +19,7 @@ export class Sequence {
   }
 
   /** Runs a task in its turn: at once if it can. */
-  add(key: string | undefined, task: Task): void {
+  add(key: string | undefined, task: WriteTask): void {
     const tail = this.before(key)?.then(task) ?? task();
     if (!tail) return;
     if (key === undefined) this.#tails.clear();

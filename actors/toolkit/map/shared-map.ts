@@ -8,9 +8,9 @@ import { checkWait, none } from '../base/waiting.js';
 import { toolNames } from '../link/handle.js';
 import { serveMap } from '../operating/map.js';
 import { changesOf } from './changes.js';
-import type { Entry } from './entry.js';
+import type { StoredEntry } from './entry.js';
 import type { MapChange, MapEntry, RemoteMap, SharedMap, SharedMapOptions } from './types.js';
-import { Writer } from './writer.js';
+import { MapClient } from './writer.js';
 
 const optionNames = [
   ...toolNames,
@@ -64,7 +64,7 @@ export function sharedMap<Value>(
   return map;
 }
 
-class Local<Value> extends Writer<Value> implements SharedMap<Value> {
+class Local<Value> extends MapClient<Value> implements SharedMap<Value> {
   readonly changes: Observable<MapChange<Value>> = changesOf(this);
 
   get size(): number {
@@ -110,14 +110,14 @@ class Local<Value> extends Writer<Value> implements SharedMap<Value> {
   }
 
   /** A map that its group has refused must not look like an empty one. */
-  get #entries(): ReadonlyMap<string, Entry> | undefined {
+  get #entries(): ReadonlyMap<string, StoredEntry> | undefined {
     const { machine, over } = this.link;
     if (!machine && over instanceof GroupRefused) throw over;
     return machine?.entries;
   }
 }
 
-class Remote<Value> extends Writer<Value> implements RemoteMap<Value> {
+class Remote<Value> extends MapClient<Value> implements RemoteMap<Value> {
   async get(key: string, options?: WaitOptions): Promise<Value | undefined> {
     return (await this.fetch(key, options))?.value;
   }

@@ -2,13 +2,13 @@
 import type { Codec, SummaryTable } from '../../index.js';
 import { Heap, place } from '../base/heap.js';
 import { type Packed, sizeOf } from '../base/packing.js';
-import { Claims } from '../link/bounds.js';
+import { BoundsClaims } from '../link/bounds.js';
 import { dueMax, type Full, type Machine, nextStamp, rowsOf, type Saved, type Turn } from '../link/machine.js';
 import { type Contests, stepOut, wins } from './contests.js';
-import { agePlace, Entry, type Row } from './entry.js';
+import { agePlace, StoredEntry, type EntryMessage } from './entry.js';
 
 /** How much a map may hold. */
-export interface Bounds {
+export interface MapBounds {
   readonly maxEntries: number;
   readonly maxBytes: number;
   readonly whenFull: 'refuse' | 'evict';
@@ -18,7 +18,7 @@ export interface Bounds {
 export type Pairs = readonly (readonly [key: string, data: Packed])[];
 
 /** A `ttl` of 0 means for ever; null keeps the entry's end. An `end` is exact, but release 0.2.0 goes by the `ttl`. */
-export type Op =
+export type MapOp =
   | readonly ['set', key: string, data: Packed, ttl: number, end?: number]
   | readonly ['replace' | 'update', key: string, data: Packed, ttl: number | null, version: number]
   | readonly ['add', key: string, by: number, ttl: number]
@@ -26,30 +26,30 @@ export type Op =
   | readonly ['many' | 'seed', pairs: Pairs, ttl: number]
   | readonly ['delete' | 'get' | 'yield', key: string]
   | readonly ['clear' | 'count']
-  | readonly ['bound', bounds: Partial<Bounds>];
+  | readonly ['bound', bounds: Partial<MapBounds>];
 
 /** What has happened to a key. */
-export type Change = readonly [
+export type KeyChange = readonly [
   kind: 'set' | 'deleted' | 'expired' | 'evicted',
-  now?: Entry | undefined,
-  old?: Entry | undefined,
+  now?: StoredEntry | undefined,
+  old?: StoredEntry | undefined,
 ];
 
-const unbounded: Bounds = { maxEntries: Infinity, maxBytes: Infinity, whenFull: 'refuse' };
-const claims = new Claims<Bounds>(unbounded);
+const unbounded: MapBounds = { maxEntries: Infinity, maxBytes: Infinity, whenFull: 'refuse' };
+const claims = new BoundsClaims<MapBounds>(unbounded);
 
 /** After a merge two entries may have the same version. */
-const isOlder = (one: Entry, other: Entry) =>
+const isOlder = (one: StoredEntry, other: StoredEntry) =>
   one.version === other.version ? one.key < other.key : one.version < other.version;
 const byEnd = () =>
-  new Heap<Entry>(place, (one, other) =>
+  new Heap<StoredEntry>(place, (one, other) =>
     one.expiresAt === other.expiresAt ? isOlder(one, other) : one.expiresAt < other.expiresAt,
   );
-const byAge = () => new Heap<Entry, typeof agePlace>(agePlace, isOlder);
+const byAge = () => new Heap<StoredEntry, typeof agePlace>(agePlace, isOlder);
 
 /** The state machine of a map. */
-export class MapState implements Machine<Op, Change> {
-  readonly entries = new Map<string, Entry>();
+export class MapState implements Machine<MapOp, KeyChange> {
+  readonly entries = new Map<string, StoredEntry>();
   bytes = 0;
   version = 0;
   isSeeded = false;
@@ -73,7 +73,7 @@ export class MapState implements Machine<Op, Change> {
     return new Map([...this.entries].map(([key, entry]) => [key, entry.read(codec)]));
   }
 
-  apply(op: Op, session: string, turn: Turn<Change>): unknown {
+  apply(op: MapOp, session: string, turn: Turn<KeyChange>): unknown {
     switch (op[0]) {
       case 'set': {
         const end = op[4] === undefined || turn.isMixed ? endOf(op[3], turn) : op[4];
@@ -120,7 +120,7 @@ export class MapState implements Machine<Op, Change> {
     }
   }
 
-  advance(turn: Turn<Change>): void {
+  advance(turn: Turn<KeyChange>): void {
     for (let count = 0; count < dueMax; count++) {
       const { first } = this.#byEnd;
       if (!first || first.expiresAt > turn.time) return;
@@ -132,13 +132,13 @@ export class MapState implements Machine<Op, Change> {
     return this.#byEnd.first?.expiresAt;
   }
 
-  drop(sessions: ReadonlySet<string>, turn: Turn<Change>): void {
+  drop(sessions: ReadonlySet<string>, turn: Turn<KeyChange>): void {
     const { contests } = this;
     for (const key of contests.keys()) for (const session of sessions) stepOut(contests, key, session, turn.time);
     this.#bound(claims.drop(this.bounds, sessions, turn));
   }
 
-  changeRules(turn: Turn<Change>, sessions: Iterable<string>): void {
+  changeRules(turn: Turn<KeyChange>, sessions: Iterable<string>): void {
     this.#bound(claims.changeRules(this.bounds, sessions, turn));
   }
 
@@ -164,8 +164,8 @@ export class MapState implements Machine<Op, Change> {
     this.#bound(bounds);
   }
 
-  loadRow(row: Row): void {
-    this.#insert(new Entry(...row));
+  loadRow(row: EntryMessage): void {
+    this.#insert(new StoredEntry(...row));
   }
 
   summary(): SummaryTable[] {
@@ -179,7 +179,7 @@ export class MapState implements Machine<Op, Change> {
   }
 
   /** The entry of a key, unless its time is up. */
-  #find(key: string, turn: Turn<Change>): Entry | undefined {
+  #find(key: string, turn: Turn<KeyChange>): StoredEntry | undefined {
     const entry = this.entries.get(key);
     if (!entry || entry.expiresAt === 0 || entry.expiresAt > turn.time) return entry;
     this.remove(entry, 'expired', turn);
@@ -187,14 +187,20 @@ export class MapState implements Machine<Op, Change> {
   }
 
   /** Returns null if the entry is not a number. */
-  #increment(key: string, by: number, ttl: number, turn: Turn<Change>): number | Full | null {
+  #increment(key: string, by: number, ttl: number, turn: Turn<KeyChange>): number | Full | null {
     const old = this.#find(key, turn);
     const before = old?.data ?? 0;
     if (typeof before !== 'number') return null;
     return this.#write(key, before + by, old?.expiresAt ?? endOf(ttl, turn), old, turn) ?? before + by;
   }
 
-  #write(key: string, data: Packed, end: number, old: Entry | undefined, turn: Turn<Change>): Full | undefined {
+  #write(
+    key: string,
+    data: Packed,
+    end: number,
+    old: StoredEntry | undefined,
+    turn: Turn<KeyChange>,
+  ): Full | undefined {
     const bytes = key.length + sizeOf(data);
     const full = this.#refusal(old ? 0 : 1, bytes - (old?.bytes ?? 0), bytes);
     if (!full) this.put(key, data, end, old, turn);
@@ -202,7 +208,7 @@ export class MapState implements Machine<Op, Change> {
   }
 
   /** Writes all pairs or none. Their keys differ. */
-  #writeAll(pairs: Pairs, ttl: number, turn: Turn<Change>): Full | undefined {
+  #writeAll(pairs: Pairs, ttl: number, turn: Turn<KeyChange>): Full | undefined {
     let [moreEntries, moreBytes, largest] = [0, 0, 0];
     for (const [key, data] of pairs) {
       const old = this.#find(key, turn);
@@ -216,7 +222,7 @@ export class MapState implements Machine<Op, Change> {
     return full;
   }
 
-  #seed(pairs: Pairs, ttl: number, turn: Turn<Change>): Full | undefined {
+  #seed(pairs: Pairs, ttl: number, turn: Turn<KeyChange>): Full | undefined {
     if (this.isSeeded) return undefined;
     const missing = pairs.filter(([key]) => !this.#find(key, turn));
     const { isWritten } = this;
@@ -236,58 +242,58 @@ export class MapState implements Machine<Op, Change> {
     return isOver ? { option: 'maxEntries', limit: maxEntries } : undefined;
   }
 
-  protected put(key: string, data: Packed, end: number, old: Entry | undefined, turn: Turn<Change>): void {
+  protected put(key: string, data: Packed, end: number, old: StoredEntry | undefined, turn: Turn<KeyChange>): void {
     this.version = nextStamp(this.version, turn.time);
     if (turn.emit) this.#lent = this.version;
     if (old) this.#unindex(old);
     const entry =
       old && old.version > this.#lent
         ? this.#index(old.overwrite(data, this.version, end))
-        : this.#insert(new Entry(old?.key ?? key, data, this.version, end));
+        : this.#insert(new StoredEntry(old?.key ?? key, data, this.version, end));
     turn.emit?.(['set', entry, old]);
     this.evict(turn);
   }
 
   /** Takes an entry with the version that it has, whatever the limits. */
-  protected adopt(entry: Entry, old: Entry | undefined, turn: Turn<Change>): void {
+  protected adopt(entry: StoredEntry, old: StoredEntry | undefined, turn: Turn<KeyChange>): void {
     this.#lent = this.version;
     if (old) this.#unindex(old);
     this.#insert(entry);
     turn.emit?.(['set', entry, old]);
   }
 
-  protected evict(turn: Turn<Change>): void {
+  protected evict(turn: Turn<KeyChange>): void {
     const { maxEntries, maxBytes } = this.bounds;
     while (this.#byAge?.first && (this.entries.size > maxEntries || this.bytes > maxBytes)) {
       this.remove(this.#byAge.first, 'evicted', turn);
     }
   }
 
-  #insert(entry: Entry): Entry {
+  #insert(entry: StoredEntry): StoredEntry {
     this.entries.set(entry.key, entry);
     return this.#index(entry);
   }
 
-  #index(entry: Entry): Entry {
+  #index(entry: StoredEntry): StoredEntry {
     this.bytes += entry.bytes;
     if (entry.expiresAt > 0) this.#byEnd.add(entry);
     this.#byAge?.add(entry);
     return entry;
   }
 
-  #unindex(entry: Entry): void {
+  #unindex(entry: StoredEntry): void {
     this.bytes -= entry.bytes;
     if (entry.expiresAt > 0) this.#byEnd.remove(entry);
     this.#byAge?.remove(entry);
   }
 
-  protected remove(entry: Entry, why: Change[0], turn: Turn<Change>): void {
+  protected remove(entry: StoredEntry, why: KeyChange[0], turn: Turn<KeyChange>): void {
     this.entries.delete(entry.key);
     this.#unindex(entry);
     turn.emit?.([why, undefined, entry]);
   }
 
-  #clear({ emit }: Turn<Change>): void {
+  #clear({ emit }: Turn<KeyChange>): void {
     if (emit) for (const entry of this.entries.values()) emit(['deleted', undefined, entry]);
     this.entries.clear();
     this.bytes = 0;
@@ -295,7 +301,7 @@ export class MapState implements Machine<Op, Change> {
     this.#byAge &&= byAge();
   }
 
-  #bound(bounds: Bounds): void {
+  #bound(bounds: MapBounds): void {
     this.bounds = bounds;
     if (bounds.whenFull === 'refuse') this.#byAge = undefined;
     else if (!this.#byAge) {
@@ -305,6 +311,6 @@ export class MapState implements Machine<Op, Change> {
   }
 }
 
-function endOf(ttl: number, { time }: Turn<Change>): number {
+function endOf(ttl: number, { time }: Turn<KeyChange>): number {
   return ttl === 0 ? 0 : time + ttl;
 }

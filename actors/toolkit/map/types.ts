@@ -26,8 +26,8 @@ export interface SharedMapOptions<Value> extends ToolOptions {
   /** Keeps the map in the node's `directory`. A write resolves when it is on all disks. Default false. */
   readonly durable?: boolean | undefined;
   /**
-   * With `'both'`, every side of a cut goes on writing. When the sides meet, the last write of each key wins. All replicas
-   * have to say the same. Default `'majority'`.
+   * With `'both'`, every side of a partition goes on writing. When the sides meet, the last write of each key wins. All
+   * replicas have to say the same. Default `'majority'`.
    */
   readonly whenCut?: 'majority' | 'both' | undefined;
   /**

@@ -8,7 +8,7 @@ import type { WaitOptions } from '../base/types.js';
 import { limited, type Settler } from '../base/waiting.js';
 import type { Handle } from '../link/handle.js';
 import type { Full } from '../link/machine.js';
-import type { Row } from './entry.js';
+import type { EntryMessage } from './entry.js';
 import type { Sequence } from './sequence.js';
 import type { MapState } from './state.js';
 
@@ -132,7 +132,7 @@ export class Updates {
     return this.map.link.call(['update', key, data, ttl, version], this.map.mode);
   }
 
-  #fetch(key: string): Promise<Row | undefined> {
+  #fetch(key: string): Promise<EntryMessage | undefined> {
     return this.map.link.call(['get', key], this.map.mode);
   }
 }

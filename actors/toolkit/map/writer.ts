@@ -8,11 +8,11 @@ import { checkWait, none, type Settler, waitNames } from '../base/waiting.js';
 import { claimBounds } from '../link/bounds.js';
 import { checkedEnvironment, Handle } from '../link/handle.js';
 import type { Full } from '../link/machine.js';
-import type { Row } from './entry.js';
-import { LateWrite, type Part, sendParts } from './late-writes.js';
+import type { EntryMessage } from './entry.js';
+import { LateWrite, type WritePart, sendParts } from './late-writes.js';
 import { Sequence } from './sequence.js';
-import { kindFor } from './sides/options.js';
-import type { Bounds, MapState, Op } from './state.js';
+import { kindFor } from './merging/options.js';
+import type { MapBounds, MapState, MapOp } from './state.js';
 import type { MapEntry, MapWriter, SharedMapOptions, WriteOptions } from './types.js';
 import { Updates } from './updates.js';
 
@@ -22,7 +22,7 @@ const stepEntries = 1000;
 const stepSize = 1024 * 1024;
 
 /** What a map with a replica and one without have in common. */
-export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> {
+export class MapClient<Value> extends Handle<MapState> implements MapWriter<Value> {
   readonly #ttl: number | null;
   readonly #sequence = new Sequence();
   readonly #updates: Updates = new Updates(this, this.#sequence);
@@ -73,7 +73,7 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
   }
 
   /** A write waits for the earlier updates of its key, and for an earlier `setMany`. */
-  override send<T>(op: Op | null, options: WaitOptions, settler: Settler<T>, mode = this.mode): void {
+  override send<T>(op: MapOp | null, options: WaitOptions, settler: Settler<T>, mode = this.mode): void {
     if (this.#sequence.isEmpty || op?.[0] === 'get' || op?.[0] === 'count')
       return super.send(op, options, settler, mode);
     this.admit(mode);
@@ -134,7 +134,7 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
 
   async fetch(key: string, options: WaitOptions = none): Promise<MapEntry<Value> | undefined> {
     this.#check('fetch', key, options, waitNames);
-    const row = await this.call<Row | undefined>(['get', key], options);
+    const row = await this.call<EntryMessage | undefined>(['get', key], options);
     if (!row) return undefined;
     const expiresAt = row[3] === 0 ? undefined : row[3] - this.link.lead;
     return { value: unpack(this.env.codec, row[1]) as Value, version: row[2], expiresAt };
@@ -153,7 +153,7 @@ export class Writer<Value> extends Handle<MapState> implements MapWriter<Value> 
   }
 
   /** Tells the group the limits and the initial entries. Each session does so, because the group may have begun anew. */
-  #introduce(bounds: Partial<Bounds> | undefined, seed: Part | undefined): void {
+  #introduce(bounds: Partial<MapBounds> | undefined, seed: WritePart | undefined): void {
     const { link } = this;
     const seeding = ['seed', seed?.pairs ?? [], this.#ttl ?? 0] as const;
     link.measure(seeding);
@@ -174,7 +174,7 @@ function ttlOf(ttl: number | undefined): number | null {
   return ttl;
 }
 
-function boundsOf<Value>(options: SharedMapOptions<Value>): Partial<Bounds> | undefined {
+function boundsOf<Value>(options: SharedMapOptions<Value>): Partial<MapBounds> | undefined {
   const { maxEntries = Infinity, maxBytes = Infinity, whenFull = 'refuse' } = options;
   checkCount('maxEntries', maxEntries);
   checkCount('maxBytes', maxBytes);
@@ -188,7 +188,7 @@ function* partsOf(
   entries: Iterable<unknown>,
   entriesMax: number,
   sizeMax: number,
-): Generator<Part, undefined> {
+): Generator<WritePart, undefined> {
   const wanted = 'pairs of key and value, such as a Map or the result of Object.entries';
   if (!(Symbol.iterator in Object(entries))) throw invalid('the entries', wanted, entries);
   const pairs = new Map<string, Packed>();

@@ -2,13 +2,13 @@
 import { serveOperators } from '../../index.js';
 import { checkChoice, checkCount, checkName } from '../base/checks.js';
 import { infoOf } from '../jobs/describing.js';
-import type { Queue } from '../jobs/queue.js';
+import type { JobQueue } from '../jobs/queue.js';
 import { type Described, type Stage, stageNames } from '../jobs/records.js';
 import type { JobInfo } from '../jobs/types.js';
 import { caughtUp, pageBytes, patience, quoted, stateOf } from './reading.js';
 
-type Jobs = Queue<unknown, unknown>;
-interface Chosen {
+type OperatedJobs = JobQueue<unknown, unknown>;
+interface JobSelection {
   readonly ids: readonly string[];
   readonly force?: boolean;
 }
@@ -19,11 +19,11 @@ const pageRows = 2000;
 const listedBytesMax = 16 * 1024;
 
 /** Answers operators for as long as the queue is open. */
-export function serveJobs(queue: Jobs): void {
+export function serveJobs(queue: OperatedJobs): void {
   const { env, link, title } = queue;
   const forEach = (verb: string, change: (id: string, force: boolean) => Promise<boolean>) => ({
-    changes: ({ ids, force }: Chosen) => `${verb} ${quoted(ids)} in ${title}${force ? ', also if they run' : ''}`,
-    async run({ ids, force = false }: Chosen): Promise<string[]> {
+    changes: ({ ids, force }: JobSelection) => `${verb} ${quoted(ids)} in ${title}${force ? ', also if they run' : ''}`,
+    async run({ ids, force = false }: JobSelection): Promise<string[]> {
       for (const id of ids) checkName('id', id);
       const changed = await Promise.all(ids.map((id) => change(id, force)));
       return ids.filter((_, at) => changed[at]);
@@ -42,19 +42,19 @@ export function serveJobs(queue: Jobs): void {
   queue.during(end);
 }
 
-async function describe(queue: Jobs) {
+async function describe(queue: OperatedJobs) {
   const read = await caughtUp(queue);
   return { ...read, name: queue.name, counts: await queue.counts(patience), isPaused: await queue.isPaused(patience) };
 }
 
-async function get(queue: Jobs, id: string) {
+async function get(queue: OperatedJobs, id: string) {
   const read = await caughtUp(queue);
   const job = await queue.get(id, patience);
   return { ...read, job: job ? rowOf(queue, job, Infinity) : null };
 }
 
 /** Decodes only the jobs of the page. */
-async function list(queue: Jobs, { state, offset, limit }: { state: Stage; offset: number; limit: number }) {
+async function list(queue: OperatedJobs, { state, offset, limit }: { state: Stage; offset: number; limit: number }) {
   checkChoice('the state of a list', state, stageNames);
   checkCount('offset', offset, 0);
   checkCount('limit', limit);
@@ -75,7 +75,7 @@ async function list(queue: Jobs, { state, offset, limit }: { state: Stage; offse
   return { ...read, jobs, hasMore: offset + jobs.length < machine.shelves.counts[state] };
 }
 
-function rowOf({ env: { codec } }: Jobs, job: JobInfo<unknown, unknown>, bytesMax: number) {
+function rowOf({ env: { codec } }: OperatedJobs, job: JobInfo<unknown, unknown>, bytesMax: number) {
   const { id, state, attempt, priority, addedAt, dueAt, error = null, stack = null } = job;
   const encoded = (value: unknown): Uint8Array | number => {
     const bytes = codec.encode(value);

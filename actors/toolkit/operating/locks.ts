@@ -2,13 +2,13 @@
 import { serveOperators } from '../../index.js';
 import { checkKey } from '../base/checks.js';
 import { needsUpgrade } from '../base/errors.js';
-import type { Link } from '../link/link.js';
+import type { ToolLink } from '../link/link.js';
 import { nameOf } from '../link/machine.js';
 import { onePerLink } from '../link/registry.js';
 import type { LockState } from '../locks/state.js';
 
 /** Answers operators for as long as the link lasts. */
-export const serveLocks = onePerLink((link: Link<LockState>): void => {
+export const serveLocks = onePerLink((link: ToolLink<LockState>): void => {
   const end = serveOperators(link.env.system, link.group, {
     'locks.list': { run: () => list(link) },
     'locks.release': {
@@ -20,14 +20,14 @@ export const serveLocks = onePerLink((link: Link<LockState>): void => {
 });
 
 /** Aborts the holders' signals, and hands the lock on at once. Resolves with the names of the holders. */
-async function revoke(link: Link<LockState>, title: string): Promise<string[]> {
+async function revoke(link: ToolLink<LockState>, title: string): Promise<string[]> {
   checkKey(title);
   const holders = await link.call<string[] | undefined>(['revoke', title], 'refuse');
   if (holders === undefined) throw needsUpgrade(`releasing ${title}`);
   return holders;
 }
 
-async function list(link: Link<LockState>) {
+async function list(link: ToolLink<LockState>) {
   await link.drained();
   const { machine, isCurrent, lead } = link;
   if (!machine) throw new Error('this process does not have the state of the locks yet');

@@ -4,12 +4,12 @@ import { checkCount, checkKey, checkMillis } from '../base/checks.js';
 import { nextNumber } from '../base/numbers.js';
 import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
 import { type Full, timeOf } from '../link/machine.js';
-import type { Row } from '../map/entry.js';
-import type { Writer } from '../map/writer.js';
+import type { EntryMessage } from '../map/entry.js';
+import type { MapClient } from '../map/writer.js';
 import { caughtUp, pageBytes, patience, quoted, stateOf } from './reading.js';
 
-type Shared = Writer<unknown>;
-type EntryRow = readonly [key: string, value: Uint8Array, expiresAt: number | null];
+type OperatedMap = MapClient<unknown>;
+type OperatedEntry = readonly [key: string, value: Uint8Array, expiresAt: number | null];
 
 /** The most keys or entries of one answer. */
 const pageRows = 10_000;
@@ -23,7 +23,7 @@ const exportMillis = 10 * 60_000;
 const envelopeBytes = 1024;
 
 /** Answers operators for as long as the map is open. */
-export function serveMap(map: Shared): void {
+export function serveMap(map: OperatedMap): void {
   const { env, link, title } = map;
   const exports = new Exports(map);
   const end = serveOperators(env.system, link.group, {
@@ -42,9 +42,9 @@ export function serveMap(map: Shared): void {
     },
     'map.clear': { changes: () => `clears ${title}`, run: () => map.clear(patience).then(() => null) },
     'map.import': {
-      changes: ({ rows }: { rows: readonly EntryRow[] }) =>
+      changes: ({ rows }: { rows: readonly OperatedEntry[] }) =>
         `imports ${rows.length} entries into ${title}, from ${quoted(rows[0]?.[0])} to ${quoted(rows.at(-1)?.[0])}`,
-      run: ({ rows }: { rows: readonly EntryRow[] }) => importRows(map, rows),
+      run: ({ rows }: { rows: readonly OperatedEntry[] }) => importRows(map, rows),
     },
   });
   // reads come from memory, and must not go on finding what was deleted
@@ -59,16 +59,16 @@ export function serveMap(map: Shared): void {
   });
 }
 
-function encoded({ env: { codec } }: Shared, data: Packed): Uint8Array {
+function encoded({ env: { codec } }: OperatedMap, data: Packed): Uint8Array {
   return typeof data === 'object' ? data : codec.encode(unpack(codec, data));
 }
 
 /** The end of an entry by this process's clock. */
-function endOf({ link }: Shared, expiresAt: number): number | null {
+function endOf({ link }: OperatedMap, expiresAt: number): number | null {
   return expiresAt === 0 ? null : expiresAt - link.lead;
 }
 
-async function describe(map: Shared) {
+async function describe(map: OperatedMap) {
   const read = await caughtUp(map);
   const { entries, bytes, bounds } = stateOf(map);
   const entryBytesMax = map.env.messageBytesMax - envelopeBytes;
@@ -76,7 +76,7 @@ async function describe(map: Shared) {
   return { ...read, name: map.name, entries: entries.size, bytes, entryBytesMax, entriesMax };
 }
 
-async function entryOf(map: Shared, key: string) {
+async function entryOf(map: OperatedMap, key: string) {
   checkKey(key);
   const read = await caughtUp(map);
   const entry = stateOf(map).entries.get(key);
@@ -86,7 +86,10 @@ async function entryOf(map: Shared, key: string) {
 }
 
 /** The least keys. It keeps no more than twice the page, so it never sorts a large map in one go. */
-async function keysOf(map: Shared, { prefix, after, limit }: { prefix: string; after: string | null; limit: number }) {
+async function keysOf(
+  map: OperatedMap,
+  { prefix, after, limit }: { prefix: string; after: string | null; limit: number },
+) {
   checkKey(prefix);
   checkKey(after ?? '');
   checkCount('limit', limit);
@@ -110,16 +113,16 @@ async function keysOf(map: Shared, { prefix, after, limit }: { prefix: string; a
 class Exports {
   readonly #open = new Map<string, { readonly rows: Iterator<unknown>; readonly cancel: () => void }>();
 
-  constructor(private readonly map: Shared) {}
+  constructor(private readonly map: OperatedMap) {}
 
   async page({ prefix, cursor }: { prefix: string; cursor: string | null }) {
     const { map } = this;
     checkKey(prefix);
     const read = cursor === null ? await caughtUp(map) : { isCurrent: map.status.isCurrent };
     const source = cursor === null ? stateOf(map).save().rows[Symbol.iterator]() : this.#take(cursor);
-    const rows: EntryRow[] = [];
+    const rows: OperatedEntry[] = [];
     for (let [bytes, seen] = [0, 0]; bytes < pageBytes && rows.length < pageRows && seen < stride; seen++) {
-      const next = source.next() as IteratorResult<Row | readonly [string, unknown], undefined>;
+      const next = source.next() as IteratorResult<EntryMessage | readonly [string, unknown], undefined>;
       // other kinds of rows follow the entries
       if (next.value?.length !== 4) return { ...read, rows, cursor: null };
       const [key, data, , expiresAt] = next.value;
@@ -148,7 +151,7 @@ class Exports {
   }
 }
 
-async function importRows(map: Shared, rows: readonly EntryRow[]) {
+async function importRows(map: OperatedMap, rows: readonly OperatedEntry[]) {
   const { codec } = map.env;
   const entries = rows.map(([key, value, expiresAt]) => {
     checkKey(key);
@@ -167,7 +170,7 @@ async function importRows(map: Shared, rows: readonly EntryRow[]) {
   };
 }
 
-function write(map: Shared, key: string, data: Packed, end: number): Promise<Full | undefined> {
+function write(map: OperatedMap, key: string, data: Packed, end: number): Promise<Full | undefined> {
   const ends = end === Infinity ? ([0] as const) : ([Math.max(1, end - timeOf(map.link)), end] as const);
   return map.link.call(['set', key, data, ...ends], map.mode);
 }

@@ -9,10 +9,10 @@ import { isPattern, Patterns } from './patterns.js';
 export type Post = readonly [number: number, topic: string, data: Packed];
 
 /** Where a subscription begins: with so many kept messages before the number `since`, or after the message with this number. */
-export type Start = { readonly last: number; readonly since: number } | { readonly after: number };
+export type SubscriptionStart = { readonly last: number; readonly since: number } | { readonly after: number };
 
 /** Kept messages for a subscription that begins or resumes. */
-export interface Backlog {
+export interface TopicBacklog {
   readonly posts: readonly Post[];
   /** The number of the latest message of any topic. */
   readonly number: number;
@@ -20,12 +20,12 @@ export interface Backlog {
   readonly hasGap: boolean;
 }
 
-type Op =
+type TopicOp =
   | readonly ['post', topic: string, data: Packed, keep: number, maxBytes: number]
-  | readonly ['subscribe', pattern: string, start: Start, sizeMax: number]
+  | readonly ['subscribe', pattern: string, start: SubscriptionStart, sizeMax: number]
   | readonly ['unsubscribe', pattern: string];
 
-interface History {
+interface TopicHistory {
   readonly topic: string;
   /** The kept messages begin at `first`. */
   posts: (Post | null)[];
@@ -45,8 +45,8 @@ const postBytes = 100;
 const topicBytes = 300;
 
 /** The state machine of the topics. */
-export class TopicState implements Machine<Op, Post> {
-  readonly topics = new Map<string, History>();
+export class TopicState implements Machine<TopicOp, Post> {
+  readonly topics = new Map<string, TopicHistory>();
   /** The patterns of each client. */
   readonly wanted = new Map<string, Set<string>>();
   number = 0;
@@ -54,13 +54,13 @@ export class TopicState implements Machine<Op, Post> {
   forgotten = 0;
   bytes = 0;
   readonly #clients = new Patterns<string>();
-  readonly #byUse = new Heap<History>(place, (one, other) => one.used < other.used);
+  readonly #byUse = new Heap<TopicHistory>(place, (one, other) => one.used < other.used);
 
   get isWritten(): boolean {
     return this.bytes > 0;
   }
 
-  apply(op: Op, session: string, turn: Turn<Post>): Backlog | undefined {
+  apply(op: TopicOp, session: string, turn: Turn<Post>): TopicBacklog | undefined {
     if (op[0] === 'unsubscribe') return void this.#unsubscribe(session, op[1]);
     if (op[0] === 'subscribe') {
       this.#subscribe(session, op[1]);
@@ -80,7 +80,7 @@ export class TopicState implements Machine<Op, Post> {
   }
 
   /** The kept messages from a start on; the latest ones if they exceed `sizeMax`. */
-  backlog(pattern: string, start: Start, sizeMax = Infinity): Backlog {
+  backlog(pattern: string, start: SubscriptionStart, sizeMax = Infinity): TopicBacklog {
     const { last = Infinity, since = Infinity, after = 0 } = start as { last?: number; since?: number; after?: number };
     const histories = last === 0 && since > this.number ? [] : this.#matching(pattern);
     const kept = histories
@@ -111,7 +111,7 @@ export class TopicState implements Machine<Op, Post> {
     for (const [session, patterns] of wanted) for (const pattern of patterns) this.#subscribe(session, pattern);
   }
 
-  loadRow({ topic, posts, first, bytes, dropped, used }: Omit<History, typeof place>): History {
+  loadRow({ topic, posts, first, bytes, dropped, used }: Omit<TopicHistory, typeof place>): TopicHistory {
     const history = { topic, posts, first, bytes, dropped, used, [place]: -1 };
     this.topics.set(topic, history);
     this.#byUse.add(history);
@@ -129,11 +129,11 @@ export class TopicState implements Machine<Op, Post> {
     for (const session of sessions) turn.notify(session, post);
   }
 
-  #matching(pattern: string): History[] {
+  #matching(pattern: string): TopicHistory[] {
     if (!isPattern(pattern)) return [this.topics.get(pattern) ?? []].flat();
     const only = new Patterns<null>();
     only.add(pattern, null);
-    const found: History[] = [];
+    const found: TopicHistory[] = [];
     for (const [topic, history] of this.topics) only.match(topic, () => found.push(history));
     return found;
   }
@@ -160,11 +160,11 @@ export class TopicState implements Machine<Op, Post> {
     history.bytes += sizeOf(data);
     trim(history, keep, maxBytes);
     this.bytes += weightOf(history);
-    while (this.bytes > totalBytesMax) this.#evict(this.#byUse.first as History);
+    while (this.bytes > totalBytesMax) this.#evict(this.#byUse.first as TopicHistory);
   }
 
   /** Drops a topic, or gives it a later place if it has had messages since it got its place. */
-  #evict(history: History): void {
+  #evict(history: TopicHistory): void {
     const latest = history.posts.at(-1)?.[0] ?? history.dropped;
     this.#byUse.remove(history);
     if (latest > history.used) {
@@ -177,11 +177,11 @@ export class TopicState implements Machine<Op, Post> {
   }
 }
 
-function weightOf({ topic, posts, first, bytes }: History): number {
+function weightOf({ topic, posts, first, bytes }: TopicHistory): number {
   return topicBytes + topic.length + bytes + (posts.length - first) * (postBytes + topic.length);
 }
 
-function trim(history: History, keep: number, maxBytes: number): void {
+function trim(history: TopicHistory, keep: number, maxBytes: number): void {
   const { posts } = history;
   while (posts.length - history.first > keep || history.bytes > maxBytes || weightOf(history) > totalBytesMax) {
     const [number, , data] = posts[history.first] as Post;

@@ -1,10 +1,10 @@
 /** The subscriptions of one process. After an exclusion each goes on where it was, as far as the messages are kept. */
-import type { Link } from '../link/link.js';
-import type { Listener } from '../link/listener.js';
+import type { ToolLink } from '../link/link.js';
+import type { ToolListener } from '../link/listener.js';
 import { nextStamp } from '../link/machine.js';
 import { onePerLink } from '../link/registry.js';
 import { Patterns } from './patterns.js';
-import type { Backlog, Post, TopicState } from './state.js';
+import type { TopicBacklog, Post, TopicState } from './state.js';
 
 /** One subscriber. */
 export interface Subscription {
@@ -19,12 +19,12 @@ export interface Subscription {
   fail(why: Error): void;
 }
 
-class Subscriptions implements Listener {
+class Subscriptions implements ToolListener {
   readonly #byPattern = new Map<string, Set<Subscription>>();
   /** The subscriptions that have had their backlog in this session. */
   #live = new Patterns<Subscription>();
 
-  constructor(private readonly link: Link<TopicState>) {
+  constructor(private readonly link: ToolLink<TopicState>) {
     link.listeners.add(this);
   }
 
@@ -71,7 +71,7 @@ class Subscriptions implements Listener {
     const { link } = this;
     const { pattern, last, since, after } = subscription;
     const start = after === undefined ? { last, since: since + nextStamp(-1, link.lead) } : { after };
-    const take = ({ posts, number, hasGap }: Backlog) => {
+    const take = ({ posts, number, hasGap }: TopicBacklog) => {
       if (!this.#byPattern.get(pattern)?.has(subscription)) return;
       subscription.after = number;
       this.#live.add(pattern, subscription);
@@ -84,4 +84,4 @@ class Subscriptions implements Listener {
 }
 
 /** The subscriptions of a process. */
-export const subscriptionsOf = onePerLink((link: Link<TopicState>) => new Subscriptions(link));
+export const subscriptionsOf = onePerLink((link: ToolLink<TopicState>) => new Subscriptions(link));

@@ -30,7 +30,7 @@ async function withMembers<T>(
   }
 }
 
-/** One member founds a group with such a state, and the others join one by one. The median time of their joins. */
+/** One member bootstraps a group with such a state, and the others join one by one. The median time of their joins. */
 async function form(members: readonly Speaker[], megabytes: number): Promise<number> {
   const times: number[] = [];
   for (const member of members) {

@@ -3,7 +3,8 @@
  * are milliseconds on the machine's monotonic clock.
  *
  * - It says `started` when its code is loaded, and `view-MEMBERS TIME` at each view.
- * - `join MEGABYTES`: it joins, or founds the group with such a state, and says `joined TIME BYTES` once it has a state.
+ * - `join MEGABYTES`: it joins, or bootstraps the group with such a state, and says `joined TIME BYTES` once it has a
+ *   state.
  * - `ping COUNT AT-ONCE`: it multicasts every 2 ms. After the last message each member says `delays MICROSECONDS...`.
  * - `leave`: it leaves in good order.
  */

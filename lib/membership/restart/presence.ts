@@ -2,17 +2,17 @@
  * The answers in a recovery round: what this node says, whether a caller's options fit the lineage, and who is missing.
  */
 import { incarnationOf, nodeId, type Incarnation, type NodeId } from '../../ids.js';
-import type { Membership } from '../control.js';
+import type { Control } from '../control.js';
 import { rulesOf } from '../options.js';
 import { isOutside } from '../phase.js';
 import { absentFrom, confirmsDeaths } from '../quorum.js';
 import { seatsOf } from '../roster.js';
-import { hasPublicKeys, type DomainState, type Seat } from '../state.js';
+import { hasPublicKeys, type Config, type Seat } from '../configuration.js';
 import { timesToCompare } from '../timing.js';
-import type { Caller, Estate, Presence } from './estate.js';
+import type { Caller, RecoveredState, Presence } from './recovered-state.js';
 
 /** What this node says of itself. */
-export function callerOf(m: Membership): Caller {
+export function callerOf(m: Control): Caller {
   return { ...m.profile, rules: rulesOf(m) };
 }
 
@@ -21,22 +21,22 @@ export function wayTo({ name, incarnation, address }: Caller): Seat {
   return { id: nodeId(name, incarnation), address };
 }
 
-/** This node's own answer to a roll call in this state. */
-export function presenceOf(m: Membership, state: DomainState): Presence {
-  const seats = seatsOf(state);
-  const isIn = (life: Incarnation) => seats.some(({ id }) => incarnationOf(id) === life);
-  const lives = [...(m.estate?.lives ?? []), m.options.incarnation].filter(isIn);
-  return { who: callerOf(m), isOutside: isOutside(m) && m.leavingSince === null, lives, ...m.instance.acceptor };
+/** This node's own answer to a recovery round in this configuration. */
+export function presenceOf(m: Control, config: Config): Presence {
+  const seats = seatsOf(config);
+  const isIn = (incarnation: Incarnation) => seats.some(({ id }) => incarnationOf(id) === incarnation);
+  const incarnations = [...(m.recovered?.incarnations ?? []), m.options.incarnation].filter(isIn);
+  return { who: callerOf(m), isOutside: isOutside(m) && m.leavingSince === null, incarnations, ...m.instance.acceptor };
 }
 
 /** All answers, this node's own first. */
-export function allPresent(m: Membership, estate: Estate, state: DomainState): readonly Presence[] {
-  return [presenceOf(m, state), ...estate.present.values()];
+export function allPresent(m: Control, recovered: RecoveredState, config: Config): readonly Presence[] {
+  return [presenceOf(m, config), ...recovered.present.values()];
 }
 
-/** True if the caller's options allow it to be a node of this founding. */
-export function fits(state: DomainState, caller: Caller): boolean {
-  return changedOptions(state, caller).length === 0;
+/** True if the caller's options allow it to be a node of this lineage. */
+export function fits(config: Config, caller: Caller): boolean {
+  return changedOptions(config, caller).length === 0;
 }
 
 const optionOfRule = [
@@ -46,15 +46,15 @@ const optionOfRule = [
   ['timeout', 'detector.timeout'],
 ] as const;
 
-/** The options in which the caller differs from a founding, each with both values. */
-export function changedOptions(state: DomainState, caller: Caller): string[] {
+/** The options in which the caller differs from a lineage, each with both values. */
+export function changedOptions(config: Config, caller: Caller): string[] {
   const { rules, publicKey } = caller;
-  const known = { ...state.rules, ...timesToCompare(state, caller, rules) };
+  const known = { ...config.rules, ...timesToCompare(config, caller, rules) };
   // only one kind of quorum keeps the detector's times
-  const compared = rules.quorum === state.rules.quorum ? optionOfRule : optionOfRule.slice(0, 2);
+  const compared = rules.quorum === config.rules.quorum ? optionOfRule : optionOfRule.slice(0, 2);
   return [
     ...compared.map(([rule, option]) => [option, known[rule], rules[rule]] as const),
-    ['rekey', hasPublicKeys(state), publicKey !== ''] as const,
+    ['rekey', hasPublicKeys(config), publicKey !== ''] as const,
   ].flatMap(([option, was, is]) => (was === is ? [] : [`${option} was ${was} and is ${is}`]));
 }
 
@@ -63,21 +63,21 @@ export const startThem =
   'Start these nodes without waiting for this one (in a StatefulSet: podManagementPolicy: Parallel), or run npx nact-groups force';
 
 /** What a node waits for, and on which nodes that depends. */
-export interface Wait {
+export interface RecoveryWait {
   readonly what: string;
   readonly who: readonly NodeId[];
 }
 
 /** What a node waits for that cannot bring its domain back yet; null if that is not its situation. */
-export function restartWait(m: Membership): Wait | null {
-  const { estate } = m;
-  if (!estate?.state || !isOutside(m) || !(estate.isOnDisk || estate.isWaiting)) return null;
-  const answers = allPresent(m, estate, estate.state);
-  const who = absentFrom(estate.state, answers).map(({ id }) => id);
+export function restartWait(m: Control): RecoveryWait | null {
+  const { recovered } = m;
+  if (!recovered?.config || !isOutside(m) || !(recovered.isOnDisk || recovered.isWaiting)) return null;
+  const answers = allPresent(m, recovered, recovered.config);
+  const who = absentFrom(recovered.config, answers).map(({ id }) => id);
   if (who.length === 0) return null;
   const names = answers.map((answer) => `'${answer.who.name}'`).join(', ');
-  const needed = confirmsDeaths(estate.state) ? 'all' : 'a majority';
-  const what = estate.isOnDisk
+  const needed = confirmsDeaths(recovered.config) ? 'all' : 'a majority';
+  const what = recovered.isOnDisk
     ? `the folders of ${needed} of the domain's last nodes; forceOn([${names}]) would give up every message that ` +
       'only the missing folders hold; missing'
     : `the nodes of its domain, which may go on elsewhere; forceOn([${names}]) would give up every message that only ` +

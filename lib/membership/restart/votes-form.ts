@@ -1,17 +1,17 @@
 /** The binary form of an acceptor's persistent state. docs/disk-format.md describes it. */
 import type { Incarnation } from '../../ids.js';
-import { decreesPerMessageMax, inheritedLivesMax, nodesMax } from '../../limits.js';
+import { configChangesPerMessageMax, inheritedIncarnationsMax, nodesMax } from '../../limits.js';
 import { Reader, Writer } from '../../wire/bytes.js';
 import { bool, list, nullable, struct, uint, type Of } from '../../wire/schema.js';
 import { forms } from '../forms.js';
 
 const votesForm = struct({
-  /** The lives for which the folder votes. The last one has written this. */
-  lives: list(uint<Incarnation>(), nodesMax + inheritedLivesMax + 1),
-  state: nullable(forms.state),
-  /** The decrees that led to the state. */
-  decrees: list(forms.decree, decreesPerMessageMax),
-  /** The promise and the vote on the decree after the state. */
+  /** The incarnations for which the folder votes. The last one has written this. */
+  incarnations: list(uint<Incarnation>(), nodesMax + inheritedIncarnationsMax + 1),
+  config: nullable(forms.config),
+  /** The configuration changes that led to the configuration. */
+  configChanges: list(forms.configChange, configChangesPerMessageMax),
+  /** The promise and the vote on the configuration change after the configuration. */
   promised: forms.ballot,
   accepted: nullable(forms.vote),
   ledger: forms.ledger,
@@ -33,8 +33,8 @@ export function readVotes(bytes: Uint8Array): Votes {
 }
 
 /** The oldest format of files that has these votes. */
-export function formatOf({ state, isUnwritten }: Votes): number {
-  return state?.roster || isUnwritten ? 2 : 1;
+export function formatOf({ config, isUnwritten }: Votes): number {
+  return config?.roster || isUnwritten ? 2 : 1;
 }
 
 /** The bytes of votes. */

@@ -1,15 +1,15 @@
-/** Causal and Reliable Causal of Chockler, Keidar, Vitenberg, ACM CSUR 33(4), 2001, through multicasts and letters. */
+/** Causal and Reliable Causal of Chockler, Keidar, Vitenberg, ACM CSUR 33(4), 2001, through multicasts and point-to-point messages. */
 import { finding, omits, violate, type Finding } from '../finding.js';
 import { processOf, viewsIn, type History, type Multicast, type Stay } from '../history.js';
-import { causeIn, type Early, type Pasts } from '../past.js';
+import { causeIn, type EarlyDelivery, type Pasts } from '../past.js';
 
 /**
  * CAUSAL: before a process delivers a multicast m, it delivers the causal and total multicasts that m follows. These
- * are the ones that m's sender had sent or delivered before it sent m, or of which letters had told it.
+ * are the ones that m's sender had sent or delivered before it sent m, or of which point-to-point messages had told it.
  *
  * A hole in the past is as wrong as a past that comes later: what depends on a lost multicast must be lost with it. A
- * process is handed a letter only once it has delivered everything that the letter follows, or has installed a later
- * view.
+ * process is handed a point-to-point message only once it has delivered everything that the message follows, or has
+ * installed a later view.
  */
 export function causal(history: History, pasts: Pasts): Finding {
   const found = finding('CAUSAL');
@@ -52,15 +52,15 @@ function tellHole(found: Finding, stay: Stay, i: number, rank: number, cause: nu
   violate(found, `${sentence}, which its sender had before it`, missing?.send, send, delivery, stay.deliveries[later]);
 }
 
-function tellEarly(found: Finding, { tell, told, stay, view, rank, cause }: Early): void {
+function tellEarly(found: Finding, { tell, told, stay, view, rank, cause }: EarlyDelivery): void {
   if (omits(found)) return;
-  const letter = `${told.record.p} is handed letter ${told.record.n} of ${tell.record.p}`;
+  const p2pMessage = `${told.record.p} is handed letter ${told.record.n} of ${tell.record.p}`;
   if (rank < 0) {
-    const sentence = `${letter} in view ${stay.view.id} of ${stay.record.g}, and it follows view ${view.id}`;
+    const sentence = `${p2pMessage} in view ${stay.view.id} of ${stay.record.g}, and it follows view ${view.id}`;
     return violate(found, sentence, stay.record, tell.record, told.record);
   }
   const { missing, what, later } = lacking(stay, rank, cause);
-  const sentence = `${letter} ${later < 0 ? 'without' : 'before'} ${what}, which it follows`;
+  const sentence = `${p2pMessage} ${later < 0 ? 'without' : 'before'} ${what}, which it follows`;
   violate(found, sentence, missing?.send, tell.record, told.record, stay.deliveries[later]);
 }
 

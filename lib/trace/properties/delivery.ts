@@ -10,8 +10,9 @@ export function noDuplication(history: History): Finding {
   const found = finding('NO-DUP');
   for (const { record, other } of history.repeatedSends) violate(found, 'a multicast is sent twice', other, record);
   const seen = new Int32Array(history.multicasts.length);
-  for (const [i, { lives }] of tracksIn(history).entries()) {
-    for (const life of lives) for (const stay of life.stays) markDelivered(found, stay, seen, i + 1);
+  for (const [i, { incarnations }] of tracksIn(history).entries()) {
+    for (const incarnation of incarnations)
+      for (const stay of incarnation.stays) markDelivered(found, stay, seen, i + 1);
   }
   return found;
 }
@@ -32,8 +33,8 @@ function markDelivered(found: Finding, stay: Stay, seen: Int32Array, turn: numbe
 function earlierDelivery(stay: Stay, multicast: Multicast, before: number): Of<'deliver'> | undefined {
   const here = stay.delivered.lastIndexOf(multicast, before - 1);
   if (here >= 0 && before > 0) return stay.deliveries[here];
-  const { lives } = stay.life.track;
-  for (const other of lives.flatMap((life) => life.stays)) {
+  const { incarnations } = stay.incarnation.track;
+  for (const other of incarnations.flatMap((incarnation) => incarnation.stays)) {
     const there = other === stay ? -1 : other.delivered.indexOf(multicast);
     if (there >= 0) return other.deliveries[there];
   }
@@ -137,7 +138,7 @@ export function virtualSynchrony(history: History): Finding {
   return found;
 }
 
-interface Marks {
+interface DeliveryMarks {
   readonly inFirst: Int32Array;
   readonly base: number;
   readonly inOther: Int32Array;
@@ -155,7 +156,7 @@ function mark(stay: Stay, marks: Int32Array, turn: number): number {
   return size;
 }
 
-function compareSets(found: Finding, first: Stay, other: Stay, marks: Marks): void {
+function compareSets(found: Finding, first: Stay, other: Stay, marks: DeliveryMarks): void {
   const extra = other.delivered.findIndex(({ index }) => marks.inFirst[index] !== marks.base);
   if (extra >= 0) return tellDifference(found, other, extra, first);
   if (mark(other, marks.inOther, marks.turn) === marks.size) return;

@@ -4,7 +4,7 @@
  */
 import { finding, violate, type Finding } from '../finding.js';
 import { anchorOf, generationsOf, lastViewInLog, writerOf, type Generation } from '../generations.js';
-import type { Group, History, Of, Stay, View } from '../history.js';
+import type { TracedGroup, History, Of, Stay, TracedView } from '../history.js';
 
 /**
  * DURABLE: a position is confirmed only when every member of the view has the state and has delivered it. A group
@@ -43,10 +43,10 @@ function checkConfirmation(found: Finding, history: History, stay: Stay, record:
   }
 }
 
-/** `earlier` is the last confirmation before the resumption in the same founding. */
+/** `earlier` is the last confirmation before the resumption in the same lineage. */
 function checkResumption(
   found: Finding,
-  group: Group,
+  group: TracedGroup,
   generation: Generation,
   resumed: Of<'resumed'>,
   earlier: Of<'durable'> | null,
@@ -84,20 +84,20 @@ function checkOrder(
 
 /**
  * ONE-HISTORY: a group resumes from a point that it has reached, and only if no member has the state. Of the generations
- * that go on from the same one, only one confirms anything. Within a founding, a group that has confirmed something
+ * that go on from the same one, only one confirms anything. Within a lineage, a group that has confirmed something
  * never begins with its initial state again.
  */
 export function oneHistory(history: History): Finding {
   const found = finding('ONE-HISTORY');
   for (const group of history.groups.values()) {
-    const foundings = generationsOf(group);
-    for (const generations of foundings) checkBeginnings(found, group, generations);
-    checkForks(found, foundings.flat());
+    const lineages = generationsOf(group);
+    for (const generations of lineages) checkBeginnings(found, group, generations);
+    checkForks(found, lineages.flat());
   }
   return found;
 }
 
-function checkBeginnings(found: Finding, group: Group, generations: readonly Generation[]): void {
+function checkBeginnings(found: Finding, group: TracedGroup, generations: readonly Generation[]): void {
   let confirmed: Of<'durable'> | null = null;
   for (const { resumed, views, durable: last } of generations) {
     if (resumed !== null) checkPoint(found, group, views[0]!, resumed);
@@ -109,7 +109,7 @@ function checkBeginnings(found: Finding, group: Group, generations: readonly Gen
   }
 }
 
-function checkPoint(found: Finding, group: Group, first: View, resumed: Of<'resumed'>): void {
+function checkPoint(found: Finding, group: TracedGroup, first: TracedView, resumed: Of<'resumed'>): void {
   found.held += 1;
   const carrier = first.stays.find(({ previous }) => previous !== null && !previous.covered);
   if (carrier) violate(found, `${resumed.g} resumes, and ${carrier.record.p} has its state`, resumed, carrier.record);
@@ -122,14 +122,14 @@ function checkPoint(found: Finding, group: Group, first: View, resumed: Of<'resu
 }
 
 function checkForks(found: Finding, generations: readonly Generation[]): void {
-  const heirs = new Map<Generation, Generation>();
+  const successors = new Map<Generation, Generation>();
   for (const generation of generations) {
     const { durable: confirmed, resumed } = generation;
     if (confirmed === null) continue;
     const anchor = anchorOf(generation);
     if (anchor === generation) continue;
-    const rival = heirs.get(anchor);
-    heirs.set(anchor, generation);
+    const rival = successors.get(anchor);
+    successors.set(anchor, generation);
     if (rival === undefined) continue;
     const sentence = `${confirmed.g} has two histories: it has resumed twice from the same one, and confirmed both`;
     violate(found, sentence, rival.resumed, rival.durable, resumed, confirmed);

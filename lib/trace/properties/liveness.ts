@@ -3,7 +3,7 @@
  * Chockler, Keidar, Vitenberg, ACM CSUR 33(4), 2001, as predicates over a finished run.
  */
 import { finding, violate, type Finding } from '../finding.js';
-import { domainGroup, tracksIn, type Group, type History, type Process, type Stay } from '../history.js';
+import { domainGroup, tracksIn, type TracedGroup, type History, type Process, type Stay } from '../history.js';
 
 /**
  * LIVE-VIEW: all correct processes are in one view of the domain, which has no other members, and in one view of each
@@ -26,17 +26,17 @@ function correctOnes(history: History): Process[] {
   return [...history.processes.values()].filter((process) => process.correct);
 }
 
-function membersAtEnd(history: History, group: Group): Process[] {
-  return correctOnes(history).filter((process) => (process.tracks.get(group.name)?.life ?? null) !== null);
+function membersAtEnd(history: History, group: TracedGroup): Process[] {
+  return correctOnes(history).filter((process) => (process.tracks.get(group.name)?.incarnation ?? null) !== null);
 }
 
-function checkGroup(found: Finding, group: Group, living: readonly Process[], liveBy: number | undefined): void {
+function checkGroup(found: Finding, group: TracedGroup, living: readonly Process[], liveBy: number | undefined): void {
   if (group.lineages.size === 0) return;
   found.held += 1;
   const names = new Set(living.map((process) => process.id));
   const lasts: Stay[] = [];
   for (const process of living) {
-    const last = process.tracks.get(group.name)?.life?.stays.at(-1);
+    const last = process.tracks.get(group.name)?.incarnation?.stays.at(-1);
     if (last === undefined) violate(found, `${process.id} is alive and in no view of ${group.name}`);
     else lasts.push(last);
   }
@@ -61,9 +61,9 @@ function checkGroup(found: Finding, group: Group, living: readonly Process[], li
 /** LIVE-DEL: a correct member delivers each of its own accepted multicasts. */
 export function liveDelivery(history: History): Finding {
   const found = finding('LIVE-DEL');
-  for (const { process, group, life, sends, sendsOfOldLives } of tracksIn(history)) {
-    if (!process.correct || life === null) continue;
-    for (const { id, stay, ahead, failed, own, send, transmission } of sends.slice(sendsOfOldLives)) {
+  for (const { process, group, incarnation, sends, sendsOfOldIncarnations } of tracksIn(history)) {
+    if (!process.correct || incarnation === null) continue;
+    for (const { id, stay, ahead, failed, own, send, transmission } of sends.slice(sendsOfOldIncarnations)) {
       // the multicasts of a joiner that waits for its state may be a part of that state
       const inState = stay === null ? ahead && group.replicated : stay.covered || stay.patched;
       if (failed || inState) continue;

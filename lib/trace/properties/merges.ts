@@ -1,17 +1,23 @@
 /** Checks merges after a partition: the members of a group merge the same states, none twice, and lose none. */
-import { type Content, type Divisible, type Point, type Replica, ordersOf } from '../cuts/replicas.js';
-import { contentOf, nameOf, pointOf } from '../cuts/replicas.js';
+import {
+  type Content,
+  type MergingGroup,
+  type ReplicaPoint,
+  type TracedReplica,
+  ordersOf,
+} from '../partitions/replicas.js';
+import { contentOf, nameOf, pointOf } from '../partitions/replicas.js';
 import { finding, violate, type Finding } from '../finding.js';
 import type { Traced } from '../format.js';
 import type { History, Of } from '../history.js';
 
 /** The replicas of the correct processes at a quiet end. */
-function finalOnes({ processes }: History, { current }: Divisible): Replica[] {
+function finalOnes({ processes }: History, { current }: MergingGroup): TracedReplica[] {
   return [...current.values()].filter(({ process }) => processes.get(process)?.correct);
 }
 
 /** MERGE-AGREE: members that go on together from a view have merged the same states at the same positions in it. */
-export function mergeAgreement(history: History, groups: readonly Divisible[]): Finding {
+export function mergeAgreement(history: History, groups: readonly MergingGroup[]): Finding {
   const found = finding('MERGE-AGREE');
   for (const group of groups) {
     const final = finalOnes(history, group);
@@ -37,7 +43,7 @@ interface Passage {
   readonly merges: readonly Of<'merge'>[];
 }
 
-function passagesOf({ steps, merges, reached }: Replica, isFinal: boolean): Passage[] {
+function passagesOf({ steps, merges, reached }: TracedReplica, isFinal: boolean): Passage[] {
   const views = (isFinal ? steps : steps.slice(0, reached + 1)).filter((step) => step.e === 'view');
   const all = merges.map(({ record }) => record).filter((record) => record.e === 'merge');
   return (isFinal ? views : views.slice(0, -1)).map((view, i) => ({
@@ -58,13 +64,13 @@ function spell({ merges }: Passage): string {
  * MERGE-ONCE: each state that a member merges has something that the member's own state lacks: a view, a multicast, or the
  * order in which a sender has applied its own multicast.
  */
-export function mergeOnce(groups: readonly Divisible[]): Finding {
+export function mergeOnce(groups: readonly MergingGroup[]): Finding {
   const found = finding('MERGE-ONCE');
   for (const group of groups) for (const replica of group.replicas) checkNews(found, group, replica);
   return found;
 }
 
-function checkNews(found: Finding, group: Divisible, replica: Replica): void {
+function checkNews(found: Finding, group: MergingGroup, replica: TracedReplica): void {
   const states = replica.merges.map(({ record }) => group.carried.get(record.c));
   for (const [i, { step, record }] of replica.merges.entries()) {
     const other = contentOf(group, [states[i]]);
@@ -79,16 +85,18 @@ function checkNews(found: Finding, group: Divisible, replica: Replica): void {
 
 /**
  * MERGE-ALL: a member drops a carried state only if its own contains all multicasts of that one. At a quiet end, its state
- * contains all that it has delivered since it last left the group, in whichever side and life of its node. Neither holds
- * for a state that a member has reported as `unmerged`.
+ * contains all that it has delivered since it last left the group, in whichever component and incarnation of its node.
+ * Neither holds for a state that a member has reported as `unmerged`.
  */
-export function mergeAll(history: History, groups: readonly Divisible[], records: readonly Traced[]): Finding {
+export function mergeAll(history: History, groups: readonly MergingGroup[], records: readonly Traced[]): Finding {
   const found = finding('MERGE-ALL');
   if (groups.length === 0) return found;
-  const formerLives = new Map(records.flatMap((record) => (record.e === 'reborn' ? [[record.p, record.was]] : [])));
+  const formerIncarnations = new Map(
+    records.flatMap((record) => (record.e === 'reborn' ? [[record.p, record.was]] : [])),
+  );
   for (const group of groups) {
     const reported = group.records.flatMap((one) => (one.e === 'unmerged' ? (group.carried.get(one.c) ?? []) : []));
-    const compare = (owed: (Point | undefined)[], own: Point | undefined, record: Traced): void =>
+    const compare = (owed: (ReplicaPoint | undefined)[], own: ReplicaPoint | undefined, record: Traced): void =>
       checkContains(found, contentOf(group, owed), contentOf(group, [own, ...reported]), record);
     for (const record of group.records) {
       if (record.e !== 'contained') continue;
@@ -97,20 +105,24 @@ export function mergeAll(history: History, groups: readonly Divisible[], records
       if (carried) checkOrders(found, group, carried, contentOf(group, [own, ...reported]), record);
     }
     for (const replica of finalOnes(history, group))
-      compare(sinceLeaving(group, replica.process, formerLives).map(endOf), endOf(replica), replica.view);
+      compare(sinceLeaving(group, replica.process, formerIncarnations).map(endOf), endOf(replica), replica.view);
   }
   return found;
 }
 
-function endOf(replica: Replica): Point {
+function endOf(replica: TracedReplica): ReplicaPoint {
   return { replica, step: replica.steps.length - 1 };
 }
 
-/** The replicas of a process and its former lives, back to the last time that it left the group. */
-function sinceLeaving(group: Divisible, process: string, formerLives: ReadonlyMap<string, string>): Replica[] {
-  const lives = new Set([process]);
-  for (const life of lives) lives.add(formerLives.get(life) ?? life);
-  const own = [...lives].reverse().flatMap((life) => group.records.filter(({ p }) => p === life));
+/** The replicas of a process and its former incarnations, back to the last time that it left the group. */
+function sinceLeaving(
+  group: MergingGroup,
+  process: string,
+  formerIncarnations: ReadonlyMap<string, string>,
+): TracedReplica[] {
+  const incarnations = new Set([process]);
+  for (const incarnation of incarnations) incarnations.add(formerIncarnations.get(incarnation) ?? incarnation);
+  const own = [...incarnations].reverse().flatMap((incarnation) => group.records.filter(({ p }) => p === incarnation));
   const since = new Set(own.slice(own.findLastIndex(({ e }) => e === 'leave' || e === 'left') + 1));
   return group.replicas.filter(({ steps }) => since.has(steps[0]!));
 }
@@ -126,7 +138,13 @@ function checkContains(found: Finding, owed: Content, own: Content, record: Trac
 }
 
 /** A member has told its user the results of its own multicasts, and these depend on their order (X10). */
-function checkOrders(found: Finding, group: Divisible, { replica, step }: Point, own: Content, record: Traced): void {
+function checkOrders(
+  found: Finding,
+  group: MergingGroup,
+  { replica, step }: ReplicaPoint,
+  own: Content,
+  record: Traced,
+): void {
   const lost = ordersOf(group, replica).find((one) => one.isOwn && one.step <= step && !own.orders.has(one.name));
   const sentence = `${record.p} drops a state with its own multicast in an order that the group lacks`;
   if (lost && own.isKnown) violate(found, sentence, replica.steps[lost.step], record);

@@ -3,11 +3,18 @@
  * effect.
  *
  * The rule holds along every line of states. A joiner gets its state from a donor, so everything that the donor had
- * applied before counts as applied by the joiner. If all members that had a state are gone, the group is founded anew,
- * and a new line begins, unless it resumes from a log.
+ * applied before counts as applied by the joiner. If all members that had a state are gone, the group is bootstrapped
+ * anew, and a new line begins, unless it resumes from a log.
  */
 import { finding, violate, type Finding } from '../finding.js';
-import { domainGroup, type Group, type History, type Life, type Of, type Serving } from '../history.js';
+import {
+  domainGroup,
+  type TracedGroup,
+  type History,
+  type TracedMembership,
+  type Of,
+  type Serving,
+} from '../history.js';
 import { createOrigins, holds, isInState, originsOf, type Origins } from '../origins.js';
 
 /**
@@ -53,17 +60,17 @@ function isApplied({ record }: Serving): boolean {
 }
 
 function checkApplications(found: Finding, origins: Origins, request: string, servings: readonly Serving[]): void {
-  const applied = new Map<Life, Serving>();
+  const applied = new Map<TracedMembership, Serving>();
   for (const serving of servings) {
-    const { life } = serving.stay;
+    const { incarnation } = serving.stay;
     if (!isApplied(serving)) continue;
-    const before = applied.get(life);
-    if (before === undefined) applied.set(life, serving);
+    const before = applied.get(incarnation);
+    if (before === undefined) applied.set(incarnation, serving);
     else violate(found, `${serving.record.p} applies request ${request} twice`, before.record, serving.record);
   }
-  for (const [life, { record }] of applied) {
-    for (const origin of originsOf(origins, life)) {
-      const before = applied.get(origin.life);
+  for (const [incarnation, { record }] of applied) {
+    for (const origin of originsOf(origins, incarnation)) {
+      const before = applied.get(origin.incarnation);
       if (before === undefined || !holds(origin, before)) continue;
       violate(found, `${record.p} applies request ${request}, which its state contains`, before.record, record);
       break;
@@ -71,7 +78,13 @@ function checkApplications(found: Finding, origins: Origins, request: string, se
   }
 }
 
-function checkOutcome(found: Finding, origins: Origins, group: Group, asked: Of<'asked'>, isForeign: boolean): void {
+function checkOutcome(
+  found: Finding,
+  origins: Origins,
+  group: TracedGroup,
+  asked: Of<'asked'>,
+  isForeign: boolean,
+): void {
   const applied = (group.requests.get(asked.r) ?? []).filter(isApplied);
   found.held += 1;
   if (applied.length === 0) {
@@ -80,26 +93,27 @@ function checkOutcome(found: Finding, origins: Origins, group: Group, asked: Of<
   }
   if (!isForeign && !applied.some(({ record }) => record.u)) return;
   for (const process of origins.history.processes.values()) {
-    const life = process.tracks.get(group.name)?.life ?? null;
-    if (life?.stays.at(-1)?.until !== 'end' || has(origins, life, applied)) continue;
+    const incarnation = process.tracks.get(group.name)?.incarnation ?? null;
+    if (incarnation?.stays.at(-1)?.until !== 'end' || has(origins, incarnation, applied)) continue;
     const sentence = `request ${asked.r} ended well, and the state of ${process.id} lacks it`;
-    violate(found, sentence, applied[0]!.record, asked, life.stays.at(-1)?.record);
+    violate(found, sentence, applied[0]!.record, asked, incarnation.stays.at(-1)?.record);
   }
 }
 
 /** True if a member has applied the request, or has a state that contains it. Also true if the traces do not tell. */
-function has(origins: Origins, life: Life, applied: readonly Serving[]): boolean {
-  if (applied.some((serving) => serving.stay.life === life || isInState(origins, life, serving))) return true;
-  const oldest = originsOf(origins, life).at(-1)?.life ?? life;
+function has(origins: Origins, incarnation: TracedMembership, applied: readonly Serving[]): boolean {
+  if (applied.some((serving) => serving.stay.incarnation === incarnation || isInState(origins, incarnation, serving)))
+    return true;
+  const oldest = originsOf(origins, incarnation).at(-1)?.incarnation ?? incarnation;
   const donorsAreKnown = oldest.statesIn.length === 0;
   const start = oldest.stays.find(({ covered }) => !covered)?.view;
   if (!donorsAreKnown || start === undefined) return true;
-  // true if the group was founded after the request, by a member without a state or in another domain
+  // true if the group was bootstrapped after the request, by a member without a state or in another domain
   return applied.every(({ stay: { view } }) => view.lineage !== start.lineage || view.k < start.k);
 }
 
 /** True if there are traces of all members that a group had. */
-function isTraced(history: History, group: Group): boolean {
+function isTraced(history: History, group: TracedGroup): boolean {
   if (group.name === domainGroup) return false;
   for (const lineage of group.lineages.values()) {
     for (const { members } of lineage.views.values()) {

@@ -10,16 +10,16 @@
  * goes, so the group may deliver the question more than once. The checker finds such a question by its name.
  */
 import { finding, violate, type Finding } from '../finding.js';
-import type { Answer, Asked, History, Life, Of, Serving, View } from '../history.js';
+import type { TracedAnswer, TracedAsk, History, TracedMembership, Of, Serving, TracedView } from '../history.js';
 import { processOf } from '../history.js';
 import { createOrigins, originsOf, type Origins } from '../origins.js';
 
-interface Asks {
+interface TracedAsks {
   readonly history: History;
   readonly origins: Origins;
   readonly asks: Map<string, Of<'ask'>>;
   /** The answers, by question and member. */
-  readonly answers: Map<string, Answer[]>;
+  readonly answers: Map<string, TracedAnswer[]>;
   /** The questions that a member has said it will not answer, by question and member. */
   readonly silent: Set<string>;
   readonly ended: Map<string, Of<'asked'>>;
@@ -29,7 +29,14 @@ interface Asks {
 export function rpc(history: History): Finding {
   const found = finding('RPC');
   const origins = createOrigins(history);
-  const asks: Asks = { history, origins, asks: new Map(), answers: new Map(), silent: new Set(), ended: new Map() };
+  const asks: TracedAsks = {
+    history,
+    origins,
+    asks: new Map(),
+    answers: new Map(),
+    silent: new Set(),
+    ended: new Map(),
+  };
   for (const record of history.asks) {
     const key = keyOf(record);
     if (asks.asks.has(key)) violate(found, `ask ${record.r} begins twice`, asks.asks.get(key), record);
@@ -39,8 +46,8 @@ export function rpc(history: History): Finding {
   for (const answer of history.answers) checkAnswer(found, asks, answer);
   for (const end of history.asked) checkEnd(found, asks, end);
   for (const [key, record] of asks.asks) {
-    const lives = history.quiesced && history.alive.has(record.p);
-    if (lives && !asks.ended.has(key)) violate(found, `ask ${record.r} never ends`, record);
+    const incarnations = history.quiesced && history.alive.has(record.p);
+    if (incarnations && !asks.ended.has(key)) violate(found, `ask ${record.r} never ends`, record);
   }
   return found;
 }
@@ -57,7 +64,7 @@ function servingsOf(history: History, { g, r }: { readonly g: string; readonly r
   return history.groups.get(g)?.requests.get(r) ?? [];
 }
 
-function checkAnswer(found: Finding, { history, asks, answers, silent }: Asks, answer: Answer): void {
+function checkAnswer(found: Finding, { history, asks, answers, silent }: TracedAsks, answer: TracedAnswer): void {
   const { record, isDelivered } = answer;
   const key = answerOf(record, record.p);
   if (record.silent) {
@@ -66,7 +73,7 @@ function checkAnswer(found: Finding, { history, asks, answers, silent }: Asks, a
   }
   const before = answers.get(key) ?? [];
   answers.set(key, [...before, answer]);
-  if (before.length > 0 && before.length >= livesOf(history, record)) {
+  if (before.length > 0 && before.length >= incarnationsOf(history, record)) {
     violate(found, `${record.p} answers ${record.r} twice`, before[0]!.record, record);
   }
   const asker = record.r.slice(0, Math.max(0, record.r.lastIndexOf(':')));
@@ -77,15 +84,15 @@ function checkAnswer(found: Finding, { history, asks, answers, silent }: Asks, a
 }
 
 /**
- * The number of lives in which a member has applied a request. A group that all members left has forgotten what it
- * served.
+ * The number of incarnations in which a member has applied a request. A group that all members left has forgotten what
+ * it served.
  */
-function livesOf(history: History, record: Of<'answered'>): number {
+function incarnationsOf(history: History, record: Of<'answered'>): number {
   const own = servingsOf(history, record).filter(({ record: { p, repeated } }) => p === record.p && repeated !== true);
-  return new Set(own.map(({ stay }) => stay.life)).size;
+  return new Set(own.map(({ stay }) => stay.incarnation)).size;
 }
 
-function checkEnd(found: Finding, all: Asks, asked: Asked): void {
+function checkEnd(found: Finding, all: TracedAsks, asked: TracedAsk): void {
   const { record } = asked;
   const ask = all.asks.get(keyOf(record));
   const before = all.ended.get(keyOf(record));
@@ -98,13 +105,19 @@ function checkEnd(found: Finding, all: Asks, asked: Asked): void {
 }
 
 /** The views in which the question was delivered. */
-function viewsOfDelivery(history: History, ask: Of<'ask'>): readonly View[] {
+function viewsOfDelivery(history: History, ask: Of<'ask'>): readonly TracedView[] {
   if (ask.id === null) return [...new Set(servingsOf(history, ask).map(({ stay }) => stay.view))];
   const view = history.groups.get(ask.g)?.multicasts.get(ask.id)?.stay?.view;
   return view === undefined ? [] : [view];
 }
 
-function checkReplies(found: Finding, all: Asks, ask: Of<'ask'>, asked: Of<'asked'>, views: readonly View[]): void {
+function checkReplies(
+  found: Finding,
+  all: TracedAsks,
+  ask: Of<'ask'>,
+  asked: Of<'asked'>,
+  views: readonly TracedView[],
+): void {
   const names = new Set<string>();
   for (const member of asked.got) {
     if (names.has(member)) violate(found, `ask ${asked.r} counts ${member} twice`, ask, asked);
@@ -121,19 +134,27 @@ function checkReplies(found: Finding, all: Asks, ask: Of<'ask'>, asked: Of<'aske
 }
 
 /** True if a member has answered, or if it has its state, with the replies, from a member that has. */
-function hasAnswered({ history, origins, answers }: Asks, ask: Of<'ask'>, member: string): boolean {
+function hasAnswered({ history, origins, answers }: TracedAsks, ask: Of<'ask'>, member: string): boolean {
   const process = history.processes.get(member);
   if (process === undefined || answers.has(answerOf(ask, member))) return true;
   if (ask.id !== null) return false;
-  const donors = (process.tracks.get(ask.g)?.lives ?? []).flatMap((life) => originsOf(origins, life));
-  return donors.some(({ life }) => answers.has(answerOf(ask, life.track.process.id)));
+  const donors = (process.tracks.get(ask.g)?.incarnations ?? []).flatMap((incarnation) =>
+    originsOf(origins, incarnation),
+  );
+  return donors.some(({ incarnation }) => answers.has(answerOf(ask, incarnation.track.process.id)));
 }
 
 /**
  * Checks that each member of a view of delivery has replied or is named as missing. If there are too few replies, each
  * missing member needs a reason.
  */
-function checkMissing(found: Finding, all: Asks, ask: Of<'ask'>, asked: Asked, views: readonly View[]): void {
+function checkMissing(
+  found: Finding,
+  all: TracedAsks,
+  ask: Of<'ask'>,
+  asked: TracedAsk,
+  views: readonly TracedView[],
+): void {
   const { got, missing } = asked.record;
   const named = new Set([...got, ...missing]);
   const expected = views.filter(
@@ -150,7 +171,7 @@ function checkMissing(found: Finding, all: Asks, ask: Of<'ask'>, asked: Asked, v
 }
 
 /** A member that is missing without a reason; null if there is none, or if there are enough replies. */
-function missingWithout(all: Asks, ask: Of<'ask'>, asked: Asked, view: View): string | null {
+function missingWithout(all: TracedAsks, ask: Of<'ask'>, asked: TracedAsk, view: TracedView): string | null {
   const { got, missing } = asked.record;
   if (got.length >= wantedOf(ask.want, view.members.length)) return null;
   return missing.find((member) => !isGone(view, asked, member) && !isSilent(all, ask, member)) ?? null;
@@ -166,19 +187,21 @@ function wantedOf(want: string | number, members: number): number {
  * True if a member has said that it will not reply, or has delivered the question only as a repetition. In the second
  * case the member has joined since, and may not know the reply.
  */
-function isSilent({ history, silent }: Asks, ask: Of<'ask'>, member: string): boolean {
+function isSilent({ history, silent }: TracedAsks, ask: Of<'ask'>, member: string): boolean {
   if (silent.has(answerOf(ask, member))) return true;
   if (ask.id !== null) return false;
   const own = servingsOf(history, ask).filter(({ record }) => record.p === member);
-  const lives = new Set(own.map(({ stay }) => stay.life));
-  return [...lives].some((life) => own.every(({ stay, record }) => stay.life !== life || record.repeated === true));
+  const incarnations = new Set(own.map(({ stay }) => stay.incarnation));
+  return [...incarnations].some((incarnation) =>
+    own.every(({ stay, record }) => stay.incarnation !== incarnation || record.repeated === true),
+  );
 }
 
 /**
  * True if the asker may know that a member of the view has gone. An asker that is a member knows it from the view that
- * it has installed; any other node knows it from its state of the domain.
+ * it has installed; any other node knows it from its configuration of the domain.
  */
-function isGone(view: View, { record, view: later, domain }: Asked, member: string): boolean {
+function isGone(view: TracedView, { record, view: later, domain }: TracedAsk, member: string): boolean {
   // an asker that has left the group is gone before any other member sees that
   if (member === record.p && later === null) return true;
   const { last, gone } = membershipOf(view, member);
@@ -188,33 +211,33 @@ function isGone(view: View, { record, view: later, domain }: Asked, member: stri
 }
 
 /** The last installed view, from this one on, that still has the member, and the first one that does not. */
-function membershipOf(view: View, member: string): { readonly last: number; readonly gone: number | null } {
+function membershipOf(view: TracedView, member: string): { readonly last: number; readonly gone: number | null } {
   let last = view.k;
-  let life = lifeIn(view, member);
+  let incarnation = incarnationIn(view, member);
   for (const other of view.lineage.epochs.flat()) {
     if (other.k <= view.k) continue;
-    const now = lifeIn(other, member);
+    const now = incarnationIn(other, member);
     // if nobody goes on to a view, the view does not tell who has left: then the member's own trace must
-    const isBack = life !== undefined && now !== undefined && life !== now;
+    const isBack = incarnation !== undefined && now !== undefined && incarnation !== now;
     if (!other.ranks.has(member) || hasLeft(view, other, member) || isBack) return { last, gone: other.k };
     last = other.k;
-    life = now ?? life;
+    incarnation = now ?? incarnation;
   }
   return { last, gone: null };
 }
 
 /** True if a member left between two views. A process that left and joined again in between is in both. */
-function hasLeft(view: View, later: View, member: string): boolean {
+function hasLeft(view: TracedView, later: TracedView, member: string): boolean {
   return later.stays.some(({ record: { prev, left } }) => {
     const before = prev === null ? undefined : view.lineage.views.get(prev);
     return before !== undefined && before.k >= view.k && left.some(([id]) => id === member);
   });
 }
 
-function lifeIn(view: View, member: string): Life | undefined {
-  return view.stays.find((stay) => processOf(stay).id === member)?.life;
+function incarnationIn(view: TracedView, member: string): TracedMembership | undefined {
+  return view.stays.find((stay) => processOf(stay).id === member)?.incarnation;
 }
 
-function staysToEnd(view: View, member: string): boolean {
-  return lifeIn(view, member)?.stays.at(-1)?.until === 'end';
+function staysToEnd(view: TracedView, member: string): boolean {
+  return incarnationIn(view, member)?.stays.at(-1)?.until === 'end';
 }

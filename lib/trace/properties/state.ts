@@ -4,7 +4,7 @@
  */
 import { listsBy } from '../../lists.js';
 import { finding, violate, type Finding } from '../finding.js';
-import type { History, Life, Of, Stay, View } from '../history.js';
+import type { History, TracedMembership, Of, Stay, TracedView } from '../history.js';
 import { domainGroup, processOf, tracksIn, viewsIn } from '../history.js';
 
 /**
@@ -19,13 +19,14 @@ export function state(history: History): Finding {
     if (!view.lineage.group.mixed) checkPositions(found, view);
   }
   checkTransfers(found, history);
-  for (const { group, lives } of tracksIn(history)) {
-    if (group.replicated && group.name !== domainGroup) for (const life of lives) checkLife(found, life);
+  for (const { group, incarnations } of tracksIn(history)) {
+    if (group.replicated && group.name !== domainGroup)
+      for (const incarnation of incarnations) checkIncarnation(found, incarnation);
   }
   return found;
 }
 
-function checkInstall(found: Finding, view: View): void {
+function checkInstall(found: Finding, view: TracedView): void {
   const digests = view.stays.filter((stay) => stay.record.h !== undefined).map((stay) => stay.record);
   const first = digests[0];
   for (const record of digests.slice(1)) {
@@ -35,7 +36,7 @@ function checkInstall(found: Finding, view: View): void {
   }
 }
 
-function checkPositions(found: Finding, view: View): void {
+function checkPositions(found: Finding, view: TracedView): void {
   const byPosition = new Map<number, Of<'hash'>>();
   for (const stay of view.stays) {
     if (stay.until === null) continue;
@@ -60,8 +61,8 @@ function transferOf(record: Of<'state-in'> | Of<'state-out'>): string {
 
 function checkTransfers(found: Finding, history: History): void {
   const given = listsBy(history.statesOut, transferOf);
-  for (const { lives, statesAhead } of tracksIn(history)) {
-    for (const { record } of [...lives.flatMap((life) => life.statesIn), ...statesAhead]) {
+  for (const { incarnations, statesAhead } of tracksIn(history)) {
+    for (const { record } of [...incarnations.flatMap((incarnation) => incarnation.statesIn), ...statesAhead]) {
       if (!history.processes.has(record.from)) continue;
       found.held += 1;
       const candidates = given.get(transferOf(record)) ?? [];
@@ -71,28 +72,28 @@ function checkTransfers(found: Finding, history: History): void {
   }
 }
 
-function checkLife(found: Finding, life: Life): void {
-  const { process } = life.track;
-  for (const stay of life.stays) {
+function checkIncarnation(found: Finding, incarnation: TracedMembership): void {
+  const { process } = incarnation.track;
+  for (const stay of incarnation.stays) {
     for (const delivery of stay.covered ? stay.deliveries : []) {
       const sentence = `${process.id} delivers ${delivery.id} of view ${stay.view.id}, which its state stands for`;
-      violate(found, sentence, ...life.statesIn.map(({ record }) => record), delivery);
+      violate(found, sentence, ...incarnation.statesIn.map(({ record }) => record), delivery);
     }
   }
-  for (const { record } of life.statesIn) {
-    if (!life.stays.some((stay) => stay.view.id === record.v)) {
+  for (const { record } of incarnation.statesIn) {
+    if (!incarnation.stays.some((stay) => stay.view.id === record.v)) {
       violate(found, `${process.id} gets a state of view ${record.v}, in which it never was`, record);
     }
   }
-  const first = life.stays[0];
-  if (first === undefined || life.statesIn.length > 0 || !joinsOthers(first)) return;
+  const first = incarnation.stays[0];
+  if (first === undefined || incarnation.statesIn.length > 0 || !joinsOthers(first)) return;
   // the actor of a killed process may have had no time to trace its state
-  if (!life.track.group.transfers || life.stays.at(-1)?.until !== 'end') return;
-  const active = life.stays.find((stay) => stay.delivered.length > 0);
-  if (active !== undefined && !foundsAnew(life, active)) {
+  if (!incarnation.track.group.transfers || incarnation.stays.at(-1)?.until !== 'end') return;
+  const active = incarnation.stays.find((stay) => stay.delivered.length > 0);
+  if (active !== undefined && !bootstrapsAgain(incarnation, active)) {
     violate(found, `${process.id} delivers without having got a state`, first.record, active.deliveries[0]);
   }
-  if (life.stays.at(-1)?.covered === true) {
+  if (incarnation.stays.at(-1)?.covered === true) {
     violate(found, `${process.id} still waits for its state when all is quiet`, first.record);
   }
 }
@@ -103,6 +104,6 @@ function joinsOthers(first: Stay): boolean {
 }
 
 /** True if a member was the first of its view before it delivered. Then all members with the state were gone. */
-function foundsAnew(life: Life, active: Stay): boolean {
-  return life.stays.some((stay) => stay.at <= active.at && stay.view.members[0] === processOf(stay).id);
+function bootstrapsAgain(incarnation: TracedMembership, active: Stay): boolean {
+  return incarnation.stays.some((stay) => stay.at <= active.at && stay.view.members[0] === processOf(stay).id);
 }

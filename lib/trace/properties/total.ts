@@ -7,7 +7,7 @@
  * violation.
  */
 import { finding, violate, type Finding } from '../finding.js';
-import type { History, Lineage, Multicast, Of, Stay, View } from '../history.js';
+import type { History, GroupLineage, Multicast, Of, Stay, TracedView } from '../history.js';
 import { isTotal, processOf } from '../history.js';
 
 /**
@@ -62,7 +62,7 @@ export function total(history: History): Finding {
 }
 
 /** The position that the group has reached when it installs a view. */
-function baseOf(found: Finding, lineage: Lineage, view: View, ends: Int32Array): number {
+function baseOf(found: Finding, lineage: GroupLineage, view: TracedView, ends: Int32Array): number {
   if (view.resumed !== null) return view.resumed.pos;
   let first: Stay | null = null;
   for (const stay of view.stays) {
@@ -76,8 +76,8 @@ function baseOf(found: Finding, lineage: Lineage, view: View, ends: Int32Array):
     }
   }
   if (first !== null) return ends[first.previous!.index]!;
-  const founders = view.stays.every((stay) => stay.previous === null && stay.record.prev === null);
-  const isFirst = lineage.epochs[0]?.[0] === view && founders && view.stays.length === view.members.length;
+  const bootstrappers = view.stays.every((stay) => stay.previous === null && stay.record.prev === null);
+  const isFirst = lineage.epochs[0]?.[0] === view && bootstrappers && view.stays.length === view.members.length;
   return isFirst ? 0 : unknown;
 }
 

@@ -4,10 +4,10 @@
  * correct.
  */
 import { finding, violate, type Finding } from '../finding.js';
-import { processOf, viewsIn, type History, type Multicast, type Of, type Stay, type View } from '../history.js';
+import { processOf, viewsIn, type History, type Multicast, type Of, type Stay, type TracedView } from '../history.js';
 
 /** Marks on all multicasts of a history. A higher turn clears them. */
-interface Marks {
+interface UniformMarks {
   readonly wanted: Int32Array;
   readonly seen: Int32Array;
   turn: number;
@@ -17,12 +17,12 @@ interface Marks {
 export function uniform(history: History): Finding {
   const found = finding('UNIFORM');
   const size = history.multicasts.length;
-  const marks: Marks = { wanted: new Int32Array(size), seen: new Int32Array(size), turn: 0 };
+  const marks: UniformMarks = { wanted: new Int32Array(size), seen: new Int32Array(size), turn: 0 };
   for (const view of viewsIn(history)) checkView(found, history, view, marks);
   return found;
 }
 
-function checkView(found: Finding, history: History, view: View, marks: Marks): void {
+function checkView(found: Finding, history: History, view: TracedView, marks: UniformMarks): void {
   const base = ++marks.turn;
   const wanted = deliveredUniform(view, marks.wanted, base);
   if (wanted.length === 0) return;
@@ -46,14 +46,14 @@ function checkView(found: Finding, history: History, view: View, marks: Marks): 
 }
 
 /** A uniform multicast and one delivery of it. */
-interface Wanted {
+interface UniformDelivery {
   readonly multicast: Multicast;
   readonly delivery: Of<'deliver'>;
 }
 
 /** The uniform multicasts that any member delivered in the view. */
-function deliveredUniform(view: View, marks: Int32Array, turn: number): Wanted[] {
-  const wanted: Wanted[] = [];
+function deliveredUniform(view: TracedView, marks: Int32Array, turn: number): UniformDelivery[] {
+  const wanted: UniformDelivery[] = [];
   for (const stay of view.stays) {
     for (let i = 0; i < stay.delivered.length; i++) {
       const multicast = stay.delivered[i]!;
@@ -71,10 +71,10 @@ function mustHaveAll(stay: Stay): boolean {
 }
 
 /** The stay from which a member skipped a view that it should have installed; null if it skipped none. */
-function stayAcross(history: History, view: View, member: string): Stay | null {
+function stayAcross(history: History, view: TracedView, member: string): Stay | null {
   const track = history.processes.get(member)?.tracks.get(view.lineage.group.name);
   if (track === undefined || view.stays.some((stay) => processOf(stay) === track.process)) return null;
-  for (const { stays } of track.lives) {
+  for (const { stays } of track.incarnations) {
     for (const stay of stays) {
       if (stay.view.lineage !== view.lineage || stay.view.k >= view.k || stay.covered) continue;
       if (stay.until === 'end') return stay;

@@ -2,11 +2,11 @@
  * Checks who is in a view, that the members agree on their views, and that at most one chain of views is primary.
  *
  * The first three properties are Self Inclusion, Local Monotonicity and the agreement on membership of Chockler,
- * Keidar, Vitenberg, ACM CSUR 33(4), 2001. The primary ones are their Primary Component Membership, for the states of
- * the domain.
+ * Keidar, Vitenberg, ACM CSUR 33(4), 2001. The primary ones are their Primary Component Membership, for the
+ * configurations of the domain.
  */
 import { finding, violate, type Finding } from '../finding.js';
-import type { History, Lineage, View } from '../history.js';
+import type { History, GroupLineage, TracedView } from '../history.js';
 import { domainGroup, nodeName, processOf, tracksIn, viewsIn } from '../history.js';
 
 /**
@@ -28,14 +28,14 @@ export function selfInclusion(history: History): Finding {
   return found;
 }
 
-/** VIEW-MONO: view ids rise at each process, within one founding of the domain. */
+/** VIEW-MONO: view ids rise at each process, within one lineage of the domain. */
 export function viewMonotonicity(history: History): Finding {
   const found = finding('VIEW-MONO');
   for (const { record, other } of history.repeatedViews) {
     violate(found, `${record.p} installs a view that it has`, other, record);
   }
-  for (const { process, lives } of tracksIn(history)) {
-    const stays = lives.flatMap((life) => life.stays);
+  for (const { process, incarnations } of tracksIn(history)) {
+    const stays = incarnations.flatMap((incarnation) => incarnation.stays);
     for (const [i, { view, record }] of stays.entries()) {
       const before = stays[i - 1];
       if (before?.view.lineage !== view.lineage) continue;
@@ -75,11 +75,11 @@ function sameMembers(one: readonly string[], other: readonly string[]): boolean 
   return one === other || (one.length === other.length && one.every((member, rank) => member === other[rank]));
 }
 
-/** PRIMARY-UNIQ: over all processes ever, each number has at most one primary state of the domain. */
+/** PRIMARY-UNIQ: over all processes ever, each number has at most one primary configuration of the domain. */
 export function primaryUniqueness(history: History): Finding {
   const found = finding('PRIMARY-UNIQ');
   for (const lineage of domains(history)) {
-    const byNumber = new Map<number, View['stays'][number]['record']>();
+    const byNumber = new Map<number, TracedView['stays'][number]['record']>();
     for (const { record } of staysOf(lineage)) {
       if (!record.primary) continue;
       found.held += 1;
@@ -94,9 +94,10 @@ export function primaryUniqueness(history: History): Finding {
 }
 
 /**
- * PRIMARY-CHAIN: each primary state of the domain keeps a quorum of the state before it, not counting graceful leavers
- * and the confirmed dead. It also keeps the minimum weight, if the state before had it. After a restart, folders
- * stand in for their dead nodes. With a stated number of voters, each state has a majority of that number instead.
+ * PRIMARY-CHAIN: each primary configuration of the domain keeps a quorum of the state before it, not counting graceful
+ * leavers and the confirmed dead. It also keeps the minimum weight, if the state before had it. After a restart,
+ * folders stand in for their dead nodes. With a stated number of voters, each state has a majority of that number
+ * instead.
  */
 export function primaryChain(history: History): Finding {
   const found = finding('PRIMARY-CHAIN');
@@ -108,7 +109,7 @@ export function primaryChain(history: History): Finding {
       if (before === undefined) continue;
       found.held += 1;
       const isStated = before.stays[0]?.record.voters !== undefined;
-      if (isStated ? !hasMajority(view) : !keepsQuorum(before, view) && !isRollCall(before, view)) {
+      if (isStated ? !hasMajority(view) : !keepsQuorum(before, view) && !isRecoveryRound(before, view)) {
         const sentence = `state ${view.k} of the domain keeps no quorum of state ${before.k}`;
         violate(found, sentence, before.stays[0]?.record, view.stays[0]?.record);
       }
@@ -122,13 +123,13 @@ export function primaryChain(history: History): Finding {
 }
 
 /** True if a state has a majority of its stated number of voters, or states none. */
-function hasMajority({ stays }: View): boolean {
+function hasMajority({ stays }: TracedView): boolean {
   const { voters = 0, seated = 1 } = stays[0]?.record ?? {};
   return 2 * seated > voters;
 }
 
 /** True if a state weighs more than the minimum, or if the domain has no weights. */
-function isHeavy({ stays }: View): boolean {
+function isHeavy({ stays }: TracedView): boolean {
   const { w, wmin } = stays[0]?.record ?? {};
   return w === undefined || wmin === undefined || w > wmin;
 }
@@ -137,7 +138,7 @@ function isHeavy({ stays }: View): boolean {
  * True if a state keeps more than half of the nodes before it, or half of them with the oldest (dynamic linear voting).
  * Nodes that left gracefully or are certainly dead do not count.
  */
-function keepsQuorum(before: View, view: View): boolean {
+function keepsQuorum(before: TracedView, view: TracedView): boolean {
   // a node that comes from an older state sums up everything that happened since
   const fromBefore = view.stays.filter(({ record }) => record.prev === before.id);
   const leavers = new Set<string>();
@@ -153,7 +154,7 @@ function keepsQuorum(before: View, view: View): boolean {
 }
 
 /** True if the nodes that stay are a quorum of the whole state together with the dead that have left folders. */
-function isRollCall(before: View, view: View): boolean {
+function isRecoveryRound(before: TracedView, view: TracedView): boolean {
   const folders = before.stays[0]?.record.folders ?? [];
   const voters = (view.stays[0]?.record.dead ?? []).filter((member) => folders.includes(member));
   return voters.length > 0 && isQuorum(before.members, (member) => view.ranks.has(member) || voters.includes(member));
@@ -165,14 +166,14 @@ function isQuorum(counted: readonly string[], isAmong: (member: string) => boole
   return 2 * stay.length > counted.length;
 }
 
-/** PRIMARY-ONLY: no delivery in a view that is not primary, and none at a side unless the group is divisible. */
+/** PRIMARY-ONLY: no delivery in a view that is not primary, and none in a component unless the group is partitionable. */
 export function primaryOnly(history: History): Finding {
   const found = finding('PRIMARY-ONLY');
   for (const stay of history.stays) {
     found.held += stay.deliveries.length;
-    const { primary, divisible } = stay.record;
+    const { primary, divisible: partitionable } = stay.record;
     for (const delivery of stay.deliveries) {
-      if (primary && (delivery.side === undefined || divisible)) continue;
+      if (primary && (delivery.side === undefined || partitionable)) continue;
       const sentence = `${processOf(stay).id} delivers ${delivery.id} in view ${delivery.v}, which is not primary`;
       violate(found, sentence, stay.record, delivery);
     }
@@ -180,10 +181,10 @@ export function primaryOnly(history: History): Finding {
   return found;
 }
 
-function domains(history: History): Lineage[] {
+function domains(history: History): GroupLineage[] {
   return history.lineages.filter((lineage) => lineage.group.name === domainGroup);
 }
 
-function staysOf(lineage: Lineage): View['stays'] {
+function staysOf(lineage: GroupLineage): TracedView['stays'] {
   return [...lineage.views.values()].flatMap((view) => view.stays);
 }

@@ -8,7 +8,14 @@ import { start } from 'nact';
 import { domain, groups, leaveDomain, tcp } from 'nact-groups';
 import { lock, sharedMap } from 'nact-groups/toolkit';
 import winston from 'winston';
-import { between, chance, createRandom, fork, pick, type Random } from '../../../transport/simulation/random.js';
+import {
+  between,
+  chance,
+  createRandom,
+  fork,
+  pick,
+  type SimulationRandom,
+} from '../../../transport/simulation/random.js';
 import { monotonic } from '../../harness/waiting.js';
 import { changeOf } from '../../history/facts.js';
 import { group, type Settings, type Told } from './told.js';
@@ -19,7 +26,7 @@ const briefly = { timeout: 2000 };
 
 const { process: me, seed, began, listen, seeds, options } = JSON.parse(process.argv[2] ?? '') as Settings;
 const now = (): number => monotonic() - began;
-/** The id of the node when it was told to halt in its next life. */
+/** The id of the node when it was told to halt in its next incarnation. */
 let haltsAfter: string | undefined;
 const logger = winston.createLogger({
   format: winston.format.printf(logLine),
@@ -40,8 +47,8 @@ function tell<Kind extends keyof Told>(event: Kind, fields: Omit<Told[Kind], 'pr
 }
 
 /**
- * A line of the log, on the clock of the facts. A node logs when it begins a new life, before it sends anything. That
- * moment is too short for a cut from outside, so the process can wait there.
+ * A line of the log, on the clock of the facts. A node logs when it begins a new incarnation, before it sends anything.
+ * That moment is too short for a partition from outside, so the process can wait there.
  */
 function logLine({ level, message, ...fields }: winston.Logform.TransformableInfo): string {
   if (haltsAfter !== undefined && domain(system).self !== haltsAfter) {
@@ -53,7 +60,7 @@ function logLine({ level, message, ...fields }: winston.Logform.TransformableInf
 }
 
 /** Makes one call after the other. A call that fails has promised nothing. */
-async function repeat(call: (asked: number, random: Random) => Promise<void>): Promise<never> {
+async function repeat(call: (asked: number, random: SimulationRandom) => Promise<void>): Promise<never> {
   const random = fork(chances);
   for (;;) {
     await call(now(), random).catch((error: unknown) => logger.info(`a call fails: ${String(error)}`));
@@ -68,7 +75,7 @@ function show(): void {
   if (change) tell('shows', { group, ...change });
 }
 
-async function useMap(asked: number, random: Random): Promise<void> {
+async function useMap(asked: number, random: SimulationRandom): Promise<void> {
   const write = chance(random, 0.8) ? `${me}.${++writes}` : undefined;
   await (write ? map.set(write, 1, briefly) : map.fetch('none', briefly));
   show();
@@ -80,8 +87,8 @@ async function count(asked: number): Promise<void> {
   tell('counted', { count: await counts.increment('calls', 1, briefly), asked });
 }
 
-/** Some holds last longer than it takes to notice a cut. */
-async function useLock(asked: number, random: Random): Promise<void> {
+/** Some holds last longer than it takes to notice a partition. */
+async function useLock(asked: number, random: SimulationRandom): Promise<void> {
   const { fence, lost, release } = await door.acquire(briefly);
   if (!lost.aborted) {
     tell('granted', { lock: 'door', fence, asked });

@@ -15,7 +15,7 @@ export function miscountIn(
 ): { at: number; detail: string } | undefined {
   const counts = given.toSorted((one, other) => one.at - other.at);
   const binds = ({ process }: Count, at: number): boolean =>
-    conditions.setup.hasDisks || conditions.lifeOf(process).leaves > at;
+    conditions.setup.hasDisks || conditions.incarnationOf(process).leaves > at;
   for (const [i, { process, count, asked, at }] of counts.entries()) {
     const rival = counts
       .slice(0, i)

@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { draw, fork, type Random } from '../../../transport/simulation/random.js';
+import { draw, fork, type SimulationRandom } from '../../../transport/simulation/random.js';
 import { type EventProcess, startEventProcess } from '../../harness/event-process.js';
 import type { Stage } from '../../harness/stage.js';
 import { freshDomain, monotonic } from '../../harness/waiting.js';
@@ -36,7 +36,7 @@ export interface Layout extends Setup {
 }
 
 /** One process. `end`: why it will end, and for a kill, when. */
-interface Life {
+interface Incarnation {
   readonly process: EventProcess;
   end?: { readonly how: Fields['ended']['how']; readonly at?: number };
 }
@@ -47,20 +47,20 @@ export class Deployment {
   /** When the run began. The times of all facts count from there. */
   readonly began = monotonic();
   readonly #deeds: Fact[] = [];
-  readonly #lives: Life[] = [];
+  readonly #incarnations: Incarnation[] = [];
   /** By machine. */
-  readonly #running = new Map<string, Life>();
+  readonly #running = new Map<string, Incarnation>();
   readonly #waking = new Map<string, NodeJS.Timeout>();
   readonly #network: Network;
   readonly #domain = freshDomain();
   readonly #keyFile: string;
   /** For the processes, so that a restart more or less changes no later fault. */
-  readonly #seeds: Random;
+  readonly #seeds: SimulationRandom;
 
   constructor(
     private readonly stage: Stage,
     readonly layout: Layout,
-    readonly random: Random,
+    readonly random: SimulationRandom,
   ) {
     this.#network = openNetwork(stage, layout.machines);
     this.#seeds = fork(random);
@@ -123,20 +123,20 @@ export class Deployment {
   }
 
   async #start(machine: string): Promise<void> {
-    const name = `${machine}${this.#lives.filter((life) => life.process.name.startsWith(machine)).length + 1}`;
+    const name = `${machine}${this.#incarnations.filter((incarnation) => incarnation.process.name.startsWith(machine)).length + 1}`;
     const named = ['unshare', '--uts', 'sh', '-c', 'hostname "$0" && exec "$@"', `host-${machine}`];
     const node = [process.execPath, program, JSON.stringify(this.#settings(machine, name))];
     const [command = '', ...args] = [...this.#host(machine).prefix, ...named, ...node];
-    const life: Life = { process: startEventProcess(this.stage, name, command, args) };
-    this.#lives.push(life);
-    this.#running.set(machine, life);
+    const incarnation: Incarnation = { process: startEventProcess(this.stage, name, command, args) };
+    this.#incarnations.push(incarnation);
+    this.#running.set(machine, incarnation);
     // unlike 'exit', this comes after the last line
-    life.process.child.once('close', () => this.#ended(machine, life));
-    const { time } = await life.process.event(({ event }) => event === 'loaded', 'start');
+    incarnation.process.child.once('close', () => this.#ended(machine, incarnation));
+    const { time } = await incarnation.process.event(({ event }) => event === 'loaded', 'start');
     this.#do('started', { process: name, machine }, Number(time));
   }
 
-  #ended(machine: string, { process, end }: Life): void {
+  #ended(machine: string, { process, end }: Incarnation): void {
     this.#running.delete(machine);
     // a process may say something between the signal and its death
     const last = Number(process.events.at(-1)?.['time'] ?? 0);
@@ -147,31 +147,31 @@ export class Deployment {
     );
   }
 
-  #livesOn(machines: readonly string[]): Life[] {
+  #livesOn(machines: readonly string[]): Incarnation[] {
     return machines.flatMap((machine) => this.#running.get(machine) ?? []);
   }
 
   /** SIGKILL, to all at once. */
   async kill(...machines: readonly string[]): Promise<void> {
-    for (const life of this.#livesOn(machines)) {
-      life.end = { how: 'killed', at: this.now };
-      life.process.child.kill('SIGKILL');
+    for (const incarnation of this.#livesOn(machines)) {
+      incarnation.end = { how: 'killed', at: this.now };
+      incarnation.process.child.kill('SIGKILL');
     }
     await this.wait(Infinity, () => this.#livesOn(machines).length === 0);
   }
 
   /** SIGTERM, to all at once. */
   async stop(...machines: readonly string[]): Promise<void> {
-    for (const life of this.#livesOn(machines)) {
-      life.end = { how: 'stopped' };
-      this.#do('stopping', { process: life.process.name });
-      life.process.child.kill('SIGTERM');
+    for (const incarnation of this.#livesOn(machines)) {
+      incarnation.end = { how: 'stopped' };
+      this.#do('stopping', { process: incarnation.process.name });
+      incarnation.process.child.kill('SIGTERM');
     }
     await this.wait(stopWithin, () => this.#livesOn(machines).length === 0);
     await this.kill(...machines);
   }
 
-  /** Replaces all cuts. The change takes a moment, in which only the cuts that stay are certain. */
+  /** Replaces all partitions. The change takes a moment, in which only the partitions that stay are certain. */
   setCuts(cuts: Cuts): void {
     const before = new Set(this.cuts.map(String));
     if (before.size === cuts.length && cuts.every((cut) => before.has(String(cut)))) return;
@@ -225,7 +225,7 @@ export class Deployment {
     const end = this.now;
     this.#do('finished', {}, end);
     await this.kill(...this.running);
-    const told = this.#lives.flatMap(({ process }) =>
+    const told = this.#incarnations.flatMap(({ process }) =>
       process.events.map(({ event, time, ...fields }) => ({ ...fields, kind: event, at: Number(time) })),
     );
     const facts = told.filter(({ kind }) => !['counted', 'loaded', 'oldest', 'halts'].includes(kind)) as Fact[];

@@ -31,7 +31,7 @@ export interface Told extends Pick<Fields, 'shows' | 'wrote' | 'read' | 'granted
   loaded: { process: string };
   /** The address of the oldest node of the domain. */
   oldest: { process: string; address: string };
-  /** The node has begun a new life while a line 'halt' on its input held, and its process now stops itself. */
+  /** The node has begun a new incarnation while a line 'halt' on its input held, and its process now stops itself. */
   halts: { process: string };
 }
 

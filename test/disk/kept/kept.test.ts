@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { leaveDomain, memoryHub } from '../../../actors/index.js';
-import { survey } from '../../../actors/tools/disk-survey.js';
+import { survey } from '../../../actors/cli/disk-survey.js';
 import { root, stageOf } from '../../harness/stage.js';
 import { salesOf, sell, startShop, stateIn } from '../shops.js';
 import { useTools } from './tools.js';
@@ -44,7 +44,7 @@ for (const archive of archives.filter((name) => name !== 'format-1.tar.gz')) {
       [...written.votes, ...unwritten.votes].map(({ isUnwritten }) => isUnwritten === true),
       [false, false, false, true, true, true],
     );
-    t.like(written.votes[0]?.state?.roster, {
+    t.like(written.votes[0]?.config?.roster, {
       voters: 3,
       vacant: [{ id: 'c#3' }],
       holders: [{ id: 'c#3', groups: ['list'] }],

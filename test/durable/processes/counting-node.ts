@@ -120,7 +120,7 @@ async function runLane(): Promise<void> {
   }
 }
 
-async function obey(command: string): Promise<object> {
+async function carryOutOrder(command: string): Promise<object> {
   if (command === 'audit') {
     const audit = (state: State) => ({ counts: state.counts, wrong: state.wrong, digest: digestOf(state) });
     return read(counter, audit, { linearizable: true });
@@ -132,7 +132,7 @@ async function obey(command: string): Promise<object> {
 }
 
 createInterface({ input: process.stdin })
-  .on('line', (command) => void obey(command).then((result) => print(command, result)))
+  .on('line', (command) => void carryOutOrder(command).then((result) => print(command, result)))
   .on('close', () => process.exit(1));
 process.once('SIGTERM', () => {
   isLoaded = false;

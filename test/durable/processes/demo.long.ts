@@ -26,7 +26,7 @@ test.serial('the demo removes its temporary directory when it is interrupted', a
   mkdirSync(temporary);
   const run = startEventProcess(stage, 'demo', 'env', [`TMPDIR=${temporary}`, process.execPath, ...demo]);
   await said(run, 'view');
-  // the nameplates of all nodes of a user share one folder, which stays
+  // the pid files of all nodes of a user share one folder, which stays
   const left = () => readdirSync(temporary).filter((name) => !name.startsWith('nact-groups-nodes-'));
   t.is(left().length, 1);
   run.child.kill('SIGINT');

@@ -4,7 +4,7 @@ import { renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
-import { chance, type Random } from '../../../transport/simulation/random.js';
+import { chance, type SimulationRandom } from '../../../transport/simulation/random.js';
 import { startEventProcess, type Event, type EventProcess } from '../../harness/event-process.js';
 import { startMember, type MemberProcess } from '../../harness/member-process.js';
 import { freePort } from '../../harness/ports.js';
@@ -67,7 +67,7 @@ export class Fleet {
   constructor(
     readonly stage: Stage,
     readonly setup: Setup,
-    readonly random: Random,
+    readonly random: SimulationRandom,
   ) {
     this.#program = bundleInto(stage.folder);
     this.seats = ['a', 'b', 'c'].map((name) => {

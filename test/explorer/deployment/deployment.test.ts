@@ -28,7 +28,7 @@ for (const words of ['--faults 0', '--whole-boot --faults 1']) {
 
 const boot = 'start a +0; start b +0; start c';
 
-test('nodes without the marks of this release fork under a cut that moves', (t) => {
+test('nodes without the marks of this release fork under a partition that moves', (t) => {
   const course = `cut a|bc +0; ${boot}; cut b|ac`;
   t.regex(play(course, '--minimum-nodes 2 --no-marks').violation?.property ?? '', /^ONE-(WRITER|QUORUM)$/);
   for (const words of ['--minimum-nodes 2', '--machines 3']) t.is(play(course, words).violation, null, words);
@@ -59,7 +59,7 @@ for (const [title, course] of [
   });
 }
 
-test('voters with folders give up a founding that never had its majority', (t) => {
+test('voters with folders give up a lineage that never had its majority', (t) => {
   const course = 'cut a|bc +0; start a +0; start b; crash b; heal +0; start b +0; start c';
   t.is(play(course, '--folders').violation, null);
 });

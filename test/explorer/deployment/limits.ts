@@ -2,7 +2,7 @@
  * The known limits: courses in which no protocol, or not this one, can keep a write. The search counts them by name, and
  * goes no further there. A course without a crash has no excuse.
  */
-import { knownState } from '../../../lib/membership/restart/votes.js';
+import { knownConfig } from '../../../lib/membership/restart/votes.js';
 import { seatsOf } from '../../../lib/membership/roster.js';
 import { majorityOf } from '../../../lib/membership/quorum.js';
 import type { Fork } from './promises.js';
@@ -44,8 +44,8 @@ function isLikeFirstBoot({ world, cutAt }: Past, { earlier, holders }: Fork): bo
  * may have gone on with a voter that is down. If no running node has met that one, none knows where to look for it.
  */
 export function excuseForWait({ world, kills, wasHasty, hasKilledInCut }: Past): string | null {
-  const states = world.machines.flatMap(({ process }) => (process && knownState(process.node.membership)) ?? []);
-  const known = states.flatMap(seatsOf).map(({ address }) => address);
+  const configs = world.machines.flatMap(({ process }) => (process && knownConfig(process.node.membership)) ?? []);
+  const known = configs.flatMap(seatsOf).map(({ address }) => address);
   const isUnknown = world.machines.some(({ process, index }) => process === null && !known.includes(names[index]!));
   return isUnknown && (hasKilledInCut || (kills > 0 && wasHasty))
     ? 'an unseen crash, and a voter that nobody knows'

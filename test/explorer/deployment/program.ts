@@ -4,7 +4,7 @@
  * uniform multicast allows only after all members have received it.
  */
 import type { Deliveries, GroupItem, NodeEvent } from '../../../lib/events.js';
-import type { GroupSettings } from '../../../lib/membership/state.js';
+import type { GroupSettings } from '../../../lib/membership/configuration.js';
 import { eachOf } from '../../../lib/multicasts/deliveries.js';
 
 export const group = 'stock';
@@ -22,14 +22,14 @@ export interface Writes {
 }
 
 export interface Program {
-  /** Null until this life has a state. */
+  /** Null until this incarnation has a state. */
   state: History | null;
-  /** The state of an earlier life, and the writes that this life had received without delivering them. */
+  /** The state of an earlier incarnation, and the writes that this incarnation had received without delivering them. */
   earlier: { readonly state: History; readonly rest: History; readonly wasAlone: boolean } | null;
   rest: History;
   /** The number of members of its view. */
   members: number;
-  /** Multicasts of this life. */
+  /** Multicasts of this incarnation. */
   sent: number;
   isWaiting: boolean;
   /** Its last confirmed write; 0 if there is none. */
@@ -54,8 +54,8 @@ export function createProgram(): Program {
   };
 }
 
-/** The node's life has ended. The program keeps its state, as an actor does. */
-export function beginLife(program: Program): void {
+/** The node's incarnation has ended. The program keeps its state, as an actor does. */
+export function beginIncarnation(program: Program): void {
   const { state, rest, members } = program;
   if (state !== null) program.earlier = { state, rest, wasAlone: members === 1 };
   Object.assign(program, { state: null, rest: [], members: 0, sent: 0, isWaiting: false });
@@ -89,7 +89,7 @@ export function take(program: Program, item: GroupItem, writes: Writes, inbox: N
   }
 }
 
-/** As `actors/member/founding.ts` does. */
+/** As `actors/member/bootstrap.ts` does. */
 function found(program: Program, resumes: boolean): void {
   const { earlier } = program;
   if (earlier && resumes) setState(program, [...earlier.state, ...earlier.rest]);

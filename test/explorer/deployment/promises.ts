@@ -1,6 +1,6 @@
 /**
  * What must hold of a deployment. The properties look at writes, links and whether a node acts as a quorum. They know
- * nothing of foundings.
+ * nothing of lineages.
  *
  * - ONE-WRITER and KEPT: of two confirmed writes, one has the other in its history. Otherwise all processes that had
  *   the earlier one have crashed. It is ONE-WRITER if a process still goes on with the earlier one.
@@ -56,7 +56,7 @@ function actsAsQuorum(process: Process | null): boolean {
 
 /** The machines on which a node counts. */
 function partOf({ node: { membership } }: Process): readonly string[] {
-  return (membership.state?.nodes ?? []).filter(({ id }) => !membership.suspects.has(id)).map(({ name }) => name);
+  return (membership.config?.nodes ?? []).filter(({ id }) => !membership.suspects.has(id)).map(({ name }) => name);
 }
 
 /** ONE-QUORUM, in a calm world. */

@@ -81,7 +81,7 @@ export function play(trial: Trial, { fault, millis }: Step): void {
 }
 
 /** What a search wants to know of a run. */
-export interface Onlooker {
+export interface Observer {
   /** Gets each sketch that differs from the one before, after every round. */
   readonly onChange?: ((parts: readonly string[]) => void) | undefined;
   /** True if a world with this sketch has been calm and judged before. The run ends there. */
@@ -89,7 +89,7 @@ export interface Onlooker {
 }
 
 /** Runs until the world is calm, and judges it. */
-export function settle(trial: Trial, fault: Fault, { onChange, isKnown }: Onlooker = {}): void {
+export function settle(trial: Trial, fault: Fault, { onChange, isKnown }: Observer = {}): void {
   const { world } = trial;
   const from = world.now;
   let changedAt = from + (fault.kind === 'wait' ? longWait - calmAfter : 0);
@@ -161,9 +161,9 @@ function judgeCalm(trial: Trial): void {
 }
 
 /**
- * RESUMES. On a whole network, all that run have to write. Beside a cut, a majority has to, with two exceptions. After a
- * crash it may lack the votes of a node that is cut off. And after a fault in the middle of a change, that node may be
- * the only holder of the group: then a quorum is enough.
+ * RESUMES. On a whole network, all that run have to write. Beside a partition, a majority has to, with two exceptions.
+ * After a crash it may lack the votes of a node that is cut off. And after a fault in the middle of a change, that node
+ * may be the only holder of the group: then a quorum is enough.
  */
 function findStuck({ world, kills: killed, wasHasty }: Trial, since: number): Violation | null {
   const able = majorities(world);

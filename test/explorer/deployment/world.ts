@@ -3,13 +3,13 @@
  * so a course of faults always gives the same world, and a world can be copied.
  *
  * Time goes on in rounds. A round brings all packets that are due and fires all timers that are due. A packet takes
- * one millisecond, and a cut loses it even on its way.
+ * one millisecond, and a partition loses it even on its way.
  */
 import type { Effect, NodeEvent } from '../../../lib/events.js';
 import { asReturning, folderMark, laterMark, traitsMark, withTimes } from '../../../lib/wire/capabilities.js';
 import { type Node, createNode, defaults, formerNodeOf, nextTick, ready, step } from '../../../lib/node/node.js';
 import type { FormerNode } from '../../../lib/state/options.js';
-import { type Program, type Writes, beginLife, createProgram, group, settings, take, write } from './program.js';
+import { type Program, type Writes, beginIncarnation, createProgram, group, settings, take, write } from './program.js';
 
 /** How all machines are set up. Everything else has its default. */
 export interface Setup {
@@ -19,14 +19,14 @@ export interface Setup {
   readonly minimumNodes: number;
   /** True if each node keeps its votes in a folder. */
   readonly hasFolders: boolean;
-  /** False: the nodes bear no marks and pass nothing to their next lives, as those of an earlier release. */
+  /** False: the nodes bear no marks and pass nothing to their next incarnations, as those of an earlier release. */
   readonly hasMarks: boolean;
 }
 
-/** A running process. It outlasts the lives of its node. */
+/** A running process. It outlasts the incarnations of its node. */
 export interface Process {
   node: Node;
-  tethers: readonly string[];
+  livenessConnections: readonly string[];
   readonly program: Program;
 }
 
@@ -35,7 +35,7 @@ export interface Machine {
   process: Process | null;
   /** What its folder holds. */
   votes: Uint8Array | null;
-  /** Of its present or last life; 0 before the first. */
+  /** Of its present or last incarnation; 0 before the first. */
   incarnation: number;
 }
 
@@ -45,8 +45,8 @@ interface Travelling {
   readonly from: number;
   readonly to: number;
   readonly event: NodeEvent;
-  /** The only life that may get it, if it is an answer. */
-  readonly life?: number;
+  /** The only incarnation that may get it, if it is an answer. */
+  readonly incarnation?: number;
 }
 
 export interface World {
@@ -54,11 +54,11 @@ export interface World {
   now: number;
   readonly machines: readonly Machine[];
   /** The machine of each incarnation. */
-  readonly lives: number[];
+  readonly incarnations: number[];
   /** A bit for each direction of each link: see {@link linkBit}. */
   cut: number;
   travelling: Travelling[];
-  /** Messages on streams that wait for a cut to end, each with the time at which its stream breaks. */
+  /** Messages on streams that wait for a partition to end, each with the time at which its stream breaks. */
   stalled: Travelling[];
   readonly writes: Writes;
 }
@@ -85,7 +85,7 @@ export function createWorld(options: Setup): World {
       votes: null,
       incarnation: 0,
     })),
-    lives: [-1],
+    incarnations: [-1],
     cut: 0,
     travelling: [],
     stalled: [],
@@ -113,7 +113,11 @@ export function setCut(world: World, cut: number): void {
 
 /** Starts a process that knows nothing but its folder. */
 export function boot(world: World, machine: Machine): void {
-  machine.process = { node: createLife(world, machine, undefined), tethers: [], program: createProgram() };
+  machine.process = {
+    node: createIncarnation(world, machine, undefined),
+    livenessConnections: [],
+    program: createProgram(),
+  };
   turn(world, machine, firstEvents(world, machine));
 }
 
@@ -124,8 +128,11 @@ export function crash(world: World, machine: Machine): void {
   machine.process = null;
   world.stalled = world.stalled.filter(({ from, to }) => from !== index && to !== index);
   for (const { index: to, process: other } of world.machines) {
-    const isTethered = other?.tethers.includes(address) === true || process?.tethers.includes(names[to]!) === true;
-    if (isTethered && canTalk(world, index, to)) tell(world, to, { kind: 'stream-down', to: address, wasUp: true });
+    const hasLivenessConnection =
+      other?.livenessConnections.includes(address) === true ||
+      process?.livenessConnections.includes(names[to]!) === true;
+    if (hasLivenessConnection && canTalk(world, index, to))
+      tell(world, to, { kind: 'stream-down', to: address, wasUp: true });
   }
 }
 
@@ -157,10 +164,10 @@ export function playRound(world: World, until: number): boolean {
 }
 
 function arrives(world: World, travelling: Travelling): boolean {
-  const { from, to, event, life } = travelling;
+  const { from, to, event, incarnation: incarnationState } = travelling;
   const { process, incarnation } = world.machines[to]!;
   if (event.kind === 'datagram') return (world.cut & linkBit(from, to)) === 0;
-  if (event.kind !== 'stream') return life === incarnation;
+  if (event.kind !== 'stream') return incarnationState === incarnation;
   if (!canTalk(world, from, to)) world.stalled.push({ ...travelling, at: world.now + patience });
   else if (process === null) tell(world, from, { kind: 'stream-down', to: names[to]!, wasUp: false });
   return canTalk(world, from, to);
@@ -175,14 +182,14 @@ function breakStalled(world: World): void {
   }
 }
 
-/** An event from a machine's own system, for its present life. */
+/** An event from a machine's own system, for its present incarnation. */
 function tell(world: World, to: number, event: NodeEvent, after = latency): void {
-  world.travelling.push({ at: world.now + after, from: to, to, event, life: world.machines[to]!.incarnation });
+  world.travelling.push({ at: world.now + after, from: to, to, event, incarnation: world.machines[to]!.incarnation });
 }
 
-function createLife(world: World, machine: Machine, former: FormerNode | undefined): Node {
+function createIncarnation(world: World, machine: Machine, former: FormerNode | undefined): Node {
   const { voters, minimumNodes, hasFolders, hasMarks } = world.options;
-  const incarnation = (machine.incarnation = world.lives.push(machine.index) - 1);
+  const incarnation = (machine.incarnation = world.incarnations.push(machine.index) - 1);
   const claims = `{}${hasMarks ? traitsMark({ voters, isReturning: false }) : ''}${hasFolders ? folderMark : laterMark}`;
   const name = names[machine.index]!;
   const options = {
@@ -224,7 +231,7 @@ function turn(world: World, machine: Machine, events: NodeEvent[]): void {
   }
 }
 
-/** Begins the next life of a process, as `actors/node/lives.ts` does. Returns its first events. */
+/** Begins the next incarnation of a process, as `actors/node/restart.ts` does. Returns its first events. */
 function beginAnew(
   world: World,
   machine: Machine,
@@ -232,8 +239,8 @@ function beginAnew(
   { isDisplaced }: Effect & { kind: 'restart' },
 ): NodeEvent[] {
   const former = world.options.hasMarks ? formerNodeOf(process.node, isDisplaced === true) : undefined;
-  process.node = createLife(world, machine, former);
-  beginLife(process.program);
+  process.node = createIncarnation(world, machine, former);
+  beginIncarnation(process.program);
   return firstEvents(world, machine);
 }
 
@@ -255,7 +262,7 @@ function carryOut(world: World, machine: Machine, process: Process, effect: Effe
     case 'look':
       return void inbox.push({ kind: 'looked', found: 'nobody' });
     case 'tether':
-      process.tethers = effect.to;
+      process.livenessConnections = effect.to;
       return;
     case 'votes':
       machine.votes = effect.bytes.slice();
@@ -276,7 +283,7 @@ function carryOut(world: World, machine: Machine, process: Process, effect: Effe
     case 'trace':
     case 'domain':
     case 'joined':
-    case 'errand':
+    case 'admin-rpc':
     case 'confirm':
     case 'forced':
     case 'force-refused':

@@ -41,7 +41,7 @@ for (const order of ['fifo', 'causal', 'total'] as const) {
     multicast(net, 'd', 'safe', { order, uniform: true });
     run(net, 1.5);
     let haveAll = 0;
-    // all say that they have all of the cut, in words and in rows, and a learns that c does only at the end
+    // all say that they have all of the cut, in words and in ack vectors, and a learns that c does only at the end
     net.rule = ({ from, holds }) => {
       if (holds.includes('have-all')) haveAll++;
       if (holds.includes('nak')) return 'drop';

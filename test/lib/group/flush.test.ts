@@ -231,7 +231,7 @@ test('the flush completes despite contradictory reports and installs', (t) => {
     target,
     installed: base,
     install,
-    row: [0, 0, 0, 0],
+    ackVector: [0, 0, 0, 0],
     hasState: true,
     waitsFor: null,
     inVain: false,
@@ -242,7 +242,7 @@ test('the flush completes despite contradictory reports and installs', (t) => {
     forge(net, 'b', 'a', { ...report, install: null });
     forge(net, 'b', 'a', { ...report, installed: base + 1000 });
     forge(net, 'b', 'a', { ...report, installed: base + 1000, install: { ...install, target: base + 1000 } });
-    forge(net, 'b', 'a', { ...report, row: [0, 0, 0, 0, 9] });
+    forge(net, 'b', 'a', { ...report, ackVector: [0, 0, 0, 0, 9] });
     forge(net, 'a', 'b', { kind: 'install', record: { ...record, cut: [] } });
     forge(net, 'a', 'b', { kind: 'install', record: { ...record, cut: [0, 0, 0, 0, 1] } });
     forge(net, 'a', 'b', { kind: 'install', record: { ...record, transfers: [transfer] } });
@@ -250,7 +250,7 @@ test('the flush completes despite contradictory reports and installs', (t) => {
       kind: 'install',
       record: { ...record, transfers: [{ ...transfer, joiner: 1, donor: 900 }] },
     });
-    forge(net, 'a', 'b', { kind: 'finish', target, record: { ...record, founder: 900 } });
+    forge(net, 'a', 'b', { kind: 'finish', target, record: { ...record, bootstrapper: 900 } });
     // neither is the coordinator's to say
     forge(net, 'c', 'b', { kind: 'install', record });
     forge(net, 'c', 'b', { kind: 'cut', target, base, cut: [9, 9, 9, 9], holders: [0, 1, 2, 0] });

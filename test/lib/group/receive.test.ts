@@ -1,6 +1,6 @@
 /** A member takes in only what belongs to the installed view and comes in time. What it keeps for later is limited. */
 import test from 'ava';
-import { gauge } from '../../../lib/looking/inspect.js';
+import { gauge } from '../../../lib/inspection/inspect.js';
 import { frameOverheadBytes, futureBytesMax } from '../../../lib/limits.js';
 import { Section as Kind } from '../../../lib/wire/packet.js';
 import {
@@ -144,7 +144,7 @@ test('a member that has reported takes in nothing more of a dead sender', (t) =>
   for (const name of ['a', 'b']) t.deepEqual(texts(actorOf(at(net, name))), ['late'], `${name}: by the cut`);
 });
 
-test('repeated frames and outdated rows change nothing', (t) => {
+test('repeated frames and outdated ack vectors change nothing', (t) => {
   const net = grouped(['a', 'b']);
   net.rule = (sent) => {
     if (sent.holds.includes('data') || sent.holds.includes('row')) net.held.push(sent);

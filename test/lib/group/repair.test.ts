@@ -3,8 +3,8 @@
  * nothing at all.
  */
 import test from 'ava';
-import { explain } from '../../../lib/looking/explain.js';
-import { gauge } from '../../../lib/looking/inspect.js';
+import { explain } from '../../../lib/inspection/explain.js';
+import { gauge } from '../../../lib/inspection/inspect.js';
 import {
   type Network,
   actorOf,

@@ -9,10 +9,10 @@ function naive(size: number): number[][] {
 }
 
 function stableOf(matrix: readonly number[][], sender: number): number {
-  return Math.min(...matrix.map((row) => row[sender] as number));
+  return Math.min(...matrix.map((ackVector) => ackVector[sender] as number));
 }
 
-test('the matrix agrees with its definition after rows and floors in any order, lost or repeated', (t) => {
+test('the matrix agrees with its definition after ack vectors and stable watermarks in any order, lost or repeated', (t) => {
   const raises = fc.array(fc.tuple(fc.nat({ max: 6 }), fc.nat({ max: 5 }), fc.nat({ max: 12 })), { maxLength: 120 });
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 6 }), raises, (size, list) => {
@@ -22,7 +22,8 @@ test('the matrix agrees with its definition after rows and floors in any order, 
         const [observer, sender] = [o % size, s % size];
         const isFloor = o === 6;
         const before = stableOf(matrix, sender);
-        for (const row of isFloor ? matrix : [matrix[observer]!]) row[sender] = Math.max(row[sender] as number, seqno);
+        for (const ackVector of isFloor ? matrix : [matrix[observer]!])
+          ackVector[sender] = Math.max(ackVector[sender] as number, seqno);
         const hasRisen = isFloor ? stability.raiseAll(sender, seqno) : stability.raise(observer, sender, seqno);
         t.is(hasRisen, stableOf(matrix, sender) > before);
         for (let column = 0; column < size; column++) {

@@ -198,7 +198,7 @@ test('a donor forgets a joiner that dies', (t) => {
   t.true(snapshot !== undefined && snapshot.at < snapshot.text.length, 'the rest of the state is not asked for');
 });
 
-test('the oldest joiner founds the group anew if all members with the state are gone, and says so', (t) => {
+test('the oldest joiner bootstraps the group anew if all members with the state are gone, and says so', (t) => {
   const net = withState(['a']);
   start(net, 'b');
   start(net, 'd');

@@ -3,7 +3,7 @@
  * or without a quorum.
  */
 import test from 'ava';
-import { gauge } from '../../../lib/looking/inspect.js';
+import { gauge } from '../../../lib/inspection/inspect.js';
 import { defaults } from '../../../lib/state/options.js';
 import {
   act,
@@ -171,11 +171,11 @@ test('a sender gets the whole window if it is alone, and a share of it if others
   runUntil(net, () => isQuiet(net), 'all is stable');
 });
 
-/** Bytes that b has received of a, and rows that it has sent, in so many milliseconds in which a always has more to send. */
-function flow(net: Network, millis: number, groups: readonly string[] = ['g']): { bytes: number; rows: number } {
-  let rows = 0;
+/** Bytes that b has received of a, and ack vectors that it has sent, in so many milliseconds in which a always has more to send. */
+function flow(net: Network, millis: number, groups: readonly string[] = ['g']): { bytes: number; ackVectors: number } {
+  let ackVectors = 0;
   net.rule = ({ from, to, holds }) => {
-    if (from === 'at-b' && to === 'at-a' && holds.includes('row')) rows++;
+    if (from === 'at-b' && to === 'at-a' && holds.includes('row')) ackVectors++;
     return 'pass';
   };
   const received = () => sum(groups.map((group) => actorOf(at(net, 'b'), group).deliveries.length)) * 500;
@@ -186,7 +186,7 @@ function flow(net: Network, millis: number, groups: readonly string[] = ['g']): 
     run(net, 1);
   }
   net.rule = () => 'pass';
-  return { bytes: received() - before, rows };
+  return { bytes: received() - before, ackVectors };
 }
 
 function sum(numbers: readonly number[]): number {
@@ -200,7 +200,7 @@ test('a sender gets about two acknowledgements for each window, and no more with
   const alone = flow(net, 200);
   // what counts is told in powers of the square root of two, and a frame's 1,500 bytes count 512 more
   const [least, most] = [windowBytes / 2 / Math.SQRT2 / 1.4, windowBytes / 2];
-  const each = alone.bytes / alone.rows;
+  const each = alone.bytes / alone.ackVectors;
   t.true(each > least && each < most, `${each} bytes for each row`);
   runUntil(net, () => isQuiet(net), 'all is stable');
 });

@@ -3,7 +3,7 @@ import test from 'ava';
 import fc from 'fast-check';
 import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
 import {
-  type Codec,
+  type WireCodec,
   blob,
   bool,
   list,
@@ -17,13 +17,13 @@ import {
 } from '../../../lib/wire/schema.js';
 import { encodeUtf8 } from '../../../lib/wire/utf8.js';
 
-function write<T>(codec: Codec<T>, value: T): Uint8Array {
+function write<T>(codec: WireCodec<T>, value: T): Uint8Array {
   const w = new Writer(1);
   codec.write(w, value);
   return w.take();
 }
 
-function isMalformed<T>(codec: Codec<T>, bytes: Uint8Array): boolean {
+function isMalformed<T>(codec: WireCodec<T>, bytes: Uint8Array): boolean {
   try {
     codec.read(new Reader(bytes));
     return false;

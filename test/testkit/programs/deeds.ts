@@ -3,7 +3,7 @@ import { dispatch } from 'nact';
 import { ask, flush, groupRef, leave, leaveDomain, multicast, read } from 'nact-groups';
 import { mayDie, mayLeave, mayStandStill } from './guard.js';
 import type { Said } from './ledger.js';
-import { isInView, type Life, type Log, hasOffered } from './life.js';
+import { isInView, type Incarnation, type Log, hasOffered } from './incarnation.js';
 import type { Deed, Part, Saying, Step } from './program.js';
 import { machinesOf, reach, reachMoment, spawnLog, startAgain, startNew, type Stage } from './stage.js';
 
@@ -29,34 +29,34 @@ export async function doStep(stage: Stage, step: Step): Promise<void> {
   for (const left = new Set(newcomers); left.size > 0;) {
     const next = typeof when === 'number' ? [...left] : await reachMoment(stage, when, [...left]);
     if (next.length === 0) return;
-    for (const life of next) {
-      left.delete(life);
-      perform(stage, step, life);
+    for (const incarnation of next) {
+      left.delete(incarnation);
+      perform(stage, step, incarnation);
     }
   }
 }
 
-/** The life that plays a part other than that of the newcomers. */
-function playerOf({ lives, newcomers }: Stage, part: Part): Life | undefined {
-  const others = lives.filter((life) => life.phase === 'up' && !newcomers.includes(life));
+/** The incarnation that plays a part other than that of the newcomers. */
+function playerOf({ incarnations, newcomers }: Stage, part: Part): Incarnation | undefined {
+  const others = incarnations.filter((incarnation) => incarnation.phase === 'up' && !newcomers.includes(incarnation));
   return part === 'oldest' ? others[0] : part === 'second' ? others[1] : others.at(-1);
 }
 
-function perform(stage: Stage, deed: Deed, life: Life | undefined): void {
-  if (life?.phase !== 'up' || life.isStill) return;
+function perform(stage: Stage, deed: Deed, incarnation: Incarnation | undefined): void {
+  if (incarnation?.phase !== 'up' || incarnation.isStill) return;
   stage.ledger.look(stage.domain.now);
-  const { log } = life;
+  const { log } = incarnation;
   switch (deed.do) {
     case 'crash':
-      return crash(stage, life);
+      return crash(stage, incarnation);
     case 'stall':
-      return standStill(stage, life, deed.millis, deed.says);
+      return standStill(stage, incarnation, deed.millis, deed.says);
     case 'leave':
-      return goAway(stage, life);
+      return goAway(stage, incarnation);
     case 'say':
-      return say(stage, life, deed.how);
+      return say(stage, incarnation, deed.how);
     case 'cut':
-      return cutOff(stage, life, deed.way);
+      return cutOff(stage, incarnation, deed.way);
     case 'heal':
       return heal(stage, deed.millis);
     case 'read':
@@ -66,9 +66,9 @@ function perform(stage: Stage, deed: Deed, life: Life | undefined): void {
       if (log) void flush(log).catch(() => undefined);
       return;
     case 'leave group':
-      return leaveLog(stage, life);
+      return leaveLog(stage, incarnation);
     case 'join group':
-      life.log ??= spawnLog(life.node.system);
+      incarnation.log ??= spawnLog(incarnation.node.system);
       return;
   }
 }
@@ -79,14 +79,14 @@ function setCuts(stage: Stage, cuts: Stage['cuts']): void {
   stage.domain.simulation.cutOnly(cuts);
 }
 
-function cutOff(stage: Stage, { name }: Life, way: Extract<Deed, { do: 'cut' }>['way']): void {
+function cutOff(stage: Stage, { name }: Incarnation, way: Extract<Deed, { do: 'cut' }>['way']): void {
   const others = machinesOf(stage.program).filter((other) => other !== name);
   const outgoing = way === 'in' ? [] : others.map((other) => [name, other] as const);
   const incoming = way === 'out' ? [] : others.map((other) => [other, name] as const);
   setCuts(stage, [...outgoing, ...incoming]);
 }
 
-/** Ends the cut, for good or for so many milliseconds. */
+/** Ends the partition, for good or for so many milliseconds. */
 export function heal(stage: Stage, millis?: number): void {
   const { cuts, domain, alarms } = stage;
   if (cuts.length === 0) return;
@@ -94,36 +94,37 @@ export function heal(stage: Stage, millis?: number): void {
   if (millis !== undefined) alarms.add({ at: domain.now + millis, ring: () => setCuts(stage, cuts) });
 }
 
-function crash(stage: Stage, life: Life): void {
-  const { domain, ledger, lives, program } = stage;
-  if (!mayDie(life, lives, program, domain.now)) return;
-  ledger.interrupt(life);
-  life.phase = 'dead';
-  stage.lastDeathAt = life.endedAt = domain.now;
-  domain.crash(life.node);
+function crash(stage: Stage, incarnation: Incarnation): void {
+  const { domain, ledger, incarnations, program } = stage;
+  if (!mayDie(incarnation, incarnations, program, domain.now)) return;
+  ledger.interrupt(incarnation);
+  incarnation.phase = 'dead';
+  stage.lastDeathAt = incarnation.endedAt = domain.now;
+  domain.crash(incarnation.node);
 }
 
-function standStill(stage: Stage, life: Life, millis: number, says: boolean): void {
+function standStill(stage: Stage, incarnation: Incarnation, millis: number, says: boolean): void {
   const { domain, ledger, alarms, lastDeathAt, program } = stage;
   if (!mayStandStill(lastDeathAt, program, domain.now)) return;
-  life.isStill = true;
-  if (millis >= shortStall) ledger.interrupt(life);
-  domain.pause(life.node);
+  incarnation.isStill = true;
+  if (millis >= shortStall) ledger.interrupt(incarnation);
+  domain.pause(incarnation.node);
   alarms.add({
     at: domain.now + millis,
     ring() {
-      if (millis >= shortStall) life.stoodStillAt = domain.now;
-      if (millis >= shortStall || (millis >= unnoticedStall && hasOffered(life))) life.dozedAt = domain.now;
+      if (millis >= shortStall) incarnation.stoodStillAt = domain.now;
+      if (millis >= shortStall || (millis >= unnoticedStall && hasOffered(incarnation)))
+        incarnation.dozedAt = domain.now;
       // before anything else happens, as at the end of a long computation
-      if (says && life.phase === 'up') say(stage, life, 'dispatch');
-      goOn(stage, life);
+      if (says && incarnation.phase === 'up') say(stage, incarnation, 'dispatch');
+      goOn(stage, incarnation);
     },
   });
 }
 
-function goOn({ domain }: Stage, life: Life): void {
-  life.isStill = false;
-  if (life.phase === 'up') domain.resume(life.node);
+function goOn({ domain }: Stage, incarnation: Incarnation): void {
+  incarnation.isStill = false;
+  if (incarnation.phase === 'up') domain.resume(incarnation.node);
 }
 
 /** Ends all pauses, and each moment of contact. */
@@ -132,51 +133,53 @@ export function endStalls({ alarms }: Stage): void {
   alarms.clear();
 }
 
-function goAway(stage: Stage, life: Life): void {
+function goAway(stage: Stage, incarnation: Incarnation): void {
   const { domain, ledger, leaving } = stage;
-  if (!mayLeave(life, stage.lives, stage.program)) return;
-  const heirs = heirsOf(stage, life);
-  life.phase = 'leaving';
-  leaving.set(life, domain.now + leaveWithin);
-  void leaveDomain(life.node.system).then(() => {
-    life.phase = 'left';
-    life.endedAt = domain.now;
-    leaving.delete(life);
-    ledger.bequeath(life, heirs(), domain.now);
+  if (!mayLeave(incarnation, stage.incarnations, stage.program)) return;
+  const successors = successorsOf(stage, incarnation);
+  incarnation.phase = 'leaving';
+  leaving.set(incarnation, domain.now + leaveWithin);
+  void leaveDomain(incarnation.node.system).then(() => {
+    incarnation.phase = 'left';
+    incarnation.endedAt = domain.now;
+    leaving.delete(incarnation);
+    ledger.bequeath(incarnation, successors(), domain.now);
   });
 }
 
-function leaveLog(stage: Stage, life: Life): void {
-  const { log } = life;
+function leaveLog(stage: Stage, incarnation: Incarnation): void {
+  const { log } = incarnation;
   if (!log) return;
-  life.log = undefined;
-  const heirs = heirsOf(stage, life);
-  void leave(log).then(() => stage.ledger.bequeath(life, heirs(), stage.domain.now));
+  incarnation.log = undefined;
+  const successors = successorsOf(stage, incarnation);
+  void leave(log).then(() => stage.ledger.bequeath(incarnation, successors(), stage.domain.now));
 }
 
 /**
  * Returns a function that gives the members which keep the messages of a leaving one. Call it after the leave, as they
  * may have left meanwhile.
  */
-function heirsOf({ lives }: Stage, life: Life): () => readonly Life[] {
-  const members = lives.filter((other) => other !== life && other.phase === 'up' && other.log && isInView(other));
+function successorsOf({ incarnations }: Stage, incarnation: Incarnation): () => readonly Incarnation[] {
+  const members = incarnations.filter(
+    (other) => other !== incarnation && other.phase === 'up' && other.log && isInView(other),
+  );
   const logs = new Map(members.map((member) => [member, member.log]));
   return () => members.filter((member) => member.log === logs.get(member));
 }
 
-function say(stage: Stage, life: Life, how: Saying): void {
-  const { log } = life;
+function say(stage: Stage, incarnation: Incarnation, how: Saying): void {
+  const { log } = incarnation;
   if (!log) return;
-  life.count += 1;
-  const said = stage.ledger.say(`${life.label}.${life.count}`, how, life);
+  incarnation.count += 1;
+  const said = stage.ledger.say(`${incarnation.label}.${incarnation.count}`, how, incarnation);
   if (how === 'dispatch') return dispatch(log, said.id);
-  acknowledgement(life, log, said).then(
+  acknowledgement(incarnation, log, said).then(
     () => stage.ledger.acknowledge(said, stage.domain.now),
     () => (said.isRefused = true),
   );
 }
 
-function acknowledgement({ node }: Life, log: Log, { id, how }: Said): Promise<unknown> {
+function acknowledgement({ node }: Incarnation, log: Log, { id, how }: Said): Promise<unknown> {
   if (how === 'stable') return multicast(log, id).stable;
   if (how === 'uniform') return multicast(log, id, { uniform: true }).delivered;
   if (how === 'barrier') return multicast(log, id, { order: 'barrier' }).delivered;

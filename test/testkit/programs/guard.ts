@@ -5,7 +5,7 @@
  */
 import { hostOf } from '../../../actors/host/registry.js';
 import { isQuorumOf } from '../../simulation/chains.js';
-import type { Life } from './life.js';
+import type { Incarnation } from './incarnation.js';
 import type { Program } from './program.js';
 
 /**
@@ -17,25 +17,39 @@ const awakeMillis = 2500;
 const joiningMillis = 1500;
 
 /** True if the others can go on without this process, whatever is being decided. */
-export function mayDie(victim: Life, lives: readonly Life[], { quorum, voters }: Program, now: number): boolean {
+export function mayDie(
+  victim: Incarnation,
+  incarnations: readonly Incarnation[],
+  { quorum, voters }: Program,
+  now: number,
+): boolean {
   if (voters !== undefined) return true;
-  const rest = lives.filter((life) => life !== victim && (life.phase === 'up' || life.phase === 'leaving'));
+  const rest = incarnations.filter(
+    (incarnation) => incarnation !== victim && (incarnation.phase === 'up' || incarnation.phase === 'leaving'),
+  );
   const staying = rest.filter(({ phase }) => phase === 'up');
-  const states = [victim, ...rest].flatMap(({ node }) => hostOf(node.system).life.domain ?? []);
-  return states.every(({ nodes }) => {
+  const configs = [victim, ...rest].flatMap(({ node }) => hostOf(node.system).incarnation.domain ?? []);
+  return configs.every(({ nodes }) => {
     const members = nodes.map(({ id }): string => id);
     const left = staying.filter(({ node }) => members.includes(node.id));
-    if (left.length === 0 || keepsQuorum(members, rest, staying, joinersOf(members, lives, now))) return true;
-    return quorum === 'verified-deaths' && left.every((life) => !life.isStill && now - life.dozedAt > awakeMillis);
+    if (left.length === 0 || keepsQuorum(members, rest, staying, joinersOf(members, incarnations, now))) return true;
+    return (
+      quorum === 'verified-deaths' &&
+      left.every((incarnation) => !incarnation.isStill && now - incarnation.dozedAt > awakeMillis)
+    );
   });
 }
 
 /** True if the others form a quorum after this process has left, even without any that have just died. */
-export function mayLeave(leaver: Life, lives: readonly Life[], { quorum, voters }: Program): boolean {
+export function mayLeave(
+  leaver: Incarnation,
+  incarnations: readonly Incarnation[],
+  { quorum, voters }: Program,
+): boolean {
   if (voters !== undefined) return true;
-  const staying = lives.filter((life) => life !== leaver && life.phase === 'up');
-  const nodes = hostOf(leaver.node.system).life.domain?.nodes ?? [];
-  const gone = new Set(lives.filter(({ phase }) => phase === 'leaving').map(({ node }) => node.id));
+  const staying = incarnations.filter((incarnation) => incarnation !== leaver && incarnation.phase === 'up');
+  const nodes = hostOf(leaver.node.system).incarnation.domain?.nodes ?? [];
+  const gone = new Set(incarnations.filter(({ phase }) => phase === 'leaving').map(({ node }) => node.id));
   const next = nodes.map(({ id }): string => id).filter((id) => id !== leaver.node.id && !gone.has(id));
   return quorum === 'verified-deaths' || next.length === 0 || isQuorumOf({ m: next }, idsOf(staying));
 }
@@ -46,8 +60,8 @@ export function mayLeave(leaver: Life, lives: readonly Life[], { quorum, voters 
  */
 function keepsQuorum(
   members: readonly string[],
-  rest: readonly Life[],
-  staying: readonly Life[],
+  rest: readonly Incarnation[],
+  staying: readonly Incarnation[],
   joiners: readonly string[],
 ): boolean {
   const there = idsOf(rest);
@@ -58,15 +72,15 @@ function keepsQuorum(
   return members.every((id) => there.has(id)) || isQuorumOf({ m: [...next, ...joiners] }, left);
 }
 
-function joinersOf(members: readonly string[], lives: readonly Life[], now: number): readonly string[] {
-  const joining = lives.filter(
+function joinersOf(members: readonly string[], incarnations: readonly Incarnation[], now: number): readonly string[] {
+  const joining = incarnations.filter(
     ({ phase, endedAt }) => phase === 'up' || (endedAt <= now && now - endedAt < joiningMillis),
   );
   return [...idsOf(joining)].filter((id) => !members.includes(id));
 }
 
-function idsOf(lives: readonly Life[]): ReadonlySet<string> {
-  return new Set(lives.map(({ node }) => node.id));
+function idsOf(incarnations: readonly Incarnation[]): ReadonlySet<string> {
+  return new Set(incarnations.map(({ node }) => node.id));
 }
 
 /** True if there was no recent death that this process may have to confirm. */

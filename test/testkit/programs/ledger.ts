@@ -1,19 +1,20 @@
 /**
  * The messages of a program, and those among them that must be in the state at the end:
  *
- * - Messages that a receipt or a reply has acknowledged, as long as they have a *keeper*. A keeper is a life that has the
- *   message in its state and continues without a pause, or one that was in the group's view when a keeper left gracefully.
- * - Messages that a life has dispatched, if that life is still up or has left gracefully. After a graceful leave the
- *   members that were in the view are the keepers.
+ * - Messages that a receipt or a reply has acknowledged, as long as they have a *keeper*. A keeper is an incarnation that
+ *   has the message in its state and continues without a pause, or one that was in the group's view when a keeper left
+ *   gracefully.
+ * - Messages that an incarnation has dispatched, if that incarnation is still up or has left gracefully. After a
+ *   graceful leave the members that were in the view are the keepers.
  */
-import { hasInState, isInDomain, type Life } from './life.js';
+import { hasInState, isInDomain, type Incarnation } from './incarnation.js';
 import type { Saying } from './program.js';
 
 /** A message of a program. */
 export interface Said {
   readonly id: string;
   readonly how: Saying;
-  readonly by: Life;
+  readonly by: Incarnation;
   /** The id that the sender's node had. An exclusion gives it another, and may lose what was under way. */
   readonly as: string;
   isAcknowledged: boolean;
@@ -23,26 +24,26 @@ export interface Said {
   isBequeathed: boolean;
   /** Another process than the sender had the message, so it was not lost on its way. */
   wasHeard: boolean;
-  readonly keepers: Set<Life>;
+  readonly keepers: Set<Incarnation>;
 }
 
 /**
- * For this time after a pause, in milliseconds, a life does not count as a keeper: it may have been excluded without
- * knowing it yet.
+ * For this time after a pause, in milliseconds, an incarnation does not count as a keeper: it may have been excluded
+ * without knowing it yet.
  */
 const calmMillis = 5000;
 
 /** The messages of a program and their keepers. */
 export class Ledger {
   readonly #said: Said[] = [];
-  readonly #lives: readonly Life[];
+  readonly #incarnations: readonly Incarnation[];
   #isWaived = false;
 
-  constructor(lives: readonly Life[]) {
-    this.#lives = lives;
+  constructor(incarnations: readonly Incarnation[]) {
+    this.#incarnations = incarnations;
   }
 
-  say(id: string, how: Saying, by: Life): Said {
+  say(id: string, how: Saying, by: Incarnation): Said {
     const said: Said = {
       ...{ id, how, by, as: by.node.id },
       ...{ isAcknowledged: false, isRefused: false, isBequeathed: false, wasHeard: false },
@@ -57,21 +58,21 @@ export class Ledger {
     this.look(now);
   }
 
-  /** Notes which lives have which messages. Call this before anything happens to a life. */
+  /** Notes which incarnations have which messages. Call this before anything happens to an incarnation. */
   look(now: number): void {
-    const there = this.#lives.filter(({ phase }) => phase === 'up');
+    const there = this.#incarnations.filter(({ phase }) => phase === 'up');
     for (const said of this.#said) {
-      for (const life of there) {
-        if (!hasInState(life, said.id)) continue;
-        said.wasHeard ||= life !== said.by;
-        if (isSteady(life, now)) said.keepers.add(life);
+      for (const incarnation of there) {
+        if (!hasInState(incarnation, said.id)) continue;
+        said.wasHeard ||= incarnation !== said.by;
+        if (isSteady(incarnation, now)) said.keepers.add(incarnation);
       }
     }
   }
 
-  /** Notes that a life has ended without a leave, or pauses for so long that it may be excluded. */
-  interrupt(life: Life): void {
-    for (const { keepers } of this.#said) keepers.delete(life);
+  /** Notes that an incarnation has ended without a leave, or pauses for so long that it may be excluded. */
+  interrupt(incarnation: Incarnation): void {
+    for (const { keepers } of this.#said) keepers.delete(incarnation);
   }
 
   /** Notes that the domain may lose any message. */
@@ -79,18 +80,18 @@ export class Ledger {
     this.#isWaived = true;
   }
 
-  /** Notes that any life may be excluded, so that what it has dispatched so far may fail. */
+  /** Notes that any incarnation may be excluded, so that what it has dispatched so far may fail. */
   doubtDispatches(): void {
     for (const said of this.#said) said.isRefused ||= said.how === 'dispatch';
   }
 
-  /** Notes that a life has left the group gracefully. The remaining members keep its messages. */
-  bequeath(life: Life, heirs: readonly Life[], now: number): void {
-    const steady = heirs.filter((heir) => isSteady(heir, now));
+  /** Notes that an incarnation has left the group gracefully. The remaining members keep its messages. */
+  bequeath(incarnation: Incarnation, successors: readonly Incarnation[], now: number): void {
+    const steady = successors.filter((successor) => isSteady(successor, now));
     for (const said of this.#said) {
-      const isOwn = said.by === life && said.how === 'dispatch' && !said.isBequeathed && !hasFailed(said);
+      const isOwn = said.by === incarnation && said.how === 'dispatch' && !said.isBequeathed && !hasFailed(said);
       if (isOwn) said.isAcknowledged = said.isBequeathed = true;
-      if (said.keepers.delete(life) || isOwn) for (const heir of steady) said.keepers.add(heir);
+      if (said.keepers.delete(incarnation) || isOwn) for (const successor of steady) said.keepers.add(successor);
     }
   }
 
@@ -114,6 +115,11 @@ function hasFailed({ isRefused, as, by }: Said): boolean {
   return isRefused && as !== by.node.id;
 }
 
-function isSteady(life: Life, now: number): boolean {
-  return life.phase === 'up' && !life.isStill && now - life.stoodStillAt >= calmMillis && isInDomain(life);
+function isSteady(incarnation: Incarnation, now: number): boolean {
+  return (
+    incarnation.phase === 'up' &&
+    !incarnation.isStill &&
+    now - incarnation.stoodStillAt >= calmMillis &&
+    isInDomain(incarnation)
+  );
 }

@@ -1,20 +1,20 @@
 /** The steps of a join, as the nodes of a test show them. At each step a death or a pause can lose something else. */
 import type { Host } from '../../../actors/host/host.js';
 import { hostOf } from '../../../actors/host/registry.js';
-import type { Life } from './life.js';
+import type { Incarnation } from './incarnation.js';
 import type { Moment } from './program.js';
 
 /** True if the joiner has reached this step. */
-export function hasReached(moment: Moment, joiner: Life, others: readonly Life[]): boolean {
+export function hasReached(moment: Moment, joiner: Incarnation, others: readonly Incarnation[]): boolean {
   const host = hostOf(joiner.node.system);
-  const { core, domain, id } = host.life;
+  const { core, domain, id } = host.incarnation;
   if (host.phase !== 'running') return moment === 'started' || host.phase !== 'opening';
   const phase = core?.membership.phase;
   const elsewhere = others.map(({ node }) => hostOf(node.system));
   switch (moment) {
     case 'started':
       return true;
-    case 'seeking':
+    case 'discovering':
       return phase !== undefined;
     case 'offered':
       return domain !== undefined || (phase?.kind === 'joining' && phase.offers > 0);
@@ -33,8 +33,8 @@ function memberOf({ members }: Host) {
   return [...members.values()][0];
 }
 
-function isIn({ life }: Host, id: string): boolean {
-  return life.domain?.nodes.some((node) => node.id === id) === true;
+function isIn({ incarnation }: Host, id: string): boolean {
+  return incarnation.domain?.nodes.some((node) => node.id === id) === true;
 }
 
 function isInView(host: Host, id: string): boolean {

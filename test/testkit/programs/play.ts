@@ -10,7 +10,7 @@
 import { read } from 'nact-groups';
 import { doStep, endStalls, heal } from './deeds.js';
 import type { Program } from './program.js';
-import { isInView } from './life.js';
+import { isInView } from './incarnation.js';
 import { isThere, openStage, reach, startNew, type Stage } from './stage.js';
 
 /** In simulated milliseconds, as all times here. */
@@ -50,11 +50,18 @@ export async function play(program: Program): Promise<{
  * A majority of new processes that cannot reach the others takes itself for the first start of the deployment. So
  * nothing is owed after that.
  */
-function noteAmnesia({ program, lives, cuts, ledger }: Stage): void {
-  if (program.voters === undefined || (cuts.length === 0 && !lives.some((life) => life.isStill && isThere(life))))
+function noteAmnesia({ program, incarnations, cuts, ledger }: Stage): void {
+  if (
+    program.voters === undefined ||
+    (cuts.length === 0 && !incarnations.some((incarnation) => incarnation.isStill && isThere(incarnation)))
+  )
     return;
-  const blank = lives.filter((life) => life.phase === 'up' && !isInView(life));
-  if (blank.length >= fewestOf(program) && lives.some((life) => isThere(life) && isInView(life))) ledger.waive();
+  const blank = incarnations.filter((incarnation) => incarnation.phase === 'up' && !isInView(incarnation));
+  if (
+    blank.length >= fewestOf(program) &&
+    incarnations.some((incarnation) => isThere(incarnation) && isInView(incarnation))
+  )
+    ledger.waive();
 }
 
 /** The number of processes that a domain needs to begin. */
@@ -81,8 +88,8 @@ async function conclude(stage: Stage): Promise<Problem[]> {
   return judgeState(stage);
 }
 
-async function judgeState({ domain, ledger, lives }: Stage): Promise<Problem[]> {
-  const one = lives.find(({ phase, log }) => phase === 'up' && log !== undefined);
+async function judgeState({ domain, ledger, incarnations }: Stage): Promise<Problem[]> {
+  const one = incarnations.find(({ phase, log }) => phase === 'up' && log !== undefined);
   if (one?.log === undefined) return [];
   const state = await domain.until(read(one.log, (list) => list));
   const twice = state.filter((id, i) => state.indexOf(id) !== i);

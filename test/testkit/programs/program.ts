@@ -12,14 +12,14 @@ const parts = ['newcomers', 'oldest', 'second', 'youngest'] as const;
 export type Part = (typeof parts)[number];
 
 /** The steps of a join. See `moments.ts`. */
-const moments = ['started', 'seeking', 'offered', 'let in', 'in view', 'receiving', 'in'] as const;
+const moments = ['started', 'discovering', 'offered', 'let in', 'in view', 'receiving', 'in'] as const;
 export type Moment = (typeof moments)[number];
 
 /** The function that sends a message, or the promise that acknowledges it. */
 const sayings = ['dispatch', 'stable', 'uniform', 'barrier', 'ask', 'request'] as const;
 export type Saying = (typeof sayings)[number];
 
-/** The directions of a cut, as the process that is cut off sees them. */
+/** The directions of a partition, as the process that is cut off sees them. */
 const ways = ['out', 'in', 'both'] as const;
 
 /** An action of a process, or something that happens to it. */
@@ -29,7 +29,7 @@ export type Deed =
   | { readonly do: 'stall'; readonly millis: number; readonly says: boolean }
   /** Cuts off what it sends, what it receives, or both, instead of the earlier cut. Only with `voters`. */
   | { readonly do: 'cut'; readonly way: (typeof ways)[number] }
-  /** Ends the cut, for good or for so many milliseconds. */
+  /** Ends the partition, for good or for so many milliseconds. */
   | { readonly do: 'heal'; readonly millis?: number | undefined }
   | { readonly do: 'say'; readonly how: Saying };
 
@@ -107,7 +107,7 @@ const harmStep: fc.Arbitrary<Step> = fc
   .tuple(harm, fc.constantFrom(...parts), fc.oneof(when, within([1000, 12_000])))
   .map(([what, who, at]) => ({ when: at, who, ...what }));
 
-/** Generates a program for a stated number of machines, with cuts. */
+/** Generates a program for a stated number of machines, with partitions. */
 export const deployments: fc.Arbitrary<Program> = fc.constantFrom(3, 3, 5, 2, 4).chain((voters) =>
   fc.record({
     seed: fc.integer({ min: 1, max: 1_000_000 }),

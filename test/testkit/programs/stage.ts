@@ -3,7 +3,7 @@ import type { Ref } from 'nact';
 import { spawnReplicated, type Context } from 'nact-groups';
 import { testDomain, type TestDomain } from 'nact-groups/testkit';
 import { Ledger } from './ledger.js';
-import { createLife, type Life, type Log } from './life.js';
+import { createIncarnation, type Incarnation, type Log } from './incarnation.js';
 import { hasReached } from './moments.js';
 import type { Moment, Program } from './program.js';
 
@@ -11,15 +11,15 @@ import type { Moment, Program } from './program.js';
 export interface Stage {
   readonly program: Program;
   readonly domain: TestDomain<Log>;
-  /** All lives so far, in the order in which they began. */
-  readonly lives: Life[];
+  /** All incarnations so far, in the order in which they began. */
+  readonly incarnations: Incarnation[];
   readonly ledger: Ledger;
   /** Leaves that have not ended, with their time limits. */
-  readonly leaving: Map<Life, number>;
+  readonly leaving: Map<Incarnation, number>;
   /** The times at which paused processes continue. */
   readonly alarms: Set<{ readonly at: number; readonly ring: () => void }>;
   /** The processes that started last. */
-  newcomers: readonly Life[];
+  newcomers: readonly Incarnation[];
   lastDeathAt: number;
   /** The directions that carry nothing. */
   cuts: readonly (readonly [from: string, to: string])[];
@@ -37,12 +37,12 @@ export async function openStage(program: Program): Promise<Stage> {
   const { seed, quorum, minimumNodes, voters } = program;
   const groups = voters === undefined ? { quorum, minimumNodes } : { voters };
   const domain = await testDomain({ seed, nodes: [], groups, spawn: spawnLog });
-  const lives: Life[] = [];
+  const incarnations: Incarnation[] = [];
   return {
     program,
     domain,
-    lives,
-    ledger: new Ledger(lives),
+    incarnations,
+    ledger: new Ledger(incarnations),
     leaving: new Map(),
     alarms: new Set(),
     newcomers: [],
@@ -61,8 +61,8 @@ export function spawnLog(system: Ref<unknown>): Log {
   return spawnReplicated(system, append, 'log', { initialState: [] as readonly string[], whileWedged: 'queue' });
 }
 
-/** True if a life has not ended. */
-export function isThere({ phase }: Life): boolean {
+/** True if an incarnation has not ended. */
+export function isThere({ phase }: Incarnation): boolean {
   return phase === 'up' || phase === 'leaving';
 }
 
@@ -75,34 +75,34 @@ export function machinesOf({ voters = 0 }: Program): string[] {
 export function startNew(stage: Stage, count: number): void {
   if (stage.program.voters !== undefined) {
     const free = machinesOf(stage.program).filter(
-      (name) => !stage.lives.some((life) => life.name === name && isThere(life)),
+      (name) => !stage.incarnations.some((incarnation) => incarnation.name === name && isThere(incarnation)),
     );
     if (free.length > 0) stage.newcomers = free.slice(0, count).map((name) => begin(stage, name));
     return;
   }
-  const room = livingMax - stage.lives.filter(isThere).length;
+  const room = livingMax - stage.incarnations.filter(isThere).length;
   if (room > 0) stage.newcomers = Array.from({ length: Math.min(room, count) }, () => begin(stage, newName(stage)));
 }
 
 /** Starts the process again that ended last, or a new one. */
 export function startAgain(stage: Stage): void {
-  const gone = stage.lives.findLast((life) => !isThere(life))?.name;
-  const isBack = stage.lives.some((life) => life.name === gone && isThere(life));
+  const gone = stage.incarnations.findLast((incarnation) => !isThere(incarnation))?.name;
+  const isBack = stage.incarnations.some((incarnation) => incarnation.name === gone && isThere(incarnation));
   if (gone === undefined || isBack) startNew(stage, 1);
   else stage.newcomers = [begin(stage, gone)];
 }
 
 /** The next name: a, b, and so on. */
-function newName({ lives }: Stage): string {
-  return String.fromCharCode('a'.charCodeAt(0) + new Set(lives.map(({ name }) => name)).size);
+function newName({ incarnations }: Stage): string {
+  return String.fromCharCode('a'.charCodeAt(0) + new Set(incarnations.map(({ name }) => name)).size);
 }
 
-function begin({ lives, domain, program }: Stage, name: string): Life {
-  const number = lives.filter((life) => life.name === name).length + 1;
+function begin({ incarnations, domain, program }: Stage, name: string): Incarnation {
+  const number = incarnations.filter((incarnation) => incarnation.name === name).length + 1;
   const node = program.voters === undefined ? domain.start(name) : domain.startApart(name, name);
-  const life = createLife(name, number, node);
-  lives.push(life);
-  return life;
+  const incarnation = createIncarnation(name, number, node);
+  incarnations.push(incarnation);
+  return incarnation;
 }
 
 /** Lets time pass until a condition holds or the limit is reached. Ends the pauses that are due. */
@@ -117,9 +117,17 @@ export async function reach({ domain, alarms }: Stage, holds: () => boolean, wit
 }
 
 /** Waits until at least one of these processes has reached a moment in its join. Returns those that have. */
-export async function reachMoment(stage: Stage, moment: Moment, joiners: readonly Life[]): Promise<readonly Life[]> {
-  const othersOf = (life: Life) => stage.lives.filter((other) => other !== life && other.phase === 'up');
-  const there = (): Life[] => joiners.filter((life) => life.phase === 'up' && hasReached(moment, life, othersOf(life)));
+export async function reachMoment(
+  stage: Stage,
+  moment: Moment,
+  joiners: readonly Incarnation[],
+): Promise<readonly Incarnation[]> {
+  const othersOf = (incarnation: Incarnation) =>
+    stage.incarnations.filter((other) => other !== incarnation && other.phase === 'up');
+  const there = (): Incarnation[] =>
+    joiners.filter(
+      (incarnation) => incarnation.phase === 'up' && hasReached(moment, incarnation, othersOf(incarnation)),
+    );
   await reach(stage, () => there().length > 0 || joiners.every(({ phase }) => phase !== 'up'), momentWithin);
   return there();
 }

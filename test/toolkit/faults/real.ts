@@ -83,7 +83,7 @@ const events: readonly ((crew: Crew, names: readonly string[]) => Promise<void>)
  */
 export async function playReal(stage: Stage, count: number, names = ['a', 'b', 'c', 'client']): Promise<Fact[]> {
   const crew = new Crew(stage);
-  // processes that start at once on a busy machine may found two domains
+  // processes that start at once on a busy machine may bootstrap two domains
   crew.start('a');
   await crew.tell('progress', ['a']);
   for (const name of names.slice(1)) crew.start(name);

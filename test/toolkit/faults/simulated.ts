@@ -1,13 +1,13 @@
 /** The workload in the test kit, under faults that a seed chooses. */
 import { type NetworkConditions, type TestDomain, testDomain } from '../../../actors/testkit/index.js';
-import { schedule } from '../../../transport/simulation/agenda.js';
+import { schedule } from '../../../transport/simulation/event-queue.js';
 import {
   between,
   chance,
   createRandom,
   integer,
   pick,
-  type Random,
+  type SimulationRandom,
   shuffled,
 } from '../../../transport/simulation/random.js';
 import type { Fact } from './facts.js';
@@ -46,7 +46,10 @@ interface Deployment {
 }
 
 /** What the users of a deployment meet, beside faults. */
-const events: Record<string, (shop: TestDomain<Workload>, random: Random, deployment: Deployment) => Promise<void>> = {
+const events: Record<
+  string,
+  (shop: TestDomain<Workload>, random: SimulationRandom, deployment: Deployment) => Promise<void>
+> = {
   compute: (shop, random) => shop.until(shop.node(pick(random, names)).actors.compute()),
   async poison(shop, random, { crashed }) {
     const anyone = () => pick(random, shop.nodes).actors;
@@ -81,7 +84,7 @@ interface Course {
 }
 
 /** Strikes one or two nodes for a while. */
-async function strike(shop: TestDomain<Workload>, fault: Fault, random: Random): Promise<void> {
+async function strike(shop: TestDomain<Workload>, fault: Fault, random: SimulationRandom): Promise<void> {
   const [one, other] = shuffled(random, names) as [string, string];
   const ends = [await fault(shop, one)];
   await shop.advance(between(random, 0, 30));
@@ -113,7 +116,7 @@ function randomCourse(seed: number): Course {
   };
 }
 
-/** The oldest replica is cut off, the next one is killed, and the third stands still. */
+/** The oldest replica is cut off, the next one is killed, and the third stalls. */
 export const shortCourse: Course = {
   nodes: ['a', 'b', 'c', 'client'],
   network: { delay: [0.1, 10] },

@@ -164,14 +164,14 @@ export class Workload {
   }
 
   #watch(brief: SharedMap<[string, number]>): void {
-    let life = '';
+    let incarnation = '';
     let after: string | undefined;
     brief.changes.subscribe(({ kind, value, old }) => {
       const { self } = domain(this.system);
-      if (life !== self) {
+      if (incarnation !== self) {
         // these are the differences to a new state, which come all at once
         after = undefined;
-        if (brief.status.isCurrent) void Promise.resolve().then(() => (life = self));
+        if (brief.status.isCurrent) void Promise.resolve().then(() => (incarnation = self));
         return;
       }
       const [token, written] = value ?? old;

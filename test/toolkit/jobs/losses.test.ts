@@ -25,7 +25,7 @@ async function crew(t: ExecutionContext, workers: readonly string[], work: Work,
   t.teardown(() => shop.stop());
   await shop.until(Promise.all(shop.nodes.map(({ actors }) => actors.ready())));
   const queue = shop.node('adder').actors;
-  /** Lets the process of the attempt with this place stand still. */
+  /** Lets the process of the attempt with this place stall. */
   const stall = async (place: number, millis: number) => {
     await shop.until(() => begun.length > place);
     const name = begun[place]?.name ?? '';
@@ -47,10 +47,10 @@ for (const replica of [true, false]) {
     };
     jobs(system, 'work', slow, { replica });
     const { id, done } = queue.add('report');
-    const life = shop.node('slow').id;
+    const incarnation = shop.node('slow').id;
     await stall(0, 4000);
     t.is(await shop.until(done), 'late');
-    t.not(shop.node('slow').id, life);
+    t.not(shop.node('slow').id, incarnation);
     t.is(begun.length, 1);
     t.like(await shop.until(queue.get(id)), { state: 'done' });
     await shop.expectConverged();

@@ -4,10 +4,10 @@
  * needs what is gone is not recovered.
  */
 import type { Room } from 'socket.io-adapter';
-import type { Parcel, Result } from '../format.js';
-import { type Cut, type Entry, follow, Journal, type Seen, unseen } from './journal.js';
-import { Shelf } from './shelf.js';
-import { type Ended, sentAfter, tailOf, type Trail } from './trail.js';
+import type { PackedCommand, PackedResult } from '../format.js';
+import { type JournalSwitch, type JournalEntry, follow, EventJournal, type SeenCommands, unseen } from './journal.js';
+import { BoundedCache } from './bounded-cache.js';
+import { type EndedConnection, sentAfter, tailOf, type Trail } from './trail.js';
 
 /** How much an archive keeps. */
 export interface Limits {
@@ -20,24 +20,24 @@ export interface Limits {
 }
 
 /** The state of a client that is away. `data` is missing if it cannot be sent; `live` is the object itself. */
-export interface Session extends Ended {
+export interface ArchivedSession extends EndedConnection {
   readonly sid: string;
   readonly pid: string;
-  readonly data: Result | undefined;
+  readonly data: PackedResult | undefined;
   readonly live?: { readonly data: unknown } | undefined;
   readonly at: number;
 }
 
 /** A session, brought up to the present. */
-export interface Found extends Pick<Session, 'sid' | 'data' | 'live'> {
+export interface RecoveredSession extends Pick<ArchivedSession, 'sid' | 'data' | 'live'> {
   readonly rooms: readonly Room[];
-  readonly missed: Parcel[];
+  readonly missed: PackedCommand[];
   /** Set if this comes from a copy: the server that had the session. */
   readonly owner?: string | undefined;
 }
 
 /** A session for the case that its server dies. A client that comes with `offsets[i]` needs `missed` from `i` on. */
-export interface Copy extends Omit<Found, 'live' | 'owner'>, Pick<Session, 'pid' | 'at'> {
+export interface SessionBackup extends Omit<RecoveredSession, 'live' | 'owner'>, Pick<ArchivedSession, 'pid' | 'at'> {
   readonly within: string;
   readonly offsets: readonly string[];
 }
@@ -45,30 +45,30 @@ export interface Copy extends Omit<Found, 'live' | 'owner'>, Pick<Session, 'pid'
 /** What a copy holds of the events that its client was sent last, and has probably got. */
 const tailBytesMax = 8 * 1024;
 
-/** A piece of an archive on its way to the heir. Entries follow their journal. Times are ages, as negative numbers. */
+/** A piece of an archive on its way to the successor. Entries follow their journal. Times are ages, as negative numbers. */
 export type Piece =
-  | { readonly journal: Pick<Journal, 'id' | 'first' | 'sequel'> }
-  | { readonly entry: Entry }
-  | { readonly session: Session };
+  | { readonly journal: Pick<EventJournal, 'id' | 'first' | 'sequel'> }
+  | { readonly entry: JournalEntry }
+  | { readonly session: ArchivedSession };
 
 /** The archive of one server. */
 export class Archive {
-  readonly own: Journal;
+  readonly own: EventJournal;
   readonly #limits: Limits;
-  readonly #journals = new Map<string, { readonly journal: Journal; readonly at: number }>();
-  readonly #sessions: Shelf<string, Session, Session['live']>;
+  readonly #journals = new Map<string, { readonly journal: EventJournal; readonly at: number }>();
+  readonly #sessions: BoundedCache<string, ArchivedSession, ArchivedSession['live']>;
   /** The missed events that clients got when they came. A client may be lost again before it has them all. */
-  readonly #replays: Shelf<Trail, { readonly parcels: Parcel[]; readonly at: number }>;
-  readonly #copies: Shelf<string, Copy & { readonly owner: string }, Cut>;
+  readonly #replays: BoundedCache<Trail, { readonly parcels: PackedCommand[]; readonly at: number }>;
+  readonly #copies: BoundedCache<string, SessionBackup & { readonly owner: string }, JournalSwitch>;
   readonly #seen = new Map<string, { readonly number: number; readonly at: number }>();
 
   constructor(id: string, limits: Limits) {
-    this.own = new Journal(id);
+    this.own = new EventJournal(id);
     this.#limits = limits;
     this.#journals.set(id, { journal: this.own, at: Infinity });
-    this.#sessions = new Shelf(limits.maxBytes / 4);
-    this.#replays = new Shelf(limits.maxBytes / 8);
-    this.#copies = new Shelf(limits.maxBytes / 8);
+    this.#sessions = new BoundedCache(limits.maxBytes / 4);
+    this.#replays = new BoundedCache(limits.maxBytes / 8);
+    this.#copies = new BoundedCache(limits.maxBytes / 8);
   }
 
   /** Whether a client may still come back. */
@@ -77,12 +77,12 @@ export class Archive {
   }
 
   /** The commands that this server has had. */
-  get seen(): Seen {
+  get seen(): SeenCommands {
     return [...this.#seen].map(([origin, { number }]) => [origin, number]);
   }
 
   /** Adds an entry to the server's own journal, and returns its position. */
-  add(entry: Entry): number {
+  add(entry: JournalEntry): number {
     if (entry.stamp) this.#seen.set(entry.stamp.origin, { number: entry.stamp.number, at: entry.at });
     const position = this.own.add(entry);
     this.#shrink();
@@ -90,17 +90,17 @@ export class Archive {
   }
 
   /** Keeps a session. */
-  keep({ live, ...session }: Session): void {
+  keep({ live, ...session }: ArchivedSession): void {
     this.#sessions.put(session.pid, session, live);
   }
 
   /** Keeps the missed events that a client gets now. */
-  keepReplay(trail: Trail, parcels: Parcel[]): void {
+  keepReplay(trail: Trail, parcels: PackedCommand[]): void {
     if (parcels.length > 0) this.#replays.put(trail, { parcels, at: performance.now() }, undefined);
   }
 
   /** Gives a session out, once. Undefined if it is not here, or if some of what the client has missed is not. */
-  take(within: string, pid: string, offset: string): Found | undefined {
+  take(within: string, pid: string, offset: string): RecoveredSession | undefined {
     const item = this.#sessions.items.get(pid);
     if (item?.value.trail.namespace !== within) return undefined;
     this.#sessions.take(pid);
@@ -117,7 +117,7 @@ export class Archive {
   }
 
   /** A copy of a session, if it is still here. Its time is its age, as a negative number. */
-  copy(pid: string): Copy | undefined {
+  copy(pid: string): SessionBackup | undefined {
     const session = this.#sessions.items.get(pid)?.value;
     const later = session && this.own.slice(session.end);
     if (!later || !session.data || session.trail.journal !== this.own.id) return undefined;
@@ -129,12 +129,12 @@ export class Archive {
   }
 
   /** Keeps the copies that the server `owner` has made at the time `at`. */
-  keepCopies(owner: string, copies: readonly Copy[], cut: Cut, at: number): void {
+  keepCopies(owner: string, copies: readonly SessionBackup[], cut: JournalSwitch, at: number): void {
     for (const copy of copies) this.#copies.put(copy.pid, { ...copy, at: copy.at + at, owner }, cut);
   }
 
   /** Gives a copy out, once. Every claim must come by here, so that no copy outlasts its session. */
-  takeCopy(within: string, pid: string, offset: string): Found | undefined {
+  takeCopy(within: string, pid: string, offset: string): RecoveredSession | undefined {
     const item = this.#copies.items.get(pid);
     if (item?.value.within !== within) return undefined;
     this.#copies.take(pid);
@@ -145,7 +145,7 @@ export class Archive {
     return follow(later, within, rooms, missed) ? { sid, data, rooms: [...rooms], missed, owner } : undefined;
   }
 
-  /** Drops the copies of a server that closes. Its heir knows better. */
+  /** Drops the copies of a server that closes. Its successor knows better. */
   dropCopies(owner: string): void {
     for (const [pid, { value }] of this.#copies.items) if (value.owner === owner) this.#copies.take(pid);
   }
@@ -186,13 +186,13 @@ export class Archive {
   }
 
   /** Takes what another server has bequeathed at the time `at`. That server's own journal goes on at the cut. */
-  inherit(pieces: readonly Piece[], cut: Cut, at: number): void {
-    let journal: Journal | undefined;
+  inherit(pieces: readonly Piece[], cut: JournalSwitch, at: number): void {
+    let journal: EventJournal | undefined;
     for (const piece of pieces) {
       if ('entry' in piece) journal?.add({ ...piece.entry, at: piece.entry.at + at });
       else if ('session' in piece) this.keep({ ...piece.session, at: piece.session.at + at });
       else {
-        journal = new Journal(piece.journal.id, piece.journal.first);
+        journal = new EventJournal(piece.journal.id, piece.journal.first);
         journal.sequel = piece.journal.sequel ?? cut;
         this.#journals.set(journal.id, { journal, at });
       }
@@ -201,7 +201,7 @@ export class Archive {
   }
 
   /** The entries from a position to the present. */
-  #entriesFrom(journal: Journal, position: number): Entry[] | undefined {
+  #entriesFrom(journal: EventJournal, position: number): JournalEntry[] | undefined {
     const entries = journal.slice(position);
     if (!entries || !journal.sequel) return entries;
     const later = this.#entriesAfter(journal.sequel);
@@ -209,7 +209,7 @@ export class Archive {
   }
 
   /** The entries from a cut to the present. What a server does only to its own clients is not among them. */
-  #entriesAfter({ journal: id, position, seen }: Cut): Entry[] | undefined {
+  #entriesAfter({ journal: id, position, seen }: JournalSwitch): JournalEntry[] | undefined {
     const journal = this.#journals.get(id)?.journal;
     const entries = journal && this.#entriesFrom(journal, position);
     return entries && unseen(entries, seen).filter(({ target }) => !target.flags.local);
@@ -217,7 +217,7 @@ export class Archive {
 
   #shrink(): void {
     const journals = [...this.#journals.values()].map(({ journal }) => journal);
-    const ageOf = ({ oldest }: Journal): number => oldest?.at ?? Infinity;
+    const ageOf = ({ oldest }: EventJournal): number => oldest?.at ?? Infinity;
     while (journals.reduce((sum, { bytes }) => sum + bytes, 0) > this.#limits.maxBytes / 2) {
       journals.reduce((one, other) => (ageOf(other) < ageOf(one) ? other : one)).shift();
     }

@@ -2,36 +2,36 @@
  * How sessions move between servers. One server owns a session at a time, and gives it out once.
  *
  * - The server to which a client comes back *claims* the session from all others.
- * - A server that closes asks the youngest other one to *adopt* its sessions. That heir fetches them.
+ * - A server that closes asks the youngest other one to *adopt* its sessions. That successor fetches them.
  * - A server that has lost clients asks another one to *back up* their sessions. That one fetches copies. A copy counts
  *   only if its owner has died, and every claim ends it.
  *
- * A claim never falls between two servers. If the heir gets it before it fetches, then so does the owner, in causal
- * order. Otherwise the heir answers when it has fetched.
+ * A claim never falls between two servers. If the successor gets it before it fetches, then so does the owner, in
+ * causal order. Otherwise the successor answers when it has fetched.
  */
 import { randomInt, randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Errand } from '../commands.js';
-import type { Parcel } from '../format.js';
+import type { RecoveryRpc } from '../commands.js';
+import type { PackedCommand } from '../format.js';
 import type { Answering } from '../servers.js';
-import type { Archive, Copy, Found, Piece } from './archive.js';
-import type { Cut, Seen } from './journal.js';
-import { fetchLists, giveList, type Run } from './parts.js';
+import type { Archive, SessionBackup, RecoveredSession, Piece } from './archive.js';
+import type { JournalSwitch, SeenCommands } from './journal.js';
+import { fetchLists, giveList, type RunRpc } from './parts.js';
 
 /** A session, and where its history goes on in this server's journal. */
-export interface Claimed extends Found {
-  readonly cut: Cut;
+export interface Claimed extends RecoveredSession {
+  readonly cut: JournalSwitch;
 }
 
-/** A server's answer to a roll call. */
-interface Peer {
+/** A server's answer to a recovery round. */
+interface HandoverPeer {
   readonly id: string;
   readonly process: string;
   readonly startedAt: number;
 }
 
-type Claim = Extract<Errand, { kind: 'claim' }>;
-type Head = Omit<Found, 'missed'> & { readonly seen: Seen };
+type SessionClaim = Extract<RecoveryRpc, { kind: 'claim' }>;
+type HandoverHead = Omit<RecoveredSession, 'missed'> & { readonly seen: SeenCommands };
 
 const thisProcess = randomUUID();
 /** The pause between two backups, so that one serves many clients. */
@@ -40,21 +40,21 @@ const backupMillis = 200;
 /** One server's side of the protocol. */
 export class Handover {
   readonly #archive: Archive;
-  readonly #run: Run;
+  readonly #run: RunRpc;
   readonly #drop: (within: string, pid: string) => void;
-  readonly #me: Peer;
+  readonly #me: HandoverPeer;
   readonly #fetches = new Set<Promise<unknown>>();
   /** The private ids of the sessions that wait for a backup. */
   readonly #uncopied = new Set<string>();
   /** This server's own claims. The others have had them, so a copy made now would outlast its session. */
-  readonly #claims = new Set<Claim>();
+  readonly #claims = new Set<SessionClaim>();
   /** The server that has taken the last backup. */
   #keeper: string | undefined;
   #isBackingUp = false;
   #isClosing = false;
 
   /** `drop` ends the connection of a client that has come back before this server has noticed its loss. */
-  constructor(archive: Archive, run: Run, drop: (within: string, pid: string) => void) {
+  constructor(archive: Archive, run: RunRpc, drop: (within: string, pid: string) => void) {
     this.#archive = archive;
     this.#run = run;
     this.#drop = drop;
@@ -66,20 +66,20 @@ export class Handover {
    * server has every broadcast. Rejects if they do not answer.
    */
   claim(within: string, pid: string, offset: string): Promise<Claimed | undefined> {
-    const errand = { kind: 'claim', within, pid, offset } as const;
-    this.#claims.add(errand);
-    return this.#claim(errand).finally(() => this.#claims.delete(errand));
+    const rpc = { kind: 'claim', within, pid, offset } as const;
+    this.#claims.add(rpc);
+    return this.#claim(rpc).finally(() => this.#claims.delete(rpc));
   }
 
-  async #claim(errand: Claim): Promise<Claimed | undefined> {
+  async #claim(rpc: SessionClaim): Promise<Claimed | undefined> {
     const { own } = this.#archive;
     const position = own.next;
-    const lists = await fetchLists<Parcel, Head>(this.#run, errand);
+    const lists = await fetchLists<PackedCommand, HandoverHead>(this.#run, rpc);
     const all = lists.map(({ items, head: { seen, ...head } }): Claimed => {
       return { ...head, missed: items, cut: { journal: own.id, position, seen } };
     });
     await Promise.all(this.#fetches);
-    const here = this.#take(errand);
+    const here = this.#take(rpc);
     if (here) all.push({ ...here, cut: { journal: own.id, position: own.next, seen: [] } });
     const best = all.find(({ owner }) => owner === undefined) ?? all[0];
     if (best?.owner === undefined) return best;
@@ -104,48 +104,48 @@ export class Handover {
     }
   }
 
-  /** Answers the errand of another server. */
-  serve(errand: Errand, answering: Answering): void {
+  /** Answers the RPC of another server. */
+  serve(rpc: RecoveryRpc, answering: Answering): void {
     const { id } = this.#me;
-    switch (errand.kind) {
+    switch (rpc.kind) {
       case 'claim':
-        if (this.#fetches.size === 0) return this.#giveSession(errand, answering);
-        return void Promise.all(this.#fetches).then(() => this.#giveSession(errand, answering));
+        if (this.#fetches.size === 0) return this.#giveSession(rpc, answering);
+        return void Promise.all(this.#fetches).then(() => this.#giveSession(rpc, answering));
       case 'roll-call':
         answering.give(this.#me);
         return answering.count(1);
       case 'adopt':
       case 'back-up':
-        if (errand.kind === 'adopt') void Promise.all(this.#fetches).then(() => this.#archive.dropCopies(errand.owner));
-        if (errand.heir !== id || this.#isClosing) break;
-        return this.#fetch(errand.kind, errand.owner, answering);
+        if (rpc.kind === 'adopt') void Promise.all(this.#fetches).then(() => this.#archive.dropCopies(rpc.owner));
+        if (rpc.heir !== id || this.#isClosing) break;
+        return this.#fetch(rpc.kind, rpc.owner, answering);
       case 'hand-over':
       case 'copy': {
-        if (errand.owner !== id) break;
-        const items: (Piece | Copy)[] = errand.kind === 'copy' ? this.#copies() : this.#archive.bequeath();
+        if (rpc.owner !== id) break;
+        const items: (Piece | SessionBackup)[] = rpc.kind === 'copy' ? this.#copies() : this.#archive.bequeath();
         return void giveList(id, { items, head: this.#archive.seen }, answering);
       }
     }
     answering.count(0);
   }
 
-  async #peers(): Promise<Peer[]> {
-    const peers: Peer[] = [];
-    await this.#run({ kind: 'roll-call' }, (peer) => peers.push(peer as Peer));
+  async #peers(): Promise<HandoverPeer[]> {
+    const peers: HandoverPeer[] = [];
+    await this.#run({ kind: 'roll-call' }, (peer) => peers.push(peer as HandoverPeer));
     return peers;
   }
 
-  #take({ within, pid, offset }: Claim): Found | undefined {
+  #take({ within, pid, offset }: SessionClaim): RecoveredSession | undefined {
     this.#drop(within, pid);
     const copy = this.#archive.takeCopy(within, pid, offset);
     return this.#archive.take(within, pid, offset) ?? copy;
   }
 
-  #giveSession(errand: Claim, answering: Answering): void {
-    const found = this.#take(errand);
+  #giveSession(rpc: SessionClaim, answering: Answering): void {
+    const found = this.#take(rpc);
     if (!found?.data) return answering.count(0);
     const { sid, rooms, data, owner, missed } = found;
-    const head: Head = { sid, rooms, data, owner, seen: this.#archive.seen };
+    const head: HandoverHead = { sid, rooms, data, owner, seen: this.#archive.seen };
     void giveList(this.#me.id, { items: missed, head }, answering);
   }
 
@@ -153,12 +153,12 @@ export class Handover {
   #fetch(kind: 'adopt' | 'back-up', owner: string, answering: Answering): void {
     const { id: journal, next: position } = this.#archive.own;
     const at = performance.now();
-    const errand = { kind: kind === 'adopt' ? 'hand-over' : 'copy', owner } as const;
-    const fetch = fetchLists<unknown, Seen>(this.#run, errand)
+    const rpc = { kind: kind === 'adopt' ? 'hand-over' : 'copy', owner } as const;
+    const fetch = fetchLists<unknown, SeenCommands>(this.#run, rpc)
       .then((lists) => {
         for (const { items, head: seen } of lists) {
           if (kind === 'adopt') this.#archive.inherit(items as Piece[], { journal, position, seen }, at);
-          else this.#archive.keepCopies(owner, items as Copy[], { journal, position, seen }, at);
+          else this.#archive.keepCopies(owner, items as SessionBackup[], { journal, position, seen }, at);
         }
       })
       .catch(() => undefined)
@@ -170,7 +170,7 @@ export class Handover {
     this.#fetches.add(fetch);
   }
 
-  #copies(): Copy[] {
+  #copies(): SessionBackup[] {
     for (const { pid } of this.#claims) this.#uncopied.delete(pid);
     const pids = [...this.#uncopied];
     this.#uncopied.clear();
@@ -194,15 +194,16 @@ export class Handover {
 
   /** Makes one backup, at this server or at any. Resolves with the server that has taken it. */
   async #backUpAt(keeper: string | undefined): Promise<string | undefined> {
-    const heir = keeper ?? anyOf(await this.#peers());
+    const successor = keeper ?? anyOf(await this.#peers());
     let taker: string | undefined;
-    if (heir !== undefined) await this.#run({ kind: 'back-up', heir, owner: this.#me.id }, () => (taker = heir));
+    if (successor !== undefined)
+      await this.#run({ kind: 'back-up', heir: successor, owner: this.#me.id }, () => (taker = successor));
     return taker;
   }
 }
 
 /** Picks a server, if possible of another process. */
-function anyOf(peers: readonly Peer[]): string | undefined {
+function anyOf(peers: readonly HandoverPeer[]): string | undefined {
   const distant = peers.filter(({ process }) => process !== thisProcess);
   const choice = distant.length > 0 ? distant : peers;
   return choice[randomInt(Math.max(choice.length, 1))]?.id;

@@ -2,31 +2,31 @@
  * A journal lists what a server has done to its clients, in that server's order: events, joins, leaves and
  * disconnections. Each entry has a position. The offset that a client gets with an event names journal and position.
  *
- * The journal of a server that has closed goes on in that of its heir, from a *cut*.
+ * The journal of a server that has closed goes on in that of its successor, from a *cut*.
  */
 import type { Room } from 'socket.io-adapter';
-import type { Target } from '../commands.js';
-import type { Parcel } from '../format.js';
-import type { Stamp } from '../servers.js';
+import type { SocketSelection } from '../commands.js';
+import type { PackedCommand } from '../format.js';
+import type { CommandId } from '../servers.js';
 
 /** What an entry does to a client. An event without a parcel could not be packed: who misses it is not recovered. */
-export type Effect =
-  | { readonly kind: 'event'; readonly parcel?: Parcel }
+export type ClientEffect =
+  | { readonly kind: 'event'; readonly parcel?: PackedCommand }
   | { readonly kind: 'join' | 'leave'; readonly changed: readonly Room[] }
   | { readonly kind: 'disconnect' };
 
 /** One command in a journal. `at` is this process's `performance.now()`. */
-export interface Entry {
-  readonly effect: Effect;
+export interface JournalEntry {
+  readonly effect: ClientEffect;
   readonly namespace: string;
-  readonly target: Target;
-  readonly stamp: Stamp | undefined;
+  readonly target: SocketSelection;
+  readonly stamp: CommandId | undefined;
   readonly at: number;
   readonly bytes: number;
 }
 
 /** For each origin, the number of the last command that a server has had. */
-export type Seen = readonly (readonly [origin: string, number: number])[];
+export type SeenCommands = readonly (readonly [origin: string, number: number])[];
 
 /**
  * Where a history goes on at another server: at `position` of `journal`, without the commands that are `seen`.
@@ -34,19 +34,19 @@ export type Seen = readonly (readonly [origin: string, number: number])[];
  * That server notes its position, and then asks. In causal order the question comes after all that the asker had by
  * then, and the answer after all that the other had. So no command is lost at a cut, and none is there twice.
  */
-export interface Cut {
+export interface JournalSwitch {
   readonly journal: string;
   readonly position: number;
-  readonly seen: Seen;
+  readonly seen: SeenCommands;
 }
 
 /** The entries from `first` to before `next`. */
-export class Journal {
+export class EventJournal {
   /** Set if the journal is that of a server which has closed. */
-  sequel: Cut | undefined;
+  sequel: JournalSwitch | undefined;
   bytes = 0;
   next: number;
-  readonly #entries = new Map<number, Entry>();
+  readonly #entries = new Map<number, JournalEntry>();
 
   constructor(
     readonly id: string,
@@ -56,12 +56,12 @@ export class Journal {
   }
 
   /** The entry that goes next, if there is one. */
-  get oldest(): Entry | undefined {
+  get oldest(): JournalEntry | undefined {
     return this.#entries.get(this.first);
   }
 
   /** Adds an entry, and returns its position. */
-  add(entry: Entry): number {
+  add(entry: JournalEntry): number {
     this.#entries.set(this.next, entry);
     this.bytes += entry.bytes;
     return this.next++;
@@ -81,21 +81,21 @@ export class Journal {
   }
 
   /** The entries from one position to before another. Undefined if some are gone. */
-  slice(from: number, to = this.next): Entry[] | undefined {
+  slice(from: number, to = this.next): JournalEntry[] | undefined {
     if (from >= to) return [];
     if (from < this.first) return undefined;
-    return Array.from({ length: to - from }, (_, i) => this.#entries.get(from + i) as Entry);
+    return Array.from({ length: to - from }, (_, i) => this.#entries.get(from + i) as JournalEntry);
   }
 }
 
 /** The entries that a server has not had. */
-export function unseen(entries: readonly Entry[], seen: Seen): Entry[] {
+export function unseen(entries: readonly JournalEntry[], seen: SeenCommands): JournalEntry[] {
   const last = new Map(seen);
   return entries.filter(({ stamp }) => !stamp || stamp.number > (last.get(stamp.origin) ?? 0));
 }
 
 /** Whether an entry is for a client of this namespace with these rooms. */
-export function isFor({ namespace, target }: Entry, within: string, rooms: ReadonlySet<Room>): boolean {
+export function isFor({ namespace, target }: JournalEntry, within: string, rooms: ReadonlySet<Room>): boolean {
   const isIn = (room: Room): boolean => rooms.has(room);
   return namespace === within && (target.rooms.length === 0 || target.rooms.some(isIn)) && !target.except.some(isIn);
 }
@@ -104,7 +104,12 @@ export function isFor({ namespace, target }: Entry, within: string, rooms: Reado
  * Does to an absent client what the entries would have done to a connected one: changes `rooms`, and adds to `missed`.
  * Returns false if the client cannot be recovered.
  */
-export function follow(entries: readonly Entry[], within: string, rooms: Set<Room>, missed: Parcel[]): boolean {
+export function follow(
+  entries: readonly JournalEntry[],
+  within: string,
+  rooms: Set<Room>,
+  missed: PackedCommand[],
+): boolean {
   for (const entry of entries) {
     if (!isFor(entry, within, rooms)) continue;
     const { effect } = entry;

@@ -1,11 +1,11 @@
 /** A long list travels between servers in parts. Its head comes last, so a list without its head is not complete. */
 import { setImmediate } from 'node:timers/promises';
-import type { Errand } from '../commands.js';
+import type { RecoveryRpc } from '../commands.js';
 import { bytesOf, owned } from '../format.js';
 import type { Answering } from '../servers.js';
 
-/** Sends an errand to the other servers, and passes each result to `take`. Resolves when all are there. */
-export type Run = (errand: Errand, take: (result: unknown) => void) => Promise<void>;
+/** Sends an RPC to the other servers, and passes each result to `take`. Resolves when all are there. */
+export type RunRpc = (rpc: RecoveryRpc, take: (result: unknown) => void) => Promise<void>;
 
 /** What one server has sent. */
 export interface List<Item, Head> {
@@ -13,7 +13,7 @@ export interface List<Item, Head> {
   readonly head: Head;
 }
 
-interface Part<Item, Head> extends Partial<List<Item, Head>> {
+interface ListPart<Item, Head> extends Partial<List<Item, Head>> {
   readonly from: string;
 }
 
@@ -30,23 +30,23 @@ export async function giveList<Item, Head>(
   for (const item of list.items) {
     const size = bytesOf(item);
     if (items.length > 0 && bytes + size > partBytes) {
-      give({ from, items } satisfies Part<Item, Head>);
+      give({ from, items } satisfies ListPart<Item, Head>);
       [items, bytes, parts] = [[], 0, parts + 1];
       await setImmediate();
     }
     items.push(item);
     bytes += size;
   }
-  give({ from, items, head: list.head } satisfies Part<Item, Head>);
+  give({ from, items, head: list.head } satisfies ListPart<Item, Head>);
   count(parts);
 }
 
-/** Runs an errand, and resolves with the complete lists. */
-export async function fetchLists<Item, Head>(run: Run, errand: Errand): Promise<List<Item, Head>[]> {
+/** Runs an RPC, and resolves with the complete lists. */
+export async function fetchLists<Item, Head>(run: RunRpc, rpc: RecoveryRpc): Promise<List<Item, Head>[]> {
   const begun = new Map<string, Item[][]>();
   const lists: List<Item, Head>[] = [];
-  await run(errand, (result) => {
-    const { from, items = [], head } = owned(result) as Part<Item, Head>;
+  await run(rpc, (result) => {
+    const { from, items = [], head } = owned(result) as ListPart<Item, Head>;
     const parts = [...(begun.get(from) ?? []), items];
     begun.set(from, parts);
     if (head !== undefined) lists.push({ items: parts.flat(), head });

@@ -7,13 +7,13 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Room, Session } from 'socket.io-adapter';
-import { type Command, type Errand, type Packet, packetTypes } from '../commands.js';
-import { attempt, bytesOf, type Format, owned, type Parcel } from '../format.js';
-import type { Answering, Request } from '../servers.js';
+import { type Command, type RecoveryRpc, type SocketIoPacket, packetTypes } from '../commands.js';
+import { attempt, bytesOf, type Format, owned, type PackedCommand } from '../format.js';
+import type { Answering, ServerRequest } from '../servers.js';
 import { Archive, type Limits } from './archive.js';
 import { type Claimed, Handover } from './handover.js';
-import { type Effect, follow, unseen } from './journal.js';
-import type { Run } from './parts.js';
+import { type ClientEffect, follow, unseen } from './journal.js';
+import type { RunRpc } from './parts.js';
 import { beginTrail, noteChange, noteEvent, offsetAt, replayOffset, type Trail } from './trail.js';
 
 /** The parts of Socket.IO's socket that recovery uses. */
@@ -26,7 +26,7 @@ export interface Socket {
   readonly conn: { close(discard?: boolean): void };
   join(rooms: Room[]): unknown;
   leave(room: Room): unknown;
-  packet(packet: Packet): void;
+  packet(packet: SocketIoPacket): void;
   _onclose(reason: string): void;
 }
 
@@ -37,7 +37,7 @@ const expiryMillis = 1000;
 const offsetLengthMax = 64;
 
 /** The sessions of one server. */
-export class Recovery {
+export class SessionRecovery {
   readonly #archive: Archive;
   readonly #handover: Handover;
   readonly #format: Format;
@@ -47,7 +47,7 @@ export class Recovery {
   /** Sessions on their way through the middlewares, by the ids of their sockets. */
   readonly #arriving = new Map<string, Claimed & { readonly at: number }>();
 
-  constructor(id: string, format: Format, run: Run, limits: Limits) {
+  constructor(id: string, format: Format, run: RunRpc, limits: Limits) {
     this.#archive = new Archive(id, limits);
     this.#handover = new Handover(this.#archive, run, (within, pid) => this.#drop(within, pid));
     this.#format = format;
@@ -60,7 +60,7 @@ export class Recovery {
   }
 
   /** Writes a command into the journal if an absent client needs it, and returns its position. */
-  record(command: Command, request: Request | undefined): number | undefined {
+  record(command: Command, request: ServerRequest | undefined): number | undefined {
     const effect = effectOf(command, request);
     if (!effect) return undefined;
     const { namespace, target } = command;
@@ -69,7 +69,7 @@ export class Recovery {
   }
 
   /** The event at a position with its offset, which Socket.IO's client takes from the end of the arguments. */
-  withOffset(packet: Packet, position: number): Packet {
+  withOffset(packet: SocketIoPacket, position: number): SocketIoPacket {
     return { ...packet, data: [...packet.data, offsetAt(this.#archive.own.id, position)] };
   }
 
@@ -130,9 +130,9 @@ export class Recovery {
     if (socket) this.#connected.delete(socket.pid);
   }
 
-  /** Answers the errand of another server. */
-  serve(errand: Errand, answering: Answering): void {
-    this.#handover.serve(errand, answering);
+  /** Answers the RPC of another server. */
+  serve(rpc: RecoveryRpc, answering: Answering): void {
+    this.#handover.serve(rpc, answering);
   }
 
   /** Gives up all histories, since this server may have missed commands. */
@@ -149,7 +149,7 @@ export class Recovery {
   }
 
   /** Adds what has happened since the claim. Undefined if the client cannot be recovered after all. */
-  #catchUp(sid: string, socket: Socket): Parcel[] | undefined {
+  #catchUp(sid: string, socket: Socket): PackedCommand[] | undefined {
     const claimed = this.#arriving.get(sid);
     this.#arriving.delete(sid);
     const entries = claimed && this.#archive.own.slice(claimed.cut.position);
@@ -170,7 +170,7 @@ export class Recovery {
 }
 
 /** Packets that are volatile or want an acknowledgement are not kept, as in Socket.IO's own adapters. */
-function effectOf(command: Command, request: Request | undefined): Effect | undefined {
+function effectOf(command: Command, request: ServerRequest | undefined): ClientEffect | undefined {
   if (command.kind === 'join' || command.kind === 'leave') return { kind: command.kind, changed: [...command.rooms] };
   if (command.kind === 'disconnect') return { kind: 'disconnect' };
   if (command.kind !== 'broadcast' || command.target.flags.volatile) return undefined;

@@ -3,10 +3,10 @@
  * what has arrived. From the trail and the client's last offset it computes what it has sent since.
  */
 import type { Room } from 'socket.io-adapter';
-import { bytesOf, type Parcel } from '../format.js';
-import { type Entry, isFor, type Journal } from './journal.js';
+import { bytesOf, type PackedCommand } from '../format.js';
+import { type JournalEntry, isFor, type EventJournal } from './journal.js';
 
-/** Plain data, since it goes to the heir of its server. */
+/** Plain data, since it goes to the successor of its server. */
 export interface Trail {
   readonly namespace: string;
   readonly journal: string;
@@ -37,7 +37,12 @@ const changesMax = 256;
 const pauseMillis = 1000;
 
 /** The trail of a client that connects now. */
-export function beginTrail(namespace: string, journal: Journal, base: string | undefined, replayed: number): Trail {
+export function beginTrail(
+  namespace: string,
+  journal: EventJournal,
+  base: string | undefined,
+  replayed: number,
+): Trail {
   const origin = journal.next - 1;
   const positions = { origin, recent: [origin], known: origin, floor: origin };
   return { namespace, journal: journal.id, base, replayed, ...positions, lastAt: -Infinity, pauses: [], changes: [] };
@@ -62,7 +67,7 @@ export function noteEvent(trail: Trail, position: number, now: number): void {
 }
 
 /** Notes that the client has joined or left a room. */
-export function noteChange(trail: Trail, journal: Journal, room: Room, isIn: boolean): void {
+export function noteChange(trail: Trail, journal: EventJournal, room: Room, isIn: boolean): void {
   const { changes } = trail;
   changes.push([journal.next, room, isIn]);
   while (changes[0] && (changes.length > changesMax || changes[0][0] <= journal.first)) {
@@ -72,7 +77,7 @@ export function noteChange(trail: Trail, journal: Journal, room: Room, isIn: boo
 }
 
 /** A connection that has ended: its trail, the journal's next position and its rooms at that time. */
-export interface Ended {
+export interface EndedConnection {
   readonly trail: Trail;
   readonly end: number;
   readonly rooms: readonly Room[];
@@ -82,7 +87,12 @@ export interface Ended {
  * The events that the client was sent after the one with this offset. Undefined if that is not known. `replay` has
  * those that it got when it came, if they are still kept.
  */
-export function sentAfter(ended: Ended, offset: string, journal: Journal, replay?: Parcel[]): Parcel[] | undefined {
+export function sentAfter(
+  ended: EndedConnection,
+  offset: string,
+  journal: EventJournal,
+  replay?: PackedCommand[],
+): PackedCommand[] | undefined {
   const { trail, end } = ended;
   const place = placeOf(trail, offset);
   if (!place || place.position < trail.floor) return undefined;
@@ -95,9 +105,13 @@ export function sentAfter(ended: Ended, offset: string, journal: Journal, replay
 }
 
 /** The last events that a client was sent. One that comes with `offsets[i]` has missed those from `events[i]` on. */
-export function tailOf(trail: Trail, journal: Journal, bytesMax: number): { offsets: string[]; events: Parcel[] } {
+export function tailOf(
+  trail: Trail,
+  journal: EventJournal,
+  bytesMax: number,
+): { offsets: string[]; events: PackedCommand[] } {
   const offsets: string[] = [];
-  const events: Parcel[] = [];
+  const events: PackedCommand[] = [];
   let bytes = 0;
   for (const position of trail.recent.toReversed()) {
     const first = trail.replayed > 0 ? replayOffset(trail, trail.replayed) : trail.base;
@@ -127,10 +141,14 @@ function placeOf(trail: Trail, offset: string): { position: number; replayed: nu
 }
 
 /** Picks the client's events by the rooms that it had at each. It goes backwards, and undoes the changes. */
-function eventsOf({ trail, rooms: last }: Ended, entries: readonly Entry[], from: number): Parcel[] | undefined {
+function eventsOf(
+  { trail, rooms: last }: EndedConnection,
+  entries: readonly JournalEntry[],
+  from: number,
+): PackedCommand[] | undefined {
   const rooms = new Set(last);
   const changes = [...trail.changes];
-  const events: Parcel[] = [];
+  const events: PackedCommand[] = [];
   for (const [index, entry] of [...entries.entries()].reverse()) {
     for (let change = changes.at(-1); change && change[0] > from + index; change = changes.at(-1)) {
       changes.pop();

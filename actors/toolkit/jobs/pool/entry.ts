@@ -4,12 +4,12 @@ import { isMainThread, Worker } from 'node:worker_threads';
 import workerpool from 'workerpool';
 import { killGroup } from './kill.js';
 import { packThrown, summaryOf, unpackThrown } from './messages.js';
-import type { LastWords, Outcome, Task, Thrown } from './messages.js';
+import type { LastWords, RunOutcome, PoolTask, PoolThrown } from './messages.js';
 
 type JobFunction = (data: unknown, context: object) => unknown;
 
-let loading: Promise<JobFunction | Outcome> | undefined;
-let running: { readonly controller: AbortController; readonly outcome: Promise<Outcome> } | undefined;
+let loading: Promise<JobFunction | RunOutcome> | undefined;
+let running: { readonly controller: AbortController; readonly outcome: Promise<RunOutcome> } | undefined;
 
 /** Lets the parent alone decide when this process ends, and tells the parent if it crashes. */
 function bindToParent(parent: number): void {
@@ -39,7 +39,7 @@ async function importOf(module: string): Promise<unknown> {
 }
 
 /** The function of a module, or why it has none. */
-async function load(module: string): Promise<JobFunction | Outcome> {
+async function load(module: string): Promise<JobFunction | RunOutcome> {
   try {
     const loaded = (await importOf(module)) as { default?: { default?: unknown } };
     // a compiler that writes CommonJS turns `export default` into `module.exports.default`
@@ -50,7 +50,7 @@ async function load(module: string): Promise<JobFunction | Outcome> {
   }
 }
 
-function returned(result: unknown, hasReadSignal: boolean): Outcome {
+function returned(result: unknown, hasReadSignal: boolean): RunOutcome {
   try {
     return { kind: 'returned', result: serialize(result), hasReadSignal };
   } catch (error) {
@@ -58,7 +58,7 @@ function returned(result: unknown, hasReadSignal: boolean): Outcome {
   }
 }
 
-async function perform({ module, id, attempt, data }: Task, signal: AbortSignal): Promise<Outcome> {
+async function perform({ module, id, attempt, data }: PoolTask, signal: AbortSignal): Promise<RunOutcome> {
   const job = await (loading ??= load(module));
   if (typeof job !== 'function') return job;
   let isOver = false;
@@ -87,14 +87,14 @@ async function perform({ module, id, attempt, data }: Task, signal: AbortSignal)
   }
 }
 
-function run(task: Task): Promise<Outcome> {
+function run(task: PoolTask): Promise<RunOutcome> {
   const controller = new AbortController();
   running = { controller, outcome: perform(task, controller.signal).finally(() => (running = undefined)) };
   return running.outcome;
 }
 
 /** Ends with the job, since workerpool passes on progress only while its latest call is open. */
-async function abort(reason: Thrown): Promise<void> {
+async function abort(reason: PoolThrown): Promise<void> {
   running?.controller.abort(unpackThrown(reason));
   await running?.outcome;
 }

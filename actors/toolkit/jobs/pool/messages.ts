@@ -6,7 +6,7 @@ import { inspect, types } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
 
 /** One run of a job. */
-export interface Task {
+export interface PoolTask {
   /** The URL of the module. */
   readonly module: string;
   readonly id: string;
@@ -15,11 +15,11 @@ export interface Task {
 }
 
 /** How a run has ended, if its thread or process is still there. */
-export type Outcome =
+export type RunOutcome =
   | { readonly kind: 'returned'; readonly result: Uint8Array; readonly hasReadSignal: boolean }
   | { readonly kind: 'unsendable'; readonly why: string }
-  | { readonly kind: 'threw'; readonly thrown: Thrown }
-  | { readonly kind: 'unloadable'; readonly thrown: Thrown }
+  | { readonly kind: 'threw'; readonly thrown: PoolThrown }
+  | { readonly kind: 'unloadable'; readonly thrown: PoolThrown }
   | { readonly kind: 'no-function'; readonly exports: readonly string[] };
 
 /** Stands for the result of a job that has succeeded, if that result cannot leave its thread or process. */
@@ -29,14 +29,14 @@ export class Unsendable {
 
 /** The last message of a process that an uncaught exception ends. */
 export interface LastWords {
-  readonly uncaught: Thrown;
+  readonly uncaught: PoolThrown;
 }
 
 /** Whatever was thrown, as plain data. */
-export type Thrown =
+export type PoolThrown =
   | { readonly kind: 'value'; readonly value: Uint8Array }
-  | { readonly kind: 'error'; readonly fields: readonly (readonly [string, Thrown])[] }
-  | { readonly kind: 'list'; readonly items: readonly Thrown[] };
+  | { readonly kind: 'error'; readonly fields: readonly (readonly [string, PoolThrown])[] }
+  | { readonly kind: 'list'; readonly items: readonly PoolThrown[] };
 
 /** The fields of an error that are not enumerable. */
 const errorFields = ['name', 'message', 'stack', 'cause', 'errors'];
@@ -47,9 +47,9 @@ export function isError(value: unknown): value is Error {
 }
 
 /** Never throws: what cannot cross becomes a text that describes it. `outer` are the errors that contain this one. */
-export function packThrown(thrown: unknown, outer: readonly unknown[] = []): Thrown {
+export function packThrown(thrown: unknown, outer: readonly unknown[] = []): PoolThrown {
   if (outer.includes(thrown)) return { kind: 'value', value: serialize('[Circular]') };
-  const packInner = (inner: unknown): Thrown => packThrown(inner, [...outer, thrown]);
+  const packInner = (inner: unknown): PoolThrown => packThrown(inner, [...outer, thrown]);
   try {
     if (Array.isArray(thrown) && thrown.some(isError)) return { kind: 'list', items: thrown.map(packInner) };
     if (!isError(thrown)) return { kind: 'value', value: serialize(thrown) };
@@ -61,7 +61,7 @@ export function packThrown(thrown: unknown, outer: readonly unknown[] = []): Thr
 }
 
 /** The reverse of {@link packThrown}. An error keeps its fields, but not its class. */
-export function unpackThrown(thrown: Thrown): unknown {
+export function unpackThrown(thrown: PoolThrown): unknown {
   if (thrown.kind === 'value') return deserialize(thrown.value);
   if (thrown.kind === 'list') return thrown.items.map(unpackThrown);
   const error = new Error();

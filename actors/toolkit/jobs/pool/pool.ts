@@ -8,9 +8,9 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
 import { InvalidOption } from '../../../index.js';
 import { checkChoice, checkCount, invalid } from '../../base/checks.js';
-import { summaryOf, unpackThrown, Unsendable, type Outcome, type Task } from './messages.js';
+import { summaryOf, unpackThrown, Unsendable, type RunOutcome, type PoolTask } from './messages.js';
 import { entry, optionsOf, type Isolation } from './options.js';
-import { Runner, type Signals } from './runner.js';
+import { Runner, type AbortSignals } from './runner.js';
 
 /** What a job's function gets besides its data. */
 export interface PoolContext {
@@ -108,7 +108,7 @@ export class JobPool {
     await Promise.all([...this.#runners].map((runner) => runner.end()));
   }
 
-  async #runInTurn(task: Task, signals: Signals, progress: (value: unknown) => void): Promise<Outcome> {
+  async #runInTurn(task: PoolTask, signals: AbortSignals, progress: (value: unknown) => void): Promise<RunOutcome> {
     const { signal } = signals;
     await this.#takePlace(signal);
     try {
@@ -147,7 +147,7 @@ export class JobPool {
     next();
   }
 
-  #resultOf(outcome: Outcome): unknown {
+  #resultOf(outcome: RunOutcome): unknown {
     const module = `the job's module ${fileURLToPath(this.#module)}`;
     switch (outcome.kind) {
       case 'returned':

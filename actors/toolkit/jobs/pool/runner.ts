@@ -8,7 +8,7 @@ import { deserialize } from 'node:v8';
 import type { Worker } from 'node:worker_threads';
 import type { Pool } from 'workerpool';
 import { killGroup } from './kill.js';
-import { packThrown, summaryOf, unpackThrown, type LastWords, type Outcome, type Task } from './messages.js';
+import { packThrown, summaryOf, unpackThrown, type LastWords, type RunOutcome, type PoolTask } from './messages.js';
 
 /** How long a job has to end after its signal has aborted, and a process to exit after it was told to. */
 const graceMs = 1000;
@@ -25,7 +25,7 @@ interface Handler {
 }
 
 /** `signal` reaches the job. `force` aborts with it, or later. */
-export interface Signals {
+export interface AbortSignals {
   readonly signal: AbortSignal;
   readonly force: AbortSignal;
 }
@@ -59,7 +59,7 @@ export class Runner {
    * Rejects only when the thread or process is gone: with the signal's reason, or with {@link JobCrashed}. Soon after
    * `force` has aborted, it is ended by force.
    */
-  async run(task: Task, { signal, force }: Signals, progress: (value: unknown) => void): Promise<Outcome> {
+  async run(task: PoolTask, { signal, force }: AbortSignals, progress: (value: unknown) => void): Promise<RunOutcome> {
     const options = { on: (bytes: Uint8Array) => progress(deserialize(bytes)) };
     let timer: NodeJS.Timeout | undefined;
     let aborting: PromiseLike<unknown> | undefined;
@@ -71,7 +71,7 @@ export class Runner {
     force.addEventListener('abort', killSoon);
     this.#hold('ref');
     try {
-      return (await this.#handler.exec('run', [task], undefined, options)) as Outcome;
+      return (await this.#handler.exec('run', [task], undefined, options)) as RunOutcome;
     } catch {
       const wasAborted = signal.aborted;
       this.#kill();

@@ -1,0 +1,40 @@
+/** Values by key, up to a size. The oldest make room for a new one. */
+import { bytesOf } from '../format.js';
+
+/** Each value has an `extra`, which is not measured: it is shared, or the program's own. */
+export class BoundedCache<Key, Value, Extra = undefined> {
+  readonly items = new Map<Key, { readonly value: Value; readonly extra: Extra; readonly bytes: number }>();
+  readonly #bytesMax: number;
+  #bytes = 0;
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  /** Keeps a value, unless it is larger than the shelf. */
+  put(key: Key, value: Value, extra: Extra): void {
+    this.take(key);
+    const bytes = bytesOf(value);
+    if (bytes > this.#bytesMax) return;
+    this.items.set(key, { value, extra, bytes });
+    this.#bytes += bytes;
+    for (const oldest of this.items.keys()) {
+      if (this.#bytes <= this.#bytesMax) return;
+      this.take(oldest);
+    }
+  }
+
+  /** Removes a value, and returns it. */
+  take(key: Key): Value | undefined {
+    const item = this.items.get(key);
+    this.items.delete(key);
+    this.#bytes -= item?.bytes ?? 0;
+    return item?.value;
+  }
+
+  /** Removes all values. */
+  clear(): void {
+    this.items.clear();
+    this.#bytes = 0;
+  }
+}

@@ -1,0 +1,172 @@
+/**
+ * `nact-groups completion`: prints a script with which a shell completes commands and options. The script is made from
+ * the declared commands, so that no second list has to be kept.
+ */
+import { type Command, Option } from 'commander';
+
+/** Shells for which there are scripts. */
+export const shells = ['bash', 'zsh', 'fish'] as const;
+
+/** A command with its subcommands, options and arguments. */
+interface CommandEntry {
+  /** The words after the program's name; empty for the program itself. */
+  readonly path: readonly string[];
+  readonly commands: readonly { readonly name: string; readonly description: string }[];
+  readonly options: readonly Flag[];
+  /** The allowed words for the argument; empty if anything is allowed. */
+  readonly words: readonly string[];
+  readonly takesFiles: boolean;
+}
+
+interface Flag {
+  readonly long: string;
+  readonly description: string;
+  readonly takesValue: boolean;
+  /** True if the value may be left out. */
+  readonly isOptional: boolean;
+  readonly takesFile: boolean;
+  readonly choices: readonly string[];
+}
+
+/** The script for a shell. */
+export function completionScript(program: Command, shell: (typeof shells)[number]): string {
+  const entries = entriesOf(program, []);
+  const name = program.name();
+  if (shell === 'bash') return bashScript(name, entries);
+  return shell === 'zsh' ? zshScript(name, entries) : fishScript(name, entries);
+}
+
+function entriesOf(command: Command, path: readonly string[]): CommandEntry[] {
+  const { commands, options, registeredArguments: args } = command;
+  // commander adds --help to the program itself only when it prints help
+  const help = options.some(({ long }) => long === '--help') ? [] : [new Option('--help', 'shows help')];
+  const entry: CommandEntry = {
+    path,
+    commands: commands.map((each) => ({ name: each.name(), description: each.description() })),
+    options: [...options, ...help].flatMap(flagOf),
+    words: args.flatMap(({ argChoices }) => argChoices ?? []),
+    takesFiles: args.some((argument) => /trace|file/i.test(argument.name())),
+  };
+  return [entry, ...commands.flatMap((each) => entriesOf(each, [...path, each.name()]))];
+}
+
+function flagOf({ long, description, flags, argChoices: choices = [], required, optional }: Option): Flag[] {
+  // commander sets both for a value like <NAME[:PORT]>
+  const isOptional = optional && !required;
+  const takesFile = /[<[](FILE|FOLDER)/.test(flags);
+  return long ? [{ long, description, choices, takesValue: required || optional, isOptional, takesFile }] : [];
+}
+
+/** A text in single quotes for a shell. */
+function quoted(text: string): string {
+  return `'${text.replaceAll("'", `'\\''`)}'`;
+}
+
+function bashScript(name: string, entries: readonly CommandEntry[]): string {
+  const cases = entries.map(({ path, commands, options, words, takesFiles }) => {
+    const all = [...commands.map((each) => each.name), ...words, ...options.map(({ long }) => long)];
+    const files = takesFiles ? ' files=yes' : '';
+    return `    ${quoted(path.join(' '))}) words=${quoted(all.join(' '))}${files} ;;`;
+  });
+  const values = entries.flatMap(({ path, options }) =>
+    options.flatMap(({ long, takesValue, isOptional, takesFile, choices }) => {
+      if (!takesValue) return [];
+      const at = quoted([...path, long].join(' '));
+      if (isOptional) return takesFile ? [`    ${at}) files=yes ;;`] : [];
+      if (takesFile) return [`    ${at}) COMPREPLY=($(compgen -f -- "$current")); return ;;`];
+      return [`    ${at}) COMPREPLY=($(compgen -W ${quoted(choices.join(' '))} -- "$current")); return ;;`];
+    }),
+  );
+  const paths = entries.map(({ path }) => path.join(' ')).filter((path) => path !== '');
+  return `# bash completion for ${name}
+_${identifier(name)}() {
+  local current="\${COMP_WORDS[COMP_CWORD]}" previous="\${COMP_WORDS[COMP_CWORD-1]}" path='' words='' files='' i
+  for ((i = 1; i < COMP_CWORD; i++)); do
+    case "\${path:+$path }\${COMP_WORDS[i]}" in
+    ${paths.map(quoted).join('|')}) path="\${path:+$path }\${COMP_WORDS[i]}" ;;
+    esac
+  done
+  case "\${path:+$path }$previous" in
+${values.join('\n')}
+  esac
+  case "$path" in
+${cases.join('\n')}
+  esac
+  COMPREPLY=($(compgen -W "$words" -- "$current"))
+  if [[ $files == yes ]]; then COMPREPLY+=($(compgen -f -- "$current")); fi
+}
+complete -o filenames -F _${identifier(name)} ${name}
+`;
+}
+
+function identifier(name: string): string {
+  return name.replace(/\W/g, '_');
+}
+
+/**
+ * zsh loads the script in one of two ways: from its folder of functions it runs the file as the function, at the first
+ * completion; a sourced file has to register the function.
+ */
+function zshScript(name: string, entries: readonly CommandEntry[]): string {
+  const main = `_${identifier(name)}`;
+  return `#compdef ${name}
+${entries.map((entry) => zshFunction(name, entry)).join('\n')}
+if [[ $funcstack[1] == ${main} ]]; then ${main} "$@"; else compdef ${main} ${name}; fi
+`;
+}
+
+function zshName(name: string, path: readonly string[]): string {
+  return ['', identifier(name), ...path.map(identifier)].join('_');
+}
+
+function zshFunction(name: string, { path, commands, options, words, takesFiles }: CommandEntry): string {
+  const lines = options.map(({ long, description, takesValue, isOptional, takesFile, choices }) => {
+    const help = `[${bracketed(description)}]`;
+    const value = takesFile ? ':file:_files' : choices.length > 0 ? `:value:(${choices.join(' ')})` : ':value:';
+    return quoted(`${long}${help}${isOptional ? ':' : ''}${takesValue ? value : ''}`);
+  });
+  if (words.length > 0) lines.push(quoted(`1:argument:(${words.join(' ')})`));
+  else if (takesFiles) lines.push(quoted('*:file:_files'));
+  if (commands.length === 0) return `${zshName(name, path)}() {\n  _arguments ${lines.join(' \\\n    ')}\n}`;
+  const listed = commands.map((each) => quoted(`${each.name}:${bracketed(each.description)}`));
+  const next = commands.map((each) => `    ${each.name}) ${zshName(name, [...path, each.name])} ;;`);
+  return `${zshName(name, path)}() {
+  local line state
+  _arguments -C ${lines.join(' \\\n    ')} \\
+    '1: :->command' '*:: :->rest'
+  case $state in
+  command) local -a commands=(${listed.join(' \\\n    ')}); _describe command commands ;;
+  rest)
+    case $line[1] in
+${next.join('\n')}
+    esac ;;
+  esac
+}`;
+}
+
+/** Escapes brackets and colons, which would end a description in zsh. */
+function bracketed(text: string): string {
+  return text.replace(/[[\]:\\]/g, (char) => `\\${char}`);
+}
+
+function fishScript(name: string, entries: readonly CommandEntry[]): string {
+  const lines = entries.flatMap((entry) => fishLines(name, entry));
+  return `# fish completion for ${name}\ncomplete -c ${name} -f\n${lines.join('\n')}\n`;
+}
+
+function fishLines(name: string, { path, commands, options, words, takesFiles }: CommandEntry): string[] {
+  const names = commands.map((each) => each.name).join(' ');
+  const seen = path.map((word) => `__fish_seen_subcommand_from ${word}`);
+  const before = commands.length > 0 ? [`not __fish_seen_subcommand_from ${names}`] : [];
+  const when = quoted([...seen, ...before].join('; and '));
+  return [
+    ...commands.map((each) => `complete -c ${name} -n ${when} -a ${each.name} -d ${quoted(each.description)}`),
+    ...words.map((word) => `complete -c ${name} -n ${when} -a ${word}`),
+    ...(takesFiles ? [`complete -c ${name} -n ${when} -F`] : []),
+    ...options.map(({ long, description, takesValue, isOptional, takesFile, choices }) => {
+      const among = choices.length > 0 ? ` -a ${quoted(choices.join(' '))}` : '';
+      const value = isOptional || !takesValue ? '' : takesFile ? ' -r -F' : ` -x${among}`;
+      return `complete -c ${name} -n ${when} -l ${long.slice(2)}${value} -d ${quoted(description)}`;
+    }),
+  ];
+}

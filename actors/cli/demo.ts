@@ -1,0 +1,154 @@
+/**
+ * `nact-groups demo`: several processes replicate a departure board, and flights are entered at all of them.
+ *
+ * After a third of the events the demo kills the coordinator with SIGKILL; after two thirds one more process joins and
+ * receives the state. For the events that the killed process had sent without a receipt, the demo asks a survivor
+ * whether they are on its board, and enters the missing ones again. That is safe: after the view change no message of
+ * the dead process can arrive any more.
+ *
+ * In the end each event must be on every board exactly once, in the same order, and the sums must equal those that this
+ * process computes from the input without the library. Then all processes are killed and started again, and must find
+ * the same boards on disk.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { messageOf } from '../../transport/errors.js';
+import { defaultInput, readInput, type DemoInput } from './demo-input.js';
+import type { Range } from './demo-protocol.js';
+import { number, openScreen, type DemoScreen } from './demo-screen.js';
+import { type Demo, type DemoProcess, send, living, reports } from './demo-state.js';
+import { addChild } from './demo-course.js';
+import { demoEnvironment } from './demo-network.js';
+import { conclude } from './demo-result.js';
+import { atExit } from './signals.js';
+import type { TransportFlags } from './transport-flags.js';
+
+/** Options of the command. */
+export interface DemoCommand extends TransportFlags {
+  readonly nodes: number;
+  readonly input?: string;
+  readonly events?: number;
+  readonly directory?: string;
+  readonly json?: boolean;
+}
+
+const eventsDefault = 200_000;
+/** Most events given to a process at a time. */
+const rangeLengthMax = 500;
+/** Least number of ranges. So even a short stream has events before the kill, after it, and for the late joiner. */
+const rangesMin = 24;
+/** Share of the stream that is kept back until the late joiner can send too. */
+const keptShare = 1 / 8;
+
+/** Runs the demo. Returns true if the boards are right. */
+export async function runDemo(options: DemoCommand): Promise<boolean> {
+  const input = readInput(options.input ?? defaultInput());
+  const total = options.events ?? (options.input === undefined ? eventsDefault : input.records.length);
+  if (total < 3)
+    throw new Error(`${String(input.file)}: the demo needs at least 3 events (or --events N to repeat them)`);
+  const screen = openScreen(total, options.json ?? false);
+  const directory = options.directory ?? mkdtempSync(path.join(tmpdir(), 'nact-groups-demo-'));
+  const demo = createDemo(input, total, screen, directory, demoEnvironment(options));
+  if (options.directory === undefined) removeAtExit(demo);
+  const names = Array.from({ length: options.nodes }, (_, i) => String.fromCharCode(97 + i));
+  const meter = startMeter(demo);
+  try {
+    const source = `${number(total)} ${input.file === null ? 'made-up flights' : `events from ${path.basename(input.file)}`}`;
+    screen.say(`${source}; ${names.length} processes over ${options.transport === 'nats' ? 'NATS' : 'UDP multicast'}`, {
+      event: 'start',
+      total,
+      file: input.file,
+      names,
+    });
+    for (const name of names) addChild(demo, name);
+    await reports(demo);
+    clearInterval(meter);
+    screen.close();
+    return await conclude(demo);
+  } catch (error) {
+    const message = messageOf(error);
+    screen.say(`FAILED: ${message}`, { event: 'failed', message });
+    return false;
+  } finally {
+    demo.act = 'over';
+    clearInterval(meter);
+    screen.close();
+    for (const child of demo.children) if (child.alive) send(child, { kind: 'leave' });
+    await Promise.all(demo.children.map(ended));
+  }
+}
+
+function createDemo(
+  input: DemoInput,
+  total: number,
+  screen: DemoScreen,
+  directory: string,
+  env: NodeJS.ProcessEnv,
+): Demo {
+  const rangeLength = Math.min(rangeLengthMax, Math.ceil(total / rangesMin));
+  return {
+    directory,
+    env,
+    input,
+    total,
+    rangeLength,
+    screen,
+    children: [],
+    work: rangesOf(total, rangeLength),
+    kept: Math.ceil((total * keptShare) / rangeLength),
+    act: 'gathering',
+    stable: new Uint8Array(total),
+    stableCount: 0,
+    seenViews: new Set(),
+    from: performance.now(),
+    victim: undefined,
+    killedAt: 0,
+    doubtful: [],
+    asked: new Map(),
+    questions: 0,
+    settled: false,
+    joined: false,
+    done: () => undefined,
+  };
+}
+
+/** Removes the demo's directory when this process ends, also by a signal. */
+function removeAtExit(demo: Demo): void {
+  atExit(['SIGINT', 'SIGTERM', 'SIGHUP'], () => {
+    for (const child of living(demo)) child.process.kill('SIGKILL');
+    rmSync(demo.directory, { recursive: true, force: true, maxRetries: 5 });
+  });
+  // a command that handles signals also has to end by itself when the reader of its output has gone
+  for (const stream of [process.stdout, process.stderr]) stream.once('error', () => process.exit(1));
+}
+
+function rangesOf(total: number, length: number): Range[] {
+  const ranges: Range[] = [];
+  for (let from = 0; from < total; from += length) ranges.push([from, Math.min(total, from + length)]);
+  return ranges;
+}
+
+/** Resolves when a process has ended. Kills it if it does not leave in time. */
+async function ended(child: DemoProcess): Promise<void> {
+  if (child.process.exitCode !== null || child.process.signalCode !== null) return;
+  const timer = setTimeout(() => child.process.kill('SIGKILL'), 5000);
+  await new Promise((resolve) => child.process.once('exit', resolve));
+  clearTimeout(timer);
+}
+
+/** Updates progress and rates until the timer is cleared. */
+function startMeter(demo: Demo): NodeJS.Timeout {
+  let last = { at: performance.now(), stable: 0, applied: 0 };
+  let rates: [number, number] = [0, 0];
+  return setInterval(() => {
+    const now = performance.now();
+    const applied = Math.max(...living(demo).map((child) => child.applied), 0);
+    if (now - last.at >= 500) {
+      const seconds = (now - last.at) / 1000;
+      rates = [(demo.stableCount - last.stable) / seconds, (applied - last.applied) / seconds];
+      last = { at: now, stable: demo.stableCount, applied };
+    }
+    demo.screen.progress(demo.stableCount, applied, ...rates);
+  }, 250);
+}

@@ -1,0 +1,195 @@
+/** Reads and checks all files of a directory or of one node's folder, or a single log. Takes no lock and changes nothing. */
+import { basename, dirname, join, resolve } from 'node:path';
+import { bestOf } from '../../lib/durable/choosing.js';
+import { advance, createCursor, foundAt, type Cursor } from '../../lib/durable/cursor.js';
+import { readRecord } from '../../lib/durable/records.js';
+import { incarnationOf } from '../../lib/ids.js';
+import { bootstrapperOf } from '../../lib/membership/domain-ids.js';
+import { emptyGroupRecord, type Ledger, isBefore, tombstoneOf } from '../../lib/membership/restart/ledger.js';
+import { isDurable } from '../../lib/wire/capabilities.js';
+import { readVotes as decodeVotes, type Votes } from '../../lib/membership/restart/votes-form.js';
+import type { Config, GroupMember } from '../../lib/membership/configuration.js';
+import { Malformed } from '../../lib/wire/bytes.js';
+import type { StateCopy } from '../../lib/wire/durable-messages.js';
+import { dataIn, headOf, isNodeFolder, nestedCopies, nodeFolders, votesIn, type Listing } from '../disk/directory.js';
+import { damage, failure, guarded, ifPossible } from '../disk/failures.js';
+import { checkDomain, frameBytes, recordsOffset } from '../disk/format.js';
+import { readLog, type LogIdentity } from '../disk/log-reader.js';
+import { escapeName, logName, parseLogName } from '../disk/names.js';
+import { systemFiles as files } from '../disk/system-files.js';
+import { readVotes } from '../disk/votes.js';
+import { DiskFailed } from '../types/disk-failed.js';
+import { openProgress } from './progress.js';
+
+/** How often the survey begins because running nodes moved files meanwhile. */
+const triesMax = 3;
+const asideEnd = /\.\d+\.aside$/;
+
+/** A log whose records are all whole. */
+export interface WholeLog extends LogIdentity {
+  readonly path: string;
+  readonly bytes: number;
+  readonly cursor: Cursor;
+  /** Null if the log holds no state yet. */
+  readonly copy: StateCopy | null;
+}
+
+/** What a directory holds. */
+export interface Survey {
+  readonly path: string;
+  readonly folders: readonly Listing[];
+  domain: string | undefined;
+  readonly votes: (Votes & { readonly path: string })[];
+  readonly logs: WholeLog[];
+  readonly faults: DiskFailed[];
+}
+
+/** Checks every record below the path. Throws if no node has written there. */
+export async function survey(directory: string): Promise<Survey> {
+  const path = resolve(directory);
+  if (logNameOf(path) && !ifPossible(() => files.list(path))) return surveyLog(path);
+  for (let tries = 1; ; tries += 1) {
+    const found: Survey = { path, folders: foldersAt(path), domain: undefined, votes: [], logs: [], faults: [] };
+    const paths = dataIn(found.folders);
+    if (paths.length === 0) {
+      const why = "it holds no votes and no logs; give the path that the nodes have as their 'directory'";
+      throw nestedCopies(files, path, undefined)[0] ?? new DiskFailed(path, why);
+    }
+    await checkFiles(found, paths);
+    checkComplete(found, paths);
+    found.faults.push(...nestedCopies(files, path, found.domain));
+    if (found.faults.length === 0 || tries === triesMax || dataIn(foldersAt(path)).join() === paths.join())
+      return found;
+  }
+}
+
+/** The group and the incarnation in the name of a log, also if it was set aside. */
+function logNameOf(path: string): ReturnType<typeof parseLogName> {
+  return parseLogName(basename(path).replace(asideEnd, ''));
+}
+
+async function surveyLog(file: string): Promise<Survey> {
+  guarded(file, () => files.checkRights(file));
+  const found: Survey = { path: dirname(file), folders: [], domain: undefined, votes: [], logs: [], faults: [] };
+  await checkFiles(found, [file]);
+  return found;
+}
+
+/** The logs that were set aside. A folder that holds nothing else is no node's any more, but counts here. */
+export function setAsideIn({ path, folders }: Survey): string[] {
+  if (folders.length === 0) return [];
+  const within = (folder: string): string[] =>
+    (ifPossible(() => files.list(folder)) ?? []).map((name) => join(folder, name));
+  const entries = within(path);
+  return [...entries, ...entries.filter((entry) => !logNameOf(entry)).flatMap(within)].filter((file) =>
+    asideEnd.test(file),
+  );
+}
+
+function foldersAt(path: string): Listing[] {
+  const listing = { path, names: guarded(path, () => files.list(path)) };
+  return isNodeFolder(files, listing) ? [listing] : nodeFolders(files, path);
+}
+
+async function checkFiles(found: Survey, paths: readonly string[]): Promise<void> {
+  const progress = openProgress(paths.length, process.stderr, '{bar} {value}/{total} files {note}');
+  for (const [done, path] of paths.entries()) {
+    const name = logNameOf(path);
+    try {
+      if (name) await checkLog(found, path, name, (bytes) => progress.to(done, `${Math.round(bytes / 1e6)} MB`));
+      else checkVotes(found, path);
+    } catch (error) {
+      found.faults.push(error instanceof Malformed ? damage(path, 0, error.message) : failure(path, error));
+    }
+  }
+  progress.close();
+}
+
+function checkVotes(found: Survey, path: string): void {
+  const first = readVotes(files, path);
+  // a running node may just have been writing
+  const { head, serial, bytes, flaw } = first.flaw === undefined ? first : readVotes(files, path);
+  checkDomain(path, head, (found.domain ??= head.domain));
+  if (serial > 0) found.votes.push({ ...decodeVotes(bytes), path });
+  if (flaw === undefined) return;
+  throw new DiskFailed(path, 'one of the two copies of the votes is not whole; start a node, which repairs it', flaw);
+}
+
+async function checkLog(
+  found: Survey,
+  path: string,
+  { escaped, incarnation }: { readonly escaped: string; readonly incarnation: number },
+  onProgress: (bytes: number) => void,
+): Promise<void> {
+  const head = headOf(files, path);
+  if (head?.kind !== 'log') throw damage(path, 0, 'it does not begin with the head of a log');
+  if (escapeName(head.group) !== escaped) throw damage(path, 0, `it holds the group '${head.group}'`);
+  const identity = { domain: (found.domain ??= head.domain), group: head.group, incarnation };
+  const cursor = createCursor();
+  let bytes = recordsOffset;
+  try {
+    for await (const batch of readLog(files, path, identity)) {
+      for (const record of batch) {
+        advance(cursor, readRecord(record));
+        bytes += frameBytes + record.length;
+      }
+      onProgress(bytes);
+    }
+    const { copy } = foundAt(cursor, incarnation);
+    found.logs.push({ ...identity, path, bytes, cursor, copy: copy && { ...copy, hasTravelled: false } });
+  } catch (error) {
+    throw error instanceof Malformed ? damage(path, bytes, error.message) : error;
+  }
+}
+
+/** Finds files that a copy has missed. A node writes votes before any log, and a log before it joins a group. */
+function checkComplete({ path, folders, votes, faults }: Survey, paths: readonly string[]): void {
+  const remedy = 'if this is a copy, copy the whole directory again; otherwise restore it from a backup';
+  if (votesIn(folders).length === 0) faults.push(new DiskFailed(path, `it has logs, but no votes; ${remedy}`));
+  const logged = new Set(paths.map((file) => parseLogName(basename(file))?.escaped));
+  for (const { path: file, ...own } of votes) {
+    for (const [name, members] of keepersOf(own)) {
+      // a node that was down has not heard of a deletion
+      const deletion = tombstoneOf(own.ledger, name);
+      if (votes.some(({ ledger }) => isBefore(deletion, tombstoneOf(ledger, name)))) continue;
+      const incarnation = members
+        .map(({ node }) => incarnationOf(node))
+        .findLast((one) => own.incarnations.includes(one));
+      if (incarnation === undefined || logged.has(escapeName(name))) continue;
+      faults.push(new DiskFailed(join(file, '..', logName(name, incarnation)), `the log is missing; ${remedy}`));
+    }
+  }
+}
+
+/** The members of each durable group. For a group that all have left, its former ones. */
+function keepersOf({ config, ledger }: Votes): Map<string, readonly GroupMember[]> {
+  const keepers = new Map<string, readonly GroupMember[]>(
+    [...ledger.groupRecords].map(([name, { former }]) => [name, former]),
+  );
+  for (const { name, settings, members } of config?.groups.values() ?? [])
+    if (isDurable(settings) && members.length > 0) keepers.set(name, members);
+  return keepers;
+}
+
+/** The last configuration of the domain in the votes, with its ledger. */
+export function lastVotes({ votes }: Survey): { readonly config: Config; readonly ledger: Ledger } | undefined {
+  const ended = new Set(votes.flatMap(({ ledger }) => ledger.ended));
+  // a restart takes the oldest lineage that has not ended
+  const age = ({ id }: Config): number => (ended.has(id) ? -1 : 1) * bootstrapperOf(id);
+  return votes
+    .flatMap(({ config, ledger }) => (config ? [{ config, ledger }] : []))
+    .sort(
+      ({ config: a }, { config: b }) =>
+        Number(ended.has(a.id)) - Number(ended.has(b.id)) || age(a) - age(b) || b.number - a.number,
+    )[0];
+}
+
+/** Of the group's whole logs here, the one that a restart would prefer. */
+export function newestLog(found: Survey, group: string): WholeLog | undefined {
+  const copies = found.logs.flatMap((log) => (log.group === group && log.copy ? [log.copy] : []));
+  const [latest] = copies.map(({ end }) => end.domain).sort((a, b) => bootstrapperOf(b) - bootstrapperOf(a));
+  if (latest === undefined) return undefined;
+  const last = lastVotes(found);
+  const best = bestOf(copies, last?.ledger.groupRecords.get(group) ?? emptyGroupRecord, last?.config.id ?? latest);
+  return found.logs.find(({ copy }) => copy === best);
+}

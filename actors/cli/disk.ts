@@ -1,0 +1,114 @@
+/** `nact-groups disk`: shows and checks what nodes keep on disk, and prints a group's state. It changes nothing. */
+import { relative } from 'node:path';
+import { nameOf } from '../../lib/ids.js';
+import { loadFunctions } from './disk-functions.js';
+import { printState } from './disk-state.js';
+import { lastVotes, newestLog, setAsideIn, survey, type Survey, type WholeLog } from './disk-survey.js';
+import { printEvent } from './output.js';
+import { columns, paintFor, printable } from './terminal.js';
+import { hasFolder } from '../../lib/membership/configuration.js';
+
+/** The command's options. */
+export interface DiskOptions {
+  readonly json?: boolean;
+  readonly group?: string;
+  readonly module?: string;
+  readonly export?: string;
+  readonly messages?: boolean;
+}
+
+/** Runs the command. Returns true if all files are whole. */
+export async function runDisk(directory: string, options: DiskOptions): Promise<boolean> {
+  const { group, module, json } = options;
+  const functions =
+    module === undefined ? {} : await loadFunctions(module, options.export, ['default', 'apply', group ?? '']);
+  const found = await survey(directory);
+  if (group === undefined) {
+    const report = reportOf(found);
+    printEvent(json, linesOf(found.path, report).join('\n'), report);
+  }
+  for (const { message } of found.faults) process.stderr.write(`error: ${printable(message)}\n`);
+  if (group !== undefined) await printState(logOf(found, group), functions, options.messages === true);
+  return found.faults.length === 0;
+}
+
+function logOf(found: Survey, group: string): WholeLog {
+  const log = newestLog(found, group);
+  if (log) return log;
+  const groups = [...new Set(found.logs.flatMap((each) => (each.copy ? [`'${each.group}'`] : [])))];
+  const choice = groups.length > 0 ? `give --group one of ${groups.join(', ')}` : 'it has none of any group';
+  throw new Error(printable(`'${found.path}' has no whole state of the group '${group}'; ${choice}`));
+}
+
+function reportOf(found: Survey) {
+  const config = lastVotes(found)?.config;
+  const incarnations = new Set(found.votes.flatMap((votes) => votes.incarnations));
+  return {
+    ok: found.faults.length === 0,
+    domain: found.domain ?? null,
+    lastView: config ? { number: config.number, nodes: config.nodes.map(({ name }) => name) } : null,
+    absent: (config?.nodes ?? [])
+      .filter((node) => hasFolder(node) && !incarnations.has(node.incarnation))
+      .map(({ name }) => name),
+    votes: found.votes.map(({ path }) => path),
+    logs: found.logs.map((log) => ({
+      group: log.group,
+      file: log.path,
+      newest: newestLog(found, log.group) === log,
+      view: log.copy?.end.view ?? null,
+      members: log.copy?.members.map(({ node }) => nameOf(node)) ?? [],
+      position: log.copy?.end.position ?? null,
+      time: log.copy?.time ?? null,
+      snapshotBytes: log.cursor.snapshotBytes,
+      messages: log.cursor.messages,
+      records: log.cursor.records,
+      bytes: log.bytes,
+    })),
+    setAside: setAsideIn(found),
+    faults: found.faults.map(({ file, offset, why }) => ({ file, offset: offset ?? null, why })),
+  };
+}
+
+function linesOf(
+  path: string,
+  { ok, domain, lastView, absent, logs, setAside, faults }: ReturnType<typeof reportOf>,
+): string[] {
+  const rows = logs
+    .toSorted((a, b) => a.group.localeCompare(b.group) || Number(b.newest) - Number(a.newest))
+    .map((log) =>
+      [
+        log.group,
+        log.position ?? 'no state',
+        log.view ?? '',
+        log.members.join(', '),
+        sizeText(log.snapshotBytes),
+        log.messages,
+        sizeText(log.bytes),
+        `${relative(path, log.file)}${log.newest ? ' (newest)' : ''}`,
+      ].map((cell) => printable(String(cell))),
+    );
+  const head = ['group', 'position', 'view', 'members', 'snapshot', 'messages since', 'size', 'file'];
+  const view = lastView
+    ? `last view ${lastView.number} with ${lastView.nodes.join(', ')}`
+    : 'no file here says which nodes it had';
+  const noLogs = ok ? 'No group is kept here. Only groups with durable: true have a log.' : 'No log can be used.';
+  const verdict = ok ? 'All records are whole.' : `Files that are damaged, missing or unusable: ${faults.length}.`;
+  return [
+    printable(`domain ${domain ?? '(unknown)'}: ${view}`),
+    ...(absent.length > 0
+      ? [printable(`The votes of ${absent.join(', ')} are not here. A restart may wait for them.`)]
+      : []),
+    '',
+    ...(rows.length > 0 ? columns([head, ...rows], { right: new Set([1, 2, 4, 5, 6]) }) : [noLogs]),
+    ...setAside.map((file) =>
+      printable(`${relative(path, file)} was set aside; no node uses it. Give this command the file to read it.`),
+    ),
+    '',
+    paintFor(process.stdout)(ok ? 'good' : 'bad', verdict),
+  ];
+}
+
+function sizeText(bytes: number): string {
+  const power = Math.min(3, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
+  return power === 0 ? `${bytes} B` : `${(bytes / 1000 ** power).toFixed(1)} ${' kMG'.charAt(power)}B`;
+}

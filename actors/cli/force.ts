@@ -1,0 +1,89 @@
+/**
+ * `nact-groups force`: lets a domain go on without what it waits for. It works from outside, as `watch` does: it asks
+ * all nodes how things stand, shows what would be given up, and then gives one node the order.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { lookEvery } from '../../lib/limits.js';
+import { giveOrder, hearsNode, planOf, progressOf } from '../../lib/inspection/operator.js';
+import { type Situation, orderHoldsFor } from '../../lib/inspection/force-orders.js';
+import { type ObserverRunner, openObserverRunner } from '../inspector/observer-runner.js';
+import { whyUnconfirmed } from './confirming.js';
+import { lossesIn, planText, situationText, waitsIn } from './force-text.js';
+import { type NodeFlags, outsideOptions } from './node-flags.js';
+import { printEvent } from './output.js';
+
+/** Options of the command. */
+export interface ForceCommand extends NodeFlags {
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+  /** In seconds. */
+  readonly wait: number;
+}
+
+/** After the first node, the others get this long to answer, in milliseconds: three rounds of questions. */
+const gatherMillis = 3 * lookEvery;
+/** Time between two looks at the answers, in milliseconds. */
+const lookMillis = 25;
+
+/** Forces the domain on with the nodes `named`, or with those that wait. Throws if the domain does not go on. */
+export async function runForce(named: readonly string[], options: ForceCommand): Promise<void> {
+  const { domain, json, dryRun, yes } = options;
+  const observerRunner = openObserverRunner(outsideOptions(options), { isOperator: true });
+  try {
+    await observerRunner.opened;
+    const target = await findTarget(observerRunner, named, options.wait * 1000);
+    const { id, place, nodes, missing, lost } = target;
+    const plan = { node: id, place, nodes, missing, lost, waits: waitsIn(target), givenUp: lossesIn(target) };
+    printEvent(json, planText(target), { event: 'plan', domain, ...plan });
+    if (dryRun) return;
+    if (!yes) {
+      const why = await whyUnconfirmed('To give this up, type the name of the domain', domain);
+      if (why !== null) throw new Error(`domain '${domain}' is not forced on: ${why}`);
+      // a quorum may have come back elsewhere while the operator was reading
+      choose(observerRunner, nodes);
+    }
+    const { nodes: going } = await order(observerRunner, target, options.wait * 1000);
+    printEvent(json, `Domain '${domain}' goes on with ${going.join(', ')}.`, { event: 'forced', domain, nodes: going });
+  } finally {
+    await observerRunner.close();
+  }
+}
+
+/** Waits until a condition holds, or until the time is over. */
+async function until({ now }: ObserverRunner, millis: number, holds: () => boolean): Promise<void> {
+  const end = now() + millis;
+  while (!holds() && now() < end) await sleep(lookMillis);
+}
+
+async function findTarget(
+  observerRunner: ObserverRunner,
+  named: readonly string[],
+  millis: number,
+): Promise<Situation> {
+  await until(observerRunner, millis, () => hearsNode(observerRunner.observer));
+  if (hearsNode(observerRunner.observer)) await sleep(gatherMillis);
+  return choose(observerRunner, named);
+}
+
+function choose({ observer, now }: ObserverRunner, named: readonly string[]): Situation {
+  const plan = planOf(observer, named, now());
+  if (!plan.ok) throw new Error(`domain '${observer.options.domain}' is not forced on: ${plan.why}`);
+  return plan.target;
+}
+
+/** Gives the order, and waits until the domain goes on. Throws if it does not. */
+async function order(observerRunner: ObserverRunner, target: Situation, millis: number): Promise<Situation> {
+  const { observer, now } = observerRunner;
+  const notForced = `domain '${observer.options.domain}' is not forced on`;
+  if (!giveOrder(observer, target, now())) throw new Error(`${notForced}: ${target.id} does not answer any more`);
+  const look = () => progressOf(observer, target, now());
+  // the command does not give up while its order may still take effect
+  await until(observerRunner, Math.max(millis, orderHoldsFor), () => ['going', 'refused'].includes(look().kind));
+  const progress = look();
+  if (progress.kind === 'refused') throw new Error(`${notForced}: ${target.id} refuses: ${progress.why}`);
+  if (progress.kind === 'taken')
+    throw new Error(`the order was taken, but not all nodes go on yet: ${situationText(progress.situation)}`);
+  if (progress.kind === 'unanswered')
+    throw new Error(`${target.id} has not answered the order, and may have taken it: look again with --dry-run`);
+  return progress.situation;
+}

@@ -1,0 +1,121 @@
+/** `nact-groups tools` and `nact-groups group`: what a domain has, and what an operator can do to a whole group. */
+import { nameOf } from '../../lib/ids.js';
+import { hasFolder } from '../../lib/membership/configuration.js';
+import { isDurable } from '../../lib/wire/capabilities.js';
+import type { GroupState } from '../../lib/membership/configuration.js';
+import { valueIn } from '../operating/json-reading.js';
+import { jsonOf } from '../operating/json.js';
+import { RequestFailed } from '../operating/requests.js';
+import { whyUnconfirmed } from './confirming.js';
+import { type CommandContext, printTable, toolOfGroup } from './operating.js';
+import { counted, errorText, print } from './output.js';
+import { printable } from './terminal.js';
+
+/** A table names so many nodes of a group. */
+const namesMax = 5;
+
+function rowOf({ name, settings, members }: GroupState) {
+  return { group: name, durable: isDurable(settings), nodes: members.map(({ node }) => nameOf(node)) };
+}
+
+function namesText({ nodes }: { readonly nodes: readonly string[] }): string {
+  const more = nodes.length > namesMax ? ` and ${nodes.length - namesMax} more` : '';
+  return nodes.length === 0 ? 'none: only on disk' : nodes.slice(0, namesMax).join(', ') + more;
+}
+
+const byGroup = (one: { group: string }, other: { group: string }): number => (one.group < other.group ? -1 : 1);
+
+/** Prints the tools that processes hold. */
+export async function listTools(hands: CommandContext): Promise<void> {
+  const rows = [];
+  for (const group of hands.config.groups.values()) {
+    const tool = toolOfGroup(group.name);
+    if (tool) rows.push({ ...tool, ...rowOf(group), ...(await contentsOf(hands, tool.kind, group.name)) });
+  }
+  await printTable(
+    hands.flags,
+    rows.sort(byGroup),
+    {
+      kind: ({ kind }) => kind,
+      name: ({ name }) => name,
+      holds: ({ holds }) => holds,
+      durable: ({ durable }) => (durable ? 'yes' : 'no'),
+      group: ({ group }) => group,
+      nodes: namesText,
+    },
+    `No process of domain '${hands.flags.domain}' holds a tool.`,
+  );
+}
+
+/** What a tool holds, as figures and in words. One tool that does not answer must not hide the others. */
+async function contentsOf({ ask }: CommandContext, kind: string, group: string): Promise<{ readonly holds: string }> {
+  try {
+    if (kind === 'map') {
+      const { name, entries, bytes } = await ask(group, 'map.describe', null);
+      const figures = { name, entries, bytes };
+      return { ...figures, holds: `${counted(entries, 'entry', 'entries')}, ${counted(bytes, 'byte')}` };
+    }
+    if (kind !== 'jobs') return { holds: '' };
+    const { name, counts, isPaused } = await ask(group, 'jobs.describe', null);
+    const figures = { name, counts, paused: isPaused };
+    const some = Object.entries(counts).flatMap(([state, count]) => (count > 0 ? `${count} ${state}` : []));
+    return { ...figures, holds: `${some.join(', ') || 'no jobs'}${isPaused ? '; paused' : ''}` };
+  } catch (error) {
+    if (!(error instanceof RequestFailed)) throw error;
+    return { holds: `unknown: ${error.message}` };
+  }
+}
+
+/** The groups that have members, and the durable ones that have none. */
+async function groupsOf({ config, ask }: CommandContext): Promise<ReturnType<typeof rowOf>[]> {
+  const stored = (await ask(null, 'groups.stored', null)).filter((group) => !config.groups.has(group));
+  const closed = stored.map((group) => ({ group, durable: true, nodes: [] }));
+  return [...[...config.groups.values()].map(rowOf), ...closed].sort(byGroup);
+}
+
+/** Prints all groups. */
+export async function listGroups(hands: CommandContext): Promise<void> {
+  await printTable(
+    hands.flags,
+    await groupsOf(hands),
+    { group: ({ group }) => group, durable: ({ durable }) => (durable ? 'yes' : 'no'), members: namesText },
+    `Domain '${hands.flags.domain}' has no groups.`,
+  );
+}
+
+/** Deletes a group with its files, after a confirmation. */
+export async function deleteGroup(hands: CommandContext, group: string, yes = false): Promise<void> {
+  const { domain } = hands.flags;
+  const found = (await groupsOf(hands)).find((each) => each.group === group);
+  if (!found) throw new Error(`domain '${domain}' has no group '${group}': nact-groups group list shows its groups`);
+  if (!yes) {
+    const members = found.nodes.length === 0 ? '' : ` Its members at ${namesText(found)} end.`;
+    const what = `This deletes the state of '${group}'${found.durable ? ' and its files' : ''} for good.${members}`;
+    const why = await whyUnconfirmed(`${printable(what)}\nTo go on, type the name of the group`, printable(group));
+    if (why !== null) throw new Error(`'${group}' is not deleted: ${why}`);
+  }
+  const ended = await hands.ask(group, 'group.delete', null);
+  if (found.durable) await awaitDisks(hands, group);
+  const members = ended.length === 0 ? '' : ` Its members at ${ended.join(', ')} have ended.`;
+  await hands.say(`Deleted '${group}'.${members}`, { event: 'deleted', domain, group, ended });
+}
+
+/** Waits until each node with a directory has removed the files. Throws if one has not said so. */
+async function awaitDisks({ operator, flags }: CommandContext, group: string): Promise<void> {
+  const request = { group, action: 'group.confirm', args: null };
+  const { nodes } = await operator.domain();
+  const asked = nodes.filter(hasFolder).map((node) => operator.sendTo(node, request, { wait: flags.wait * 1000 }));
+  const whys = (await Promise.allSettled(asked)).flatMap((end) =>
+    end.status === 'rejected' ? errorText(end.reason) : [],
+  );
+  if (whys.length > 0)
+    throw new Error(`'${group}' is deleted, but some files may stay until their node starts again: ${whys.join('; ')}`);
+}
+
+/** Asks for an action that a program offers, and prints its result as JSON. */
+export async function runAction(hands: CommandContext, group: string, action: string, args?: string): Promise<void> {
+  if (action === 'group.delete') throw new Error('use nact-groups group delete, which asks first');
+  const request = { group, action, args: args === undefined ? undefined : valueIn(args) };
+  const result = await hands.operator.send(request, { wait: hands.flags.wait * 1000 });
+  if (result !== undefined) await print(`${jsonOf(result)}\n`);
+}

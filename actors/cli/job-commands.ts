@@ -1,0 +1,133 @@
+/** `nact-groups jobs`: shows and steers the jobs of a queue. */
+import { jsonOf } from '../operating/json.js';
+import { type EncodedValue, type JobRow, type JobStage, jobStates } from '../operating/requests.js';
+import { decodeShown } from '../operating/values.js';
+import { type CommandContext, openGroup } from './operating.js';
+import { counted, print } from './output.js';
+import { cutTo, printable } from './terminal.js';
+
+/** The ids in one request. */
+const batchMax = 1000;
+/** A list shows so many characters of a value. */
+const charsMax = 200;
+
+/** Options of `jobs list`. */
+export interface ListFlags {
+  readonly state?: JobStage;
+  readonly limit: number;
+  readonly offset: number;
+}
+
+/** Which jobs a command is for: those with these ids, or all in a state. */
+export type JobFilter = readonly string[] | JobStage;
+
+async function* jobsIn({ ask }: CommandContext, group: string, state: JobStage, offset: number, limit: number) {
+  for (let count = 0; count < limit;) {
+    const { jobs, hasMore } = await ask(group, 'jobs.list', { state, offset: offset + count, limit: limit - count });
+    yield* jobs;
+    if (!hasMore) return;
+    count += jobs.length;
+  }
+}
+
+/** A value that a list has left out says so, and where it is. */
+function valueOf(value: EncodedValue | number): unknown {
+  return typeof value === 'number' ? `(${value} bytes: see jobs get)` : decodeShown(value);
+}
+
+type PrintedJob = Omit<JobRow, 'data' | 'result' | 'cause' | 'progress'> & Record<string, unknown>;
+
+/** A job with its values. `--json` gives whole values, whatever it takes. */
+async function shown({ ask, flags }: CommandContext, group: string, row: JobRow): Promise<PrintedJob> {
+  const isCut = [row.data, row.result, row.cause, row.progress].some((value) => typeof value === 'number');
+  const job = (isCut && flags.json ? (await ask(group, 'jobs.get', { id: row.id })).job : null) ?? row;
+  const { data, result, cause, progress, ...rest } = job;
+  const values = Object.entries({ data, result, progress, cause }).map(
+    ([name, value]) => [name, valueOf(value)] as const,
+  );
+  return { ...rest, ...Object.fromEntries(values.filter(([, value]) => value !== undefined)) };
+}
+
+async function printJob(hands: CommandContext, group: string, row: JobRow, width: number): Promise<void> {
+  const job = await shown(hands, group, row);
+  if (hands.flags.json) return print(`${jsonOf(job)}\n`);
+  const { id, state, attempt, addedAt, dueAt, error, stack } = job;
+  const due = state === 'delayed' ? `, due ${timeText(dueAt)}` : '';
+  const value = (name: string): string[] =>
+    name in job ? [`${name}: ${cutTo(jsonOf(job[name]).slice(0, 2 * width + 1), width)}`] : [];
+  const reason = error === null || stack?.includes(error) ? (stack ?? '') : `${error}\n${stack ?? ''}`;
+  const cause = typeof job['cause'] === 'string' ? `cause: ${job['cause']}`.split('\n') : value('cause');
+  const details = [...['data', 'progress', 'result'].flatMap(value), ...reason.split('\n').filter(Boolean), ...cause];
+  const head = `${id}  ${state}, ${counted(attempt, 'attempt')}, added ${timeText(addedAt)}${due}`;
+  await print([head, ...details.map((line) => `  ${line}`)].map((line) => `${printable(line)}\n`).join(''));
+}
+
+function timeText(time: number): string {
+  return new Date(time).toJSON();
+}
+
+/** Prints jobs with their reasons and stacks. */
+export async function listJobs(
+  hands: CommandContext,
+  queue: string,
+  { state, limit, offset }: ListFlags,
+): Promise<void> {
+  const group = openGroup(hands, 'jobs', queue);
+  const { counts, isPaused } = await hands.ask(group, 'jobs.describe', null);
+  const figures = jobStates.map((each) => `${counts[each]} ${each}`).join(', ');
+  if (!hands.flags.json) await print(`${printable(`Queue '${queue}'${isPaused ? ' is paused' : ''}: ${figures}`)}\n`);
+  for (const each of state ? [state] : jobStates.filter((other) => other !== 'done')) {
+    for await (const row of jobsIn(hands, group, each, offset, limit)) await printJob(hands, group, row, charsMax);
+    if (counts[each] > offset + limit)
+      process.stderr.write(`more jobs are ${each}: add --state ${each} --offset ${offset + limit}\n`);
+  }
+}
+
+/** Prints one job whole. Throws if there is none. */
+export async function getJob(hands: CommandContext, queue: string, id: string): Promise<void> {
+  const group = openGroup(hands, 'jobs', queue);
+  const { job } = await hands.ask(group, 'jobs.get', { id });
+  if (job === null) throw new Error(`queue '${queue}' has no job '${id}'`);
+  await printJob(hands, group, job, Infinity);
+}
+
+const steps = {
+  retry: { done: 'retried', hint: 'only a failed job can be retried' },
+  remove: { done: 'removed', hint: 'add --force to remove a running job' },
+  cancel: { done: 'cancelled', hint: 'only an unfinished job can be cancelled' },
+} as const;
+
+/** Retries, removes or cancels jobs. Throws at the end if that had no effect on a job that was named. */
+export async function changeJobs(
+  hands: CommandContext,
+  queue: string,
+  step: keyof typeof steps,
+  chosen: JobFilter,
+  force = false,
+): Promise<void> {
+  const group = openGroup(hands, 'jobs', queue);
+  const all = new Set(typeof chosen === 'string' ? [] : chosen);
+  if (typeof chosen === 'string') for await (const { id } of jobsIn(hands, group, chosen, 0, Infinity)) all.add(id);
+  const changed: string[] = [];
+  for (const rest = [...all]; rest.length > 0;)
+    changed.push(...(await hands.ask(group, `jobs.${step}`, { ids: rest.splice(0, batchMax), force })));
+  const { done, hint } = steps[step];
+  await hands.say(`Queue '${queue}' has ${done} ${counted(changed.length, 'job')}.`, {
+    event: done,
+    queue,
+    ids: changed,
+  });
+  for (const id of changed) all.delete(id);
+  const [id] = all;
+  if (id === undefined || typeof chosen === 'string') return;
+  const { job } = await hands.ask(group, 'jobs.get', { id });
+  const why = job === null ? `queue '${queue}' has no job '${id}'` : `the job '${id}' is ${job.state}; ${hint}`;
+  throw new Error(all.size === 1 ? why : `${all.size} jobs were not ${done}. For example, ${why}`);
+}
+
+/** Pauses or resumes a queue. */
+export async function pauseQueue(hands: CommandContext, queue: string, isPaused: boolean): Promise<void> {
+  await hands.ask(openGroup(hands, 'jobs', queue), isPaused ? 'jobs.pause' : 'jobs.resume', null);
+  const text = isPaused ? 'is paused. Jobs that run go on' : 'runs again';
+  await hands.say(`Queue '${queue}' ${text}.`, { event: isPaused ? 'paused' : 'resumed', queue });
+}

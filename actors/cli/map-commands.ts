@@ -1,0 +1,103 @@
+/** `nact-groups map`: reads and changes the entries of a shared map. */
+import { buffer } from 'node:stream/consumers';
+import { NoValue, valueIn } from '../operating/json-reading.js';
+import { jsonOf } from '../operating/json.js';
+import { decodeShown } from '../operating/values.js';
+import { formatTextFault, readUserText } from '../../lib/user-text.js';
+import { whyUnconfirmed } from './confirming.js';
+import { encodedValue } from './entry-lines.js';
+import { type CommandContext, openGroup } from './operating.js';
+import { counted, print } from './output.js';
+import { printable } from './terminal.js';
+
+/** Options of `map keys`. */
+export interface KeysFlags {
+  readonly prefix?: string;
+  readonly after?: string;
+  readonly limit?: number;
+}
+
+/** Prints keys in their order. */
+export async function listKeys(hands: CommandContext, map: string, flags: KeysFlags): Promise<void> {
+  const group = openGroup(hands, 'map', map);
+  const { prefix = '' } = flags;
+  const lineOf = (key: string): string => `${hands.flags.json ? jsonOf({ key }) : printable(key)}\n`;
+  let { after = null, limit = Infinity } = flags;
+  for (;;) {
+    const { keys, hasMore } = await hands.ask(group, 'map.keys', { prefix, after, limit });
+    await print(keys.map(lineOf).join(''));
+    if (!hasMore) return;
+    after = keys.at(-1) ?? after;
+    limit -= keys.length;
+    if (limit <= 0) return void process.stderr.write(`more keys follow: add --after ${jsonOf(after)}\n`);
+  }
+}
+
+/** Prints a value as JSON. Throws if there is none. */
+export async function getKey(hands: CommandContext, map: string, key: string): Promise<void> {
+  const { entry } = await hands.ask(openGroup(hands, 'map', map), 'map.get', { key });
+  if (entry === null) throw new Error(`map '${map}' has no key '${key}'`);
+  const value = decodeShown(entry.value);
+  await print(`${jsonOf(hands.flags.json ? { key, ...entry, value } : value)}\n`);
+}
+
+/** Encodes the value of `map set`, which comes from the standard input unless it is given. Throws {@link NoValue}. */
+export async function valueToSet(given: string | undefined, isText: boolean): Promise<Uint8Array> {
+  if (given === undefined && process.stdin.isTTY) throw new NoValue('it is missing');
+  const text = given ?? textIn(await buffer(process.stdin), isText);
+  try {
+    return encodedValue(isText ? text : valueIn(text));
+  } catch (error) {
+    if (!(error instanceof NoValue && error.cause instanceof SyntaxError)) throw error;
+    throw new NoValue(`${error.message}; add --text for a string`);
+  }
+}
+
+function textIn(bytes: Buffer, isText: boolean): string {
+  const read = readUserText(bytes, TextDecoder);
+  if (!read.ok) throw new NoValue(formatTextFault('standard input', read.fault));
+  if (!isText) return read.text;
+  try {
+    // a string keeps the ends of its lines
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+  } catch {
+    throw new NoValue('--text takes only whole UTF-8');
+  }
+}
+
+/** Sets a key. `ttl` is in milliseconds. */
+export async function setKey(
+  hands: CommandContext,
+  map: string,
+  key: string,
+  value: Uint8Array,
+  ttl?: number,
+): Promise<void> {
+  await hands.ask(openGroup(hands, 'map', map), 'map.set', { key, value, ttl: ttl ?? null });
+  await hands.say(`Set '${key}' in map '${map}'.`, { event: 'set', map, key });
+}
+
+/** Deletes keys. Throws at the end if one was not there. */
+export async function deleteKeys(hands: CommandContext, map: string, keys: readonly string[]): Promise<void> {
+  const group = openGroup(hands, 'map', map);
+  const absent: string[] = [];
+  for (const key of new Set(keys)) {
+    if (await hands.ask(group, 'map.delete', { key }))
+      await hands.say(`Deleted '${key}' from map '${map}'.`, { event: 'deleted', map, key });
+    else absent.push(`'${key}'`);
+  }
+  if (absent.length > 0) throw new Error(`map '${map}' has no key ${absent.join(', ')}`);
+}
+
+/** Deletes all entries, after a confirmation. */
+export async function clearMap(hands: CommandContext, map: string, yes = false): Promise<void> {
+  const group = openGroup(hands, 'map', map);
+  if (!yes) {
+    const { entries } = await hands.ask(group, 'map.describe', null);
+    const prompt = `To delete ${counted(entries, 'entry', 'entries')}, type the name of the map`;
+    const why = await whyUnconfirmed(prompt, printable(map));
+    if (why !== null) throw new Error(`map '${map}' is not cleared: ${why}`);
+  }
+  await hands.ask(group, 'map.clear', null);
+  await hands.say(`Cleared map '${map}'.`, { event: 'cleared', map });
+}

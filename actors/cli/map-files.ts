@@ -1,0 +1,151 @@
+/** `nact-groups map export` and `map import`. Neither holds the whole map in memory. */
+import { createReadStream, lstatSync } from 'node:fs';
+import { open, rename, rm } from 'node:fs/promises';
+import { NoValue } from '../operating/json-reading.js';
+import { type EntryRow, RequestFailed, type AdminActions } from '../operating/requests.js';
+import { decodeShown, encodeShown } from '../operating/values.js';
+import { entryIn, lineOf } from './entry-lines.js';
+import { type CommandContext, openGroup } from './operating.js';
+import { counted, errorText, print } from './output.js';
+import { Spool } from './spool.js';
+import { LineFault, linesOf } from './text-lines.js';
+
+/** The most that one request of an import holds, unless a single entry is larger. */
+const batchMax = { rows: 5000, bytes: 1024 * 1024 };
+
+const entries = (count: number): string => counted(count, 'entry', 'entries');
+
+/** Writes the entries as of one moment to a file, or to the standard output. */
+export async function exportMap(hands: CommandContext, map: string, file = '-', prefix = ''): Promise<void> {
+  const group = openGroup(hands, 'map', map);
+  let count = 0;
+  const writeAll = async (write: (text: string) => Promise<void>): Promise<void> => {
+    let cursor: string | null = null;
+    do {
+      const page: AdminActions['map.export']['answer'] = await hands.ask(group, 'map.export', { prefix, cursor });
+      await write(page.rows.map((row) => `${lineOf(row)}\n`).join(''));
+      count += page.rows.length;
+      cursor = page.cursor;
+    } while (cursor !== null);
+  };
+  if (file === '-') return writeAll(print);
+  await writeWhole(file, writeAll);
+  await hands.say(`Exported ${entries(count)} of map '${map}' to ${file}.`, {
+    event: 'exported',
+    map,
+    file,
+    entries: count,
+  });
+}
+
+/** An export that fails must leave neither half a file nor an earlier export damaged. A link or a device is written in place. */
+async function writeWhole(
+  file: string,
+  writeAll: (write: (text: string) => Promise<void>) => Promise<void>,
+): Promise<void> {
+  const isPlain = lstatSync(file, { throwIfNoEntry: false })?.isFile() ?? true;
+  const target = isPlain ? `${file}.${process.pid}.draft` : file;
+  const handle = await open(target, isPlain ? 'wx' : 'w', 0o600).catch((error: unknown) => {
+    throw Object.assign(error as Error, { path: file });
+  });
+  try {
+    await writeAll((text) => handle.writeFile(text));
+    if (isPlain) await handle.sync();
+    await handle.close();
+    if (isPlain) await rename(target, file);
+  } finally {
+    await handle.close();
+    if (isPlain) await rm(target, { force: true });
+  }
+}
+
+/** Checks a whole file, and then writes its entries. */
+export async function importMap(hands: CommandContext, map: string, file: string, isDry = false): Promise<void> {
+  const group = openGroup(hands, 'map', map);
+  const limits = await hands.ask(group, 'map.describe', null);
+  const spool = new Spool();
+  try {
+    const count = await check(file, limits, spool).catch((error: unknown) => {
+      // a read that fails does not name its file
+      throw new Error(
+        `${errorText(error instanceof LineFault ? error : Object.assign(error as Error, { path: file }))}; nothing was imported`,
+      );
+    });
+    if (isDry)
+      return await hands.say(`The file is in order, and has ${entries(count)}.`, {
+        event: 'checked',
+        map,
+        entries: count,
+      });
+    const { written, expired } = await writeRows(hands, group, spool, count);
+    const left = expired === 0 ? '' : ` Left out ${expired} whose time is up.`;
+    await hands.say(`Imported ${entries(written)} into map '${map}'.${left}`, {
+      event: 'imported',
+      map,
+      entries: written,
+      expired,
+    });
+  } finally {
+    await spool.close();
+  }
+}
+
+/** Reads the file into batches. Returns the number of entries. */
+async function check(
+  file: string,
+  { entryBytesMax, entriesMax }: AdminActions['map.describe']['answer'],
+  spool: Spool,
+): Promise<number> {
+  const name = file === '-' ? 'standard input' : file;
+  const lasting = new Set<string>();
+  const batch: EntryRow[] = [];
+  let [count, batchBytes] = [0, 0];
+  for await (const [number, text] of linesOf(file === '-' ? process.stdin : createReadStream(file), name)) {
+    if (text.trim() === '') continue;
+    const row = entryAt(name, number, text);
+    const [key, value, expiresAt] = row;
+    const bytes = Buffer.byteLength(key) + value.length;
+    if (bytes > entryBytesMax)
+      throw new LineFault(
+        name,
+        number,
+        `the entry has ${bytes} bytes, and limits.messageBytesMax of the nodes allows ${entryBytesMax}`,
+      );
+    if (entriesMax < Infinity && (expiresAt ?? Infinity) > Date.now() && lasting.add(key).size > entriesMax)
+      throw new LineFault(name, number, `the file has more keys than the map's maxEntries of ${entriesMax}`);
+    if (batch.length >= batchMax.rows || (batch.length > 0 && batchBytes + bytes > batchMax.bytes)) {
+      await spool.add(encodeShown(batch.splice(0)));
+      batchBytes = 0;
+    }
+    batch.push(row);
+    batchBytes += bytes;
+    count += 1;
+  }
+  if (batch.length > 0) await spool.add(encodeShown(batch));
+  return count;
+}
+
+function entryAt(file: string, number: number, text: string): EntryRow {
+  try {
+    return entryIn(text);
+  } catch (error) {
+    throw error instanceof NoValue ? new LineFault(file, number, error.message) : error;
+  }
+}
+
+async function writeRows(hands: CommandContext, group: string, spool: Spool, count: number) {
+  let [written, expired] = [0, 0];
+  try {
+    for await (const batch of spool) {
+      const answer = await hands.ask(group, 'map.import', { rows: decodeShown(batch) as EntryRow[] });
+      written += answer.written;
+      expired += answer.expired;
+      if (answer.refusal !== null) throw new RequestFailed('failed', `the map is full ${answer.refusal}`);
+    }
+  } catch (error) {
+    if (!(error instanceof RequestFailed)) throw error;
+    const done = `the import has stopped after ${written} of ${entries(count)}, and you can repeat it`;
+    throw new RequestFailed(error.code, `${done}: ${error.message}`);
+  }
+  return { written, expired };
+}

@@ -1,0 +1,102 @@
+/** What the operator's commands share: the connection to the domain, the group names of tools, and tables. */
+import { hostname, userInfo } from 'node:os';
+import type { Config } from '../../lib/membership/configuration.js';
+import { digestOf } from '../digest-of.js';
+import { openObserverRunner } from '../inspector/observer-runner.js';
+import { jsonOf } from '../operating/json.js';
+import type { Operator } from '../operating/operator.js';
+import { type Action, RequestFailed, type AdminActions } from '../operating/requests.js';
+import { type NodeFlags, outsideOptions } from './node-flags.js';
+import { print } from './output.js';
+import { columns, printable } from './terminal.js';
+
+/** The options of each such command. */
+export interface OperatorFlags extends NodeFlags {
+  /** In seconds. */
+  readonly wait: number;
+}
+
+/** A command's connection to its domain. */
+export interface CommandContext {
+  readonly operator: Operator;
+  /** The domain as the command has first seen it. */
+  readonly config: Config;
+  readonly flags: OperatorFlags;
+  readonly ask: <A extends Action>(
+    group: string | null,
+    action: A,
+    args: AdminActions[A]['args'],
+  ) => Promise<AdminActions[A]['answer']>;
+  /** Prints a text for people, or with `--json` an object. */
+  readonly say: (text: string, object: object) => Promise<void>;
+}
+
+/** Runs a command with a way to the domain, and closes that afterwards. */
+export async function withHands(flags: OperatorFlags, run: (hands: CommandContext) => Promise<void>): Promise<void> {
+  const { name = ownName(), json = false } = flags;
+  const wait = flags.wait * 1000;
+  const { operator, opened, close } = openObserverRunner(outsideOptions({ ...flags, name }), {});
+  let hasWarned = false;
+  const ask: CommandContext['ask'] = async (group, action, args) => {
+    const answer = await operator.ask(group, action, args, { wait });
+    if (!hasWarned && (answer as { isCurrent?: boolean } | null)?.isCurrent === false) {
+      hasWarned = true;
+      process.stderr.write('warning: the node that answers is cut off from the others, so this may be out of date\n');
+    }
+    return answer;
+  };
+  const say: CommandContext['say'] = (text, object) => print(`${json ? jsonOf(object) : printable(text)}\n`);
+  try {
+    await opened;
+    await run({ operator, config: await operator.domain(wait), flags, ask, say });
+  } finally {
+    await close();
+  }
+}
+
+/** The nodes' logs show this name. */
+function ownName(): string {
+  let user = 'operator';
+  try {
+    user = userInfo().username;
+  } catch {
+    // a container may run under a user id that has no name
+  }
+  return `${user.slice(0, 20)}@${hostname().slice(0, 40)}`.replace(/[^\w.@-]/g, '_');
+}
+
+/** Prints a table, or with `--json` an object for each row. */
+export async function printTable<Row extends object>(
+  { json }: Pick<OperatorFlags, 'json'>,
+  rows: readonly Row[],
+  cells: Readonly<Record<string, (row: Row) => string | number>>,
+  ifEmpty: string,
+): Promise<void> {
+  const table = rows.map((row) => Object.values(cells).map((cell) => printable(String(cell(row)))));
+  const text = rows.length === 0 ? [printable(ifEmpty)] : columns([Object.keys(cells), ...table], { right: new Set() });
+  await print((json ? rows.map(jsonOf) : text).map((line) => `${line}\n`).join(''));
+}
+
+/** The group of a map or a queue. The toolkit names it so, and files on disk have the name, so it never changes. */
+export function groupOfTool(kind: string, name: string): string {
+  const plain = name.replace(/[^\w.-]/g, '_').slice(0, 100);
+  return `tools.${kind}.${plain}${plain === name ? '' : `$${digestOf(name).slice(0, 24)}`}`;
+}
+
+/** The kind of tool that a group belongs to, and the tool's name as far as the group shows it; undefined for other groups. */
+export function toolOfGroup(group: string): { readonly kind: string; readonly name: string } | undefined {
+  const [, kind, name = ''] = /^tools\.(\w+)(?:\.([\w.-]+)(?:\$\w+)?)?$/.exec(group) ?? [];
+  return kind === undefined ? undefined : { kind, name: kind === 'map' || kind === 'jobs' ? name : '' };
+}
+
+/** The group of a map or a queue that a process has open. Throws for any other, and so creates none. */
+export function openGroup({ config, flags }: CommandContext, kind: 'map' | 'jobs', name: string): string {
+  const group = groupOfTool(kind, name);
+  if (config.groups.has(group)) return group;
+  const noun = kind === 'map' ? 'map' : 'queue';
+  const names = [...config.groups.keys()]
+    .map(toolOfGroup)
+    .flatMap((tool) => (tool?.kind === kind ? `'${tool.name}'` : []));
+  const others = names.length === 0 ? `none holds any ${noun}` : `they hold ${names.sort().slice(0, 20).join(', ')}`;
+  throw new RequestFailed('missing', `no process of domain '${flags.domain}' holds a ${noun} '${name}'; ${others}`);
+}

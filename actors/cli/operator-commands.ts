@@ -1,0 +1,217 @@
+/** The arguments and the help of the commands with which an operator reads and changes data. They load their code late. */
+import { type Command, Option } from 'commander';
+import { type JobStage, jobStates, RequestFailed } from '../operating/requests.js';
+import { metadataOption, wholeNumber } from './arguments.js';
+import type { JobFilter, ListFlags } from './job-commands.js';
+import type { KeysFlags } from './map-commands.js';
+import { addNodeFlags } from './node-flags.js';
+import type { CommandContext, OperatorFlags } from './operating.js';
+import { errorText } from './output.js';
+import { printable } from './terminal.js';
+
+/** The options that only some of the commands have. */
+interface Flags extends OperatorFlags, KeysFlags {
+  readonly text?: boolean;
+  readonly ttl?: number;
+  readonly yes?: boolean;
+  readonly dryRun?: boolean;
+  readonly state?: JobStage;
+  readonly all?: boolean;
+  readonly force?: boolean;
+  readonly leader?: boolean;
+}
+
+/** Does a command's work. `args` are its arguments, of which commander has checked the number. */
+type CommandWork = (hands: CommandContext, args: [string, string, string?], flags: Flags) => Promise<void>;
+/** Checks a command's arguments before the domain is looked for, and gives its work. */
+type Prepare = (command: Command, flags: Flags) => CommandWork | Promise<CommandWork>;
+
+const count = (least: number) => wholeNumber(least, Number.MAX_SAFE_INTEGER);
+const maps = () => import('./map-commands.js');
+const mapFiles = () => import('./map-files.js');
+const jobs = () => import('./job-commands.js');
+const locks = () => import('./lock-commands.js');
+const groups = () => import('./group-commands.js');
+
+const commonHelp = `
+The command is not a node of the domain: it asks one. It needs the domain's key and the consent of authorize, and the node
+logs each change.
+
+Exit status: 0 for success, 1 for a failure, 2 for wrong arguments, 3 if a change may or may not have been made.`;
+
+const valueHelp = `
+Values that JSON lacks look like {"$Date":"2030-01-31T12:00:00Z"}, {"$bigint":"1"}, {"$Map":[[key,value]]} or
+{"$Buffer":"base64"}. A field of yours that begins with $ gets a second $.`;
+
+const fileHelp = `
+Each line is one entry: {"key":"tea","value":5}. It may have "expiresAt", in milliseconds since 1970.${valueHelp}`;
+
+const deleteHelp = `
+Running members of the group end, and calls to them fail with NotAMember. A program that opens the group again begins
+with the initial state. A node that is down deletes its files when it is back.`;
+
+/** Adds the commands. */
+export function addOperatorCommands(cli: Command): void {
+  cli
+    .command('domains')
+    .description('list the domains that have nodes on this machine')
+    .option('--json', 'print one JSON object a line')
+    .addHelpText(
+      'after',
+      '\nIt finds the nodes that share its temporary directory, and none of release 0.2.0 or earlier.',
+    )
+    .action(async (flags: Pick<Flags, 'json'>) => (await import('./domains.js')).listDomains(flags));
+  const tools = cli.command('tools').description("list a domain's maps, queues and other tools, and what they hold");
+  act(tools, async (hands) => (await groups()).listTools(hands));
+  addMap(cli.command('map').description('read, change, export and import the entries of a shared map'));
+  addJobs(cli.command('jobs').description('list, retry and remove the jobs of a queue, or pause it'));
+  addLock(cli.command('lock').description('list locks and leaders, or release one'));
+  addGroup(cli.command('group').description('list groups, or delete one with its files'));
+}
+
+function act(command: Command, work: CommandWork): void {
+  prepared(command, () => work);
+}
+
+function prepared(command: Command, prepare: Prepare): void {
+  command
+    .option('--domain <NAME>', 'domain to ask (required)')
+    .option('--json', 'print one JSON object a line')
+    .option('--wait <SECONDS>', 'how long to wait for a node, and for each answer', wholeNumber(1, 3600), 20)
+    .addOption(metadataOption());
+  addNodeFlags(command, "name of this command for authorize and the nodes' logs (default: user and host name)")
+    .addHelpText('after', commonHelp)
+    .action(async () => {
+      const flags = command.opts<Flags>();
+      const work = await prepare(command, flags);
+      try {
+        const { withHands } = await import('./operating.js');
+        await withHands(flags, (hands) => work(hands, command.args as Parameters<CommandWork>[1], flags));
+      } catch (error) {
+        process.stderr.write(`error: ${printable(errorText(error))}\n`);
+        process.exitCode = error instanceof RequestFailed && error.code === 'uncertain' ? 3 : 1;
+      }
+    });
+}
+
+function addMap(parent: Command): void {
+  const command = (name: string, description: string): Command =>
+    parent.command(name).description(description).argument('<map>', 'name of the map');
+  act(
+    command('keys', 'list the keys in their order')
+      .option('--prefix <TEXT>', 'only keys that begin with this')
+      .option('--after <KEY>', 'begin behind this key')
+      .option('--limit <N>', 'at most so many keys (default: all)', count(1)),
+    async (hands, [map], flags) => (await maps()).listKeys(hands, map, flags),
+  );
+  act(
+    command('get', 'print the value of a key as JSON').argument('<key>').addHelpText('after', valueHelp),
+    async (hands, [map, key]) => (await maps()).getKey(hands, map, key),
+  );
+  prepared(
+    command('set', 'set a key')
+      .argument('<key>')
+      .argument('[value]', 'the value as JSON (default: the standard input)')
+      .option('--text', 'take the value as a string, as it is')
+      .option('--ttl <MS>', 'the entry ends after so many milliseconds (default: never)', count(1))
+      .addHelpText('after', valueHelp),
+    async (set, { text = false, ttl }) => {
+      const { valueToSet, setKey } = await maps();
+      const value = await valueToSet(set.args[2], text).catch((error: unknown) =>
+        set.error(`error: the value is refused: ${printable(errorText(error))}`),
+      );
+      return (hands, [map, key]) => setKey(hands, map, key, value, ttl);
+    },
+  );
+  act(command('delete', 'delete keys').argument('<key...>'), async (hands, [map, ...keys]) =>
+    (await maps()).deleteKeys(hands, map, keys as string[]),
+  );
+  act(command('clear', 'delete all entries; asks first').option('--yes', 'do not ask'), async (hands, [map], { yes }) =>
+    (await maps()).clearMap(hands, map, yes),
+  );
+  act(
+    command('export', 'write all entries as of one moment, as JSON Lines')
+      .argument('[file]', 'where to write them (default: the standard output)')
+      .option('--prefix <TEXT>', 'only keys that begin with this')
+      .addHelpText('after', fileHelp),
+    async (hands, [map, file], { prefix }) => (await mapFiles()).exportMap(hands, map, file, prefix),
+  );
+  act(
+    command('import', 'check a file of JSON Lines, and then set its entries')
+      .argument('<file>', 'the file, or - for the standard input')
+      .option('--dry-run', 'only check the file')
+      .addHelpText('after', fileHelp),
+    async (hands, [map, file], { dryRun }) => (await mapFiles()).importMap(hands, map, file, dryRun),
+  );
+}
+
+function addJobs(parent: Command): void {
+  const command = (name: string, description: string): Command =>
+    parent.command(name).description(description).argument('<queue>', 'name of the queue');
+  const state = (description: string): Option => new Option('--state <STATE>', description).choices(jobStates);
+  const change = (step: 'retry' | 'remove' | 'cancel', made: Command, instead: string): void =>
+    prepared(made.argument('[id...]', 'ids of jobs'), (_, flags) => {
+      const [ids, all] = [made.args.slice(1), flags.all ? 'failed' : flags.state];
+      if (ids.length > 0 === (all !== undefined)) made.error(`error: give either ids of jobs or ${instead}`);
+      const chosen: JobFilter = all ?? ids;
+      return async (hands, [queue]) => (await jobs()).changeJobs(hands, queue, step, chosen, flags.force);
+    });
+  act(
+    command('list', 'list jobs, with the reasons and stacks of their failures')
+      .addOption(state('only jobs in this state (default: all that are not done)'))
+      .option('--limit <N>', 'at most so many jobs of each state', count(1), 100)
+      .option('--offset <N>', 'leave out the first so many', count(0), 0),
+    async (hands, [queue], flags) => (await jobs()).listJobs(hands, queue, flags as Flags & ListFlags),
+  );
+  act(command('get', 'print one job with all its data').argument('<id>'), async (hands, [queue, id]) =>
+    (await jobs()).getJob(hands, queue, id),
+  );
+  change('retry', command('retry', 'give failed jobs their attempts anew').option('--all', 'all failed jobs'), '--all');
+  const remove = command('remove', 'remove jobs').option('--force', 'also jobs that run: their signals abort');
+  change('remove', remove.addOption(state('all jobs in this state')), '--state');
+  change('cancel', command('cancel', 'let unfinished jobs fail').addOption(state('all jobs in this state')), '--state');
+  act(command('pause', 'let no more jobs begin'), async (hands, [queue]) =>
+    (await jobs()).pauseQueue(hands, queue, true),
+  );
+  act(command('resume', 'let jobs begin again'), async (hands, [queue]) =>
+    (await jobs()).pauseQueue(hands, queue, false),
+  );
+}
+
+function addLock(parent: Command): void {
+  act(parent.command('list').description('list who holds locks and leads, and who waits'), async (hands) =>
+    (await locks()).listLocks(hands),
+  );
+  act(
+    parent
+      .command('release')
+      .description('take a lock from its holders: their signals abort, and the next in line gets it')
+      .argument('<name>', 'name of the lock')
+      .option('--leader', 'take the lead of this name instead'),
+    async (hands, [name], { leader }) => (await locks()).releaseLock(hands, name, leader),
+  );
+}
+
+function addGroup(parent: Command): void {
+  act(parent.command('list').description('list the groups, also those that are only on disk'), async (hands) =>
+    (await groups()).listGroups(hands),
+  );
+  act(
+    parent
+      .command('delete')
+      .description("delete a group's state and its files at all nodes; asks first")
+      .argument('<group>', 'name of the group, such as tools.map.carts')
+      .option('--yes', 'do not ask')
+      .addHelpText('after', deleteHelp),
+    async (hands, [group], { yes }) => (await groups()).deleteGroup(hands, group, yes),
+  );
+  act(
+    parent
+      .command('run')
+      .description('ask for an action that your program offers with serveOperators, and print its result as JSON')
+      .argument('<group>')
+      .argument('<action>')
+      .argument('[json]', 'what the action gets'),
+    async (hands, [group, action, args]) => (await groups()).runAction(hands, group, action, args),
+  );
+}

@@ -1,0 +1,114 @@
+/** The output of `nact-groups watch` in a terminal: one line for each change, or tables that fill the screen. */
+import type { DomainSnapshot } from '../inspector/format.js';
+import type { Spectator } from '../inspector/watching.js';
+import { printEvent } from './output.js';
+import { paintFor } from './terminal.js';
+import { type WatchedChange, changesBetween, summaryChanges } from './watch-changes.js';
+import { changeLine, ratesLine, watchScreen, helpLine, scrollOf, type ScreenContents } from './watch-screen.js';
+
+/** Shows a domain. */
+export interface Output extends Pick<Spectator, 'snapshot' | 'rates'> {
+  /** Shows a message that is in no snapshot. */
+  readonly say: (text: string) => void;
+  close(): void;
+}
+
+/** Summaries may hold durations, which always change. So they are printed once in so many milliseconds at most. */
+const summariesEvery = 5000;
+
+/** Returns a function that gives the changes of summaries that are due. */
+function pacedSummaries(): (snapshot: DomainSnapshot) => WatchedChange[] {
+  let printed: DomainSnapshot | null = null;
+  let dueAt = 0;
+  return (snapshot) => {
+    const changes = performance.now() < dueAt ? [] : summaryChanges(printed, snapshot);
+    if (changes.length > 0) [printed, dueAt] = [snapshot, performance.now() + summariesEvery];
+    return changes;
+  };
+}
+
+/** Writes a line for each change. */
+export function lineOutput(isJson: boolean): Output {
+  const paint = paintFor(process.stdout);
+  let last: DomainSnapshot | null = null;
+  let wasIdle = true;
+  const summariesOf = pacedSummaries();
+  return {
+    snapshot(snapshot) {
+      for (const change of [...changesBetween(last, snapshot), ...summariesOf(snapshot)])
+        printEvent(isJson, `${timeOfDay()} ${changeLine(change, paint)}`, change);
+      last = snapshot;
+      return true;
+    },
+    rates({ rates }) {
+      // print an idle domain's rates only once
+      const isIdle = rates.multicasts === 0;
+      if (!isIdle || !wasIdle) printEvent(isJson, `${timeOfDay()} ${ratesLine(rates)}`, { event: 'rates', ...rates });
+      wasIdle = isIdle;
+      return true;
+    },
+    say: (text) => void process.stderr.write(`${text}\n`),
+    close: () => undefined,
+  };
+}
+
+function timeOfDay(): string {
+  return new Date().toLocaleTimeString('en-GB');
+}
+
+/** Number of messages that stay on the screen. */
+const saidMax = 3;
+
+/** Draws tables on the terminal's alternate screen, so that the normal one is unchanged afterwards. */
+export function screenOutput(end: () => void): Output {
+  const { stdout, stdin } = process;
+  const paint = paintFor(stdout);
+  let picture: ScreenContents | null = null;
+  let scrolled = 0;
+  const draw = (): boolean => {
+    if (picture === null) return true;
+    const screen = { columns: stdout.columns, rows: stdout.rows - 1, paint, scrolled };
+    const { lines, scrolledMax } = watchScreen(picture, screen);
+    scrolled = Math.min(scrolled, scrolledMax);
+    const help = helpLine(timeOfDay(), scrolledMax - scrolled, scrolledMax > 0, stdout.columns);
+    const text = lines.map((line) => `${line}\u001b[K`).join('\n');
+    return stdout.write(`\u001b[H${text}\n\u001b[J\u001b[${stdout.rows};1H${paint('soft', help)}`);
+  };
+  const onKey = (keys: Buffer): void => {
+    // in raw mode control-C arrives as a character
+    if (keys.includes('q') || keys.includes('\u0003')) return end();
+    scrolled = Math.max(0, scrolled + scrollOf(keys.toString('latin1'), stdout.rows >> 1));
+    draw();
+  };
+  stdout.write('\u001b[?1049h\u001b[?25l');
+  stdout.on('resize', draw);
+  if (stdin.isTTY) {
+    stdin.setRawMode(true);
+    stdin.on('data', onKey);
+  }
+  return {
+    snapshot: (snapshot) => {
+      picture = { rates: null, sending: new Map(), said: [], ...picture, snapshot };
+      return draw();
+    },
+    rates: ({ rates, bySender }) => {
+      if (picture) picture = { ...picture, rates, sending: bySender };
+      return draw();
+    },
+    say: (text) => {
+      if (!picture) return;
+      const before = picture.said.filter((each) => each !== text);
+      picture = { ...picture, said: [...before, text].slice(-saidMax) };
+      draw();
+    },
+    close: () => {
+      stdout.off('resize', draw);
+      if (stdin.isTTY) {
+        stdin.off('data', onKey);
+        stdin.setRawMode(false);
+        stdin.pause();
+      }
+      stdout.write('\u001b[?25h\u001b[?1049l');
+    },
+  };
+}

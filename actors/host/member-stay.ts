@@ -1,0 +1,150 @@
+/**
+ * The state of a member during one stay in its group. A stay begins when the member joins. It ends when the member is out of the group, or
+ * when its node begins a new incarnation.
+ *
+ * Each stay has a new object (see member/lifecycle.ts), so that nothing of the previous one remains by mistake. {@link Member} holds what
+ * lasts longer: the actor, its settings and what the user has sent.
+ */
+import type { Deliveries, TransferToken, ViewInfo } from '../../lib/events.js';
+import type { Feed } from '../codec/feed.js';
+import type { SnapshotDecoder } from '../codec/snapshot.js';
+import { createTable, type StructureTable } from '../codec/structures.js';
+import type { Member as ViewMember, View } from '../types/views.js';
+import type { Ancestry } from './merging.js';
+import { LazyMap, noEntries, type SparseMap } from '../../lib/lazy-map.js';
+
+/** One stay of a member in its group. */
+export interface MemberStay {
+  /** The actor's state. In a replicated group it is the group's state only if its phase says so. */
+  state: unknown;
+  /** True if the group's state began as the initial state of this member. */
+  bootstrapper: boolean;
+  /** True while the actor applies its log again. */
+  isRecovering: boolean;
+  /** True if the actor has got messages of users, and its node does not know of a write yet: see member/written.ts. */
+  hasMessages: boolean;
+  /** The position of the last delivery. */
+  position: number;
+  /** The latest time among the deliveries. */
+  time: number;
+  view: View | undefined;
+  viewInfo: ViewInfo | undefined;
+  /** This member in the view. */
+  me: ViewMember | undefined;
+  /** True if all members of the view run a release later than 0.1.0: see LaterNodes. */
+  isLater: boolean;
+  /** Bytes that the actor has consumed and not yet reported to the core. */
+  consumed: number;
+  /** Set while another member sends the state to this one. */
+  incoming: IncomingTransfer | undefined;
+  /** The shapes of objects in the group's messages; undefined if the user gave the group a codec. */
+  readonly structures: StructureTable | undefined;
+  readonly comparing: Comparing;
+  /** The multicasts that the member had received and not delivered when its node's incarnation ended. */
+  rest: readonly Deliveries[] | undefined;
+  /** Only in a group that goes on at both sides of a partition. */
+  ancestry: Ancestry | undefined;
+}
+
+/** A transfer of the group's state from another member to this one. */
+export interface IncomingTransfer {
+  readonly token: TransferToken;
+  readonly decoder: SnapshotDecoder;
+  /** The complete values so far, for a state that is not an iterable. */
+  readonly values: unknown[];
+  /** The iterable that `restore` reads, for a state that is one. */
+  feed: Feed | undefined;
+  /** Resolves when `restore` has ended. Never rejects. */
+  ended: Promise<void>;
+  /** The state that `restore` returned, or the error that it threw. */
+  outcome: { readonly state: unknown } | { readonly error: unknown } | undefined;
+}
+
+/** The comparison of this replica with the others: see member/comparing/. */
+export interface Comparing {
+  /** Digests of the state, by position. */
+  digests: SparseMap<number, MemberPoll<string>>;
+  /** True if the log already says that a member does not send its digests. */
+  isBehind: boolean;
+  /** This member has seen the multicasts of this view and of later ones. */
+  since: number;
+  /** Undefined until there is something to note: see {@link omissionsOf}. */
+  omissions: Omissions | undefined;
+}
+
+/** What each member has said about one thing, oldest member first; undefined for members that have said nothing yet. */
+export type MemberPoll<Said> = Map<string, Said | undefined>;
+
+/** What a member did with a multicast that another one left out. `not there` means that the member joined the group later. */
+export type OmissionVerdict = 'left out' | 'applied' | 'not there';
+
+/** A verdict that a member sends to the others. */
+export interface SaidVerdict {
+  /** The view in which the multicast was delivered. */
+  readonly view: number;
+  readonly verdict: OmissionVerdict;
+  /** True for a FIFO multicast. A member may get it after it has heard what others did with it. */
+  readonly isFifo: boolean;
+}
+
+/** Multicasts that some member left out, by id. */
+export interface Omissions {
+  /** The multicasts that this member left out, and why. */
+  readonly leftOut: LazyMap<string, 'unreadable' | 'thrown'>;
+  /** The verdicts that this member still has to send. */
+  readonly toTell: LazyMap<string, SaidVerdict>;
+  /** True while a message with verdicts is under way. The next one waits for it. */
+  isTelling: boolean;
+  readonly polls: LazyMap<string, MemberPoll<OmissionVerdict>>;
+  /** The last FIFO multicast from each sender that this member has handled, by the sender's rank in the view. */
+  fifoDone: number[];
+  /** FIFO multicasts that others have a verdict on, but that have not arrived here; with their view. */
+  readonly awaited: LazyMap<string, number>;
+  /** The last views for which this member's `onView` has returned a state. */
+  readonly viewsApplied: string[];
+}
+
+/** Creates a membership in which nothing has happened. Set `hasCodec` if the user gave the group a codec. */
+export function firstMembership(hasCodec: boolean, state?: unknown): MemberStay {
+  return {
+    state,
+    bootstrapper: false,
+    isRecovering: false,
+    hasMessages: false,
+    position: 0,
+    time: 0,
+    view: undefined,
+    viewInfo: undefined,
+    me: undefined,
+    isLater: false,
+    consumed: 0,
+    incoming: undefined,
+    rest: undefined,
+    ancestry: undefined,
+    structures: hasCodec ? undefined : createTable(),
+    comparing: { digests: noEntries, isBehind: false, since: 0, omissions: undefined },
+  };
+}
+
+/** The start of a stay, when no multicast has been left out. The member sees all multicasts from the view `since` on. */
+export function clearOmissions(comparing: Comparing, since: number): void {
+  comparing.since = since;
+  comparing.omissions = undefined;
+}
+
+/** The omissions of a stay. Most groups never have any, so they are made on first use. */
+export function omissionsOf({ comparing }: MemberStay): Omissions {
+  return (comparing.omissions ??= noOmissions());
+}
+
+function noOmissions(): Omissions {
+  return {
+    leftOut: new LazyMap(),
+    toTell: new LazyMap(),
+    isTelling: false,
+    polls: new LazyMap(),
+    fifoDone: [],
+    awaited: new LazyMap(),
+    viewsApplied: [],
+  };
+}

@@ -1,0 +1,171 @@
+/**
+ * Monitors a domain from one vantage point: turns views, deliveries and packets into records while a page is open.
+ *
+ * With no page open it keeps only the latest views. So a page that is opened after an incident still shows how it
+ * happened.
+ */
+import type { Deliveries, GroupItem } from '../../lib/events.js';
+import type { NodeId } from '../../lib/ids.js';
+import type { Config } from '../../lib/membership/configuration.js';
+import { clock } from './clock.js';
+import { followDomain, createPacketTap, hear, multicastKey, type PacketTap } from './packet-tap.js';
+import type { Seen, ViewSeen } from './format.js';
+import { isSampled, type Sampling } from './sampling.js';
+import type { Vantage } from './vantage.js';
+import { agreedRecord, agreedView, domainRecord, installedView, viewRecord } from './view-records.js';
+
+/** Views that are kept for each group. */
+const viewsMax = 20;
+/** Most groups that are shown and whose views are kept. The rest is only counted. */
+export const groupsMax = 200;
+
+/** Takes a record of an event. */
+export type Tell = (record: Seen) => void;
+
+/** What has happened since the last rates. */
+interface TrafficCounts {
+  deliveries: number;
+  views: number;
+  /** Time from hearing each sampled multicast to its delivery here, in milliseconds. */
+  readonly latencies: number[];
+}
+
+/** Counts that begin now. */
+export function noCounts(): TrafficCounts {
+  return { deliveries: 0, views: 0, latencies: [] };
+}
+
+/** A domain that is observed from one place. */
+export interface Monitor {
+  readonly from: Vantage;
+  /** Null while no page is open. */
+  packetTap: PacketTap | null;
+  readonly views: Map<string, ViewSeen[]>;
+  domain: Config | undefined;
+  readonly suspected: Set<NodeId>;
+  counts: TrafficCounts;
+  readonly tell: Tell;
+  /** Ends the observation. */
+  readonly stop: () => void;
+  /** When the last rates were computed, in milliseconds; null before the first. */
+  ratesAt: number | null;
+}
+
+/** Starts to observe. */
+export function observe(from: Vantage, tell: Tell, ended: () => void): Monitor {
+  const monitor: Monitor = {
+    from,
+    packetTap: null,
+    views: new Map(),
+    domain: undefined,
+    suspected: new Set(),
+    counts: noCounts(),
+    ratesAt: null,
+    tell,
+    stop: () => stop(),
+  };
+  const stop = from.look({
+    packet(bytes) {
+      if (!monitor.packetTap) return;
+      tune(monitor);
+      hear(monitor.packetTap, bytes, performance.now(), clock(), tell);
+    },
+    items: (group, items) => seeItems(monitor, group, items),
+    state: (config) => seeDomain(monitor, config),
+    merging: (record) => tell({ t: clock(), p: from.node, ...record }),
+    ended,
+  });
+  return monitor;
+}
+
+/** Starts to listen to packets if a page is open (`sampling` is given), otherwise stops. */
+export function listen(monitor: Monitor, sampling: Sampling | null): void {
+  monitor.packetTap = sampling === null ? null : createPacketTap(monitor.from.node, sampling);
+  monitor.ratesAt = null;
+  monitor.counts = noCounts();
+  tune(monitor);
+}
+
+/** Gives the packet tap the configuration in force: in a partition, that of this node's component. */
+function tune({ packetTap, from, domain }: Monitor): void {
+  const config = from.component ?? domain;
+  if (!packetTap || !config) return;
+  packetTap.self = from.node;
+  followDomain(packetTap, config);
+}
+
+/** The present views as records: the beginning of the page's diagram. */
+export function currentViews({ from, domain }: Monitor, t: number): Seen[] {
+  const own = from.installed.map((view) => viewRecord(from, view, t));
+  const groups = [...(domain?.groups.values() ?? [])].slice(0, groupsMax);
+  const others = groups.filter(({ name }) => from.own(name) === null);
+  return [...own, ...others.map((group) => agreedRecord(from, (domain as Config).id, group))];
+}
+
+function seeDomain(monitor: Monitor, config: Config): void {
+  const { from, packetTap, tell, domain: before } = monitor;
+  monitor.domain = config;
+  const isAnother = before !== undefined && before.id !== config.id;
+  for (const name of monitor.views.keys()) {
+    // after the domain was bootstrapped anew, a group of the same name is another group
+    if ((isAnother || !config.groups.has(name)) && from.own(name) === null) monitor.views.delete(name);
+  }
+  for (const group of config.groups.values()) {
+    const earlier = before?.id === config.id ? before.groups.get(group.name) : undefined;
+    if (earlier?.view === group.view || from.own(group.name) !== null) continue;
+    const record = agreedRecord(from, config.id, group, earlier);
+    keepView(monitor, group.name, agreedView(record));
+    if (packetTap) tell(record);
+  }
+  tune(monitor);
+  if (packetTap) tell(domainRecord(from, config, before));
+}
+
+function keepView(monitor: Monitor, group: string, view: ViewSeen): void {
+  monitor.counts.views += 1;
+  const views = monitor.views.get(group);
+  if (views || monitor.views.size < groupsMax) monitor.views.set(group, [view, ...(views ?? [])].slice(0, viewsMax));
+}
+
+/** Takes the items for the actor of a local member. The views among them have their causes. */
+function seeItems(monitor: Monitor, group: string, items: readonly GroupItem[]): void {
+  const { packetTap, from, tell } = monitor;
+  for (const item of items) {
+    if (item.kind === 'view') {
+      keepView(monitor, group, installedView(item.view));
+      if (packetTap) tell(viewRecord(from, item.view, clock()));
+    } else if (packetTap === null) continue;
+    else if (item.kind === 'deliveries') seeDeliveries(monitor, packetTap, group, item);
+    else if (item.kind === 'status' && item.status === 'changing') {
+      const view = from.installed.find((each) => each.group === group);
+      tell({ t: clock(), p: from.node, e: 'blocked', g: group, v: String(view?.id ?? 0) });
+    }
+  }
+}
+
+function seeDeliveries(monitor: Monitor, packetTap: PacketTap, group: string, deliveries: Deliveries): void {
+  const { from, message, count, position, order, uniform, view } = deliveries;
+  monitor.counts.deliveries += count;
+  const { every } = packetTap.sampling;
+  for (let at = Math.ceil(message / every) * every; at < message + count; at += every) {
+    const id = `${from.id}:${at}`;
+    const sentAt = packetTap.sentAt.get(multicastKey(group, id));
+    // skip a multicast that was sent in a burst or before a page was open
+    if (sentAt === undefined || !isSampled(packetTap.sampling, at)) continue;
+    monitor.counts.latencies.push(performance.now() - sentAt);
+    const place = position > 0 ? { pos: position + at - message } : {};
+    const record = { e: 'deliver', g: group, id, v: String(view.id), o: order, u: uniform, ...place, h: '' } as const;
+    monitor.tell({ t: clock(), p: monitor.from.node, ...record });
+  }
+}
+
+/** Reports the nodes that are newly suspected. */
+export function seeSuspects({ from, suspected, tell }: Monitor): void {
+  for (const { id, suspected: isSuspected } of from.hearing) {
+    if (!isSuspected) suspected.delete(id);
+    else if (!suspected.has(id)) {
+      suspected.add(id);
+      tell({ t: clock(), p: from.node, e: 'suspect', who: id });
+    }
+  }
+}

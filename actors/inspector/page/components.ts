@@ -1,0 +1,70 @@
+/**
+ * The course of a partition: which processes went on in a component without a quorum, and which merge took in their
+ * state.
+ */
+import { type PageHistory, type Merge, nameOf } from './history.js';
+import { endFor, installedAt, type DrawnView } from './views.js';
+
+/** A time in which a process was at another side than the majority. */
+export interface ComponentStay {
+  readonly process: string;
+  readonly from: number;
+  /** Infinity while it lasts. */
+  readonly to: number;
+  /** The names at its side. */
+  readonly names: readonly string[];
+  /** False if only the merge tells of it. */
+  readonly isSeen: boolean;
+}
+
+/** A merge with the stays whose state it takes in. */
+export interface Meeting {
+  readonly merge: Merge;
+  readonly stays: readonly ComponentStay[];
+}
+
+/** All stays and merges of a group that has these views. */
+export function sidesOf(
+  history: PageHistory,
+  group: string,
+  views: readonly DrawnView[],
+): { stays: ComponentStay[]; meetings: Meeting[] } {
+  const merges = [...history.merges.values()].filter((merge) => merge.group === group);
+  const meetings = [...merges, ...views.flatMap((view) => missedMerge(view, merges))].map((merge) => ({
+    merge,
+    stays: staysBefore(merge, views),
+  }));
+  const seen = views.filter(({ isPrimary }) => !isPrimary).flatMap((view) => staysIn(view, views));
+  return { stays: [...seen, ...meetings.flatMap(({ stays }) => stays.filter(({ isSeen }) => !isSeen))], meetings };
+}
+
+/** A member that comes back late sees no merge, but finds the state of its side in the group's. */
+function missedMerge({ group, members, ended, contained }: DrawnView, merges: readonly Merge[]): Merge[] {
+  if (contained.size === 0) return [];
+  const names = members.map(nameOf);
+  const isSeen = merges.some((merge) => merge.names.join() === names.join() && Math.min(...merge.at.values()) >= ended);
+  return isSeen ? [] : [{ group, names, at: contained }];
+}
+
+function staysIn(view: DrawnView, views: readonly DrawnView[]): ComponentStay[] {
+  const names = view.members.map(nameOf);
+  return view.members.map((process) => ({
+    process,
+    names,
+    isSeen: true,
+    from: installedAt(view, process),
+    to: endFor(views, view, process),
+  }));
+}
+
+/** A node of the majority sees no view of the other side. It knows only when it lost that side's members. */
+function staysBefore({ names, at }: Merge, views: readonly DrawnView[]): ComponentStay[] {
+  const to = Math.min(...at.values());
+  const last = views.findLast(({ ended, members }) => ended <= to && members.map(nameOf).join() === names.join());
+  if (last) return staysIn(last, views);
+  return names.flatMap((name) => {
+    const isNamed = (id: string) => nameOf(id) === name;
+    const loss = views.findLast(({ known, left }) => known <= to && left.some(isNamed));
+    return loss?.left.filter(isNamed).map((process) => ({ process, names, isSeen: false, from: loss.known, to })) ?? [];
+  });
+}

@@ -1,0 +1,91 @@
+/**
+ * The state with which a group begins if no member has one: the state from an earlier incarnation of this node, or the
+ * initial state.
+ */
+import { hasState } from '../../lib/member/phase.js';
+import { eachOf } from '../../lib/multicasts/deliveries.js';
+import { isPromise } from '../host/calls.js';
+import type { LocalMember } from '../host/host.js';
+import type { MemberStay } from '../host/member-stay.js';
+import type { Undelivered } from '../queues/mailbox.js';
+import { noteBegunAnew } from './flushes.js';
+import { applyMessage } from './replaying.js';
+import { initialState } from './initial-state.js';
+import { installState } from './stepping.js';
+import { tryState } from './transfer.js';
+
+/**
+ * Gives the bootstrapper of a group its state. It is the state from this member's earlier incarnation if the group
+ * `resumes` from that, if nobody else can have gone on from it, or if an operator has continued the domain without a
+ * quorum. Otherwise it is the initial state.
+ */
+export function found(member: LocalMember, resumes: boolean): Promise<void> | undefined {
+  const { former, group } = member;
+  member.former = undefined;
+  if (former?.hadState && (resumes || former.forced || former.wasAlone)) {
+    // on one machine a node that has outlived all others forces itself on
+    const isSoleSurvivor = former.forced && member.host.incarnation.core?.options.quorum === 'verified-deaths';
+    const why = former.forced
+      ? isSoleSurvivor
+        ? 'the domain goes on without the missing nodes'
+        : 'an operator has forced the domain on'
+      : former.wasAlone
+        ? 'nobody else was a member when it was excluded'
+        : 'it is the latest that a running node has';
+    member.log[isSoleSurvivor ? 'warn' : 'error'](
+      `'${group}' goes on with the state of ${member.host.incarnation.id}: ${why}`,
+    );
+    const resume = (state: unknown): undefined => installState(member, state);
+    return resumes && former.stay ? withRest(member, former.stay).then(resume) : resume(former.previous);
+  }
+  if (former?.hadState) {
+    noteBegunAnew(member);
+    member.log.error(
+      `nobody has a state of '${group}' any more, and the one that this node had is from before its exclusion`,
+    );
+  }
+  // if this throws, the member has no state
+  const state = initialState(member);
+  const begin = (value: unknown) => {
+    installState(member, value);
+    tryState(member);
+  };
+  if (isPromise(state)) return state.then(begin);
+  begin(state);
+  return undefined;
+}
+
+/** The state of an earlier stay, with the multicasts that the stay has left undelivered. They have no other effect. */
+async function withRest(member: LocalMember, stay: MemberStay): Promise<unknown> {
+  const earlier = { ...member, membership: { ...stay, isRecovering: true } };
+  for (const item of (stay.rest ?? []).flatMap(eachOf)) {
+    try {
+      await applyMessage(earlier, item);
+    } catch (error) {
+      member.log.error(
+        `'${member.group}' leaves out a message of its last life, as its function threw: ${String(error)}`,
+      );
+    }
+  }
+  return earlier.membership.state;
+}
+
+/** Keeps what the member had in the incarnation that is over, for `restore`. */
+export function rememberFormer(member: LocalMember, undelivered: Undelivered): void {
+  const { forced, isDisplaced, unsent, uncertain, dispatched } = undelivered;
+  const { former, membership } = member;
+  const { state, view } = membership;
+  const isUsable = hasState(member);
+  member.former = {
+    // if the last incarnation never got a state, the state from the incarnation before it still counts
+    previous: isUsable ? state : former?.previous,
+    hadState: isUsable || former?.hadState === true,
+    unsent: [...(former?.unsent ?? []), ...unsent],
+    uncertain: [...(former?.uncertain ?? []), ...uncertain],
+    dispatched: [...(former?.dispatched ?? []), ...dispatched],
+    forced: forced || (former?.forced === true && !isUsable),
+    isDisplaced: isDisplaced || (former?.isDisplaced === true && !isUsable),
+    stay: isUsable ? membership.rest && { ...membership } : former?.stay,
+    wasAlone: isUsable ? view?.members.length === 1 : former?.wasAlone === true,
+  };
+}

@@ -1,0 +1,39 @@
+/**
+ * Sends results and notices from the oldest replica to the clients. A node drops messages to an actor beyond a limit, so
+ * each client has a window of unacknowledged bytes.
+ */
+import { dispatch, type Ref } from 'nact';
+import { MessageTooLarge } from '../../index.js';
+import { type ToolClient, type ClientUpdate, weightOf } from './sessions.js';
+
+/** The most that is sent to a client and not confirmed. */
+const windowWeight = 4 * 1024 * 1024;
+
+/** How many notes this replica has sent to each client, and their weight. */
+const written = new WeakMap<ToolClient, readonly [count: number, weight: number]>();
+
+/** The notes that a client gets next. From then on they count as sent. */
+export function p2pMessageFor(session: string, client: ToolClient | undefined): ClientUpdate {
+  if (!client) return [session, 0, null];
+  const { confirmed, confirmedWeight, notes } = client;
+  const [count = 0, before = 0] = written.get(client) ?? [];
+  const from = Math.max(0, count - confirmed);
+  let [to, weight] = [from, Math.max(before, confirmedWeight)];
+  while (to < notes.length && weight - confirmedWeight < windowWeight) weight += weightOf(notes[to++]);
+  written.set(client, [confirmed + to, weight]);
+  return [session, confirmed + from, notes.slice(from, to)];
+}
+
+/** Sends a point-to-point message, in parts if it is large. A note that no message can hold ends the client's session. */
+export function post(ref: Ref<ClientUpdate>, p2pMessage: ClientUpdate, time: number): void {
+  const [session, first, notes] = p2pMessage;
+  if (notes === null) return dispatch(ref, p2pMessage);
+  try {
+    if (notes.length > 0) dispatch(ref, [session, first, notes, time]);
+  } catch (error) {
+    if (!(error instanceof MessageTooLarge) || notes.length === 1) return post(ref, [session, first, null], time);
+    const half = notes.length >> 1;
+    post(ref, [session, first, notes.slice(0, half)], time);
+    post(ref, [session, first + half, notes.slice(half)], time);
+  }
+}

@@ -1,0 +1,66 @@
+/** What a new configuration of the domain means for a group of this node. */
+import { endGroup } from './leaving.js';
+import type { Node } from '../state/node.js';
+import type { ConfigNumber, NodeId } from '../ids.js';
+import { must } from '../assert.js';
+import type { Change, ConfigChange, GroupState, LeaveCause } from '../membership/configuration.js';
+import { addTarget } from './flush.js';
+import { grown } from '../lists.js';
+import { updateStatus } from './replica.js';
+import type { Group } from '../state/group.js';
+import { rankIn, type AgreedView, viewOf } from '../state/view.js';
+
+/**
+ * Follows a configuration change that was installed; `configChange` is null when this node learned the configuration as
+ * a whole.
+ *
+ * A node that joins again ignores its former membership, which the state may still show: the node counts as a member
+ * only by a configuration change later than `after`.
+ */
+export function followConfigChange(
+  node: Node,
+  group: Group,
+  state: GroupState | undefined,
+  configChange: ConfigChange | null,
+  nodes: ReadonlySet<NodeId>,
+  after: ConfigNumber,
+): void {
+  if (group.ended || group.durability?.logs === null) return;
+  const me = state?.members.find((member) => member.node === node.self);
+  if (group.id !== 0 && (!state || state.id !== group.id || me?.joined !== group.joined)) {
+    endGroup(node, group, 'left', 'left the group');
+    return;
+  }
+  const isNew = group.id === 0;
+  if (!state || !me || (isNew && me.joined <= after)) return;
+  if (!isNew && state.view <= latestView(group)) return;
+  const target = viewOf(state, nodes, must(node.domain, 'the state that is followed').id);
+  if (!isNew && configChange) noteDepartures(group, target, configChange);
+  group.id = state.id;
+  group.joined = me.joined;
+  // others may need this member's state in the new view: it asks to leave again when they have the state
+  if (group.leaving === 'asked' && group.settings.kind === 'replicated') group.leaving = 'draining';
+  addTarget(node, group, target);
+  updateStatus(node, group);
+}
+
+function latestView(group: Group): number {
+  return (group.targets.at(-1) ?? group.current?.view)?.id ?? 0;
+}
+
+function noteDepartures(group: Group, target: AgreedView, configChange: ConfigChange): void {
+  const before = must(group.targets.at(-1) ?? group.current?.view, 'view before the decree');
+  for (const member of before.members) {
+    if (rankIn(target, member) === undefined)
+      group.departed = grown(group.departed, { member, cause: causeOf(configChange.changes, member.node, group.name) });
+  }
+}
+
+function causeOf(changes: readonly Change[], id: NodeId, group: string): LeaveCause {
+  for (const change of changes) {
+    if (change.kind === 'exclude' && change.node === id) return change.cause;
+    if (change.kind === 'leave' && change.node === id) return 'left';
+    if (change.kind === 'group-leave' && change.node === id && change.group === group) return 'left';
+  }
+  return 'failed';
+}

@@ -1,0 +1,269 @@
+/**
+ * An observer watches a domain without being in it. It reads the multicast packets, and polls the nodes for the rest.
+ *
+ * It has no vote, no members and no state to lose. From the answers it keeps the latest configuration that any node has
+ * reported, what each node waits for, and when each was last heard. See `node-reports.ts` for the nodes' end.
+ */
+import { type Incarnation, type Millis, type NodeId, incarnationOf } from '../ids.js';
+import { lookEvery, nodesMax, shownKeptFor } from '../limits.js';
+import { entryOf, setRecent } from '../lists.js';
+import { applyConfigChange, departuresIn } from '../membership/config-change.js';
+import { controlMessage, domainTag } from '../membership/membership.js';
+import type { ControlMessage } from '../membership/messages.js';
+import { type Versions, speaks } from '../membership/protocol.js';
+import type { Config, LeaveCause } from '../membership/configuration.js';
+import { type AdminRpc, adminRpc, adminRpcPacket } from './admin-rpc.js';
+import { type ForceOrder, type Situation, instruction } from './force-orders.js';
+import { type NodeReport, answer, question } from './node-reports.js';
+import { Malformed, Reader, Writer } from '../wire/bytes.js';
+import {
+  Section,
+  beginSection,
+  endSection,
+  readHeader,
+  readSection,
+  tagOf,
+  whose,
+  writeHeader,
+} from '../wire/packet.js';
+import { type Pieces, createPieces, forgetPieces, takePiece } from '../wire/pieces.js';
+
+/** Who looks, and at what. */
+export interface ObserverOptions {
+  /** The domain's name. */
+  readonly domain: string;
+  /** The name that the observer gives itself. `authorize` judges it like that of a joiner. */
+  readonly name: string;
+  readonly incarnation: Incarnation;
+  readonly metadata: string;
+  readonly versions: Versions;
+  /** True for an operator, who asks for the nodes' situations: see `force-orders.ts`. */
+  readonly isOperator?: boolean;
+}
+
+/** What the observer has heard of a node. */
+export interface HeardNode {
+  /** The address from which the node was last heard. */
+  address: string;
+  heardAt: Millis;
+  lag: Millis;
+  /** The number that the node wants to be told before it shows anything; 0 if it wants none. */
+  proof: number;
+  /** What the node has shown last, and when. */
+  shown: NodeReport | null;
+  shownAt: Millis;
+  /** What the node's members have last said of their states, and when. */
+  summaries?: { readonly text: string; readonly at: Millis };
+  /** What the node has last told an operator, and when. */
+  situation?: { readonly said: Situation; readonly at: Millis };
+  /** Why it has last refused to answer. */
+  refusal?: string;
+  /** True if it speaks as a node does. Other observers are heard too. */
+  isNode?: true;
+}
+
+/** What an observer knows. */
+export interface Observer {
+  readonly options: ObserverOptions;
+  readonly tag: number;
+  readonly pieces: Pieces;
+  /** The latest configuration that any node has shown; null before the first. */
+  config: Config | null;
+  readonly nodes: Map<Incarnation, HeardNode>;
+  /** Why nodes have gone. */
+  readonly departed: Map<NodeId, LeaveCause>;
+  /** Why the nodes refuse to show anything; null if one shows something, or if none has answered. */
+  refusal: string | null;
+  /** The version of the protocol in which the domain last spoke. */
+  version: number;
+  askAt: Millis;
+  /** An operator's order, and the node to which it goes with each question. */
+  order: (ForceOrder & { readonly to: Incarnation }) | null;
+  /** What nodes have said about admin RPCs. The runner takes it out. */
+  readonly adminRpcs: { readonly source: Incarnation; readonly adminRpc: AdminRpc }[];
+}
+
+/** An observer that has heard nothing yet. */
+export function createObserver(options: ObserverOptions, now: Millis): Observer {
+  return {
+    options,
+    tag: tagOf(options.domain),
+    pieces: createPieces(),
+    config: null,
+    nodes: new Map(),
+    departed: new Map(),
+    refusal: null,
+    version: options.versions.least,
+    askAt: now,
+    order: null,
+    adminRpcs: [],
+  };
+}
+
+/** A question, and the address to which it goes; null: to all. */
+export interface ObserverQuestion {
+  readonly to: string | null;
+  readonly bytes: Uint8Array;
+}
+
+/**
+ * The questions that are due: one to all nodes, and one to each node that wants to know whether the observer is where
+ * it says, or for which there is an order.
+ */
+export function ask(observer: Observer, now: Millis): readonly ObserverQuestion[] {
+  forgetPieces(observer.pieces, now);
+  if (now < observer.askAt) return [];
+  observer.askAt = now + lookEvery;
+  const alone = [...observer.nodes].filter(([to, { proof }]) => proof !== 0 || to === observer.order?.to);
+  return [
+    { to: null, bytes: questionOf(observer, 0, 0) },
+    ...alone.map(([to, { address, proof }]) => ({ to: address, bytes: questionOf(observer, to, proof) })),
+  ];
+}
+
+/** An operator's instruction comes before the question. So only a node that ignores it answers the question. */
+function questionOf(observer: Observer, destination: Incarnation, proof: number): Uint8Array {
+  const { options, config, tag, version, order } = observer;
+  const { name, metadata, incarnation } = options;
+  const w = new Writer();
+  writeHeader(w, { version, domain: tag, source: incarnation, destination, lineage: 0, number: 0 });
+  if (options.isOperator) {
+    const start = beginSection(w, Section.instruction);
+    instruction.write(w, { name, metadata, proof, order: order?.to === destination ? order : null });
+    endSection(w, start);
+  }
+  const at = beginSection(w, Section.question);
+  const lineage = config === null ? 0 : domainTag(config.id);
+  question.write(w, { name, metadata, lineage, number: config?.number ?? 0, proof });
+  endSection(w, at);
+  return w.take();
+}
+
+/** The packet for a message of an admin RPC to one node. */
+export function adminRpcTo(observer: Observer, destination: Incarnation, message: Omit<AdminRpc, 'proof'>): Uint8Array {
+  const { options, tag, version, nodes } = observer;
+  const header = { version, domain: tag, source: options.incarnation, destination, lineage: 0, number: 0 };
+  return adminRpcPacket(header, { ...message, proof: nodes.get(destination)?.proof ?? 0 });
+}
+
+/** Takes in a packet, from wherever it came. True if the observer knows another configuration of the domain by it. */
+export function overhearPacket(observer: Observer, bytes: Uint8Array, from: string, now: Millis): boolean {
+  const { options, tag, config } = observer;
+  if (whose(bytes, tag) !== 'ours') return false;
+  try {
+    const r = new Reader(bytes);
+    const { source, destination, version } = readHeader(r);
+    const isForMe = destination === 0 || destination === options.incarnation;
+    if (source === options.incarnation || !isForMe || !speaks(options.versions, version)) return false;
+    observer.version = version;
+    const node = heard(observer, source, from, now);
+    while (r.left > 0) {
+      const { kind, end } = readSection(r);
+      hearSection(observer, source, node, kind, new Reader(bytes, r.at, end), now);
+      r.at = end;
+    }
+  } catch (error) {
+    if (!(error instanceof Malformed)) throw error;
+  }
+  return observer.config !== config;
+}
+
+function heard({ nodes }: Observer, source: Incarnation, address: string, now: Millis): HeardNode {
+  const node = entryOf(nodes, source, () => ({ address, heardAt: now, lag: 0, proof: 0, shown: null, shownAt: now }));
+  node.heardAt = now;
+  node.address = address;
+  if (nodes.size > nodesMax) {
+    const [quietest] = [...nodes].reduce((one, other) => (other[1].heardAt < one[1].heardAt ? other : one));
+    nodes.delete(quietest);
+  }
+  return node;
+}
+
+function hearSection(observer: Observer, source: Incarnation, node: HeardNode, kind: number, r: Reader, now: Millis) {
+  if (kind === Section.control) hearControl(observer, node, controlMessage.read(r));
+  else if (kind === Section.shown) take(observer, node, answer.read(r), now);
+  else if (kind === Section.adminRpc) observer.adminRpcs.push({ source, adminRpc: adminRpc.read(r) });
+  else if (kind === Section.piece) {
+    const whole = takePiece(observer.pieces, source, r, now);
+    if (whole?.kind === Section.shown) take(observer, node, answer.read(new Reader(whole.body)), now);
+  }
+}
+
+/** Follows configuration changes as they are announced. An observer that has missed one gets the configuration when it asks next. */
+function hearControl(observer: Observer, node: HeardNode, message: ControlMessage): void {
+  const { config } = observer;
+  node.isNode = true;
+  if (message.kind === 'heartbeat') node.lag = message.lag;
+  if (message.kind !== 'decided' || message.domain !== config?.id) return;
+  const { configChange } = message;
+  const gone = new Map(departuresIn(configChange));
+  // a configuration change that leaves nobody makes no configuration
+  if (configChange.number !== config.number + 1 || config.nodes.every(({ id }) => gone.has(id))) return;
+  observer.config = applyConfigChange(config, configChange);
+  for (const [id, cause] of gone) setRecent(observer.departed, id, cause, nodesMax);
+}
+
+function take(observer: Observer, node: HeardNode, said: ReturnType<typeof answer.read>, now: Millis): void {
+  if (said.kind === 'prove') {
+    if (node.proof !== said.number) observer.askAt = now;
+    node.proof = said.number;
+    return;
+  }
+  if (said.kind === 'refused') {
+    observer.refusal = node.refusal = said.why;
+    return;
+  }
+  if (said.kind === 'situation') {
+    // a later answer without the outcome of the order must not hide it
+    const outcome = said.outcome ?? node.situation?.said.outcome ?? null;
+    if (said.at >= (node.situation?.said.at ?? 0)) node.situation = { said: { ...said, outcome }, at: now };
+    return;
+  }
+  if (said.kind === 'summaries') {
+    node.summaries = { text: said.text, at: now };
+    return;
+  }
+  observer.refusal = null;
+  node.shown = said;
+  node.shownAt = now;
+  node.lag = said.lag;
+  for (const { node: id, cause } of said.departed) setRecent(observer.departed, id, cause, nodesMax);
+  if (said.config !== null && isBetter(observer, said.config, said.lack === '', now)) observer.config = said.config;
+}
+
+/**
+ * True if a configuration is better than the one that the observer knows. Of one domain, the later configuration is
+ * better. Of two domains with the same name, the one that goes on is better, unless the observer does not hear the
+ * other any more.
+ */
+function isBetter(observer: Observer, config: Config, goesOn: boolean, now: Millis): boolean {
+  const { config: known } = observer;
+  if (known === null) return true;
+  if (known.id === config.id) return config.number > known.number;
+  const shown = shownBy(observer, now);
+  return shown.length === 0 || (goesOn && shown.every(({ lack }) => lack !== ''));
+}
+
+/** What each node of the domain has shown lately. */
+export function shownBy({ config, nodes }: Observer, now: Millis): readonly NodeReport[] {
+  return (config?.nodes ?? []).flatMap(({ id }) => {
+    const node = nodes.get(incarnationOf(id));
+    return node?.shown && now - node.shownAt < shownKeptFor ? [node.shown] : [];
+  });
+}
+
+/** The summaries that the nodes of the domain have sent lately. Nodes with a quorum come first, then older nodes. */
+export function summariesBy(observer: Observer, now: Millis): readonly string[] {
+  return shownBy(observer, now)
+    .toSorted((one, other) => Number(one.lack !== '') - Number(other.lack !== ''))
+    .flatMap(({ id }) => {
+      const summaries = observer.nodes.get(incarnationOf(id))?.summaries;
+      return summaries && now - summaries.at < shownKeptFor ? [summaries.text] : [];
+    });
+}
+
+/** The addresses of the nodes of the domain. */
+export function addressesOf({ config, nodes }: Observer): readonly string[] {
+  const told = [...nodes.values()].flatMap(({ situation }) => situation?.said.addresses ?? []);
+  return [...new Set([...(config?.nodes ?? []).map(({ address }) => address), ...told])];
+}

@@ -1,0 +1,152 @@
+/**
+ * Distributes the group key. The oldest node draws it and sends it to each other node, encrypted for that node alone. A
+ * node that lacks the key asks the oldest for it, with exponential back-off.
+ */
+import { incarnationOf, type Millis } from '../ids.js';
+import { groupKeyAskDelay, groupKeyAskDelayMax, groupKeyAsksByUnicast, groupKeyAsksToWarn } from '../limits.js';
+import type { Config, NodeInfo } from '../membership/configuration.js';
+import { Writer } from '../wire/bytes.js';
+import { beginSection, endSection, Section, writeHeader } from '../wire/packet.js';
+import { beginEpoch, latestEpoch, encrypt, type Epoch } from './group-keys.js';
+import { contextOf, groupKeyMessage, type GroupKeyMessage } from './messages.js';
+import { sendHeld } from './sending.js';
+import { isCurrent, isReady, oldestOf, stampOf, waitingFor, type Keying, type KeyOffer } from './state.js';
+
+/** True if this node draws the keys of this configuration. */
+export function isOldest({ options }: Keying, config: Config): boolean {
+  return oldestOf(config).id === options.self;
+}
+
+/** Uses the key of a later epoch from now on. */
+export function begin(keying: Keying, epoch: Epoch, key: Uint8Array, now: Millis): void {
+  beginEpoch(keying.keys, epoch, key, now);
+  keying.counts.groupKeysTaken += 1;
+  if (isCurrent(keying)) stopAsking(keying);
+  if (isReady(keying)) sendHeld(keying);
+}
+
+function stopAsking(keying: Keying): void {
+  keying.askAt = Infinity;
+  keying.asks = 0;
+}
+
+function forgetHeard(keying: Keying): void {
+  keying.heard = 0;
+  stopAsking(keying);
+}
+
+/** A node of this configuration uses a later key than this node has. That key may have been lost on its way here. */
+export function missKey(keying: Keying, epoch: Epoch, now: Millis): void {
+  const { config } = keying;
+  if (config === null || epoch > config.number || isOldest(keying, config)) return;
+  keying.heard = Math.max(keying.heard, epoch);
+  askLater(keying, now);
+}
+
+/** Gives a node the latest key. `again`: by every way, because a path may eat unicasts. */
+export function give(keying: Keying, config: Config, to: NodeInfo, again: boolean): void {
+  const { self, cipher } = keying.options;
+  const latest = keying.keys.held[0];
+  if (to.id === self || latest === undefined) return;
+  const { epoch, key } = latest;
+  const given = cipher.give(to.publicKey, contextOf(config, epoch, config.number, self, to.id), key);
+  if (given !== null) tell(keying, config, to, { kind: 'give', at: config.number, epoch, given }, again);
+}
+
+/** Plans the next question. Each waits twice as long as the one before. */
+export function askLater(keying: Keying, now: Millis): void {
+  if (keying.askAt !== Infinity) return;
+  keying.askAt = now + Math.min(groupKeyAskDelay * 2 ** keying.asks, groupKeyAskDelayMax);
+}
+
+/** Asks the oldest node for the key, if it is time. */
+export function askIfDue(keying: Keying, now: Millis): void {
+  const { config } = keying;
+  if (now < keying.askAt || config === null) return;
+  keying.askAt = Infinity;
+  keying.asks += 1;
+  if (keying.asks % groupKeyAsksToWarn === 0 && !isReady(keying)) {
+    keying.effects.push({ kind: 'warn', message: `${waitingFor(config)}; what it has to send waits` });
+  }
+  const again = keying.asks > groupKeyAsksByUnicast;
+  tell(keying, config, oldestOf(config), { kind: 'ask', again }, again);
+  askLater(keying, now);
+}
+
+/**
+ * A node uses a former key that this one does not hold, so it may have missed the latest. An empty packet under the
+ * latest key makes it ask (K5). Without that it would learn of the key only from messages, and nobody may send any.
+ */
+export function showLatest(keying: Keying, config: Config, to: NodeInfo, now: Millis): void {
+  if (now < keying.showAt || !isReady(keying)) return;
+  keying.showAt = now + groupKeyAskDelay;
+  const nothing = new Uint8Array(0);
+  const bytes = encrypt(keying.keys, headFor(keying, config, to).take(), nothing, nothing);
+  keying.effects.push({ kind: 'send', way: { kind: 'unicast', to: to.address }, bytes });
+}
+
+function headFor(keying: Keying, config: Config, to: NodeInfo): Writer {
+  const w = new Writer();
+  writeHeader(w, {
+    version: config.version,
+    domain: keying.domain,
+    source: incarnationOf(keying.options.self),
+    destination: to.incarnation,
+    ...stampOf(config),
+  });
+  return w;
+}
+
+function tell(keying: Keying, config: Config, to: NodeInfo, said: GroupKeyMessage, byMulticast: boolean): void {
+  const w = headFor(keying, config, to);
+  const section = beginSection(w, Section.groupKey);
+  groupKeyMessage.write(w, said);
+  endSection(w, section);
+  const bytes = w.take();
+  keying.effects.push({ kind: 'send', way: { kind: 'unicast', to: to.address }, bytes });
+  if (byMulticast) keying.effects.push({ kind: 'send', way: { kind: 'multicast' }, bytes });
+}
+
+/** A node says something about keys. True if this node has a new key by it. */
+export function hear(keying: Keying, source: NodeInfo | undefined, said: GroupKeyMessage, now: Millis): boolean {
+  const { config } = keying;
+  if (said.kind === 'give') {
+    keying.offered = said;
+    return takeOffered(keying, now);
+  }
+  if (config !== null && source !== undefined && isOldest(keying, config)) give(keying, config, source, said.again);
+  return false;
+}
+
+/**
+ * Takes the key that this node was given, if it is from the oldest node of this node's configuration. True if this node
+ * uses it from now on.
+ */
+export function takeOffered(keying: Keying, now: Millis): boolean {
+  const { config, offered } = keying;
+  if (config === null || offered === null) return false;
+  // the epoch begins with a configuration that this node does not know yet, and the giver may be gone in that
+  // configuration
+  if (offered.epoch > config.number) return false;
+  keying.offered = null;
+  // the giver did not know the configuration that let this node in, so it may not know either that a node is gone
+  if (offered.at < keying.entered) return false;
+  if (offered.epoch <= latestEpoch(keying.keys)) {
+    // there is no later key, whatever this node has heard
+    if (isReady(keying)) forgetHeard(keying);
+    return false;
+  }
+  const key = openOffer(keying, config, offered);
+  if (key === null) {
+    keying.counts.payloadsRefused += 1;
+    return false;
+  }
+  begin(keying, offered.epoch, key, now);
+  return true;
+}
+
+function openOffer({ options }: Keying, config: Config, { at, epoch, given }: KeyOffer): Uint8Array | null {
+  const { self, cipher } = options;
+  const oldest = oldestOf(config);
+  return cipher.take(oldest.publicKey, contextOf(config, epoch, at, oldest.id, self), given);
+}

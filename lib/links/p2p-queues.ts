@@ -1,0 +1,65 @@
+/** The point-to-point messages between this node and another that are on their way out or in. Plain data: the functions are in `p2p/`. */
+import type { GroupId, MessageNumber, Seqno, ViewId } from '../ids.js';
+import type { CausalContext, P2pMessage } from './messages.js';
+import { Queue } from '../queue.js';
+
+/** How much of one group's streams a node has sent or delivered, by rank of the view; absent entries are 0. */
+export interface CausalPast {
+  readonly view: ViewId;
+  readonly seqnos: readonly Seqno[];
+}
+
+/** What point-to-point messages need to know of a group for which they wait: which of this node's own multicasts were sent. */
+interface SenderProgress {
+  readonly ended: boolean;
+  readonly acceptedMessage: MessageNumber;
+}
+
+/** A point-to-point message on its way out. It leaves when this node has sent its own multicasts in these groups, up to the given ones. */
+interface HeldP2pMessage {
+  readonly p2pMessage: P2pMessage;
+  readonly payload: Uint8Array;
+  readonly after: readonly { readonly group: SenderProgress; readonly message: MessageNumber }[];
+}
+
+/** A point-to-point message that came in and is not handed out yet. */
+interface EarlyP2pMessage {
+  readonly context: CausalContext;
+  /** Null if the point-to-point message was too large. It is not handed out, but what it told of its writer's past counts. */
+  readonly p2pMessage: P2pMessage | null;
+  readonly payload: Uint8Array;
+}
+
+/** The point-to-point messages between this node and another. */
+export interface P2pQueues {
+  readonly held: Queue<HeldP2pMessage>;
+  heldBytes: number;
+  readonly early: Queue<EarlyP2pMessage>;
+  earlyBytes: number;
+  /** The first pieces of a point-to-point message that is too large for one message. */
+  pieces: Uint8Array[];
+  piecesBytes: number;
+  /** What the point-to-point messages so far have told of this node's past. */
+  readonly told: Map<GroupId, CausalPast>;
+  /** The groups that may have moved since the last point-to-point message, by name; null: all. */
+  untold: Set<string> | null;
+  /** Point-to-point messages that this node has taken in to be sent, and messages that it has handed out, for the trace. */
+  sent: number;
+  read: number;
+}
+
+/** No point-to-point messages. */
+export function createP2pQueues(): P2pQueues {
+  return {
+    held: new Queue(),
+    heldBytes: 0,
+    early: new Queue(),
+    earlyBytes: 0,
+    pieces: [],
+    piecesBytes: 0,
+    told: new Map(),
+    untold: null,
+    sent: 0,
+    read: 0,
+  };
+}

@@ -1,0 +1,73 @@
+/**
+ * The log of recent configuration changes, without a gap, the latest last. It serves nodes that are behind, and shows
+ * whether a change has overtaken an offer or a request.
+ */
+import { assert } from '../assert.js';
+import type { ConfigNumber, Incarnation } from '../ids.js';
+import { configChangesPerMessageMax, logLengthMax, messageBytesMax } from '../limits.js';
+import { configChangeBytes } from './forms.js';
+import type { Change, ConfigChange } from './configuration.js';
+
+/** Configuration changes without a gap. */
+export type ConfigChangeLog = ConfigChange[];
+
+/** Appends the next configuration change and forgets the oldest above the limit. */
+export function append(log: ConfigChangeLog, configChange: ConfigChange): void {
+  const last = log.at(-1);
+  assert(last === undefined || configChange.number === last.number + 1, 'the log has no gap');
+  log.push(configChange);
+  if (log.length > logLengthMax) log.shift();
+}
+
+/** True if the log has every configuration change after `number`, up to `current`. */
+export function covers(log: ConfigChangeLog, number: ConfigNumber, current: ConfigNumber): boolean {
+  return number >= current || (log[0] !== undefined && log[0].number <= number + 1);
+}
+
+/** The configuration changes after `number`, as many as one message takes. None if the log has forgotten the next one. */
+export function configChangesAfter(log: ConfigChangeLog, number: ConfigNumber): readonly ConfigChange[] {
+  const first = log[0];
+  if (first === undefined || number + 1 < first.number) return [];
+  const found: ConfigChange[] = [];
+  let bytes = 0;
+  for (const configChange of log.slice(
+    number + 1 - first.number,
+    number + 1 - first.number + configChangesPerMessageMax,
+  )) {
+    bytes += configChangeBytes(configChange);
+    if (found.length > 0 && bytes > messageBytesMax) break;
+    found.push(configChange);
+  }
+  return found;
+}
+
+/** The latest configuration changes, as many as one message takes. */
+export function tail(log: ConfigChangeLog): readonly ConfigChange[] {
+  let bytes = 0;
+  let from = log.length;
+  while (from > 0 && log.length - from < configChangesPerMessageMax) {
+    bytes += configChangeBytes(log[from - 1] as ConfigChange);
+    if (from < log.length && bytes > messageBytesMax) break;
+    from -= 1;
+  }
+  return log.slice(from);
+}
+
+/** True if a configuration change after `number` makes a change of this sort. */
+export function changedSince(
+  log: readonly ConfigChange[],
+  number: ConfigNumber,
+  sort: (change: Change) => boolean,
+): boolean {
+  for (let i = log.length - 1; i >= 0; i--) {
+    const configChange = log[i] as ConfigChange;
+    if (configChange.number <= number) return false;
+    if (configChange.changes.some(sort)) return true;
+  }
+  return false;
+}
+
+/** True if a configuration change after `number` admits this incarnation. */
+export function hasJoined(log: readonly ConfigChange[], number: ConfigNumber, incarnation: Incarnation): boolean {
+  return changedSince(log, number, (change) => change.kind === 'join' && change.incarnation === incarnation);
+}

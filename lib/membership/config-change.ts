@@ -1,0 +1,198 @@
+/**
+ * Applying a configuration change. The functions are pure, so nodes that apply the same changes hold the same
+ * configurations, and derive the same views.
+ *
+ * A single change that is impossible has no effect, such as the join of a node that is in, or the leave of a node that is
+ * out. The proposer may have got the same request twice.
+ */
+import { assert, assertNever } from '../assert.js';
+import { nodeId, type ConfigNumber, type NodeId, type ViewId } from '../ids.js';
+import { creationsPerProposalMax, groupIdsPerConfig, groupsMax, joinsPerProposalMax, nodesMax } from '../limits.js';
+import { bootstrapperOf } from './domain-ids.js';
+import { versionAfter } from './protocol.js';
+import { asHolder, holdersOf, keepsRoster, rosterAfter } from './roster.js';
+import { profileOf, sameSettings } from './configuration.js';
+import type {
+  Change,
+  ConfigChange,
+  Config,
+  GroupMember,
+  GroupSettings,
+  GroupState,
+  Holder,
+  LeaveCause,
+  NodeInfo,
+} from './configuration.js';
+
+/** The next configuration, while single changes are applied to it. */
+export interface Draft {
+  readonly number: ConfigNumber;
+  readonly domain: Config['id'];
+  /** The version that the previous configuration's domain speaks. */
+  readonly version: number;
+  nodes: NodeInfo[];
+  readonly groups: Map<string, GroupState>;
+  /** The members that this configuration change makes. All groups that a node enters by it share one. */
+  readonly entrants: Map<NodeId, GroupMember>;
+  /** Null if the domain keeps no roster. */
+  holders: readonly Holder[] | null;
+  joins: number;
+  creations: number;
+}
+
+/** The configuration after a configuration change. */
+export function applyConfigChange(config: Config, configChange: ConfigChange): Config {
+  assert(configChange.number === config.number + 1, 'decrees are applied in order, none skipped');
+  const draft = draftOf(config);
+  for (const change of configChange.changes) applyChange(draft, change);
+  assert(draft.nodes.length > 0, 'a domain is never empty');
+  const { nodes, groups } = draft;
+  const { id, rules } = config;
+  const next = { id, number: configChange.number, rules, version: versionAfter(config.nodes, nodes), nodes, groups };
+  const roster = rosterAfter(config, nodes, draft.holders ?? []);
+  return roster ? { ...next, roster } : next;
+}
+
+/** A draft of the configuration that follows. */
+export function draftOf(config: Config): Draft {
+  return {
+    number: config.number + 1,
+    domain: config.id,
+    version: config.version,
+    nodes: [...config.nodes],
+    groups: new Map(config.groups),
+    entrants: new Map(),
+    holders: keepsRoster(config) ? holdersOf(config) : null,
+    joins: 0,
+    creations: 0,
+  };
+}
+
+/** Applies one change; false if it changes nothing. */
+export function applyChange(draft: Draft, change: Change): boolean {
+  switch (change.kind) {
+    case 'join':
+      return admit(draft, change);
+    case 'leave':
+      return remove(draft, change.node);
+    case 'exclude':
+      return exclude(draft, change.node);
+    case 'group-join':
+      return enter(draft, change.group, change.node, change.settings);
+    case 'group-leave':
+      return withdraw(draft, change.group, change.node);
+    case 'group-barrier':
+      return renew(draft, change);
+    default:
+      return assertNever(change);
+  }
+}
+
+/**
+ * Lets a node in. A name, an address and an incarnation belong to one node at a time; otherwise nobody could tell the
+ * nodes' replies apart. A node that cannot speak the domain's version stays out, since the version may have risen after
+ * the offer.
+ */
+function admit(draft: Draft, change: Change & { kind: 'join' }): boolean {
+  const { name, incarnation, address, version } = change;
+  if (draft.nodes.length >= nodesMax || draft.joins >= joinsPerProposalMax || version < draft.version) return false;
+  const taken = (node: NodeInfo) => node.name === name || node.address === address || node.incarnation === incarnation;
+  if (draft.nodes.some(taken)) return false;
+  draft.nodes.push({ id: nodeId(name, incarnation), ...profileOf(change), joined: draft.number });
+  draft.joins += 1;
+  return true;
+}
+
+/** Excludes a node, which becomes a holder. To exclude a holder releases it. */
+function exclude(draft: Draft, id: NodeId): boolean {
+  const { holders } = draft;
+  if (holders === null) return remove(draft, id);
+  const node = draft.nodes.find((one) => one.id === id);
+  if (node === undefined) {
+    draft.holders = holders.filter((holder) => holder.id !== id);
+    return draft.holders.length < holders.length;
+  }
+  const end = { bootstrapper: bootstrapperOf(draft.domain), last: draft.number - 1 };
+  draft.holders = [...holders, ...asHolder(node, draft.groups, end)];
+  return remove(draft, id);
+}
+
+function remove(draft: Draft, id: NodeId): boolean {
+  const staying = draft.nodes.filter((node) => node.id !== id);
+  if (staying.length === draft.nodes.length) return false;
+  draft.nodes = staying;
+  for (const name of [...draft.groups.keys()]) withdraw(draft, name, id);
+  return true;
+}
+
+/** A node as a member that joins by this configuration change; undefined if the node is not in the domain. */
+function newMember({ nodes, entrants, number }: Draft, id: NodeId): GroupMember | undefined {
+  const info = nodes.find((node) => node.id === id);
+  if (info && !entrants.has(id)) entrants.set(id, { node: info.id, joined: number });
+  return info && entrants.get(id);
+}
+
+function enter(draft: Draft, name: string, id: NodeId, settings: GroupSettings): boolean {
+  const member = newMember(draft, id);
+  if (member === undefined) return false;
+  const group = draft.groups.get(name);
+  if (group === undefined) {
+    if (draft.creations >= creationsPerProposalMax || draft.groups.size >= groupsMax) return false;
+    const groupId = draft.number * groupIdsPerConfig + draft.creations;
+    draft.creations += 1;
+    draft.groups.set(name, { id: groupId, name, settings, view: viewOf(draft), members: [member] });
+    return true;
+  }
+  if (!sameSettings(group.settings, settings) || group.members.some(({ node }) => node === id)) return false;
+  draft.groups.set(name, { ...group, view: viewOf(draft), members: group.members.concat(member) });
+  return true;
+}
+
+/**
+ * Takes a member out of a group. A group without members is gone. A later group of the same name is another one, with
+ * an id of its own.
+ */
+function withdraw(draft: Draft, name: string, id: NodeId): boolean {
+  const group = draft.groups.get(name);
+  if (group === undefined || !group.members.some(({ node }) => node === id)) return false;
+  const members = group.members.filter(({ node }) => node !== id);
+  if (members.length === 0) draft.groups.delete(name);
+  else draft.groups.set(name, { ...group, view: viewOf(draft), members });
+  return true;
+}
+
+/**
+ * Starts a new view after a barrier. One new view serves all barriers of the view before it, and so does any other
+ * change of that view.
+ */
+function renew(draft: Draft, { group: name, node: id, view }: Change & { kind: 'group-barrier' }): boolean {
+  const group = draft.groups.get(name);
+  if (group?.view !== view || !group.members.some(({ node }) => node === id)) return false;
+  draft.groups.set(name, { ...group, view: viewOf(draft) });
+  return true;
+}
+
+/** Views are numbered by the configuration changes that make them. */
+function viewOf(draft: Draft): ViewId {
+  return draft.number as number;
+}
+
+/** The nodes that a configuration change removes, each with the cause. */
+export function departuresIn({ changes }: ConfigChange): readonly (readonly [NodeId, LeaveCause])[] {
+  const causes = new Map<NodeId, LeaveCause>();
+  for (const change of changes) {
+    if ((change.kind === 'leave' || change.kind === 'exclude') && !causes.has(change.node))
+      causes.set(change.node, change.kind === 'leave' ? 'left' : change.cause);
+  }
+  return [...causes];
+}
+
+/** The groups that a configuration change may change. Null if nodes come or go by it, which may concern any group. */
+export function groupsTouchedBy({ changes }: ConfigChange): ReadonlySet<string> | null {
+  const names = new Set<string>();
+  for (const change of changes) {
+    if (!('group' in change)) return null;
+    names.add(change.group);
+  }
+  return names;
+}

@@ -1,0 +1,251 @@
+/**
+ * The configuration, on which the nodes of a domain agree: its nodes by age, and the members of each group by age.
+ *
+ * All values are immutable. Change *k* turns configuration *k - 1* into configuration *k*, the same at every node. A
+ * group's views follow from the changes, so the data plane never has to agree on membership, only on the flush's cut.
+ */
+import { nameOf } from '../ids.js';
+import type { ConfigNumber, DomainId, GroupId, Incarnation, Millis, NodeId, ViewId } from '../ids.js';
+import { smallDomainMax } from '../limits.js';
+import type { Capabilities } from '../wire/capabilities.js';
+
+/** What a node says of itself when it joins. `address` is where its transport takes unicast datagrams and streams. */
+export interface Profile {
+  readonly name: string;
+  readonly incarnation: Incarnation;
+  readonly address: string;
+  /** The node's weight, which counts beside the number of nodes: see {@link Rules}. */
+  readonly weight: number;
+  /** Identifies the node's process on its machine, so that the system can say whether it lives; '' if nothing does. */
+  readonly process: string;
+  /** What the node says of itself, for `authorize`. */
+  readonly metadata: string;
+  readonly capabilities: Capabilities;
+  /**
+   * The key by which the node agrees on secrets with the others, base64url; '' if it does not: see
+   * `transport/encryption/key-agreement.ts`.
+   */
+  readonly publicKey: string;
+  /** The newest version of the protocol that the node can speak. */
+  readonly version: number;
+}
+
+/** A node of the domain. */
+export interface NodeInfo extends Profile {
+  readonly id: NodeId;
+  /** The configuration change that let it in. */
+  readonly joined: ConfigNumber;
+}
+
+/**
+ * Delivery order of a group's multicasts, weakest first.
+ *
+ * @example
+ * ```ts
+ * const order: GroupOrder = 'causal'; // of a chat: answers after their questions, and nobody waits for the others
+ * spawnMember(system, (lines: number, _line: Line) => lines + 1, 'room', { initialState: 0, order });
+ * ```
+ */
+export type GroupOrder = 'fifo' | 'causal' | 'total';
+/**
+ * Delivery order of one multicast, weakest first. `barrier`: ordered against everything, views included.
+ *
+ * @example
+ * ```ts
+ * const closing: Order = 'barrier'; // the last of its view, after everything that was sent in it
+ * multicast(stock, { sku: 'all', n: 0 }, { order: closing });
+ * ```
+ */
+export type Order = GroupOrder | 'barrier';
+
+/** What all members of a group must have in common. The configuration change that creates the group sets it. */
+export interface GroupSettings {
+  /** `replicated`: the members replicate one state, and a joiner gets it. `plain`: there is no such state. */
+  readonly kind: 'replicated' | 'plain';
+  /** The default order of the group's multicasts. */
+  readonly order: GroupOrder;
+  /** Name and version of the value codec. */
+  readonly codec: string;
+}
+
+/** A member of a group: a node and the configuration change by which it joined. Leave and rejoin on one node make two members. */
+export interface GroupMember {
+  readonly node: NodeId;
+  readonly joined: ConfigNumber;
+}
+
+/** A group as the domain knows it. */
+export interface GroupState {
+  readonly id: GroupId;
+  readonly name: string;
+  readonly settings: GroupSettings;
+  /** The configuration change that last changed the group's members, or that a barrier asked for. */
+  readonly view: ViewId;
+  /** Oldest first; never empty. */
+  readonly members: readonly GroupMember[];
+}
+
+/** How a domain decides. The bootstrapper's rules hold for as long as the domain lasts. */
+export interface Rules {
+  /**
+   * `majority`: more than half of the nodes, or half with the oldest. `verified-deaths`: also all nodes that are not
+   * known to be dead, see `deaths.ts`.
+   */
+  readonly quorum: 'majority' | 'verified-deaths';
+  /**
+   * No configuration change takes the total weight of the nodes from above this minimum to the minimum or below. A
+   * whole number of halves.
+   */
+  readonly minimumWeight: number;
+  /**
+   * The detector's times, on which confirmed deaths rest. They are the same at all nodes, and 0 if deaths do not count.
+   */
+  readonly heartbeat: Millis;
+  readonly timeout: Millis;
+}
+
+/** A node and its address. */
+export interface Seat {
+  readonly id: NodeId;
+  readonly address: string;
+}
+
+/** A node that is out of the domain, and may still have states in its memory. */
+export interface Holder extends Seat {
+  /** The last configuration that had the node: the bootstrapper of its domain, and its number. */
+  readonly bootstrapper: Incarnation;
+  readonly last: ConfigNumber;
+  readonly groups: readonly string[];
+}
+
+/** What a configuration remembers of nodes that are not in it: see `roster.ts`. */
+export interface Roster {
+  /** The stated number of voters; 0 until the domain has had a majority of them. */
+  readonly voters: number;
+  /** In the order in which they fell vacant. With the voters of the configuration they are at most `voters`. */
+  readonly vacant: readonly Seat[];
+  /** In the order of their exclusion. */
+  readonly holders: readonly Holder[];
+}
+
+/** One configuration of the domain. */
+export interface Config {
+  readonly id: DomainId;
+  readonly number: ConfigNumber;
+  readonly rules: Rules;
+  /** The version of the protocol that the domain's nodes speak: see `protocol.ts`. */
+  readonly version: number;
+  /** Oldest first; never empty. */
+  readonly nodes: readonly NodeInfo[];
+  /** By name, in the order of creation. */
+  readonly groups: ReadonlyMap<string, GroupState>;
+  /** What the configuration remembers of nodes that are not in it, if anything. */
+  readonly roster?: Roster | undefined;
+}
+
+/**
+ * Why a node or a member has gone.
+ *
+ * @example
+ * ```ts
+ * const wasMeant = (cause: LeaveCause) => cause === 'left';
+ * views(stock).subscribe(({ left }) => console.log(left.filter(({ cause }) => !wasMeant(cause)).length, 'lost'));
+ * ```
+ */
+export type LeaveCause = 'left' | 'failed' | 'excluded';
+
+/** One change that a configuration change makes. */
+export type Change =
+  | (Profile & { readonly kind: 'join' })
+  | { readonly kind: 'leave'; readonly node: NodeId }
+  /**
+   * `failed`: nobody hears the node. `excluded`: the node lives but cannot stay, because it and another one do not hear
+   * each other.
+   */
+  | {
+      readonly kind: 'exclude';
+      readonly node: NodeId;
+      readonly cause: 'failed' | 'excluded';
+      /** True if the node's death is confirmed. Then it does not count for the quorum that has to stay. */
+      readonly dead: boolean;
+    }
+  | { readonly kind: 'group-join'; readonly group: string; readonly node: NodeId; readonly settings: GroupSettings }
+  | { readonly kind: 'group-leave'; readonly group: string; readonly node: NodeId }
+  /** A new view of the same members has to follow this one, because the member has sent a barrier in it. */
+  | { readonly kind: 'group-barrier'; readonly group: string; readonly node: NodeId; readonly view: ViewId };
+
+/** A change that excludes a node. */
+export type Exclusion = Change & { readonly kind: 'exclude' };
+
+/** One agreed change of the domain. */
+export interface ConfigChange {
+  readonly number: ConfigNumber;
+  readonly changes: readonly Change[];
+}
+
+/** The node of this identity, if the configuration has it. */
+export function nodeOf(config: Config, id: NodeId): NodeInfo | undefined {
+  return config.nodes.find((node) => node.id === id);
+}
+
+/** The node of this incarnation, if the configuration has it. */
+export function nodeByIncarnation(config: Config, incarnation: Incarnation): NodeInfo | undefined {
+  const { nodes } = config;
+  if (!isLarge(config)) return nodes.find((node) => node.incarnation === incarnation);
+  if (!indexes.has(nodes)) indexes.set(nodes, new Map(nodes.map((node) => [node.incarnation, node])));
+  return indexes.get(nodes)?.get(incarnation);
+}
+
+/** The nodes of large configurations by incarnation: each heartbeat looks one up. */
+const indexes = new WeakMap<Config['nodes'], ReadonlyMap<Incarnation, NodeInfo>>();
+
+/** True if the domain has so many nodes that a packet from each to all is a burden. */
+export function isLarge({ nodes }: Config): boolean {
+  return nodes.length > smallDomainMax;
+}
+
+/** The node's place by age, 0 for the oldest; -1 if the configuration does not have it. */
+export function ageRank(config: Config, id: NodeId): number {
+  return config.nodes.findIndex((node) => node.id === id);
+}
+
+/** True if two groups' settings are the same, so that their members understand each other. */
+export function sameSettings(a: GroupSettings, b: GroupSettings): boolean {
+  return a.kind === b.kind && a.order === b.order && a.codec === b.codec;
+}
+
+/** The node as a member of the group, if it is one. */
+export function membershipIn(group: GroupState | undefined, id: NodeId): GroupMember | undefined {
+  return group?.members.find((member) => member.node === id);
+}
+
+/** True if the nodes of this configuration agree on secrets: all of them do, or none. */
+export function hasPublicKeys({ nodes }: Config): boolean {
+  return nodes[0]?.publicKey !== '';
+}
+
+/** True if the node is a member of any group. */
+export function isInGroup({ groups }: Config, id: NodeId): boolean {
+  return [...groups.values()].some((group) => membershipIn(group, id) !== undefined);
+}
+
+/** The profile in a larger record, without the other fields. */
+export function profileOf(node: Profile): Profile {
+  const { name, incarnation, address, weight, process, metadata, capabilities, publicKey, version } = node;
+  return { name, incarnation, address, weight, process, metadata, capabilities, publicKey, version };
+}
+
+/** True if the node keeps its votes on disk. */
+export function hasFolder({ capabilities }: Profile): boolean {
+  return capabilities.hasFolder;
+}
+
+/** True if the node runs a later release than 0.1.0. */
+export function keepsLedger({ capabilities }: Profile): boolean {
+  return capabilities.keepsLedger;
+}
+
+/** True if a node has the name or the address of an earlier one. That one has ended, or lives on as this node. */
+export function succeeds(node: Pick<NodeInfo, 'name' | 'address'>, { id, address }: Seat): boolean {
+  return node.name === nameOf(id) || node.address === address;
+}

@@ -1,0 +1,121 @@
+/** What the control plane knows of other nodes and other domains, as plain data. */
+import type { ConfigNumber, Incarnation, Millis } from '../ids.js';
+import { nodesMax } from '../limits.js';
+import type { LivenessSignals } from './detector.js';
+import type { Change, Profile, Seat } from './configuration.js';
+
+/** What this node knows of another one, inside the domain or outside. */
+export interface Peer extends LivenessSignals {
+  address: string;
+  /** Set once the log says that the node's death does not count. */
+  isDeathLogged?: true;
+  /** The tag of the node's domain; 0 while no domain of it is known. An incarnation is never in two domains. */
+  tag: number;
+  /** The highest configuration number that the node has shown. */
+  number: ConfigNumber;
+  /** When this node last heard the other one in no later configuration than its own. */
+  sameAt: Millis;
+  /**
+   * When to send the node the configuration changes that it lacks. Null if it lacks none, or has not been heard since
+   * the last ones went out.
+   */
+  pushAt: Millis | null;
+  /** The earliest time to send the node configuration changes again: the last ones may still be on their way. */
+  pushFrom: Millis;
+  /** The earliest time to answer the node's next request for configuration changes: an answer is much larger than a request. */
+  answerFrom: Millis;
+  /** How often this node has sent it missing configuration changes since its configuration last advanced. */
+  pushes: number;
+  /** When the liveness connection to the node last broke; null once this node has heard it a while after that. */
+  brokeAt: Millis | null;
+  /** When the node last reported its suspects. */
+  reportedAt: Millis;
+  /** The nodes outside the domain that the node heard, by its last heartbeat. */
+  strangers: readonly Incarnation[];
+  /** How many probes of the node's address are still to be made, since its liveness connection broke or another node reported it. */
+  probes: number;
+  /** When the next of these probes is due. */
+  probeAt: Millis;
+  /**
+   * True if a connection to the node's address has ever stood. Only then is a refused connection evidence of a crash.
+   */
+  reached: boolean;
+  /** When to probe next whether the node can be connected to at all. Infinite while such a probe has no answer. */
+  reachAt: Millis;
+  /** Until when the node has no exemption, because an alarm has named it. */
+  accusedUntil: Millis;
+  /** The last polls of the node, oldest first; undefined if it has sent none. See `relaying.ts`. */
+  polls: LivenessPoll[] | undefined;
+}
+
+/** A poll that this node has received or sent. */
+export interface LivenessPoll {
+  readonly round: number;
+  readonly at: Millis;
+}
+
+/** A node that wants to join. */
+export interface JoinOffer extends Profile {
+  readonly seen: ConfigNumber;
+  /** The nodes of the domain that the joiner hears. */
+  hears: ReadonlySet<Incarnation>;
+  readonly firstAt: Millis;
+  lastAt: Millis;
+}
+
+/** The changes that a node has requested, and the configuration in which it did. */
+export interface ChangeRequest {
+  readonly at: ConfigNumber;
+  readonly changes: readonly Change[];
+  /** Since when the node has asked to leave the domain; null if it has not. */
+  readonly leavingSince: Millis | null;
+}
+
+/** Another domain of the same name, of which this node has heard. */
+export interface DiscoveredDomain {
+  size: number;
+  number: ConfigNumber;
+  /** The domain's proposer, once a node has named it. */
+  contact: Seat | null;
+  heardAt: Millis;
+  /** When one of its nodes last said that it is in touch with a quorum, and in which configuration. */
+  runningAt: Millis;
+  runningIn: ConfigNumber;
+  /** Null if its nodes do not say. */
+  precedence: Precedence | null;
+  /** True if the domain has lasted for a while. Null if its nodes do not say. */
+  isEstablished: boolean | null;
+  /** True if the domain has durable groups. */
+  hasDurableGroups: boolean;
+  /** Since when that domain is stronger than this node's own, moved on by long silences; null if it is not. */
+  strongerSince: Millis | null;
+  /** When that domain last showed that it is stronger; -Infinity if it never has. */
+  strongerAt: Millis;
+}
+
+/** What counts when domains meet, in this order. At a tie the older domain wins. */
+export interface Precedence {
+  /** True if the domain has confirmed writes. */
+  readonly isWritten: boolean;
+  /** True if a majority of a stated number of voters runs in it. No other lineage can run beside it. */
+  readonly isMajority: boolean;
+  /** True if it has had its minimum of nodes. */
+  readonly isComplete: boolean;
+  /** The number of its nodes; 0 if too many of them have ended for it to go on. */
+  readonly nodes: number;
+}
+
+/** A precedence as a number that orders precedences. */
+export function scoreOf({ isWritten, isMajority, isComplete, nodes }: Precedence): number {
+  return (4 * Number(isWritten) + 2 * Number(isMajority) + Number(isComplete)) * (nodesMax + 1) + nodes;
+}
+
+/** The highest score. */
+export const scoreMax = 8 * (nodesMax + 1) - 1;
+
+/** The precedence that has this score. */
+export function precedenceWith(score: number): Precedence {
+  const flags = Math.floor(score / (nodesMax + 1));
+  const nodes = score % (nodesMax + 1);
+  return { isWritten: (flags & 4) > 0, isMajority: (flags & 2) > 0, isComplete: (flags & 1) > 0, nodes };
+}

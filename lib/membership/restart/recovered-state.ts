@@ -1,0 +1,84 @@
+/**
+ * Recovered acceptor state: the Paxos state of earlier incarnations, and the progress of the recovery round that uses it.
+ *
+ * One folder on disk is one acceptor. It votes for all incarnations that have held it, and for those whose votes it has
+ * taken over (P6). A process without a folder is one too, for its own incarnations (J13). The promise and the vote
+ * themselves are in the control plane's `instance`, before and after the node is in the domain.
+ */
+import type { Incarnation, Millis, NodeId } from '../../ids.js';
+import type { Acceptor, Ballot } from '../consensus.js';
+import type { Voice } from '../quorum.js';
+import type { ConfigChange, Config, Profile, Rules } from '../configuration.js';
+
+/** What a node says of itself in a recovery round. It is also an offer to join. */
+export interface Caller extends Profile {
+  readonly rules: Rules;
+}
+
+/** A node's answer in a recovery round: the incarnations of the configuration for which it votes, and its votes. */
+export interface Presence extends Voice, Readonly<Acceptor> {
+  readonly who: Caller;
+  /** True if the node is in no domain, and wants to join this one. */
+  readonly isOutside: boolean;
+}
+
+/** The part of the control plane that takes part in recovery rounds. */
+export interface RecoveredState {
+  /** True if a folder keeps the votes. */
+  isOnDisk: boolean;
+  /** The dead incarnations for which this node votes, oldest first. */
+  incarnations: readonly Incarnation[];
+  /** The newest configuration that this node knows while it is in no domain, and the configuration changes that led to it. */
+  config: Config | null;
+  configChanges: readonly ConfigChange[];
+  /** The nodes that have lately answered in that configuration, and when. */
+  readonly present: Map<NodeId, Presence & { readonly at: Millis }>;
+  /** This node's ballot. It has no configuration change during the first phase. */
+  attempt: { readonly ballot: Ballot; readonly configChange: ConfigChange | null } | null;
+  /** When this node began to wait, when it calls next, and when it next says in the log for whom it waits. */
+  since: Millis;
+  callAt: Millis;
+  tellAt: Millis;
+  /** True once the recovery round has been in vain for a while. */
+  isWaiting: boolean;
+  /** Since when this node takes its lineage to have ended; null if it does not. */
+  overSince: Millis | null;
+  /** Since when a living process of the same directory is known to hold a configuration; null if none does. */
+  heldElsewhereSince: Millis | null;
+  /** True if votes are damaged, and nothing else tells which durable groups there have been. */
+  hasLostVotes: boolean;
+  /** When another node last told this member that its lineage has ended. */
+  endedAt: Millis;
+  /** True once this node has given its domain up. Its votes are void then. */
+  isGivenUp: boolean;
+  /** What the disk holds; null if the votes have to be written in any case. */
+  kept: (Acceptor & { readonly config: Config | null }) | null;
+}
+
+/** The recovered acceptor state of a node that has inherited nothing yet. */
+export function createRecoveredState(now: Millis): RecoveredState {
+  return {
+    isOnDisk: false,
+    incarnations: [],
+    config: null,
+    configChanges: [],
+    present: new Map(),
+    attempt: null,
+    since: now,
+    callAt: now,
+    tellAt: now,
+    isWaiting: false,
+    overSince: null,
+    heldElsewhereSince: null,
+    hasLostVotes: false,
+    endedAt: -Infinity,
+    isGivenUp: false,
+    kept: null,
+  };
+}
+
+/** Forgets the ballot and the answers of the current recovery round. */
+export function dropRound(recovered: RecoveredState): void {
+  recovered.attempt = null;
+  if (recovered.present.size > 0) recovered.present.clear();
+}

@@ -1,0 +1,240 @@
+/**
+ * Suspicion: whom this node suspects, whom the others report, and whether this node is in touch with a quorum.
+ *
+ * A suspicion is the opinion of one node (`detector.ts`), which reports it in its heartbeats and may take it back. Only a
+ * configuration change excludes a node (`excluding.ts`). Without a quorum, the node's groups are wedged.
+ */
+import { must } from '../assert.js';
+import { incarnationOf, type Incarnation, type Millis, type NodeId } from '../ids.js';
+import { heartbeatsToComeRound } from '../limits.js';
+import { resetBackoff } from './backoff.js';
+import { isMember, signalsOf, wake, type Control } from './control.js';
+import { suspectedFrom } from './deaths.js';
+import { connectedBy, muteFrom, noteDoubt, silentSince, suspectAt, unheardSince } from './detector.js';
+import { noteWanted, reviewExemptions } from './exemptions.js';
+import type { Peer } from './peers.js';
+import { log, type Outputs } from './outputs.js';
+import { areTooLight, canDoWithout, isQuorum, votersOf, weightOf } from './quorum.js';
+import { nodeByIncarnation, type Config, type NodeInfo } from './configuration.js';
+import { lookAt } from './liveness-connections.js';
+
+/** True if this node suspects the given one. */
+export function isSuspected(m: Control, id: NodeId): boolean {
+  return m.suspects.has(id);
+}
+
+/**
+ * True if the nodes that this node does not suspect form a quorum of its configuration. Without a quorum the domain can
+ * decide nothing.
+ *
+ * In two cases a node has to wait although it hears a quorum:
+ *
+ * - The node is in touch again and sees that others are in a later configuration. It first has to learn whether it is
+ *   in that configuration.
+ * - The node stalled for so long that the others may have gone on without it. It first has to hear a quorum again.
+ */
+export function isQuorate(m: Control): boolean {
+  if (!isMember(m) || (!m.suspicion.quorate && m.learner.behindSince !== null)) return false;
+  if (hasJustResumed(m, m.config) || isLeftBehind(m, m.config)) return false;
+  if (m.suspicion.reports.size > 0 && votersOf(m.config) > 0) return isHeardByQuorum(m, m.config);
+  if (m.suspects.size === 0) return true;
+  const unsuspected = m.config.nodes.filter(({ id }) => !m.suspects.has(id));
+  return !areTooLight(m.config, unsuspected) && canDoWithout(m, m.config, m.suspects);
+}
+
+/** True if a voter has asked for a later configuration for a timeout in vain. Nobody hears it, and it may be excluded there. */
+function isLeftBehind({ learner, detector, options }: Control, config: Config): boolean {
+  const { behindSince } = learner;
+  return behindSince !== null && votersOf(config) > 0 && behindSince + options.timeout <= detector.awakeAt;
+}
+
+/**
+ * True if a quorum hears this node and is heard by it. A domain with a stated number of voters may be unable to exclude
+ * a node that has stopped hearing, and then needs a recovery round (Q2).
+ */
+function isHeardByQuorum(m: Control, config: Config): boolean {
+  const isDeafToMe = (node: NodeInfo) =>
+    (m.suspicion.reports.get(node.id)?.get(m.id) ?? Infinity) + m.options.timeout <=
+    (m.peers.get(node.incarnation)?.reportedAt ?? 0);
+  // a newcomer that never gets its welcome reports nobody
+  const isUnaware = (node: NodeInfo) =>
+    node.id !== m.id &&
+    signalsOf(m, node).tag === 0 &&
+    m.learner.movedAt + m.options.timeout <= signalsOf(m, node).heardAt;
+  const inTouch = config.nodes.filter((node) => !m.suspects.has(node.id) && !isDeafToMe(node) && !isUnaware(node));
+  return !areTooLight(config, inTouch) && isQuorum(config, (id) => inTouch.some((node) => node.id === id));
+}
+
+/**
+ * True if this process stalled for longer than the timeout, and has not heard a quorum since or has only just
+ * resumed. The others may be deciding a configuration change without this node. Whatever it sent before that change
+ * arrives would be lost.
+ */
+function hasJustResumed(m: Control, config: Config): boolean {
+  const { resumedAt, awakeAt } = m.detector;
+  if (resumedAt === null) return false;
+  const canGoOnWithout = !isQuorum(config, (id) => id === m.id);
+  if (canGoOnWithout && awakeAt < resumedAt + heartbeatsToComeRound * m.options.heartbeat) return true;
+  return !canDoWithout(m, config, new Set(unheardOf(m, config, resumedAt)));
+}
+
+/** The nodes that this node has not heard since its process resumed. */
+function unheardOf(m: Control, config: Config, since: Millis): readonly NodeId[] {
+  return config.nodes.filter((node) => node.id !== m.id && signalsOf(m, node).heardAt <= since).map(({ id }) => id);
+}
+
+/** This process has been stalled: checks again whether it is in touch with a quorum. */
+export function doubtOneself(m: Control, now: Millis, out: Outputs): void {
+  if (isMember(m)) sayWhetherQuorate(m, m.config, now, out);
+}
+
+/** The nodes that this one misses: it cannot hear them or, if its process stalled, has not heard them since. */
+export function missedBy(m: Control, config: Config): readonly NodeId[] {
+  if (hasJustResumed(m, config)) return unheardOf(m, config, m.detector.resumedAt ?? -Infinity);
+  return config.nodes.filter(({ id }) => m.suspects.has(id)).map(({ id }) => id);
+}
+
+/** Why this node is not in touch with a quorum, in words; empty if it is. */
+export function lackOf(m: Control): string {
+  if (m.config === null || isQuorate(m)) return '';
+  const missing = missedBy(m, m.config);
+  const heard = m.config.nodes.filter(({ id }) => !m.suspects.has(id));
+  if (hasJustResumed(m, m.config)) {
+    const who = missing.length === 0 ? 'it looks whether they have' : `${missing.join(', ')} not heard since`;
+    return `this process stood still, and others may have gone on without it: ${who}`;
+  }
+  if (missing.length === 0)
+    return m.learner.behindSince === null && m.suspicion.reports.size > 0
+      ? `these nodes do not hear this one: ${[...m.suspicion.reports.keys()].join(', ')}`
+      : 'others are in a later state, which is being fetched';
+  if (areTooLight(m.config, heard)) {
+    const { minimumWeight } = m.config.rules;
+    return `nodes that can be heard weigh ${weightOf(heard)}, not more than ${minimumWeight}: ${missing.join(', ')} missing`;
+  }
+  const voters = votersOf(m.config);
+  return `no quorum of the ${voters > 0 ? `${voters} voters` : `${m.config.nodes.length} nodes`} can be heard: ${missing.join(', ')} missing`;
+}
+
+/** The node that ought to propose: the oldest that this node does not suspect. */
+export function believedProposer(m: Control, config: Config): NodeInfo {
+  return must(
+    config.nodes.find((node) => !m.suspects.has(node.id)),
+    'a node that does not suspect itself',
+  );
+}
+
+/** Suspects the nodes that have been silent for too long. */
+export function judge(m: Control, now: Millis, out: Outputs): void {
+  if (!isMember(m)) return;
+  reviewExemptions(m, m.config, now);
+  for (const node of m.config.nodes) {
+    if (node.id === m.id || m.suspects.has(node.id)) continue;
+    const peer = signalsOf(m, node);
+    if (peer.exemptUntil === Infinity && peer.goneAt === null) continue;
+    const due = Math.max(suspectAt(m.detector, peer), suspectedFrom(m, m.config, node, peer));
+    if (due > now) wake(m, due);
+    else suspect(m, node, reasonToSuspect(m, peer, now), out);
+  }
+  sayWhetherQuorate(m, m.config, now, out);
+  if (m.suspicion.quorate) m.detector.resumedAt = null;
+}
+
+function suspect(m: Control, node: NodeInfo, why: string, out: Outputs): void {
+  m.suspects.add(node.id);
+  m.beats.news = true;
+  out.push({ kind: 'suspect', who: node.id, why, address: node.address });
+}
+
+function reasonToSuspect(m: Control, peer: Peer, now: Millis): string {
+  const isMute = now >= muteFrom(m.detector, peer) && unheardSince(peer) < silentSince(peer);
+  const silence = isMute
+    ? `none of its multicasts has come for ${Math.round(now - unheardSince(peer))} ms`
+    : `silent for ${Math.round(now - silentSince(peer))} ms`;
+  if (peer.goneAt !== null && peer.claimedAt === null) return 'crashed: nobody listens at its address any more';
+  if (peer.goneAt !== null) return 'crashed: its stream broke, and a newer incarnation has its address';
+  return peer.claimedAt === null ? silence : `${silence}, and its address is claimed by a newer incarnation`;
+}
+
+/** This node has heard a suspect again. */
+export function unsuspect(m: Control, incarnation: Incarnation, now: Millis, out: Outputs): void {
+  if (m.suspects.size === 0 || m.config === null) return;
+  const node = nodeByIncarnation(m.config, incarnation);
+  if (node === undefined || !m.suspects.delete(node.id)) return;
+  m.beats.news = true;
+  out.push({ kind: 'unsuspect', who: node.id });
+  sayWhetherQuorate(m, m.config, now, out);
+}
+
+function sayWhetherQuorate(m: Control, config: Config, now: Millis, out: Outputs): void {
+  const quorate = isQuorate(m);
+  if (quorate === m.suspicion.quorate) return;
+  m.suspicion.quorate = quorate;
+  out.push({ kind: 'quorate' });
+  // this node may be about to hear the others as well: it excludes no node for coming back last
+  if (quorate) {
+    // but the domain may have decided an earlier proposal: the sooner this node settles that, the less it surprises the
+    // nodes that come back
+    resetBackoff(m, Math.max(m.backoff.quietUntil, now + 2 * m.options.heartbeat), now);
+    wake(m, now);
+  }
+  if (quorate) log(out, 'warn', 'in touch with a quorum again', { number: config.number });
+  else log(out, 'warn', 'not in touch with a quorum: waiting', { number: config.number, why: lackOf(m) });
+}
+
+/** Takes in a node's report of its suspects. True if the report names a node that the last one did not. */
+export function takeReport(
+  m: Control,
+  reporter: NodeInfo,
+  suspected: readonly Incarnation[],
+  now: Millis,
+  out: Outputs,
+): boolean {
+  const before = m.suspicion.reports.get(reporter.id);
+  if (m.config === null || suspected.length === 0) {
+    m.suspicion.reports.delete(reporter.id);
+    return false;
+  }
+  if (suspected.includes(m.options.incarnation)) {
+    noteDoubt(m.detector, now);
+    noteWanted(m, now);
+  }
+  const report = new Map<NodeId, Millis>();
+  const news: NodeInfo[] = [];
+  for (const incarnation of suspected) {
+    const node = nodeByIncarnation(m.config, incarnation);
+    if (node === undefined || node.id === reporter.id || isPremature(m, reporter, node, now)) continue;
+    report.set(node.id, before?.get(node.id) ?? now);
+    if (report.get(node.id) === now) news.push(node);
+  }
+  m.suspicion.reports.set(reporter.id, report);
+  nameBrokenLinks(m, m.config, reporter, now, out);
+  signalsOf(m, reporter).reportedAt = now;
+  for (const node of news) if (node.id !== m.id && !m.suspects.has(node.id)) lookAt(m, m.config, node, now);
+  return news.length > 0;
+}
+
+/** At the proposer: logs, once, that a node has reported others for half a timeout whom this one has heard meanwhile. */
+function nameBrokenLinks(m: Control, config: Config, reporter: NodeInfo, now: Millis, out: Outputs): void {
+  if (believedProposer(m, config).id !== m.id) return;
+  const { reportedAt } = signalsOf(m, reporter);
+  const { timeout } = m.options;
+  const unheard = config.nodes.filter((node) => {
+    const since = m.suspicion.reports.get(reporter.id)?.get(node.id) ?? Infinity;
+    if (now < since + timeout / 2 || reportedAt >= since + timeout / 2) return false;
+    return node.id === m.id || (!m.suspects.has(node.id) && signalsOf(m, node).heardAt > since);
+  });
+  if (unheard.length === 0) return;
+  const names = unheard.map(({ id }) => id).join(', ');
+  log(out, 'warn', `a link is broken: ${reporter.id} does not hear ${names}`, { address: reporter.address });
+}
+
+/** True if a suspicion that this node does not share may only mean that two far nodes are still connecting (E12). */
+function isPremature(m: Control, reporter: NodeInfo, suspected: NodeInfo, now: Millis): boolean {
+  if (suspected.id === m.id || m.suspects.has(suspected.id)) return false;
+  return [reporter, suspected].some((node) => now < connectedBy(m.detector, signalsOf(m, node)));
+}
+
+/** True if there is more evidence than silence that a node has crashed. */
+export function isSurelyGone(m: Control, id: NodeId): boolean {
+  return m.deaths.confirmed.has(id) || (m.peers.get(incarnationOf(id))?.goneAt ?? null) !== null;
+}

@@ -1,0 +1,125 @@
+/**
+ * The causal context of point-to-point messages: for each group a vector clock of what a node has sent and delivered. The
+ * receiver holds a message back until it has delivered as much.
+ *
+ * A message carries only the entries that have changed since the last one to the same node. An index of the groups that
+ * have moved spares a look at all: with 2,000 groups, a message would otherwise cost ten times as much.
+ */
+import type { Group, ViewState } from '../state/group.js';
+import type { GroupId, Rank, Seqno } from '../ids.js';
+import type { Config } from '../membership/configuration.js';
+import type { Node } from '../state/node.js';
+import type { P2pQueues, CausalPast } from '../links/p2p-queues.js';
+import type { CausalContext } from '../links/messages.js';
+
+/** What a point-to-point message says of this node's past. It leaves out what the last message to the same node has said. */
+export function contextFor(node: Node, p2pMessages: P2pQueues): CausalContext {
+  const groups: CausalContext['groups'][number][] = [];
+  const add = (group: GroupId, past: CausalPast): void => {
+    const told = p2pMessages.told.get(group);
+    const before = told?.view === past.view ? told.seqnos : [];
+    const changed: { rank: Rank; seqno: Seqno }[] = [];
+    past.seqnos.forEach((seqno, rank) => {
+      if (seqno !== (before[rank] ?? 0)) changed.push({ rank, seqno });
+    });
+    if (told?.view === past.view && changed.length === 0) return;
+    p2pMessages.told.set(group, past);
+    groups.push({ group, view: past.view, entries: changed });
+  };
+  for (const { id, current } of takeUntold(node, p2pMessages)) {
+    if (current && !isTold(p2pMessages.told.get(id), current)) add(id, pastIn(current));
+  }
+  for (const [id, past] of node.pasts) if (!node.groupsById.get(id)?.current) add(id, past);
+  return { state: node.domain?.number ?? 0, groups };
+}
+
+/** The groups that may have moved since the last point-to-point message to a node. They are few, even if this node has thousands. */
+function takeUntold(node: Node, p2pMessages: P2pQueues): Iterable<Group> {
+  if (node.groups.size <= 1) return node.groups.values();
+  const moved = [...node.moved, ...node.dirty];
+  node.moved.clear();
+  for (const { p2pMessages: each } of node.links.values()) {
+    for (const { name } of moved) each.untold?.add(name);
+    if (each.untold && each.untold.size > node.groups.size) each.untold = null;
+  }
+  const { untold } = p2pMessages;
+  p2pMessages.untold = new Set();
+  return untold ? [...untold].flatMap((name) => node.groups.get(name) ?? []) : node.groups.values();
+}
+
+function isTold(told: CausalPast | undefined, state: ViewState): boolean {
+  // point-to-point messages may have told of fewer ranks than the view has, if the view was not installed here yet
+  return (
+    told?.view === state.view.id &&
+    state.delivered.every((_, rank) => (told.seqnos[rank] ?? 0) === seqnoIn(state, rank))
+  );
+}
+
+function pastIn(state: ViewState): CausalPast {
+  return { view: state.view.id, seqnos: Array.from(state.delivered, (_, rank) => seqnoIn(state, rank)) };
+}
+
+/**
+ * How far a sender's stream is part of this node's past: this node's own stream as it was sent, the others as they were
+ * delivered.
+ */
+function seqnoIn(state: ViewState, rank: Rank): Seqno {
+  return rank === state.rank ? state.lastOrdered : (state.delivered[rank] as number);
+}
+
+/** True if everything that a point-to-point message follows is delivered here. */
+export function isDue(node: Node, { state, groups }: CausalContext): boolean {
+  if ((node.domain?.number ?? 0) < state) return false;
+  return groups.every(({ group: id, view, entries }) => {
+    const group = node.groupsById.get(id);
+    if (!group || group.ended) return true;
+    const { current } = group;
+    if (!current || current.view.id < view) return false;
+    return current.view.id > view || entries.every(({ rank, seqno }) => (current.delivered[rank] ?? seqno) >= seqno);
+  });
+}
+
+/** Keeps what a point-to-point message tells of groups in which this node is no member, for this node's own messages. */
+export function passOn(node: Node, { groups }: CausalContext): void {
+  for (const { group, view, entries } of groups) {
+    if (node.groupsById.get(group)?.ended === false) continue;
+    const known = node.pasts.get(group);
+    if (known && known.view > view) continue;
+    // no honest node tells of more groups than there are. This node forgot the groups that are gone when it followed
+    // the configuration that lacks them
+    if (!known && node.pasts.size >= (node.domain?.groups.size ?? 0)) continue;
+    const seqnos = known?.view === view ? [...known.seqnos] : [];
+    for (const { rank, seqno } of entries) seqnos[rank] = Math.max(seqnos[rank] ?? 0, seqno);
+    node.pasts.set(group, { view, seqnos: Array.from(seqnos, (seqno) => seqno ?? 0) });
+  }
+}
+
+/**
+ * Follows a new configuration of the domain. If a group has a new view, point-to-point messages need to name only that
+ * view, since every member installs it after all that was delivered in earlier ones. Of a group that is gone there is
+ * nothing to say.
+ */
+export function followPasts(node: Node, config: Config): void {
+  for (const name of node.lostStates.keys()) if (!config.groups.has(name)) node.lostStates.delete(name);
+  const tellers = [...node.links.values()].filter(({ p2pMessages }) => p2pMessages.told.size > config.groups.size);
+  if (node.pasts.size === 0 && tellers.length === 0) return;
+  const views = new Map([...config.groups.values()].map(({ id, view }) => [id, view]));
+  for (const [id, past] of node.pasts) {
+    const view = views.get(id);
+    if (view === undefined) node.pasts.delete(id);
+    else if (view > past.view) node.pasts.set(id, { view, seqnos: [] });
+  }
+  for (const { p2pMessages } of tellers) {
+    for (const id of p2pMessages.told.keys()) if (!views.has(id)) p2pMessages.told.delete(id);
+  }
+}
+
+/**
+ * Keeps what this node delivered as a member of a group that it has just left. To be called before point-to-point
+ * messages are moved, because a message of the same batch must tell it.
+ */
+export function keepPast(node: Node, group: Group): void {
+  const state = node.domain?.groups.get(group.name);
+  if (state?.id !== group.id || (node.pasts.get(group.id)?.view ?? 0) >= state.view) return;
+  node.pasts.set(group.id, { view: state.view, seqnos: [] });
+}

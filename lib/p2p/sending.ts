@@ -1,0 +1,116 @@
+/**
+ * Point-to-point messages: what one node says to another alone, for a member, a reply or an actor there. They are
+ * reliable, and arrive in the order in which they were sent. They keep causality across groups and nodes: the reader's
+ * node hands a message out only after everything that the writer had sent or delivered before, in whatever group.
+ *
+ * - A point-to-point message leaves after the causal and total multicasts that this node had taken in before it, so
+ *   that these have a seqno.
+ * - It carries what has changed in its writer's past since the last point-to-point message to the same node: the
+ *   configuration of the domain and, for each group, the view and how much of each sender's stream was sent or
+ *   delivered (only causal and total multicasts count).
+ * - Its reader waits until it is in that configuration and has delivered as much, or has installed a later view, which
+ *   implies it.
+ * - If a point-to-point message tells its reader of groups in which the reader is no member, the reader passes that on
+ *   with messages of its own. Say p asks q, q asks r, and r multicasts to a group of p's: that multicast follows p's
+ *   multicasts, although q never saw the group.
+ *
+ * State transfers share the link but carry no past. They wait for nothing, and point-to-point messages may wait for
+ * them.
+ */
+import { roundTripTo } from '../links/distances.js';
+import type { Group } from '../state/group.js';
+import type { NodeId } from '../ids.js';
+import { p2pOverheadBytes, p2pHeldBytesMax, pieceBytesMax } from '../limits.js';
+import { type Node, trace } from '../state/node.js';
+import { traceQueued } from '../state/tracing.js';
+import { Writer } from '../wire/bytes.js';
+import { type Link, createLink, hasRoom, sendOver } from '../links/link.js';
+import { type CausalContext, type P2pMessage, type LinkMessage, linkContext, linkMessage } from '../links/messages.js';
+import { contextFor } from './past.js';
+
+const noContext: CausalContext = { state: 0, groups: [] };
+
+/** The link to another node, made when it is first needed; undefined if the node is not in the domain. */
+export function linkTo(node: Node, peer: NodeId): Link | undefined {
+  const address = node.addresses.get(peer);
+  let link = node.links.get(peer);
+  if (!link && address !== undefined) {
+    link = createLink(peer, address, roundTripTo(node.distances, peer));
+    node.links.set(peer, link);
+  }
+  return link;
+}
+
+/** True if the link to a node has room for more state; false if the node is gone. */
+export function linkHasRoom(node: Node, to: NodeId): boolean {
+  const link = node.links.get(to);
+  return link ? hasRoom(link) : node.addresses.has(to);
+}
+
+/** True if everything that was sent on the link to a node has arrived; false if the node is gone. */
+export function linkIsIdle(node: Node, to: NodeId): boolean {
+  const link = node.links.get(to);
+  return link ? link.unacknowledged.length === 0 : node.addresses.has(to);
+}
+
+/**
+ * Sends a point-to-point message to another node, at the end of the batch or later. False if it is not sent: one of the
+ * two nodes is not in the domain any more, or too much waits for the other node already.
+ */
+export function postP2pMessage(node: Node, to: NodeId, p2pMessage: P2pMessage, payload: Uint8Array): boolean {
+  // a node that was excluded may have lost what its point-to-point message follows
+  const link = node.membership.phase.kind === 'member' ? linkTo(node, to) : undefined;
+  if (!link || link.p2pMessages.heldBytes > p2pHeldBytesMax) return false;
+  const after: { group: Group; message: number }[] = [];
+  for (const group of node.queueing) {
+    if (group.queue.length === 0) node.queueing.delete(group);
+    if (group.lastOrdered <= group.acceptedMessage) continue;
+    after.push({ group, message: group.lastOrdered });
+    if (node.options.trace) traceQueued(node, group);
+  }
+  link.p2pMessages.sent++;
+  trace(node, { e: 'tell', to: link.peer, n: link.p2pMessages.sent });
+  link.p2pMessages.held.push({ p2pMessage, payload, after });
+  link.p2pMessages.heldBytes += payload.length + p2pOverheadBytes;
+  node.writing.add(link);
+  return true;
+}
+
+/** Sends those point-to-point messages to a node whose time has come. True if there were any. */
+export function sendHeld(node: Node, link: Link): boolean {
+  const { p2pMessages } = link;
+  let moved = false;
+  for (let next = p2pMessages.held.first; next && hasRoom(link); next = p2pMessages.held.first) {
+    if (next.after.some(({ group, message }) => !group.ended && group.acceptedMessage < message)) break;
+    p2pMessages.held.shift();
+    const { p2pMessage, payload } = next;
+    p2pMessages.heldBytes -= payload.length + p2pOverheadBytes;
+    let at = 0;
+    for (; payload.length - at > pieceBytesMax; at += pieceBytesMax) {
+      write(node, link, noContext, { kind: 'piece' }, payload.subarray(at, at + pieceBytesMax));
+    }
+    write(node, link, contextFor(node, p2pMessages), p2pMessage, payload.subarray(at));
+    moved = true;
+  }
+  return moved;
+}
+
+/** Sends a message on the link: a point-to-point message, a piece of one, or a piece of a state. */
+function write(node: Node, link: Link, context: CausalContext, message: LinkMessage, payload: Uint8Array): void {
+  const w = new Writer(payload.length + 256);
+  linkContext.write(w, context);
+  linkMessage.write(w, message);
+  w.raw(payload);
+  sendOver(node.out, link, w.bytes.subarray(0, w.length), node.now);
+}
+
+/** Sends a piece of a state, or word of one. Such a message waits for nothing. */
+export function sendState(
+  node: Node,
+  to: NodeId,
+  message: LinkMessage & { kind: 'state' | 'served' | 'taken' },
+  payload: Uint8Array,
+): void {
+  const link = linkTo(node, to);
+  if (link) write(node, link, noContext, message, payload);
+}

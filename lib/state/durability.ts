@@ -1,0 +1,82 @@
+/** What a member of a durable group holds besides, as plain data. The functions that work on it are in `durable/`. */
+import type { FoundLog, TransferToken } from '../events.js';
+import type { MessageNumber, Millis, NodeId, Position, ViewId, Rank } from '../ids.js';
+import type { LinkMessage } from '../links/messages.js';
+import { Queue } from '../queue.js';
+import type { Obstacle } from '../wire/durable-messages.js';
+
+/** An answer to a client that waits until the group has `position` on all disks. */
+interface HeldAnswer {
+  readonly position: Position;
+  readonly client: NodeId;
+  readonly answer: LinkMessage & { readonly kind: 'shown' | 'reply' };
+  readonly payload: Uint8Array;
+}
+
+/** One membership in a durable group. */
+export interface Durability {
+  /** The logs in this node's folder. Null until the runner has looked: the member asks to join only then. */
+  logs: readonly FoundLog[] | null;
+  /** When the member last asked the runner to look; null if it has not. */
+  askedAt: Millis | null;
+  /** Set while the group cannot resume. */
+  obstacle: Obstacle | null;
+  /** When the member next warns of the obstacle. */
+  warnAt: Millis;
+  /** Since when the group could resume, but waits a moment for better logs. */
+  readySince: Millis | null;
+  /** The last view that is on this member's own disk, with a whole state; 0 before the first. */
+  syncedView: ViewId;
+  /** By rank in the current view: one more than the position on that member's disk. 0 while the disk lacks the view. */
+  synced: Float64Array;
+  /** Bytes of delivered payloads that are not on this member's disk yet. */
+  unsyncedBytes: number;
+  /** The last view, and the last position, that were on the disks of all members. */
+  durableView: ViewId;
+  durable: Position;
+  /** The last multicast of this member that it has delivered. */
+  ownDelivered: MessageNumber;
+  /** The last position whose sender or client waits for this member's disk. */
+  awaited: Position;
+  /** The sender of that position; null for a request, whose answer any member may hold. */
+  waiter: Rank | null;
+  /** The last position for which somebody else than `waiter` waits. */
+  awaitedByOthers: Position;
+  /** The member that alone has to hear at once how far this one has synced; null if there is none. */
+  owedTo: Rank | null;
+  /** When this member's last sync ended. */
+  syncedAt: Millis;
+  /** When some member last asked for ack vectors. For a while, all then hear of each sync. */
+  ackVectorsAskedAt: Millis;
+  /** The position that has to be durable before this member leaves; null while it has more to send. */
+  leavesAt: Position | null;
+  readonly answers: Queue<HeldAnswer>;
+  /** The last chunks of states that wait until their views are on this member's disk. */
+  readonly lastChunks: { readonly token: TransferToken; readonly chunk: Uint8Array }[];
+}
+
+/** A membership that has nothing on disk yet. `lastMessage` is the node's last multicast before it. */
+export function createDurability(lastMessage: MessageNumber): Durability {
+  return {
+    logs: null,
+    askedAt: null,
+    obstacle: null,
+    warnAt: 0,
+    readySince: null,
+    syncedView: 0,
+    synced: new Float64Array(1),
+    unsyncedBytes: 0,
+    durableView: 0,
+    durable: 0,
+    ownDelivered: lastMessage,
+    awaited: 0,
+    waiter: null,
+    awaitedByOthers: 0,
+    owedTo: null,
+    syncedAt: -Infinity,
+    ackVectorsAskedAt: -Infinity,
+    leavesAt: null,
+    answers: new Queue(),
+    lastChunks: [],
+  };
+}

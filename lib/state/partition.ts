@@ -1,0 +1,65 @@
+/** What a node holds about a network partition. Plain data: the functions are in `partitions/`. */
+import type { Effect } from '../events.js';
+import type { ConfigNumber, Incarnation, Millis } from '../ids.js';
+import { componentsName } from '../membership/domain-ids.js';
+import { tagOf } from '../wire/packet.js';
+import type { Split } from '../wire/component-messages.js';
+
+/** The end of a component, while it is under way. */
+export interface Closing {
+  readonly why: string;
+  /** When this node stops waiting for the others. */
+  until: Millis;
+  /** How far each node is, this one included. */
+  readonly stages: Map<Incarnation, number>;
+}
+
+/** This node's stay in a component. */
+export interface Component<Core> {
+  /** Runs the partitionable groups, while the node's own core waits for a quorum. */
+  readonly core: Core;
+  readonly since: Millis;
+  /** How the component began; null if this node has looked for it or bootstrapped it. */
+  readonly split: Split | null;
+  /** When this node repeats its messages about the component. */
+  tellAt: Millis;
+  closing: Closing | null;
+}
+
+/** A node's part in partitions. */
+export interface PartitionState<Core> {
+  /** Stands in the packets of components, in place of the domain's hash. */
+  readonly tag: number;
+  component: Component<Core> | null;
+  /** Since when the core that runs the partitionable groups has lacked a quorum. */
+  lackingSince: Millis | null;
+  /** Since when the node's own core has had a quorum again, while the node is in a component. */
+  quorateSince: Millis | null;
+  /** Another node's word that this one is in a new component. */
+  invitation: Split | null;
+  /** The last configuration that this node knew of each lineage that it has split off from, by tag. Insertion order is age. */
+  readonly splitOff: Map<number, ConfigNumber>;
+  /** How many cores this node has made for components. */
+  cores: number;
+  /** The end of this incarnation, which waits for the end of the component, and then until `endAt`. */
+  end: Effect | null;
+  endAt: Millis;
+  /** When this node has to look at the partition again. */
+  due: Millis;
+}
+
+/** A node that has not been cut off. */
+export function createPartitionState<Core>(domain: string): PartitionState<Core> {
+  return {
+    tag: tagOf(componentsName(domain)),
+    component: null,
+    lackingSince: null,
+    quorateSince: null,
+    invitation: null,
+    splitOff: new Map(),
+    cores: 0,
+    end: null,
+    endAt: -Infinity,
+    due: Infinity,
+  };
+}

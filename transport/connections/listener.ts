@@ -1,0 +1,127 @@
+/**
+ * The listener, which accepts connections and runs their handshakes. A connection is a *stranger* until its handshake
+ * is done, and a *guest* afterwards. Each kind has its own limit, so that idle or foreign connections cannot keep peers
+ * out.
+ */
+import { once } from 'node:events';
+import type { Server, Socket } from 'node:net';
+import { handshakeMillisMax, guestsMax, strangersMax } from '../../lib/limits.js';
+import { formatAddress } from '../addresses.js';
+import { codeOf } from '../errors.js';
+import type { Handshake, RecordChannel } from './handshake.js';
+import { afterAwake, type CancellableWait } from '../waiting.js';
+import type { Reporter } from '../reporter.js';
+
+/** What a listener needs to know. */
+export interface ListenerOptions {
+  /** Listens; the listener takes its connections and closes it. */
+  readonly server: Server;
+  /** This node's address, for the log. */
+  readonly address: string;
+  readonly reporter: Reporter;
+  /** Creates the accepting end of a handshake. */
+  readonly handshake: (remoteAddress: string) => Handshake;
+  /** Sent to a refused peer that speaks the protocol, so that it can log the reason. */
+  readonly farewell?: Uint8Array;
+  /** Says why a peer with this address is not let in, or null. */
+  readonly objection: (socket: Socket, address: string) => string | null;
+  /** Takes over a connection; `rest` is what came with the handshake. */
+  readonly identified: (socket: Socket, address: string, rest: Uint8Array, records: RecordChannel | undefined) => void;
+}
+
+/** An open listener. */
+export interface Listener {
+  /** All connections that came in and are open. */
+  readonly sockets: ReadonlySet<Socket>;
+  /** How many connections were closed for what they said first: of another domain, under another key or none, or noise. */
+  readonly refused: number;
+  /** Closes a connection and reports why. */
+  hangUp(socket: Socket, kind: string, why: string): void;
+  /** Lets nobody in any more. Resolves when all connections that came in are closed; the caller has to close them. */
+  close(): Promise<void>;
+}
+
+/** Has a server listen. `exclusive`: otherwise the primary of a Node.js cluster would listen for all its workers. */
+export async function listen(server: Server, host: string, port: number): Promise<void> {
+  await once(server.listen({ host, port, exclusive: true }), 'listening');
+}
+
+/** Takes the connections of a server that listens. */
+export function openListener(options: ListenerOptions): Listener {
+  const { server, reporter } = options;
+  /** The oldest first. */
+  const strangers = new Map<Socket, CancellableWait>();
+  const sockets = new Set<Socket>();
+  let guests = 0;
+  let refused = 0;
+  let closing = false;
+
+  function hangUp(socket: Socket, kind: string, why: string, farewell?: Uint8Array): void {
+    if (!closing) {
+      const remote = formatAddress(socket.remoteAddress ?? 'unknown', socket.remotePort ?? 0);
+      reporter.report(kind, `connection from ${remote} to ${options.address} closed: ${why}`);
+    }
+    if (farewell === undefined) socket.destroy();
+    else socket.end(farewell, () => socket.destroy());
+  }
+
+  function refuse(socket: Socket, why: string, farewell?: Uint8Array): void {
+    refused += 1;
+    hangUp(socket, 'greeting-bad', why, farewell);
+  }
+
+  function forget(socket: Socket): void {
+    strangers.get(socket)?.clear();
+    strangers.delete(socket);
+  }
+
+  function accept(socket: Socket): void {
+    // an error that no listener takes would end the process
+    socket.on('error', () => socket.destroy());
+    if (closing) return void socket.destroy();
+    const [oldest] = strangers.keys();
+    if (oldest && strangers.size >= strangersMax) {
+      forget(oldest);
+      hangUp(oldest, 'strangers', `${strangersMax} others are waiting to say whose they are`);
+    }
+    sockets.add(socket);
+    strangers.set(
+      socket,
+      afterAwake(handshakeMillisMax, () => hangUp(socket, 'greeting-late', 'it did not say whose it is in time')),
+    );
+    const handshake = options.handshake(socket.remoteAddress ?? '');
+    const readHandshake = (chunk: Buffer): void => {
+      const result = handshake.push(chunk);
+      if (result.kind !== 'bad' && result.answer !== undefined) socket.write(result.answer);
+      if (result.kind === 'more') return;
+      socket.off('data', readHandshake);
+      if (result.kind === 'bad') return refuse(socket, result.reason, result.isStranger ? undefined : options.farewell);
+      const reason = options.objection(socket, result.address);
+      if (reason !== null) return refuse(socket, reason, options.farewell);
+      if (guests >= guestsMax) return hangUp(socket, 'guests-max', `there are ${guestsMax} connections already`);
+      forget(socket);
+      guests += 1;
+      socket.once('close', () => (guests -= 1));
+      options.identified(socket, result.address, result.rest, result.records);
+    };
+    socket.on('data', readHandshake);
+    socket.once('close', () => {
+      sockets.delete(socket);
+      forget(socket);
+    });
+  }
+
+  server.on('connection', accept);
+  server.on('error', (error) => reporter.report(`server-${codeOf(error)}`, `accepting connections: ${error.message}`));
+  return {
+    sockets,
+    get refused() {
+      return refused;
+    },
+    hangUp,
+    close() {
+      closing = true;
+      return new Promise((resolve) => server.close(() => resolve()));
+    },
+  };
+}

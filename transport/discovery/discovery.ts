@@ -1,0 +1,97 @@
+/**
+ * Peer discovery for the TCP transport: from a list of seeds, DNS records or a file. Names, records and the file may
+ * change while a node runs, so they are polled. If a poll fails, the last result stays in force.
+ */
+import { setMaxListeners } from 'node:events';
+import { isIP } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { endpointsMax } from '../../lib/limits.js';
+import { parseHostPort, type HostPort } from '../addresses.js';
+import { messageOf } from '../errors.js';
+import type { Reporter } from '../reporter.js';
+import { dnsSource, type DnsOptions } from './dns-records.js';
+import { endpointsOf } from './names.js';
+import { fileSource } from './seed-file.js';
+import { soonMillis, type AddressSource } from './source.js';
+
+/** Where to look. */
+export interface PeerDiscoveryOptions {
+  /** 'host:port' each. */
+  readonly seeds: readonly string[];
+  readonly dns: DnsOptions | undefined;
+  /** A file with one 'host:port' a line. */
+  readonly file: string | undefined;
+  /** How often names and records are looked up, in milliseconds. */
+  readonly refreshMillis: number;
+  readonly reporter: Reporter;
+  /** Told at the beginning and when something has changed. */
+  readonly found: (endpoints: readonly HostPort[]) => void;
+}
+
+/** Keeps looking. */
+export interface PeerDiscovery {
+  /** Resolves when everything was read or tried once. */
+  readonly first: Promise<void>;
+  stop(): void;
+}
+
+/** Begins to look. */
+export function startFinding(options: PeerDiscoveryOptions): PeerDiscovery {
+  const { reporter } = options;
+  const results = new Map<AddressSource, readonly HostPort[]>();
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  // each source listens to it
+  setMaxListeners(0, signal);
+  let told = '';
+
+  function tell(): void {
+    const all = [...results.values()].flat().slice(0, endpointsMax);
+    const text = all.map(({ host, port }) => `${host} ${port}`).join('\n');
+    if (text === told || signal.aborted) return;
+    told = text;
+    options.found(all);
+  }
+
+  /** Reads a source until the node stops; `tried` is called after the first time. */
+  async function follow(source: AddressSource, tried: () => void): Promise<void> {
+    let lastFault = '';
+    while (!signal.aborted) {
+      let isComplete = false;
+      try {
+        const found = await source.read((some) => {
+          results.set(source, some);
+          tell();
+        });
+        results.set(source, found);
+        isComplete = found.length > 0;
+        lastFault = '';
+      } catch (error) {
+        const fault = messageOf(error);
+        if (fault !== lastFault && !signal.aborted)
+          reporter.report('finding', `${source.what}: ${fault}; what was known before holds`);
+        lastFault = fault;
+      }
+      if (signal.aborted) return;
+      tell();
+      tried();
+      if (source.millis === Infinity) return;
+      const millis = isComplete ? source.millis : Math.min(soonMillis, source.millis);
+      await sleep(millis, undefined, { ref: false, signal }).catch(() => undefined);
+    }
+  }
+
+  const first = sourcesOf(options).map((source) => new Promise<void>((resolve) => void follow(source, resolve)));
+  return { first: Promise.all(first).then(() => undefined), stop: () => stopping.abort() };
+}
+
+function sourcesOf({ seeds, dns, file, refreshMillis, reporter }: PeerDiscoveryOptions): AddressSource[] {
+  const sources: AddressSource[] = seeds.map((seed) => ({
+    what: `seed ${seed}`,
+    millis: isIP(parseHostPort(seed).host) === 0 ? refreshMillis : Infinity,
+    read: () => endpointsOf(seed),
+  }));
+  if (dns !== undefined) sources.push(dnsSource(dns, refreshMillis, reporter));
+  if (file !== undefined) sources.push(fileSource(file, refreshMillis, reporter));
+  return sources;
+}

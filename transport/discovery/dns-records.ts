@@ -1,0 +1,91 @@
+/** Peer discovery by DNS: A and AAAA records with a given port, or SRV records. */
+import { Resolver } from 'node:dns/promises';
+import type { HostPort } from '../addresses.js';
+import { messageOf } from '../errors.js';
+import type { Reporter } from '../reporter.js';
+import { questionOptions, saysNone } from './names.js';
+import type { AddressSource } from './source.js';
+
+/**
+ * DNS records that say where peers are.
+ *
+ * @example
+ * ```ts
+ * const dns: DnsOptions = { name: 'cache-nodes.default.svc.cluster.local', port: 7000 }; // a headless service
+ * const transport = tcp({ listen: '0.0.0.0:7000', dns });
+ * ```
+ */
+export interface DnsOptions {
+  /**
+   * A full name: the name servers are asked for just that, whatever this machine's file of hosts and search list say. With a
+   * port the node reads the A and AAAA records of the name, without a port its SRV records.
+   */
+  readonly name: string;
+  /** The port that peers listen on; default: what the SRV records say. */
+  readonly port?: number | undefined;
+  /** Name servers, 'host' or 'host:port'; default: the system's. */
+  readonly servers?: readonly string[] | undefined;
+}
+
+/**
+ * Reads DNS records. Each question (the A or AAAA records of one host) stands alone: one that has no answer just now keeps its last
+ * answer, and holds up none of the others. Each fault is told once.
+ */
+export function dnsSource(dns: DnsOptions, millis: number, reporter: Reporter): AddressSource {
+  const { name, port } = dns;
+  let known = new Map<string, readonly HostPort[]>();
+  let lastFaults = new Map<string, string>();
+  return {
+    what: `DNS ${name}`,
+    millis,
+    async read(soFar) {
+      // a new resolver for each reading: see `names.ts`
+      const resolver = new Resolver(questionOptions);
+      if (dns.servers !== undefined) resolver.setServers(dns.servers);
+      const places = port === undefined ? await services(resolver, name) : [{ name, port }];
+      const questions = places.flatMap((place) => [
+        { what: `A of ${place.name}:${place.port}`, ask: () => hosts(resolver, place.name, place.port, 4) },
+        { what: `AAAA of ${place.name}:${place.port}`, ask: () => hosts(resolver, place.name, place.port, 6) },
+      ]);
+      const answers = new Map<string, readonly HostPort[]>();
+      const faults = new Map<string, string>();
+      const found = () => questions.flatMap(({ what }) => answers.get(what) ?? known.get(what) ?? []);
+      await Promise.all(
+        questions.map(async ({ what, ask }) => {
+          try {
+            answers.set(what, await ask());
+            soFar(found());
+          } catch (error) {
+            faults.set(what, messageOf(error));
+          }
+        }),
+      );
+      const [first] = faults;
+      if (first !== undefined && answers.size === 0) throw new Error(first[1]);
+      for (const [what, fault] of faults) {
+        if (lastFaults.get(what) === fault) continue;
+        const then = known.get(what)?.length ? 'what was known before holds' : 'left out';
+        reporter.report('finding', `DNS ${name}: ${what}: ${fault}; ${then}`);
+      }
+      lastFaults = faults;
+      known = new Map(questions.map(({ what }) => [what, answers.get(what) ?? known.get(what) ?? []]));
+      return found();
+    },
+  };
+}
+
+/** The records of one family. Sorted, since servers answer in turns and another order is no change. */
+async function hosts(resolver: Resolver, name: string, port: number, family: 4 | 6): Promise<HostPort[]> {
+  const found = await orNone(family === 4 ? resolver.resolve4(name) : resolver.resolve6(name));
+  return found.sort().map((host) => ({ host, port, family }));
+}
+
+/** SRV records: hosts and their ports. */
+async function services(resolver: Resolver, name: string): Promise<{ readonly name: string; readonly port: number }[]> {
+  const records = await orNone(resolver.resolveSrv(name));
+  return records.sort((a, b) => (a.name === b.name ? a.port - b.port : a.name < b.name ? -1 : 1));
+}
+
+function orNone<T>(records: Promise<T[]>): Promise<T[]> {
+  return records.catch((error: Error) => (saysNone(error) ? [] : Promise.reject(error)));
+}

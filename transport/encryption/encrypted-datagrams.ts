@@ -1,0 +1,272 @@
+/**
+ * Encrypted datagrams with replay protection. Their format is in `frame.ts`. Three checks keep replays out:
+ *
+ * - A replay window for each sender refuses duplicates.
+ * - Each frame has a timestamp of the sender's clock. A frame that is far later than the sender's others was withheld,
+ *   and is refused. A challenge then asks for the sender's clock; timely frames pass meanwhile.
+ * - An unknown or forgotten sender must first answer a *challenge*: it must echo a fresh nonce. Until then none of its
+ *   frames is delivered, and afterwards none that it sent before the answer.
+ *
+ * So any replayed frame is a duplicate, or older than the answer, or of a sender that does not answer.
+ *
+ * challenge = incarnation that is asked (12; zeros: everybody) · my nonce for it (8; zeros: no answer wanted) · its
+ * nonce for me (8; or zeros)
+ *
+ * A challenge goes to the address in the authenticated header, wherever the frame came from. It is never larger than
+ * the frame that caused it, so it amplifies nothing.
+ *
+ * Replayed frames of many dead nodes must not starve the living. So challenges to unknown senders, challenges to known
+ * ones and answers have separate rate limits. An unknown sender beyond the limit takes no room in the table, and
+ * challenges to a silent one back off.
+ */
+import { randomBytes } from 'node:crypto';
+import { challengesPerSecondMax, challengesToAllPerSecondMax } from '../../lib/limits.js';
+import type { HostPort } from '../addresses.js';
+import type { Keyring } from '../keyring.js';
+import { TokenBucket } from '../token-bucket.js';
+import { decrypt } from './aes-gcm.js';
+import {
+  authenticatedBytes,
+  counterOf,
+  Frames,
+  incarnationBytes,
+  incarnationOf,
+  Kind,
+  kindOf,
+  encryptedBytes,
+  sentAtOf,
+} from './frame.js';
+import { Incarnations, type SenderIncarnation } from './incarnations.js';
+import { newSender, numberBytes, Senders, type KnownSender } from './senders.js';
+
+const challengeBytes = incarnationBytes + 2 * numberBytes;
+const none = Buffer.alloc(numberBytes);
+const everybody = Buffer.alloc(incarnationBytes);
+
+/**
+ * If something comes of a sender that was challenged, the challenge is repeated after 20 ms, some round trips of a busy network; then after twice as
+ * long each time, up to 160 ms. That is short of any time in which a node that has come back is given up.
+ */
+const challengeMillis = 20;
+const challengeMillisMax = 160;
+
+/** After so many challenges in vain every other one goes to all: a path may carry no unicasts. */
+const challengesInVain = 3;
+
+/** A datagram that was under way for so much longer than others of its sender, in milliseconds, was withheld. */
+const lateMillisMax = 10_000;
+
+/** The number with which a node sends a handshake to everybody counts for so long after it was opened, in milliseconds. */
+export const handshakeMillis = 1000;
+
+/** What becomes of a frame. */
+export type DecryptedFrame =
+  | { readonly kind: 'datagram'; readonly bytes: Uint8Array; readonly from: string }
+  /** It was part of proving who is there. */
+  | { readonly kind: 'challenge' }
+  | { readonly kind: 'refused'; readonly why: FrameRefusal };
+
+/** Why a frame is dropped. */
+export type FrameRefusal = 'not authentic' | 'seen before' | 'not proven yet';
+
+/** Limits how many challenges are sent, and how many of them go to all. */
+interface ChallengeBudget {
+  readonly tokens: TokenBucket;
+  readonly toAll: TokenBucket;
+}
+
+function createBudget(): ChallengeBudget {
+  return {
+    tokens: new TokenBucket(challengesPerSecondMax, challengesPerSecondMax),
+    toAll: new TokenBucket(challengesToAllPerSecondMax, challengesToAllPerSecondMax),
+  };
+}
+
+/** What encrypted datagrams need. */
+export interface EncryptedDatagramsOptions {
+  readonly keyring: Keyring;
+  readonly domain: string;
+  /** This node. */
+  readonly own: HostPort;
+  /** A clock, in milliseconds; default: that of the process. */
+  readonly now?: () => number;
+  /** Sends a frame, in pieces; null: to all. */
+  readonly send: (pieces: readonly Uint8Array[], to: HostPort | null) => void;
+}
+
+/** The datagrams of one node. */
+export class EncryptedDatagrams {
+  readonly #frames: Frames;
+  readonly #senders: Senders;
+  readonly #incarnations: Incarnations;
+  readonly #handshake = randomBytes(numberBytes);
+  readonly #now: () => number;
+  readonly #openedAt: number;
+  readonly #budgets = { strangers: createBudget(), late: createBudget(), answers: createBudget() };
+  #openedCount = 0;
+
+  constructor(private readonly options: EncryptedDatagramsOptions) {
+    const { keyring, domain, own, now = () => performance.now() } = options;
+    this.#now = now;
+    this.#openedAt = now();
+    this.#frames = new Frames(domain);
+    this.#senders = new Senders(this.#frames, keyring);
+    const sendHandshake = (next: SenderIncarnation): void => this.#handshakeAs(next);
+    this.#incarnations = new Incarnations({ frames: this.#frames, keyring, own, now, sendHandshake });
+  }
+
+  /** How many incarnations of other nodes are believed. */
+  get provenCount(): number {
+    return this.#senders.provenCount;
+  }
+
+  /** Sends a handshake to everybody, so that the nodes have proven themselves to each other before anything is to be said. */
+  sendHandshake(): void {
+    this.#handshakeAs(this.#incarnations.current);
+  }
+
+  #handshakeAs(incarnation: SenderIncarnation): void {
+    this.#send(Buffer.concat([everybody, this.#handshake, none]), null, incarnation);
+  }
+
+  /** Encrypts what goes to all, into pieces to be sent behind one another. */
+  encryptMulticast(bytes: Uint8Array): readonly Uint8Array[] {
+    return this.#incarnations.encrypt(Kind.multicast, bytes);
+  }
+
+  /** Encrypts what goes to one node. */
+  encryptUnicast(bytes: Uint8Array): readonly Uint8Array[] {
+    return this.#incarnations.encrypt(Kind.unicast, bytes);
+  }
+
+  /** Opens a frame that has come. */
+  open(frame: Buffer): DecryptedFrame {
+    const keyId = this.#frames.keyIdOf(frame);
+    const domainKey = keyId === undefined ? undefined : this.options.keyring.find(keyId);
+    if (domainKey === undefined) return refusals['not authentic'];
+    if (this.#incarnations.hasSent(frame)) return refusals['seen before'];
+    const kind = kindOf(frame);
+    const counter = counterOf(frame);
+    const known = this.#senders.find(frame);
+    if (known?.windows[kind]?.isNew(counter) === false) return refusals['seen before'];
+    const key =
+      known === undefined
+        ? this.#frames.derive(domainKey, incarnationOf(frame))
+        : this.#senders.keyOf(known, domainKey);
+    const plain = decrypt(
+      key,
+      counter,
+      frame.subarray(encryptedBytes),
+      frame.subarray(0, authenticatedBytes),
+      frame.subarray(authenticatedBytes, encryptedBytes),
+    );
+    if (plain === null) return refusals['not authentic'];
+    const sender = known ?? newSender(frame, domainKey.id, key);
+    sender.windows[kind]?.take(counter);
+    this.#openedCount += 1;
+    sender.heardAt = this.#openedCount;
+    if (kind === Kind.challenge) {
+      this.#onChallenge(sender, plain, counter, this.#lagOf(frame));
+      return { kind: 'challenge' };
+    }
+    if (!this.#isThere(sender, frame)) {
+      this.#challenge(sender, frame.length);
+      return refusals['not proven yet'];
+    }
+    return { kind: 'datagram', bytes: plain, from: sender.address };
+  }
+
+  /** True if the sender of a frame has proven itself, and the frame was under way for no longer than a network takes. */
+  #isThere(sender: KnownSender, frame: Buffer): boolean {
+    if (sender.state === 'unproven') return false;
+    const lag = this.#lagOf(frame);
+    if (lag < sender.lag) sender.lag = lag;
+    if (lag <= sender.lag + lateMillisMax) return true;
+    if (sender.state === 'proven') {
+      sender.state = 'late';
+      sender.number = randomBytes(numberBytes);
+    }
+    return false;
+  }
+
+  #lagOf(frame: Buffer): number {
+    return this.#now() - sentAtOf(frame);
+  }
+
+  // --- challenges ---
+
+  /** Asks a sender to prove itself, unless it was asked just now, or the frame that came of it is smaller than the challenge. */
+  #challenge(sender: KnownSender, frameLength: number): void {
+    const millis = Math.min(challengeMillis * 2 ** Math.max(0, sender.challenges - 1), challengeMillisMax);
+    if (this.#now() < sender.challengedAt + millis || frameLength < encryptedBytes + challengeBytes) return;
+    const toAll = sender.challenges >= challengesInVain && sender.challenges % 2 === 1;
+    const { strangers, late } = this.#budgets;
+    if (!this.#ask(sender, none, toAll, sender.state === 'late' ? late : strangers)) return;
+    sender.challengedAt = this.#now();
+    sender.challenges += 1;
+  }
+
+  /**
+   * Sends a challenge, with an answer to the sender's own: `theirs`, or zeros. Returns false if the budget is used up and nothing was sent: a domain must not
+   * flood anybody because somebody replays what was recorded.
+   */
+  #ask(
+    sender: KnownSender,
+    theirs: Uint8Array,
+    wantsAll: boolean,
+    { tokens, toAll }: ChallengeBudget,
+    as?: SenderIncarnation,
+  ): boolean {
+    const now = this.#now();
+    if (!tokens.take(now)) return false;
+    if (sender.state === 'unproven') this.#senders.remember(sender);
+    const mine = sender.state === 'proven' ? none : sender.number;
+    const to = wantsAll && toAll.take(now) ? null : sender.endpoint;
+    this.#send(Buffer.concat([sender.incarnation, mine, theirs]), to, as);
+    return true;
+  }
+
+  #send(challenge: Uint8Array, to: HostPort | null, as?: SenderIncarnation): void {
+    this.options.send(this.#incarnations.encrypt(Kind.challenge, challenge, as), to);
+  }
+
+  #onChallenge(sender: KnownSender, plain: Uint8Array, counter: number, lag: number): void {
+    if (plain.length !== challengeBytes) return;
+    const bytes = Buffer.from(plain.buffer, plain.byteOffset, plain.byteLength);
+    const asked = bytes.subarray(0, incarnationBytes);
+    const own = this.#incarnations.find(asked);
+    if (own === undefined && !asked.equals(everybody)) return;
+    const theirs = bytes.subarray(incarnationBytes, incarnationBytes + numberBytes);
+    const mine = bytes.subarray(incarnationBytes + numberBytes);
+    if (sender.state !== 'proven' && !mine.equals(none) && this.#isOwn(mine, sender)) this.#prove(sender, counter, lag);
+    if (theirs.equals(none)) return;
+    const { strangers, answers } = this.#budgets;
+    const budget = sender.state === 'unproven' ? strangers : answers;
+    this.#ask(sender, theirs, sender.challenges > challengesInVain, budget, own);
+  }
+
+  /** True if a number was drawn here, for this sender or for everybody just now. */
+  #isOwn(number: Buffer, sender: KnownSender): boolean {
+    if (number.equals(sender.number)) return true;
+    return number.equals(this.#handshake) && this.#now() < this.#openedAt + handshakeMillis;
+  }
+
+  /**
+   * A sender is there: nothing that it sent before is taken any more. But if it had proven itself already and its clock goes on as before, the
+   * clock tells what was withheld, and all else is taken.
+   */
+  #prove(sender: KnownSender, counter: number, lag: number): void {
+    const isAsBefore = sender.state === 'late' && lag <= sender.lag + lateMillisMax;
+    sender.state = 'proven';
+    if (isAsBefore) return;
+    sender.lag = lag;
+    this.#senders.prove(sender, counter);
+  }
+}
+
+/** One object for each: under a flood none is made. */
+const refusals: Readonly<Record<FrameRefusal, DecryptedFrame>> = {
+  'not authentic': { kind: 'refused', why: 'not authentic' },
+  'seen before': { kind: 'refused', why: 'seen before' },
+  'not proven yet': { kind: 'refused', why: 'not proven yet' },
+};

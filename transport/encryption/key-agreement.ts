@@ -1,0 +1,127 @@
+/**
+ * X25519 key agreement (RFC 7748): two nodes get a secret that no third has, even with the domain's key. A connection
+ * uses an ephemeral share at each end. For group keys each incarnation has one key pair, whose public half is part of
+ * the configuration. A key derived from two nodes' secret (HKDF with SHA-256, RFC 5869) wraps the group keys that one
+ * sends to the other.
+ */
+import {
+  createPrivateKey,
+  createPublicKey,
+  diffieHellman,
+  generateKeyPairSync,
+  hkdfSync,
+  type KeyObject,
+} from 'node:crypto';
+import { givenBytes } from '../../lib/keying/cipher.js';
+import { decrypt, encrypt, tagBytes } from './aes-gcm.js';
+import { domainKey, keyBytes, type DomainKey } from '../keyring.js';
+
+/** One end's part in a common secret that serves one connection only. */
+export interface Share {
+  /** What the other end is told. */
+  readonly bytes: Buffer;
+  /** The secret, given the other end's share; null if that is none. */
+  secretWith(other: Uint8Array): Buffer | null;
+}
+
+/** Both halves end with their 32 bytes (RFC 8410). */
+const encodings = {
+  publicKeyEncoding: { type: 'spki', format: 'der' },
+  privateKeyEncoding: { type: 'pkcs8', format: 'der' },
+} as const;
+
+/**
+ * Draws a share. The keys come as bytes at once. If this function exported them afterwards, a garbage collection in the middle could wait for
+ * ever for a lock that its own thread holds (Node.js 20.20).
+ */
+export function drawShare(): Share {
+  // the types know no encodings for this curve
+  const drawn: unknown = generateKeyPairSync('x25519', encodings);
+  const { publicKey, privateKey } = drawn as { readonly publicKey: Buffer; readonly privateKey: Buffer };
+  const bytes = publicKey.subarray(-keyBytes);
+  const d = privateKey.subarray(-keyBytes).toString('base64url');
+  // Node.js reads a JWK ten times as fast as DER
+  const own = createPrivateKey({ format: 'jwk', key: { ...curve, x: bytes.toString('base64url'), d } });
+  return { bytes, secretWith: (other) => agree(own, other) };
+}
+
+const curve = { kty: 'OKP', crv: 'X25519' };
+
+/** Null if the other's public key, which comes from outside, is not a point of the curve, or is one of a small order. */
+function agree(privateKey: KeyObject, other: Uint8Array): Buffer | null {
+  try {
+    const x = Buffer.from(other).toString('base64url');
+    const publicKey = createPublicKey({ format: 'jwk', key: { ...curve, x } });
+    return diffieHellman({ privateKey, publicKey });
+  } catch {
+    return null;
+  }
+}
+
+const none = new Uint8Array(0);
+
+/**
+ * The highest bit of a public key has no influence on the common secret (RFC 7748, 5), and a fresh key has 0 there. A node sets it to say that it
+ * can open what is encrypted under a renewed key.
+ */
+const renewalBit = 0x80;
+
+/** True if the node with this public key can open what is encrypted under a renewed key. */
+export function knowsRenewal(publicKey: string): boolean {
+  return ((Buffer.from(publicKey, 'base64url')[keyBytes - 1] ?? 0) & renewalBit) !== 0;
+}
+
+/** One incarnation's pair of keys. The secret half never leaves it. */
+export class KeyPair {
+  /** 32 bytes in base64url, see {@link knowsRenewal}. */
+  readonly publicKey: string;
+  readonly #own: Share;
+  /** By the other's public key; null if that is none. */
+  readonly #shared = new Map<string, DomainKey | null>();
+
+  constructor() {
+    this.#own = drawShare();
+    const told = Buffer.from(this.#own.bytes);
+    told.writeUInt8(told.readUInt8(keyBytes - 1) | renewalBit, keyBytes - 1);
+    this.publicKey = told.toString('base64url');
+  }
+
+  /** Encrypts a group key for the node with this public key. Two keys need two contexts. Null if the public key is not valid. */
+  give(to: string, context: string, key: Uint8Array): Uint8Array | null {
+    const shared = this.#sharedWith(to);
+    if (shared === null) return null;
+    const given = new Uint8Array(givenBytes);
+    given.set(encrypt(keyFor(shared, context), 0, key, none, given, 0), tagBytes);
+    return given;
+  }
+
+  /** Opens what {@link give} has encrypted. Null if another node encrypted it, or if it was encrypted for another context. */
+  take(from: string, context: string, given: Uint8Array): Uint8Array | null {
+    const shared = this.#sharedWith(from);
+    if (shared === null || given.length !== givenBytes) return null;
+    return decrypt(keyFor(shared, context), 0, given.subarray(tagBytes), none, given.subarray(0, tagBytes));
+  }
+
+  /** Forgets the secrets that it shares with all nodes but these. */
+  keepOnly(publicKeys: ReadonlySet<string>): void {
+    for (const each of this.#shared.keys()) if (!publicKeys.has(each)) this.#shared.delete(each);
+  }
+
+  #sharedWith(publicKey: string): DomainKey | null {
+    const known = this.#shared.get(publicKey);
+    if (known !== undefined) return known;
+    const shared = this.#agree(publicKey);
+    this.#shared.set(publicKey, shared);
+    return shared;
+  }
+
+  #agree(publicKey: string): DomainKey | null {
+    const secret = this.#own.secretWith(Buffer.from(publicKey, 'base64url'));
+    if (secret === null) return null;
+    return domainKey(new Uint8Array(hkdfSync('sha256', secret, none, 'nact-groups key agreement', keyBytes)));
+  }
+}
+
+function keyFor(shared: DomainKey, context: string): Uint8Array {
+  return shared.derive('group key', Buffer.from(context));
+}

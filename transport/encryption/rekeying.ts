@@ -1,0 +1,172 @@
+/**
+ * Runs the group key protocol (`lib/keying/keying.ts`) between a node's core and its transport. This file gives it a
+ * clock, random bytes and real cryptography, and carries out its effects.
+ */
+import { randomBytes } from 'node:crypto';
+import { assertNever } from '../../lib/assert.js';
+import type { NodeId } from '../../lib/ids.js';
+import { groupKeyBytes } from '../../lib/keying/cipher.js';
+import { encryptedSectionBytes } from '../../lib/keying/group-keys.js';
+import {
+  createKeying,
+  end,
+  nextTick,
+  obstacleOf,
+  ready,
+  statisticsOf,
+  step,
+  type Keying,
+  type KeyingEffect,
+  type KeyingEvent,
+  type PacketRoute,
+} from '../../lib/keying/keying.js';
+import { encryptedBlocksMax } from '../../lib/limits.js';
+import type { Config } from '../../lib/membership/configuration.js';
+import type { Transport } from '../transport.js';
+import { cipherOf } from './group-key.js';
+import type { KeyPair } from './key-agreement.js';
+
+/** Encryption makes a packet longer by at most so many bytes: the core's datagrams have to be shorter by as many. */
+export const rekeyingBytes = encryptedSectionBytes;
+
+/** A clock in milliseconds, and timers that run by it. */
+export interface RekeyingClock {
+  now(): number;
+  after(millis: number, run: () => void): object;
+  cancel(timer: object | undefined): void;
+}
+
+/** What the layer is made of. */
+export interface RekeyingOptions {
+  /** The name of the domain, and this incarnation. */
+  readonly domain: string;
+  readonly self: NodeId;
+  readonly keyPair: KeyPair;
+  /** Carries the packets. */
+  readonly transport: Pick<Transport, 'multicast' | 'unicast' | 'stream'>;
+  readonly clock: RekeyingClock;
+  /** Takes packets that came, in the clear. */
+  readonly take: (by: 'datagram' | 'stream', bytes: Uint8Array, from: string) => void;
+  /** Hears that a stream is down: what it was to carry is lost. */
+  readonly streamDown: (to: string, why: string) => void;
+  /** Hears what an operator should know, as often as it happens. */
+  readonly warn: (message: string) => void;
+  /** What one key may encrypt, in blocks of 16 bytes; default: see `encryptedBlocksMax`. */
+  readonly blocksMax?: number;
+}
+
+/** The layer of one incarnation of a node, between its core and its transport. */
+export class Rekeying {
+  readonly #keying: Keying;
+  #timer: object | undefined;
+  #timerDue = Infinity;
+  #isClosed = false;
+
+  constructor(private readonly options: RekeyingOptions) {
+    const { domain, self, keyPair, blocksMax = encryptedBlocksMax } = options;
+    this.#keying = createKeying({ domain, self, cipher: cipherOf(keyPair), blocksMax });
+  }
+
+  /** This incarnation's pair of keys. The node tells the domain the public half. */
+  get keyPair(): KeyPair {
+    return this.options.keyPair;
+  }
+
+  /** Why this node holds back what users say, in words; null if it does not. */
+  get obstacle(): string | null {
+    return obstacleOf(this.#keying);
+  }
+
+  /** Counters: keys that came into use, packets held back until there was a key, packets refused, and packets dropped above a limit. */
+  statistics(): Readonly<Record<string, number>> {
+    return statisticsOf(this.#keying);
+  }
+
+  /** Ends this incarnation: it asks for no more keys. */
+  close(): void {
+    this.#isClosed = true;
+    end(this.#keying);
+    this.options.clock.cancel(this.#timer);
+  }
+
+  /**
+   * The domain has a new state, which this incarnation is in. The caller tells of each state before it sends anything
+   * that follows from it.
+   */
+  follow(config: Config): void {
+    this.#step({ kind: 'state', config, key: randomBytes(groupKeyBytes) });
+  }
+
+  /** Sends a packet to all. True if the caller may use the memory of these bytes again. */
+  multicast(bytes: Uint8Array): boolean {
+    return this.#step({ kind: 'send', way: { kind: 'multicast' }, bytes }, bytes);
+  }
+
+  /** Sends a packet to one node. */
+  unicast(to: string, bytes: Uint8Array): void {
+    this.#step({ kind: 'send', way: { kind: 'unicast', to }, bytes });
+  }
+
+  /** Sends a packet to one node over the stream. */
+  stream(to: string, bytes: Uint8Array): void {
+    this.#step({ kind: 'send', way: { kind: 'stream', to }, bytes });
+  }
+
+  /** Takes in a packet that came. */
+  receive(by: 'datagram' | 'stream', bytes: Uint8Array, from: string): void {
+    this.#step({ kind: 'receive', by, bytes, from });
+  }
+
+  /** Steps the protocol and does what comes of it. False if the transport still needs the memory of `given`. */
+  #step(event: KeyingEvent, given?: Uint8Array): boolean {
+    step(this.#keying, event, this.options.clock.now());
+    let isDone = true;
+    for (const effect of ready(this.#keying)) {
+      const wasSent = this.#perform(effect);
+      if (effect.kind === 'send' && effect.bytes === given) isDone = wasSent;
+    }
+    this.#armTimer();
+    return isDone;
+  }
+
+  #perform(effect: KeyingEffect): boolean {
+    const { take, streamDown, warn, clock } = this.options;
+    switch (effect.kind) {
+      case 'send':
+        return this.#carry(effect.bytes, effect.way);
+      case 'take':
+        take(effect.by, effect.bytes, effect.from);
+        return true;
+      case 'stream-down':
+        // as transports do: never while the core sends
+        clock.after(0, () => streamDown(effect.to, effect.why));
+        return true;
+      case 'warn':
+        warn(effect.message);
+        return true;
+      default:
+        return assertNever(effect);
+    }
+  }
+
+  #carry(bytes: Uint8Array, way: PacketRoute): boolean {
+    const { transport } = this.options;
+    if (way.kind === 'multicast') return transport.multicast(bytes);
+    transport[way.kind](way.to, bytes);
+    return true;
+  }
+
+  #armTimer(): void {
+    const due = nextTick(this.#keying);
+    if (due === this.#timerDue || this.#isClosed) return;
+    const { clock } = this.options;
+    clock.cancel(this.#timer);
+    this.#timer = undefined;
+    this.#timerDue = due;
+    if (due === Infinity) return;
+    this.#timer = clock.after(Math.ceil(due - clock.now()), () => {
+      this.#timerDue = Infinity;
+      this.#step({ kind: 'tick' });
+    });
+  }
+}

@@ -1,0 +1,135 @@
+/**
+ * The senders of encrypted datagrams that a node knows, in two bounded tables: those that have answered a challenge,
+ * and those that have not yet.
+ *
+ * Replayed frames of many dead nodes can fill a table. So an unproven sender never evicts a proven one. Among the
+ * unproven a random one is evicted, not the oldest: otherwise frames that are replayed in a cycle would all be new
+ * again.
+ */
+import { randomBytes } from 'node:crypto';
+import { provenMax, unprovenMax } from '../../lib/limits.js';
+import { formatAddress, type HostPort } from '../addresses.js';
+import type { DomainKey, Keyring } from '../keyring.js';
+import { incarnationOf, isOf, kinds, senderOf, type Frames } from './frame.js';
+import { ReplayWindow } from './replay-window.js';
+
+/** Bytes of the numbers by which nodes prove themselves. */
+export const numberBytes = 8;
+
+/** An incarnation of another node. */
+export interface KnownSender {
+  readonly incarnation: Buffer;
+  /** Where it is, as others write it. */
+  readonly address: string;
+  readonly endpoint: HostPort;
+  /** Its keys, one for each domain key that it has used, the latest last. */
+  keys: { readonly id: number; readonly key: Buffer }[];
+  /** By kind of frame. */
+  windows: readonly ReplayWindow[];
+  /** 'late': it was proven, and then something came that is too late: it was withheld, or the sender's clock stalled. */
+  state: 'unproven' | 'proven' | 'late';
+  /** Drawn for it by this node. To prove itself it must repeat the number. */
+  number: Buffer;
+  /** How far its clock is behind this node's, including the way of a datagram: the least that was seen. */
+  lag: number;
+  challengedAt: number;
+  challenges: number;
+  /** How many frames had been opened here when its last one came. */
+  heardAt: number;
+}
+
+/** The senders that one node knows. */
+export class Senders {
+  readonly #proven = new Map<number, KnownSender>();
+  readonly #unproven = new Map<number, KnownSender>();
+
+  constructor(
+    private readonly frames: Frames,
+    private readonly keyring: Keyring,
+  ) {}
+
+  /** How many have proven themselves. */
+  get provenCount(): number {
+    return this.#proven.size;
+  }
+
+  /** The sender of a frame, if it is known. */
+  find(frame: Buffer): KnownSender | undefined {
+    const index = indexOf(incarnationOf(frame));
+    const found = this.#proven.get(index) ?? this.#unproven.get(index);
+    return found !== undefined && isOf(found.incarnation, frame) ? found : undefined;
+  }
+
+  /** The key of a sender under a key of the domain. It is derived once; those of keys that have left the ring are forgotten. */
+  keyOf(sender: KnownSender, domainKey: DomainKey): Buffer {
+    const { id } = domainKey;
+    for (const each of sender.keys) if (each.id === id) return each.key;
+    const key = this.frames.derive(domainKey, sender.incarnation);
+    sender.keys = [...sender.keys.filter((each) => this.keyring.find(each.id) !== undefined), { id, key }];
+    return key;
+  }
+
+  /** Keeps a sender that has not proven itself. If there are too many, one of them is forgotten, whichever it is. */
+  remember(sender: KnownSender): void {
+    const index = indexOf(sender.incarnation);
+    if (this.#unproven.size >= unprovenMax && !this.#unproven.has(index)) {
+      let before = Math.floor(Math.random() * this.#unproven.size);
+      for (const each of this.#unproven.keys()) {
+        if (before === 0) {
+          this.#unproven.delete(each);
+          break;
+        }
+        before -= 1;
+      }
+    }
+    this.#unproven.set(index, sender);
+  }
+
+  /** A sender has proven itself by the frame with this counter. Nothing that it sent before that frame is taken any more. */
+  prove(sender: KnownSender, counter: number): void {
+    const index = indexOf(sender.incarnation);
+    sender.windows = windowsAfter(counter);
+    this.#unproven.delete(index);
+    this.#proven.delete(index);
+    if (this.#proven.size >= provenMax) this.#forgetQuietest();
+    this.#proven.set(index, sender);
+  }
+
+  #forgetQuietest(): void {
+    let quietest = -1;
+    let since = Infinity;
+    for (const [index, { heardAt }] of this.#proven) {
+      if (heardAt >= since) continue;
+      since = heardAt;
+      quietest = index;
+    }
+    this.#proven.delete(quietest);
+  }
+}
+
+/** The sender of a frame that is authentic, of whom nothing is known yet. */
+export function newSender(frame: Buffer, id: number, key: Buffer): KnownSender {
+  const endpoint = senderOf(frame);
+  return {
+    incarnation: Buffer.from(incarnationOf(frame)),
+    address: formatAddress(endpoint.host, endpoint.port),
+    endpoint,
+    keys: [{ id, key }],
+    windows: windowsAfter(-1),
+    state: 'unproven',
+    number: randomBytes(numberBytes),
+    lag: Infinity,
+    challengedAt: -Infinity,
+    challenges: 0,
+    heardAt: 0,
+  };
+}
+
+function windowsAfter(counter: number): readonly ReplayWindow[] {
+  return Array.from({ length: kinds }, () => new ReplayWindow(counter));
+}
+
+/** Half of an incarnation, as a number: a map takes it as a key without making a string. Of two senders that share it one is forgotten. */
+function indexOf(incarnation: Buffer): number {
+  return incarnation.readUIntBE(0, 6);
+}

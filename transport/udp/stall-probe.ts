@@ -1,0 +1,53 @@
+/**
+ * Detects a stalled process of this machine by its unread multicasts, from the kernel's table of UDP sockets.
+ *
+ * All nodes of a domain on a machine have a socket at the domain's multicast address, and Linux lists each with the
+ * length of its receive queue. A queue that stays filled belongs to a process that is busy or stopped. A process that
+ * has ended has no socket.
+ */
+import { readFileSync } from 'node:fs';
+import { endianness } from 'node:os';
+import type { Found } from '../../lib/events.js';
+import type { HostPort } from '../addresses.js';
+
+/**
+ * Looks at the sockets at this multicast address. `somebody`: one process has not read what came; `nobody`: all have; `silence`: the system does not
+ * tell. This process' own socket counts too, since it reads before it looks.
+ */
+export function lookForUnread({ host, port, family }: HostPort): Found {
+  try {
+    const table = readFileSync(family === 4 ? '/proc/net/udp' : '/proc/net/udp6', 'latin1');
+    const local = `${family === 4 ? wordOf(host.split('.').map(Number)) : wordsOf(host)}:${hex(port, 4)}`;
+    for (const line of table.split('\n')) {
+      // "sl: local_address rem_address st tx_queue:rx_queue ...", as proc(5) has it
+      const [, address, , , queues = ''] = line.trim().split(/\s+/);
+      if (address === local && Number.parseInt(queues.split(':')[1] ?? '0', 16) > 0) return 'somebody';
+    }
+    return 'nobody';
+  } catch {
+    return 'silence';
+  }
+}
+
+/** Four bytes as the system prints them: a word in the machine's own byte order. */
+function wordOf(bytes: readonly number[]): string {
+  const ordered = endianness() === 'LE' ? [...bytes].reverse() : bytes;
+  return ordered.map((byte) => hex(byte, 2)).join('');
+}
+
+/** An IPv6 address as four such words. */
+function wordsOf(host: string): string {
+  const [head = '', tail] = host.split('::');
+  const groupsOf = (text: string | undefined): string[] => (text === undefined || text === '' ? [] : text.split(':'));
+  const [before, after] = [groupsOf(head), groupsOf(tail)];
+  const missing = Array<string>(8 - before.length - after.length).fill('0');
+  const bytes = [...before, ...(tail === undefined ? [] : missing), ...after].flatMap((group) => {
+    const value = Number.parseInt(group, 16);
+    return [value >>> 8, value & 0xff];
+  });
+  return [0, 4, 8, 12].map((at) => wordOf(bytes.slice(at, at + 4))).join('');
+}
+
+function hex(value: number, digits: number): string {
+  return value.toString(16).toUpperCase().padStart(digits, '0');
+}
