@@ -33,7 +33,7 @@ const ava = 'node_modules/.bin/ava';
 export const methods = {
   sim: {
     what: 'simulates the protocol core under crashes, partitions, stalls and bad networks',
-    program: 'dist/test/simulation/main.js',
+    program: 'dist/test/verification/simulation/main.js',
     // no batches: the simulator demands each rare moment only of a run with 3000 seeds (`seedsToMark`)
     steps: (night) => [
       computing(`--workers 1 --voters ${seeds(night, 3000)}`),
@@ -42,13 +42,13 @@ export const methods = {
   },
   reproduce: {
     what: 'compares the traces of the same seeds on two versions of Node.js',
-    program: 'dist/test/reproduction/main.js',
+    program: 'dist/test/verification/reproduction/main.js',
     needsRegistry: true,
     steps: (night) => [alone(seeds(night, 1000))],
   },
   explore: {
     what: 'model-checks a small group, or with --deployment a deployment from its cold boot',
-    program: 'dist/test/explorer/main.js',
+    program: 'dist/test/verification/explorer/main.js',
     steps: () =>
       [
         '--joins 1 --crashes 1',
@@ -65,12 +65,12 @@ export const methods = {
   },
   growth: {
     what: 'counts how packets and steps grow with members, groups and nodes',
-    program: 'dist/test/growth/main.js',
+    program: 'dist/test/verification/growth/main.js',
     steps: ({ share }) => [computing(share < 1 ? '--quick' : '')],
   },
   history: {
     what: 'simulates deployments under faults, and judges only what callers were told',
-    program: 'dist/test/history/main.js',
+    program: 'dist/test/verification/history/main.js',
     steps: (night) => [
       ...batches(night, { count: 1000, size: 200 }, '--excuse-amnesia'),
       ...batches(night, { count: 1000, size: 200 }, '--excuse-amnesia --setup minimum'),
@@ -78,7 +78,7 @@ export const methods = {
   },
   durable: {
     what: 'simulates whole nodes that lose processes, power and disks',
-    program: 'dist/test/durable/main.js',
+    program: 'dist/test/verification/durable/main.js',
     steps: (night) => [
       ...batches(night, { count: 3000, size: 250 }),
       ...batches(night, { count: 1000, size: 250 }, '--voters'),
@@ -86,7 +86,7 @@ export const methods = {
   },
   cuts: {
     what: 'simulates groups that go on at both sides of a partition',
-    program: 'dist/test/partitions/main.js',
+    program: 'dist/test/verification/partitions/main.js',
     steps: (night) => [
       ...batches(night, { count: 1000, size: 250 }),
       ...batches(night, { count: 1000, size: 250 }, '--voters'),
@@ -94,7 +94,7 @@ export const methods = {
   },
   programs: {
     what: 'runs random programs over the public API',
-    program: 'dist/test/testkit/programs/main.js',
+    program: 'dist/test/actors/testkit/programs/main.js',
     steps: (night) => [
       ...batches(night, { count: 9000, size: 1500 }),
       ...batches(night, { count: 3000, size: 750 }, '--voters'),
@@ -102,7 +102,7 @@ export const methods = {
   },
   toolkit: {
     what: 'puts maps, locks, jobs and limits under faults, simulated or with --real processes',
-    program: 'dist/test/toolkit/faults/main.js',
+    program: 'dist/test/actors/toolkit/faults/main.js',
     steps: (night) => [
       ...batches(night, { count: 100, size: 5 }),
       // fewer faults would leave out some kinds
@@ -111,9 +111,9 @@ export const methods = {
   },
   fuzz: {
     what: 'feeds damaged and random input to every parser',
-    program: 'dist/test/fuzz/main.js',
+    program: 'dist/test/verification/fuzz/main.js',
     async steps(night) {
-      const { targets } = await import('../dist/test/fuzz/targets.js');
+      const { targets } = await import('../dist/test/verification/fuzz/targets.js');
       const words = `--seed ${(night.seed / 10_000) % 1_000_000} --seconds ${scaled(300, night)}`;
       return targets.map(({ name }) => computing(`--only ${name} ${words}`));
     },
@@ -129,28 +129,28 @@ export const methods = {
   },
   mutants: {
     what: 'takes one rule out of the code at a time; a simulator or a test must notice',
-    program: 'dist/test/mutants/main.js',
+    program: 'dist/test/verification/mutants/main.js',
     steps: () => [alone()],
   },
   chaos: {
     what: 'breaks real processes, links and hosts',
-    program: 'dist/test/chaos/main.js',
+    program: 'dist/test/system/chaos/main.js',
     steps: () => [alone('--short')],
   },
   trials: {
     what: 'measures recovery, state transfer, idle traffic and floods against their limits',
-    program: 'dist/test/trials/main.js',
+    program: 'dist/test/system/trials/main.js',
     steps: ({ share }) => [alone(share < 1 ? '--short' : '--long')],
   },
   releases: {
     what: "tests each adapter with its package's last two releases",
-    program: 'dist/test/adapters/releases/main.js',
+    program: 'dist/test/actors/adapters/releases/main.js',
     needsRegistry: true,
     steps: () => [alone()],
   },
   nest: {
     what: 'tries the package in new NestJS projects, on Node.js 20 and 22',
-    program: 'dist/test/jest/nest/main.js',
+    program: 'dist/test/system/jest/nest/main.js',
     needsRegistry: true,
     steps: () => [alone()],
   },

@@ -10,7 +10,7 @@ import { noRefs } from '../../actors/codec/wire-format.js';
 import { groupRef, GroupRefused, leave, multicast, read, spawnMember, spawnReplicated } from '../../actors/index.js';
 import { registerMetrics } from '../../actors/telemetry/prometheus.js';
 import { jobs, sharedMap } from '../../actors/toolkit/index.js';
-import { times, trio } from '../toolkit/trio.js';
+import { times, trio } from './toolkit/trio.js';
 
 const count = (sum: number) => sum + 1;
 

@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { fullNames, hostsIn } from '../../transport/discovery/names.js';
-import { whyNoHosts } from '../chaos/hosts.js';
+import { whyNoHosts } from '../system/chaos/hosts.js';
 import type { Findings } from './names-machine.js';
 
 test('a node reads aliases, comments and both address families from a file of hosts', (t) => {

@@ -1,0 +1,85 @@
+/** The store for express-session behind real servers, also beside the store of the previous release. */
+import path from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
+import test from 'ava';
+import type { SessionData } from 'express-session';
+import { start } from 'nact';
+import { SessionStore } from '../../../actors/adapters/express-session.js';
+import * as present from '../../../actors/index.js';
+import { sharedMap } from '../../../actors/toolkit/index.js';
+import { patient, rememberingLogger, system } from '../../harness/systems.js';
+import { compile, previousRelease, secondRelease } from '../../system/processes/release.js';
+import { expressSite, logIn, nobody, seenBy, testSessions, usersOf } from './sites.js';
+
+testSessions(test, (t, node, options) => expressSite(t, new SessionStore(node, options)));
+
+test.serial('a program may write an id anew, but not with the copy that it has read', async (t) => {
+  const node = system(t, present.memoryHub(), 'a');
+  const store = new SessionStore(node);
+  const get = promisify(store.get.bind(store));
+  const set = promisify(store.set.bind(store));
+  const pattern: SessionData = { cookie: { originalMaxAge: null } };
+  await set('ann', pattern);
+  const copy = (await get('ann')) as SessionData;
+  await promisify(store.destroy.bind(store))('ann');
+  await Promise.all([set('ann', copy), set('bob', copy)]);
+  t.deepEqual([await get('ann'), await get('bob')], [null, pattern]);
+  await set('ann', pattern);
+  t.deepEqual(await get('ann'), pattern);
+
+  const map = sharedMap(node, 'sessions');
+  const { version } = map.entry('ann') ?? {};
+  const touch = promisify(store.touch.bind(store));
+  const endingIn = (millis: number) => ({ cookie: { originalMaxAge: millis, expires: new Date(millis) } });
+  const end = map.entry('ann')?.expiresAt ?? 0;
+  await touch('ann', endingIn(end + 100));
+  t.is(map.entry('ann')?.version, version, 'a touch that changes next to nothing is no write');
+  await touch('ann', endingIn(end + 5000));
+  t.not(map.entry('ann')?.version, version);
+  await set('ann', Object.assign(copy, endingIn(1)));
+  t.false(map.has('ann'), 'a copy whose cookie is over ends the session');
+});
+
+test.serial('a touch moves the end of the stored cookie, and of nothing that has ended', async (t) => {
+  const store = new SessionStore(system(t, present.memoryHub(), 'a'));
+  const get = promisify(store.get.bind(store));
+  const touch = promisify(store.touch.bind(store));
+  const cookieFor = (millis: number) => ({ originalMaxAge: 60_000, expires: new Date(Date.now() + millis) });
+  await promisify(store.set.bind(store))('ann', { visits: 1, cookie: cookieFor(60_000) });
+  const cookie = cookieFor(120_000);
+  await Promise.all([touch('ann', { visits: 2, cookie }), touch('gone', { cookie })]);
+  t.is(JSON.stringify([await get('ann'), await get('gone')]), JSON.stringify([{ visits: 1, cookie }, null]));
+  await t.notThrowsAsync(touch('ann', { cookie: cookieFor(NaN) }), 'express-session reports an invalid date itself');
+});
+
+test.serial('a store of the previous release shares the sessions', async (t) => {
+  const release = previousRelease();
+  if ('why' in release) {
+    t.log(`not tried with a previous release: ${release.why}`);
+    return void t.pass();
+  }
+  const folder = compile(t, secondRelease);
+  const load = (file: string) => import(pathToFileURL(path.join(folder, 'actors', file)).href);
+  const older = (await load('index.js')) as typeof present;
+  const adapter = (await load('adapters/express-session.js')) as { SessionStore: typeof SessionStore };
+  const hub = present.memoryHub();
+  const { logger } = rememberingLogger();
+  const node = start(older.groups({ domain: 'd', name: 'old', logger, transport: older.memory(hub), ...patient }));
+  t.teardown(() => older.leaveDomain(node));
+  const old = await expressSite(t, new adapter.SessionStore(node));
+  const [ann, bob] = [await logIn(old), await logIn(old, 'bob')];
+  const current = await expressSite(t, new SessionStore(system(t, hub, 'new', patient)));
+
+  await current.request(bob, ({ data }) => (data.page = 'new'));
+  await current.request(ann, async ({ data }) => {
+    await old.request(ann, (visit) => visit.call('destroy'));
+    data.page = 'slow';
+  });
+  for (const site of [old, current]) {
+    t.deepEqual([await seenBy(site, ann), await seenBy(site, bob)], [nobody, ['bob', 'new']]);
+    t.deepEqual(await usersOf(t, site), ['bob']);
+  }
+  await current.request(bob, (visit) => visit.call('destroy'));
+  t.deepEqual([await seenBy(old, bob), await usersOf(t, old)], [nobody, []]);
+});

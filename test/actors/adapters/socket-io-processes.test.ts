@@ -1,0 +1,106 @@
+/** Socket.IO servers in real processes: a rolling upgrade from release 0.2.0, a deploy, and a kill. */
+import path from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import { type Remote, startRemote } from '../../harness/remote.js';
+import { stageOf } from '../../harness/stage.js';
+import { eventually, freshDomain } from '../../harness/waiting.js';
+import { compile, previousRelease, secondRelease } from '../../system/processes/release.js';
+import type { App, Assignment } from './socket-io-app.js';
+import { msgpack, Roamer } from './socket-io-stage.js';
+
+interface Process extends Remote<App> {
+  readonly url: string;
+  readonly roamer: Roamer;
+}
+
+const today = 'nact-groups/socket.io';
+
+/** Starts a server, and connects a client as soon as it listens. */
+async function start(t: ExecutionContext, assignment: Assignment): Promise<Process> {
+  const remote = startRemote<App>(
+    stageOf(t),
+    assignment.name,
+    new URL('socket-io-app.js', import.meta.url),
+    assignment,
+  );
+  const url = await remote.call('url', null);
+  const roamer = new Roamer(t, assignment.isMsgpack ? { parser: msgpack } : {});
+  await roamer.visit(url);
+  return { ...remote, url, roamer };
+}
+
+/** Has each server use everything, and checks that all servers and clients take part. */
+async function actAsOne(t: ExecutionContext, servers: readonly Process[]): Promise<void> {
+  const names = servers.map(({ name }) => name);
+  for (const server of servers) {
+    await server.call('join', null);
+    await server.call('emit', server.name);
+    t.deepEqual(await server.call('echo', null), Array.from(names).fill(server.name));
+    t.deepEqual(await server.call('sockets', null), names);
+    t.deepEqual(await server.call('who', null), names.toSpliced(names.indexOf(server.name), 1));
+  }
+  for (const { roamer } of servers) t.deepEqual(roamer.news.splice(0), names);
+}
+
+const release = previousRelease();
+const upgrade = 'why' in release ? test.serial.skip : test.serial;
+const reason = 'why' in release ? ` (${release.why})` : '';
+
+const entry = 'actors/adapters/socket-io/index.js';
+const clears: (() => void)[] = [];
+let old: string | undefined;
+test.after.always(() => clears.forEach((clear) => clear()));
+
+for (const isMsgpack of [false, true]) {
+  upgrade(`servers act as one during an upgrade${isMsgpack ? ', with msgpack' : ''}${reason}`, async (t) => {
+    old ??= path.join(compile({ teardown: (clear) => clears.push(clear) }, secondRelease), entry);
+    const module = old;
+    const domain = freshDomain();
+    const startOf = (name: string, module: string) => start(t, { domain, name, module, isMsgpack });
+    const a = await startOf('a', module);
+    await a.call('sockets', null);
+    const [b, c] = await Promise.all([startOf('b', today), startOf('c', today)]);
+    await actAsOne(t, [a, b, c]);
+
+    b.roamer.deafen();
+    await a.call('emit', 1);
+    await b.call('close', null);
+    await a.call('emit', 2);
+    t.true(await b.roamer.visit(c.url), 'an old server is no heir, and does not hold up a claim');
+    t.deepEqual(b.roamer.news, [1, 2]);
+    await a.call('close', null);
+    t.false(await a.roamer.visit(c.url), 'an old server keeps no sessions');
+    await c.call('close', null);
+    await eventually(() => [a, b, c].every(({ child }) => child.exitCode === 0), 'the processes end by themselves');
+  });
+}
+
+test.serial('after a kill, a client that was away is recovered, and one that was connected is told', async (t) => {
+  const domain = freshDomain();
+  const startOf = (name: string) => start(t, { domain, name, module: today, isMsgpack: false });
+  const a = await startOf('a');
+  const b = await startOf('b');
+  const away = new Roamer(t);
+  await away.visit(b.url);
+  await a.call('join', null);
+  await a.call('emit', 0);
+  await a.call('echo', null);
+  away.deafen();
+  await b.call('emit', 1);
+  away.drop();
+  await eventually(async () => (await a.call('sockets', null)).length === 2, 'the loss is noticed');
+  // a backup takes three questions, one after the other; these take longer
+  for (let i = 0; i < 10; i++) await Promise.all([a.call('who', null), b.call('who', null)]);
+  await a.call('emit', 2);
+  b.child.kill('SIGKILL');
+  await b.exited;
+  const c = await startOf('c');
+  await c.call('emit', 3);
+  const { id, memory } = away;
+  t.deepEqual([await away.visit(c.url), away.id, away.news], [true, id, [0, 1, 2, 3]]);
+  t.false(await b.roamer.visit(c.url));
+  t.deepEqual(await a.call('sockets', null), ['a', 'b', 'c', 'c']);
+  c.child.kill('SIGKILL');
+  await c.exited;
+  t.false(await new Roamer(t).visit(a.url, memory), 'the copy has ended with its session');
+});

@@ -1,0 +1,25 @@
+/**
+ * Writes a directory that all later releases must open: `node dist/test/actors/disk/kept/main.js format-3`. The archive holds
+ * the files of three killed nodes, and their state. Add an archive for each new format, and never replace one.
+ */
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { openStage, root } from '../../../harness/stage.js';
+import { salesOf, writeShops } from '../shops.js';
+import { useTools } from './tools.js';
+import { writeVoters } from './voters.js';
+
+const [name] = process.argv.slice(2);
+if (name === undefined) throw new Error('give the name of the archive, such as format-2');
+const stage = openStage('kept');
+const state = await writeShops(join(stage.folder, 'data'), ['a', 'b', 'c']);
+writeFileSync(join(stage.folder, 'state.json'), JSON.stringify(salesOf(state)));
+// the first use ends up in the snapshots, the second in the messages
+await useTools(join(stage.folder, 'running'), 'a');
+await useTools(join(stage.folder, 'running'), 'b', join(stage.folder, 'tools'));
+await writeVoters(stage.folder);
+const parts = ['data', 'state.json', 'tools', 'voters', 'voters.json', 'unwritten'];
+const archive = execFileSync('tar', ['-czf', '-', '--owner=0', '--group=0', ...parts], { cwd: stage.folder });
+stage.clear(false);
+writeFileSync(join(root, 'test/actors/disk/kept', `${name}.tar.gz`), archive, { flag: 'wx' });

@@ -1,0 +1,144 @@
+/** What a node hears of its groups, and which multicasts are shown. */
+import test from 'ava';
+import { createPacketTap, followDomain, hear, heardView } from '../../../actors/inspector/packet-tap.js';
+import type { Seen } from '../../../actors/inspector/format.js';
+import { observe } from '../../../actors/inspector/monitor.js';
+import { activityOf } from '../../../actors/inspector/rates.js';
+import type { Vantage } from '../../../actors/inspector/vantage.js';
+import { createSampling, isSampled, maybeShow, reviewSampling } from '../../../actors/inspector/sampling.js';
+import { matrixOf } from '../../../lib/inspection/inspect.js';
+import { laterMark } from '../../../lib/wire/capabilities.js';
+import type { Config } from '../../../lib/membership/configuration.js';
+import { actorOf, at, grouped, isQuiet, join, multicast, run, runUntil } from '../../lib/network.js';
+
+test('a listening node finally knows what a member knows, and what happened to each multicast', (t) => {
+  const names = ['a', 'b', 'c'];
+  const net = grouped(names);
+  run(net, 1000);
+  const packetTap = createPacketTap(at(net, 'c').node.self, createSampling(0));
+  followDomain(packetTap, at(net, 'c').node.domain as Config);
+  const records: Seen[] = [];
+  net.rule = ({ bytes, by, to, from }) => {
+    // c hears what comes to it and what it sends, once
+    const isHeard = by === 'multicast' && (to === 'at-c' || to === 'c' || (from.endsWith('c') && to.endsWith('a')));
+    if (isHeard) hear(packetTap, bytes, net.now, net.now * 1e6, (record) => records.push(record));
+    return 'pass';
+  };
+  for (let i = 0; i < 4; i++) multicast(net, 'b', new Uint8Array(10), { order: 'total' });
+  runUntil(net, () => names.every((name) => actorOf(at(net, name)).deliveries.length === 4), 'all have delivered');
+  runUntil(net, () => isQuiet(net), 'all is quiet');
+
+  const b = at(net, 'b').node.self;
+  const kinds = (id: string) => records.filter((record) => 'id' in record && record.id === id).map(({ e }) => e);
+  for (const id of [1, 2, 3, 4].map((number) => `${b}:${number}`)) {
+    const told = kinds(id);
+    t.is(told[0], 'send');
+    // by a and by c itself, each once, and before it is said that all have it
+    t.deepEqual(told.slice(1), ['received', 'received', 'stable']);
+  }
+  t.is(packetTap.followed.size, 0);
+  t.is(packetTap.stabilities.length, 4);
+  const heard = heardView(packetTap, 'g');
+  const own = matrixOf(at(net, 'c').node, 'g');
+  t.deepEqual([...(heard?.received ?? [])], own?.received.flat());
+});
+
+test('a listening node learns from the floors of a large view that all have a multicast', (t) => {
+  const net = grouped(['a', 'b', 'c', 'd'], { relayAbove: 2, metadata: laterMark });
+  const packetTap = createPacketTap(at(net, 'c').node.self, createSampling(0));
+  followDomain(packetTap, at(net, 'c').node.domain as Config);
+  net.rule = ({ bytes, by, to }) => {
+    if (by === 'multicast' && to === at(net, 'c').address)
+      hear(packetTap, bytes, net.now, net.now * 1e6, () => undefined);
+    return 'pass';
+  };
+  multicast(net, 'b', 'x');
+  runUntil(net, () => isQuiet(net), 'all is quiet');
+  t.is(packetTap.stabilities.length, 1);
+  t.deepEqual([...(heardView(packetTap, 'g')?.received ?? [])], matrixOf(at(net, 'a').node, 'g')?.received.flat());
+});
+
+test('a node that hears only some frames counts the multicasts between them', (t) => {
+  const net = grouped(['a', 'b']);
+  const packetTap = createPacketTap(at(net, 'a').node.self, createSampling(0));
+  followDomain(packetTap, at(net, 'a').node.domain as Config);
+  for (let i = 0; i <= 10; i++) {
+    net.rule = ({ bytes }) => {
+      if (i % 5 === 0) hear(packetTap, bytes, net.now, net.now * 1e6, () => undefined);
+      return 'pass';
+    };
+    multicast(net, 'b', new Uint8Array(10));
+    runUntil(net, () => actorOf(at(net, 'a')).deliveries.length > i, 'a has delivered');
+  }
+  t.like([...packetTap.groups.values()], [{ multicasts: 11 }]);
+});
+
+test("a node's rate counts all its groups, also between samples, and ends when the node stops sending", (t) => {
+  const names = ['a', 'b', 'c'];
+  const net = grouped(names);
+  for (const name of names) join(net, name, 'h');
+  run(net, 1000);
+  const nothing = (): void => undefined;
+  const observer = observe({ look: () => nothing } as unknown as Vantage, nothing, nothing);
+  const packetTap = (observer.packetTap = createPacketTap(at(net, 'c').node.self, {
+    ...createSampling(0),
+    every: 1024,
+  }));
+  followDomain(packetTap, at(net, 'c').node.domain as Config);
+  net.rule = ({ bytes }) => {
+    hear(packetTap, bytes, net.now, net.now * 1e6, nothing);
+    return 'pass';
+  };
+  t.is(activityOf(observer, 0), null);
+
+  for (let i = 0; i < 6; i++) multicast(net, 'a', 'x');
+  for (let i = 0; i < 4; i++) multicast(net, 'a', 'x', { group: 'h' });
+  multicast(net, 'b', 'x');
+  runUntil(net, () => isQuiet(net), 'all is quiet');
+  const busy = activityOf(observer, 2000);
+  t.like(busy?.rates, { multicasts: 5.5, byGroup: { g: 3.5, h: 2 } });
+  t.deepEqual(Object.fromEntries(busy?.bySender ?? []), { [at(net, 'a').node.self]: 5, [at(net, 'b').node.self]: 0.5 });
+  const idle = activityOf(observer, 3000);
+  t.deepEqual([idle?.rates.multicasts, idle?.bySender.size], [0, 0]);
+});
+
+test('multicasts with the same number in different groups are told apart', (t) => {
+  const names = ['a', 'b'];
+  const net = grouped(names);
+  for (const name of names) join(net, name, 'h');
+  run(net, 1000);
+  const packetTap = createPacketTap(at(net, 'a').node.self, createSampling(0));
+  followDomain(packetTap, at(net, 'a').node.domain as Config);
+  const told: string[] = [];
+  net.rule = ({ bytes, to }) => {
+    if (to.endsWith('a'))
+      hear(packetTap, bytes, net.now, net.now * 1e6, (record) =>
+        told.push(`${record.e} ${'g' in record ? record.g : ''}`),
+      );
+    return 'pass';
+  };
+  for (const group of ['g', 'h']) multicast(net, 'b', 'both are the first of b', { group });
+  runUntil(net, () => isQuiet(net), 'all is quiet');
+  for (const group of ['g', 'h']) t.is(told.filter((each) => each === `send ${group}`).length, 1, told.join());
+  t.is(packetTap.stabilities.length, 2);
+});
+
+test('all multicasts are shown while they are few; otherwise a sample, which is the same everywhere', (t) => {
+  const sampling = createSampling(0);
+  for (let message = 1; message <= 10; message++) t.true(isSampled(sampling, message) && maybeShow(sampling));
+  reviewSampling(sampling, 1000);
+  t.is(sampling.every, 1);
+  let shown = 0;
+  for (let second = 1; second <= 12; second++) {
+    shown = 0;
+    for (let message = 0; message < 5000; message++) {
+      if (isSampled(sampling, message) && maybeShow(sampling)) shown += 1;
+    }
+    reviewSampling(sampling, 1000 * (second + 1));
+  }
+  t.true(shown > 50 && shown <= 150, `${shown}`);
+  t.true(sampling.every >= 32);
+  t.is(Math.log2(sampling.every) % 1, 0);
+  for (let second = 0; second < 20; second++) reviewSampling(sampling, 20_000 + 1000 * second);
+  t.is(sampling.every, 1);
+});

@@ -1,0 +1,117 @@
+/** Plays a course with one seed on real processes, and judges it by what their callers were told. No trace is written. */
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { chance, createRandom } from '../../../../transport/simulation/random.js';
+import type { Stage } from '../../../harness/stage.js';
+import { patience } from '../../../harness/waiting.js';
+import { violationsIn } from '../../../verification/history/checker.js';
+import { Conditions } from '../../../verification/history/conditions.js';
+import { type Fact, only } from '../../../verification/history/facts.js';
+import { miscountIn } from './counts.js';
+import type { Course } from './courses.js';
+import { Deployment, type Layout } from './deployment.js';
+import { group } from './told.js';
+
+/** The detector's longest timeout by default, and a little more. */
+const notice = 3500;
+/** Covers a call that times out, a search for the domain and several timeouts of the detector. */
+const bound = 15_000;
+
+/** So many seeds in a row play three and five machines, each with and without disks. */
+export const layouts = 4;
+
+/** What came of a run. */
+export interface Verdict {
+  /** The deployment in words. */
+  readonly layout: string;
+  /** The first violation of each property, with the number of further ones. */
+  readonly violations: readonly string[];
+  /** What a deployment without disks cannot avoid, once a majority has lost its memory. */
+  readonly excused: readonly string[];
+  readonly writes: number;
+  readonly grants: number;
+}
+
+interface Problem {
+  readonly property: string;
+  readonly at: number;
+  readonly detail: string;
+  readonly isAfterAmnesia?: boolean;
+}
+
+/**
+ * Plays a course, and puts its facts into the stage's folder. Without `hasVoters` the nodes get only `minimumNodes`, and
+ * are held to the same promise.
+ */
+export async function playCourse(stage: Stage, course: Course, seed: number, hasVoters = true): Promise<Verdict> {
+  const random = createRandom(seed);
+  const hasDisks = seed % 2 === 1;
+  const layout: Layout = {
+    machines: [...(seed % layouts < 2 ? 'abc' : 'abcde')],
+    groups: [{ name: group, isDurable: hasDisks }],
+    hasFixedNames: chance(random, 0.5),
+    ...{ hasVoters, hasDisks, notice, bound },
+  };
+  const d = new Deployment(stage, layout, random);
+  const problems: Problem[] = [];
+  if (!course.isCold) problems.push(...(await repair(d)));
+  if (problems.length === 0) {
+    await course.play(d);
+    problems.push(...(await repair(d)));
+  }
+  const { facts, counts } = await d.finish();
+  const conditions = new Conditions(facts, layout);
+  const miscount = miscountIn(counts, conditions);
+  if (miscount)
+    problems.push({ property: 'ONE-COUNT', ...miscount, isAfterAmnesia: miscount.at >= conditions.firstAmnesia() });
+  problems.push(...violationsIn(facts, { ...layout, hasVoters: true }), ...failuresIn(facts));
+  const lines = [{ kind: 'began', date: new Date(Date.now() - d.now), seed, layout }, ...facts];
+  writeFileSync(path.join(stage.folder, 'facts.txt'), lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+  return {
+    layout: inWords(layout),
+    violations: firstOfEach(problems.filter(({ isAfterAmnesia }) => !isAfterAmnesia)),
+    excused: firstOfEach(problems.filter(({ isAfterAmnesia }) => isAfterAmnesia)),
+    writes: only(facts, 'wrote').length + counts.length,
+    grants: only(facts, 'granted').length,
+  };
+}
+
+/**
+ * Mends all links and starts all machines. Each must then write, and one must get the lock. The checker's own bound
+ * does not count while a busy machine stalls a process, so this wait has a limit too.
+ */
+async function repair(d: Deployment): Promise<Problem[]> {
+  const { machines } = d.layout;
+  d.setCuts([]);
+  await d.start(...machines);
+  const since = d.now;
+  const silent = (): string[] => machines.filter((machine) => !d.has(machine, 'wrote', since));
+  const isGranted = (): boolean => machines.some((machine) => d.has(machine, 'granted', since - notice));
+  const hasFailed = (): boolean => d.running.length < machines.length;
+  await d.wait(patience, () => hasFailed() || (silent().length === 0 && isGranted()));
+  if (hasFailed() || (silent().length === 0 && isGranted())) return [];
+  const what = silent().length > 0 ? `${silent().join(' ')} cannot write` : 'nobody gets the lock';
+  return [
+    { property: 'RESUMES', at: d.now, detail: `${what} for ${patience / 1000} s, with all machines up and no cut` },
+  ];
+}
+
+function failuresIn(facts: readonly Fact[]): Problem[] {
+  return only(facts, 'ended')
+    .filter(({ how }) => how === 'failed')
+    .map(({ process, at }) => ({ property: 'RUNS', at, detail: `${process} ends by itself` }));
+}
+
+function firstOfEach(problems: readonly Problem[]): string[] {
+  const sorted = problems.toSorted((one, other) => one.at - other.at);
+  return sorted.flatMap((problem) => {
+    const [first, ...rest] = sorted.filter(({ property }) => property === problem.property);
+    const more = rest.length > 0 ? ` (and ${rest.length} more)` : '';
+    return first === problem ? `${first.property} at ${(first.at / 1000).toFixed(3)} s: ${first.detail}${more}` : [];
+  });
+}
+
+function inWords({ machines, hasVoters, hasDisks, hasFixedNames }: Layout): string {
+  const size = `${machines.length} machines with ${hasVoters ? 'voters' : 'minimumNodes'}`;
+  return [size, hasDisks ? 'disks' : 'no disks', hasFixedNames ? 'fixed names' : 'default names'].join(', ');
+}

@@ -1,0 +1,94 @@
+/**
+ * The acceptance trials' entry: `npm run verify -- trials [--only NAME]... [--long|--short] [--json]`.
+ *
+ * Exit status: 0 if every bar is met, 1 if one is missed or a trial did not come to its end, 2 for a command line that
+ * makes no sense. Traces and logs are kept, and their folder named, only if something went wrong.
+ */
+import { cpus, loadavg, totalmem } from 'node:os';
+import { named, readCommandLine, understood } from '../../harness/command-line.js';
+import { ask } from './ask.js';
+import { badInput } from './bad-input.js';
+import { crashDetection } from './crash-detection.js';
+import { flood } from './flood.js';
+import { idle } from './idle.js';
+import { kills } from './kills.js';
+import { manyViews } from './many-views.js';
+import { readme } from './readme.js';
+import { restarts } from './restarts.js';
+import { soak } from './soak.js';
+import { speed } from './speed.js';
+import { openStage } from '../../harness/stage.js';
+import { transfer } from './transfer.js';
+import { lineOf, reportTo, tableOf, type Figure, type Length, type Trial } from './trial.js';
+import { within } from '../../harness/waiting.js';
+
+const trials: readonly Trial[] = [
+  kills,
+  restarts,
+  crashDetection,
+  idle,
+  manyViews,
+  transfer,
+  speed,
+  ask,
+  badInput,
+  flood,
+  readme,
+  soak,
+];
+/** No trial takes longer. */
+const trialMillisMax = 20 * 60 * 1000;
+
+const usage = `npm run verify -- trials [--only NAME]... [--long|--short] [--json]
+${trials.map(({ name, shows }) => `  ${name.padEnd(12)}${shows}`).join('\n')}`;
+
+async function runTrial(trial: Trial, length: Length, say: (line: string) => void): Promise<Figure[]> {
+  say(`\n${trial.name}: ${trial.shows}`);
+  const figures: Figure[] = [];
+  const report = reportTo(trial.name, (figure) => {
+    figures.push(figure);
+    say(lineOf(figure));
+  });
+  const stage = openStage(trial.name);
+  const from = performance.now();
+  try {
+    await within(trialMillisMax, trial.name, trial.run(stage, report, length));
+  } catch (error) {
+    report.must('comes to its end', false, error instanceof Error ? error.message : String(error));
+  }
+  report.measure('time', `${((performance.now() - from) / 1000).toFixed(1)} s`);
+  const failed = figures.some(({ ok }) => !ok);
+  stage.clear(failed);
+  if (failed) say(`traces and logs: ${stage.folder}`);
+  return figures;
+}
+
+async function main(): Promise<number> {
+  const { values } = readCommandLine(usage, {
+    only: { type: 'string', multiple: true },
+    long: { type: 'boolean' },
+    short: { type: 'boolean' },
+    json: { type: 'boolean' },
+    help: { type: 'boolean' },
+  });
+  const { short, json } = values;
+  const chosen = understood(usage, () => {
+    if (values.long && short) throw new Error('either --long or --short');
+    return named(trials, values.only);
+  });
+  const say = (line: string) => (json ? console.error : console.log)(line);
+  const { model = 'unknown' } = cpus()[0] ?? {};
+  const memory = (totalmem() / 2 ** 30).toFixed(0);
+  const machine = `${cpus().length} x ${model.trim()}, ${memory} GB, Node ${process.version}`;
+  say(`${machine}, load ${(loadavg()[0] ?? NaN).toFixed(1)}`);
+  const figures: Figure[] = [];
+  for (const trial of chosen) figures.push(...(await runTrial(trial, short ? 'short' : 'long', say)));
+  say(`\n${tableOf(figures)}`);
+  const missed = figures.filter(({ ok }) => !ok).length;
+  say(`\n${missed === 0 ? 'every bar is met' : `${missed} missed`}`);
+  if (json) console.log(JSON.stringify({ machine, missed, figures }));
+  return missed === 0 ? 0 : 1;
+}
+
+for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
+process.exit(await main());

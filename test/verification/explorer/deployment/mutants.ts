@@ -1,0 +1,57 @@
+/** The search is tried on cores that lack one rule each, in a deployment that is just large enough to miss it. */
+import { spawnSync } from 'node:child_process';
+import { rmSync } from 'node:fs';
+import path from 'node:path';
+import { prepare } from '../../mutants/build.js';
+import { historyMutants } from '../../mutants/history.js';
+import { playCourse, readCourse } from './course.js';
+import { readWords } from './plan.js';
+
+/** Mutants of `test/verification/mutants/history.ts` by name, each with the options of the search that finds it. */
+export const sought: Readonly<Record<string, string>> = {
+  'groups form before a majority of the voters is there': '--faults 0',
+  'a quorum need not be a majority of the stated number': '--faults 1',
+  'restarted voters never found anew': '--whole-boot --faults 2',
+  'any majority that is here bootstraps anew': '--whole-boot --faults 4 --crashes 1',
+  'a new incarnation forgets the votes of the last': '--whole-boot --faults 2 --crashes 0',
+  'a group does not wait for its holders': '--whole-boot --faults 1 --hasty 1',
+  'a group resumes from the earliest copy': '--whole-boot --faults 3',
+  'a lone voter that hears nobody keeps the others from bootstrapping': '--faults 0',
+};
+
+interface Summary {
+  readonly states: number;
+  readonly counterexamples: readonly { readonly property: string; readonly course: string }[];
+}
+
+/** A mutant that takes so many seconds is not found. */
+const patience = 20 * 60;
+
+/** Looks for the mutants whose names contain one of the words. True if all are found. */
+export function tryMutants(words: readonly string[]): boolean {
+  const chosen = Object.entries(sought).filter(
+    ([name]) => words.length === 0 || words.some((word) => name.includes(word)),
+  );
+  return chosen.map(tryOne).every(Boolean);
+}
+
+function tryOne([name, options]: readonly [string, string]): boolean {
+  const mutant = historyMutants.find((each) => each.name === name);
+  if (mutant === undefined) throw new Error(`no mutant is called: ${name}`);
+  const folder = prepare(mutant);
+  try {
+    const main = path.join(folder, 'test/verification/explorer/deployment/main.js');
+    const args = [main, '--json', '--seconds', String(patience), ...options.split(' ')];
+    const { stdout } = spawnSync(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'], encoding: 'utf8' });
+    const { states, counterexamples } = JSON.parse(stdout) as Summary;
+    const [first] = counterexamples;
+    const { setup } = readWords(options);
+    // the course counts only if the real core gets through it
+    const isFound = first !== undefined && playCourse(setup, readCourse(first.course, setup)).violation === null;
+    const what = first ? `${first.property} by '${first.course}'` : 'nothing';
+    console.log(`${isFound ? '✔' : '✘'} ${mutant.rule.padEnd(4)} ${name}: ${what}, ${states} states, ${options}`);
+    return isFound;
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}

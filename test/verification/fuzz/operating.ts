@@ -1,0 +1,91 @@
+/** What an operator sends to a node and gets back, and the files that it imports. */
+import { deepStrictEqual, ok } from 'node:assert/strict';
+import { AdminServer } from '../../../actors/operating/admin-server.js';
+import { NoValue } from '../../../actors/operating/json-reading.js';
+import { PartialMessage } from '../../../actors/operating/encryption.js';
+import { entryIn, lineOf } from '../../../actors/cli/entry-lines.js';
+import { LineFault, LineReader } from '../../../actors/cli/text-lines.js';
+import { adminRpc, isOfOperator, type Said } from '../../../lib/inspection/admin-rpc.js';
+import { drawShare } from '../../../transport/encryption/key-agreement.js';
+import { Malformed, Reader, Writer } from '../../../lib/wire/bytes.js';
+import type { Target } from './fuzz.js';
+
+function bytesOf(...all: readonly Said[]): Uint8Array {
+  const w = new Writer();
+  for (const said of all) adminRpc.write(w, { proof: 0, session: 0, said });
+  return w.take();
+}
+
+const adminRpcs: Target = {
+  name: 'errands',
+  shows: "an operator's messages without the key of their session, of which a node carries out none",
+  bytesMax: 512,
+  words: [],
+  seeds() {
+    const [share, bytes] = [drawShare().bytes, new Uint8Array(20)];
+    const part = (at: number) => ({ number: 0, has: 0, length: 40, at, bytes });
+    return [
+      bytesOf(
+        { kind: 'hello', name: 'op', metadata: '{}', share },
+        { kind: 'call', ...part(0) },
+        { kind: 'call', ...part(20) },
+      ),
+      bytesOf(
+        { kind: 'welcome', share },
+        { kind: 'reply', ...part(0) },
+        { kind: 'refused', why: 'no' },
+        { kind: 'bye' },
+      ),
+    ];
+  },
+  run(input) {
+    const serve = (): never => {
+      throw new Error('a request was served');
+    };
+    const adminServer = new AdminServer({
+      runtime: { after: () => ({}) },
+      requestBytesMax: 256,
+      objection: () => null,
+      serve,
+    });
+    const answer = new PartialMessage();
+    try {
+      for (const r = new Reader(input); r.left > 0;) {
+        const { session, said } = adminRpc.read(r);
+        if (isOfOperator(said)) adminServer.take({ source: 9, address: 'there', session, send: bytesOf }, said);
+        else if (said.kind === 'reply') ok((answer.take(said)?.length ?? 0) <= input.length);
+      }
+    } catch (error) {
+      if (!(error instanceof Malformed)) throw error;
+    }
+  },
+};
+
+const lines = [
+  '{"key":"a","value":{"$Map":[[{"$bigint":"1"},{"$Date":"2030-01-31T12:00:00.000Z"}]]},"expiresAt":1900000000000}',
+  '{"key":"é\\n","value":[-0,1e21,{"$$a":{"$Buffer":"aGk="}},{"$Set":[{"$undefined":true}]},{"$ref":["nobody"]}]}',
+].join('\r\n');
+
+const imports: Target = {
+  name: 'imports',
+  shows: 'files for map import: a line is refused with a cause, or its export reads as the same',
+  bytesMax: 1024,
+  words: ['"$number":', '"NaN"', '9007199254740993', '"__proto__":', '\\ud800', 'null'].map((word) => [
+    ...Buffer.from(word),
+  ]),
+  seeds: () => [Buffer.from(lines), Buffer.from(`\ufeff${lines}`, 'utf16le')],
+  run(input) {
+    const reader = new LineReader('file');
+    try {
+      for (const [, text] of [...reader.take(input), ...reader.end()]) {
+        const line = lineOf(entryIn(text));
+        deepStrictEqual(lineOf(entryIn(line)), line);
+      }
+    } catch (error) {
+      if (!(error instanceof LineFault || error instanceof NoValue)) throw error;
+    }
+  },
+};
+
+/** Both. */
+export const operatingTargets: readonly Target[] = [adminRpcs, imports];

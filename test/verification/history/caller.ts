@@ -1,0 +1,140 @@
+/** The program of each process. It calls a map, a lock and two replicated actors, and writes down what it is told. */
+import type { Ref } from 'nact';
+import {
+  ask,
+  AskTimedOut,
+  type Context,
+  environment,
+  type GroupRef,
+  groupRef,
+  read,
+  spawnReplicated,
+} from '../../../actors/index.js';
+import { lock, sharedMap } from '../../../actors/toolkit/index.js';
+import { between, chance, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
+import { changeOf, type Fields } from './facts.js';
+import type { Plan } from './plan.js';
+
+/** What a process gets from the run. */
+export interface Surroundings {
+  readonly process: string;
+  readonly machine: string;
+  readonly plan: Plan;
+  readonly random: SimulationRandom;
+  readonly now: () => number;
+  readonly tell: <Kind extends keyof Fields>(kind: Kind, fields: Fields[Kind]) => void;
+  /** Takes the error of a call that failed. */
+  readonly fail: (group: string, error: unknown) => void;
+}
+
+type Writes = readonly string[];
+
+const briefly = { timeout: 3000 };
+
+/** One process. */
+export class Caller {
+  readonly #shown = new Map<string, ReadonlySet<string>>();
+  readonly #firstCall: number;
+  #writes = 0;
+
+  constructor(
+    private readonly system: Ref<unknown>,
+    private readonly around: Surroundings,
+  ) {
+    this.#firstCall = between(around.random, 0, around.plan.idleMax);
+    this.#useMap();
+    this.#useActor('all', true);
+    this.#useActor('few', around.plan.few.includes(around.machine));
+    this.#useLock();
+  }
+
+  #sleep(millis: number): Promise<void> {
+    return new Promise((resolve) => environment(this.system).after(millis, resolve));
+  }
+
+  /** Makes one call after the other, until the node stops. */
+  async #repeat(group: string, call: (asked: number) => Promise<void>): Promise<void> {
+    const { random, now, fail } = this.around;
+    await this.#sleep(this.#firstCall);
+    while (!environment(this.system).isStopped()) {
+      await call(now()).catch((error: unknown) => fail(group, error));
+      await this.#sleep(between(random, 100, 900));
+    }
+  }
+
+  #show(group: string, writes: Iterable<string>): void {
+    const now = new Set(writes);
+    const change = changeOf(this.#shown.get(group) ?? new Set(), now);
+    this.#shown.set(group, now);
+    if (change) this.around.tell('shows', { process: this.around.process, group, ...change });
+  }
+
+  #newWrite(): string {
+    return `${this.around.process}.${++this.#writes}`;
+  }
+
+  #useMap(): void {
+    const { process, plan, random, tell } = this.around;
+    const group = 'map';
+    const map = sharedMap<number>(this.system, group, { durable: plan.hasDisks });
+    const show = (): void => this.#show(group, map.keys());
+    map.changes.subscribe({ next: show, error: () => undefined });
+    map.ready().then(show, () => undefined);
+    void this.#repeat(group, async (asked) => {
+      const write = chance(random, 0.8) ? this.#newWrite() : undefined;
+      await (write ? map.set(write, 1, briefly) : map.fetch('none', briefly));
+      show();
+      if (write) tell('wrote', { process, group, write, asked });
+      else tell('read', { process, group, asked });
+    });
+  }
+
+  #spawn(group: string): GroupRef<string, Writes, Writes> {
+    const append = (state: Writes, write: string, ctx: Context<string, Writes>): Writes => {
+      const next = [...state, write];
+      this.#show(group, next);
+      ctx.reply(next);
+      return next;
+    };
+    const props = { initialState: [] as Writes, durable: this.around.plan.hasDisks };
+    return spawnReplicated(this.system, append, group, props);
+  }
+
+  #useActor(group: string, isMember: boolean): void {
+    const { process, random, tell } = this.around;
+    const ref = isMember ? this.#spawn(group) : groupRef<string, Writes, Writes>(this.system, group);
+    // a replica may get writes with a state, which the function does not see
+    const look = (): void => void read(ref, (state) => this.#show(group, state)).catch(() => undefined);
+    if (isMember) look();
+    void this.#repeat(group, async (asked) => {
+      if (isMember) look();
+      const write = this.#newWrite();
+      const options = { replies: pick(random, ['one', 'all'] as const), uniform: true, ...briefly };
+      const replies = await ask(ref, write, options).catch((error: unknown) => {
+        // one reply confirms a uniform message. Another may wait behind a multicast to a group that waits (L1)
+        if (error instanceof AskTimedOut && error.replies.length > 0) return error.replies;
+        throw error;
+      });
+      const saw = replies[0]?.value as Writes | undefined;
+      if (saw) tell('wrote', { process, group, write, asked, saw });
+    });
+  }
+
+  /** Some holds last much longer than it takes to notice a partition. */
+  #useLock(): void {
+    const { process, plan, random, tell } = this.around;
+    const door = lock(this.system, 'door');
+    void this.#repeat('door', async (asked) => {
+      const { fence, lost, release } = await door.acquire(briefly);
+      if (lost.aborted) return;
+      const hold = { process, lock: 'door', fence };
+      tell('granted', { ...hold, asked });
+      await new Promise((resolve) => {
+        lost.addEventListener('abort', resolve);
+        void this.#sleep(pick(random, [10, 500, 3 * plan.notice])).then(resolve);
+      });
+      tell('released', hold);
+      await release();
+    });
+  }
+}

@@ -1,0 +1,96 @@
+/** `npm run verify -- history`: plays deployments on several machines under faults, and checks that each has one history. */
+import { openProgress } from '../../../actors/cli/progress.js';
+import { readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
+import { faults } from './faults.js';
+import { type Choices, describe } from './plan.js';
+import { play } from './run.js';
+import { firstOfEach, timelineOf, titleOf } from './timeline.js';
+
+const usage = `npm run verify -- history [options]
+  --setup voters|minimum  states the number of voters (the default), or only sets minimumNodes
+  --seeds N               how many seeds, default 200 (1 with --seed)
+  --seed S                the first seed, default 1
+  --machines N            from 2 to 9; by default the seed chooses, as for the next three
+  --disks yes|no          a directory and durable groups
+  --names fixed|new       whether a machine's processes all have one name
+  --faults A,B            some of: ${Object.keys(faults).join(', ')}
+  --excuse-amnesia        only counts what follows when machines without any memory cannot reach the others
+  --timelines N           prints the timelines of the first N seeds that fail, default 1
+  --verbose               prints every fact, failed call and line of the logs
+  --stop                  ends at the first violation
+  --help`;
+
+const { values } = readCommandLine(usage, {
+  setup: { type: 'string', default: 'voters' },
+  seeds: { type: 'string' },
+  seed: { type: 'string' },
+  machines: { type: 'string' },
+  disks: { type: 'string' },
+  names: { type: 'string' },
+  faults: { type: 'string' },
+  'excuse-amnesia': { type: 'boolean', default: false },
+  timelines: { type: 'string', default: '1' },
+  verbose: { type: 'boolean', default: false },
+  stop: { type: 'boolean', default: false },
+});
+
+function oneOf<const Word extends string>(name: string, text: string, words: readonly Word[]): Word {
+  const word = words.find((each) => each === text);
+  if (word === undefined) throw new Error(`--${name}: ${text} is none of ${words.join(', ')}`);
+  return word;
+}
+
+function readChoices(): Choices {
+  const { setup, machines, disks, names } = values;
+  return {
+    setup: oneOf('setup', setup, ['voters', 'minimum']),
+    machines: machines === undefined ? undefined : Number(oneOf('machines', machines, [...'23456789'])),
+    disks: disks === undefined ? undefined : oneOf('disks', disks, ['yes', 'no']) === 'yes',
+    fixedNames: names === undefined ? undefined : oneOf('names', names, ['fixed', 'new']) === 'fixed',
+    faults: values.faults?.split(',').map((name) => oneOf('faults', name, Object.keys(faults))),
+  };
+}
+
+function replayOf(seed: number): string {
+  const fixed = (['setup', 'machines', 'disks', 'names', 'faults'] as const).flatMap((name) =>
+    values[name] === undefined ? [] : `--${name} ${values[name]}`,
+  );
+  const excuse = values['excuse-amnesia'] ? ' --excuse-amnesia' : '';
+  return `replay: npm run verify -- history ${fixed.join(' ')}${excuse} --seed ${seed}   (--verbose adds the full logs)`;
+}
+
+const { choices, first, seeds, timelines } = understood(usage, () => ({
+  choices: readChoices(),
+  first: wholeNumber('seed', values.seed ?? '1'),
+  seeds: wholeNumber('seeds', values.seeds ?? (values.seed === undefined ? '200' : '1')),
+  timelines: values.timelines === '0' ? 0 : wholeNumber('timelines', values.timelines),
+}));
+
+const progress = openProgress(seeds);
+const seedsByTitle = new Map<string, number[]>();
+const totals = { seeds: 0, failed: 0, writes: 0, grants: 0 };
+for (let seed = first; seed < first + seeds && !(values.stop && totals.failed > 0); seed++) {
+  const { world, problems: all } = await play(seed, choices);
+  const problems = all.filter(({ isAfterAmnesia }) => !(isAfterAmnesia && values['excuse-amnesia']));
+  for (const title of new Set(all.map(titleOf))) seedsByTitle.set(title, [...(seedsByTitle.get(title) ?? []), seed]);
+  totals.seeds += 1;
+  totals.writes += world.facts.filter(({ kind }) => kind === 'wrote').length;
+  totals.grants += world.facts.filter(({ kind }) => kind === 'granted').length;
+  const hasFailed = problems.length > 0;
+  const isTold = values.verbose || seeds === 1 || (hasFailed && totals.failed < timelines);
+  if (hasFailed) totals.failed += 1;
+  const lines = [
+    `seed ${seed}: ${describe(world.plan)}`,
+    ...(isTold ? timelineOf({ world, problems }, values.verbose) : []),
+    ...firstOfEach(problems).map((each) => `  ${titleOf(each)} at ${(each.at / 1000).toFixed(3)} s: ${each.detail}`),
+    replayOf(seed),
+  ];
+  if (hasFailed || isTold) progress.say(`${lines.join('\n')}\n`, process.stdout);
+  progress.to(totals.seeds, `${totals.failed} with violations`);
+}
+progress.close();
+for (const [title, list] of [...seedsByTitle].sort())
+  console.log(`${String(list.length).padStart(6)}  ${title}: ${list.slice(0, 20).join(' ')}`);
+console.log(`${totals.seeds} seeds, ${totals.writes} confirmed writes, ${totals.grants} grants of the lock`);
+console.log(totals.failed === 0 ? 'no violation' : `${totals.failed} seeds with violations`);
+process.exitCode = totals.failed === 0 ? 0 : 1;

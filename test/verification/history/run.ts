@@ -1,0 +1,40 @@
+/** Plays one seed, and judges it. */
+import { inspect } from 'node:util';
+import { createRandom, fork } from '../../../transport/simulation/random.js';
+import { type Violation, violationsIn } from './checker.js';
+import { only } from './facts.js';
+import { faults, storm } from './faults.js';
+import { type Choices, planOf } from './plan.js';
+import { World } from './world.js';
+
+/** A broken property of the checker, or `RUNS`: no node ends by itself, meets a bug, or throws into the test. */
+export type Problem = Omit<Violation, 'property'> & { readonly property: Violation['property'] | 'RUNS' };
+
+/** A run that is over. */
+export interface Played {
+  readonly world: World;
+  /** In the order of their times. */
+  readonly problems: readonly Problem[];
+}
+
+/** Plays the faults that the seed chooses, or a course of the caller's. */
+export async function play(
+  seed: number,
+  choices: Choices,
+  course = (world: World) => storm(world, choices.faults ?? Object.keys(faults)),
+): Promise<Played> {
+  const random = createRandom(seed);
+  const world = await World.open(seed, planOf(fork(random), choices), random);
+  const { domain, facts, plan } = world;
+  const problems: Problem[] = [];
+  const broke = (at: number, detail: string) => problems.push({ property: 'RUNS', at, detail, isAfterAmnesia: false });
+  await course(world).catch((error: unknown) => broke(domain.now, inspect(error)));
+  world.tell('finished', {});
+  problems.push(...violationsIn(facts, plan));
+  for (const { process, how, at } of only(facts, 'ended')) if (how === 'failed') broke(at, `${process} ends by itself`);
+  for (const line of domain.log) if (line.includes('a bug in the protocol:')) broke(parseFloat(line), line);
+  // frees the memory
+  world.running.clear();
+  for (const node of domain.nodes) domain.crash(node);
+  return { world, problems: problems.sort((one, other) => one.at - other.at) };
+}

@@ -1,0 +1,27 @@
+/** A short form of `npm run verify -- cuts`. */
+import test from 'ava';
+import { check } from '../../../lib/trace/check.js';
+import { play, storyOf } from './run.js';
+
+for (const seed of [14, 6020]) {
+  test.serial(`npm run verify -- cuts --seed ${seed}`, async (t) => {
+    const { world, violation } = await play(seed);
+    t.is(violation, undefined);
+    t.true(world.counts.has("records 'merge'"));
+  });
+}
+
+test.serial('a seed of partitions gives the same run again', async (t) => {
+  t.deepEqual(storyOf((await play(22)).world), storyOf((await play(22)).world));
+});
+
+test.serial('a request that was repeated in one component may be answered at another, but at none twice', async (t) => {
+  const { world, violation } = await play(20161573);
+  t.is(violation, undefined);
+  const { trace } = world.domain;
+  t.true(trace.some((one) => one.e === 'deliver' && one.repeated === true && one.side !== undefined));
+  const answers = trace.filter((one) => one.e === 'answered' && one.p === 'f#6' && one.r === 'e#5:1');
+  t.is(new Set(answers.map(({ side: component }) => component)).size, 2);
+  const { violations } = check(trace.flatMap((one) => (answers.includes(one) ? [one, one] : one)));
+  t.true(violations.some(({ property }) => property === 'RPC'));
+});
