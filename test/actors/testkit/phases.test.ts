@@ -129,7 +129,10 @@ test("idle rounds of the event loop between a test's steps do not change the run
 test('a member that a subscriber spawns while its node is excluded joins with the next incarnation', async (t) => {
   let release = (): void => undefined;
   const blocked = new Promise<void>((resolve) => (release = resolve));
-  const slowAtC = (name: string) => async (sum: number, n: number) => (name === 'c' && (await blocked), sum + n);
+  const slowAtC = (name: string) => async (sum: number, n: number) => {
+    if (name === 'c') await blocked;
+    return sum + n;
+  };
   const domain = await testDomain({
     spawn: (system, name) => spawnReplicated(system, slowAtC(name), 'g', { initialState: 0 }),
   });
