@@ -37,8 +37,8 @@ const socketBytes = 8 * 1024 * 1024;
 const turnsMax = 16;
 /** A turn counts only this much if a member has a backlog, which needs no time but more turns. */
 const backlogWeight = 1 / 256;
-/** How often a reading of the budgets' clock finds a whole budget spent. */
-const preemptionChance = 1 / 16;
+/** The work between two readings of the budgets' clock, in milliseconds: about that of 32 quick messages. */
+const readingMillis = 0.02;
 
 /** What the actors of all nodes are doing. */
 export type ActorActivity = 'none' | 'busy' | 'backlog';
@@ -53,6 +53,8 @@ export class Simulation implements Medium<SimulatedProcess> {
   readonly counters = { packets: 0, datagrams: 0, streams: 0, bytes: 0 };
   readonly onSend: Medium<SimulatedProcess>['onSend'] = new Set();
   now = 0;
+  /** The chance that the system takes the processor away between two readings of a budget, which cuts the turn short. */
+  preemption = 0;
   readonly #preemptions: SimulationRandom;
   #worked = 0;
   #stepping: Promise<boolean> | undefined;
@@ -72,8 +74,9 @@ export class Simulation implements Medium<SimulatedProcess> {
     this.network.rules.add(rule(conditions, fork(this.random), delayMax));
   }
 
-  /** The clock of the nodes' budgets. Work takes no simulated time, so the seed decides where a turn is cut short. */
-  readonly workClock = (): number => (this.#worked += chance(this.#preemptions, preemptionChance) ? budgetMillis : 0);
+  /** The clock of the nodes' budgets. Work takes no simulated time, so this clock counts it. */
+  readonly workClock = (): number =>
+    (this.#worked += chance(this.#preemptions, this.preemption) ? budgetMillis : readingMillis);
 
   post(process: SimulatedProcess, event: Parameters<typeof post>[1]): void {
     post(process, event);

@@ -100,6 +100,7 @@ test('the seed cuts turns short, and no simulated time passes while a member wor
     };
     const spawn: typeof counter = (system) => spawnReplicated(system, noting, 'g', { initialState: 0 });
     const domain = await testDomain({ nodes: 1, seed, spawn });
+    domain.simulation.preemption = 1 / 16;
     for (let n = 0; n < 20_000; n++) dispatch(domain.node('a').actors, n);
     await domain.advance(0);
     t.is(memberOf(domain.node('a').actors).membership.state, 20_000);

@@ -77,6 +77,7 @@ export class Cluster {
       machine: (name) => name.charAt(0),
       spawn: (system, name) => new Map(this.groups.map((group) => [group, this.#spawn(system, name, group)])),
     });
+    this.domain.simulation.preemption = 1 / 16;
   }
 
   #spawn(system: Ref<unknown>, name: string, group: string): GroupRef<Message, State> {

@@ -47,6 +47,7 @@ export class World {
     const size = plan.hasVoters ? { voters: plan.machines.length } : { minimumNodes: world.majority };
     const groups = { ...size, ...(plan.hasDisks && { directory: 'data' }) };
     world.domain = await testDomain<void>({ seed, nodes: [], network: plan.network, groups, spawn: () => undefined });
+    world.domain.simulation.preemption = 1 / 16;
     return world;
   }
 

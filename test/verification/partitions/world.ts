@@ -92,6 +92,7 @@ export class World {
       spawn: (system) =>
         spawnReplicated(system, (sum: number, n: number) => sum + n, 'till', { initialState: 0, durable: isDurable }),
     });
+    this.domain.simulation.preemption = 1 / 16;
     this.note('a run', JSON.stringify(this.setup));
   }
 

@@ -37,6 +37,7 @@ export async function openStage(program: Program): Promise<Stage> {
   const { seed, quorum, minimumNodes, voters } = program;
   const groups = voters === undefined ? { quorum, minimumNodes } : { voters };
   const domain = await testDomain({ seed, nodes: [], groups, spawn: spawnLog });
+  domain.simulation.preemption = 1 / 16;
   const incarnations: Incarnation[] = [];
   return {
     program,

@@ -162,6 +162,7 @@ export async function simulate(seed: number, course = randomCourse(seed)): Promi
     groups: durable ? { directory: 'data' } : {},
     spawn: (system, name) => new Workload(system, { ...shared, ...partOf(name) }),
   });
+  shop.simulation.preemption = 1 / 16;
   const all = (step: 'progress' | 'rest' | 'conclude') =>
     shop.until(Promise.all(shop.nodes.map(({ actors }) => actors[step]())), 30_000);
   try {
