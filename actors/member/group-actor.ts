@@ -12,9 +12,9 @@ import { consumeQuietly } from '../../lib/node/group-events.js';
 import { type LocalMember, tell } from '../host/host.js';
 import type { Budget } from '../host/run-loop.js';
 import { takeRequest } from '../messages/admission.js';
-import type { Undelivered } from '../queues/mailbox.js';
+import type { Item, Undelivered } from '../queues/mailbox.js';
 import { noteAccepted } from '../queues/receipts.js';
-import { forget, handOver, takeBack } from './mutation-guard.js';
+import { handOver, takeBack } from './mutation-guard.js';
 import { apply, attempt } from './items.js';
 import { advance } from './lifecycle.js';
 import { answerReads } from './reads.js';
@@ -82,10 +82,6 @@ function schedule(member: LocalMember): void {
 export function runBatch(member: LocalMember, budget: Budget): void {
   if (isGone(member)) return;
   member.batch = 'running';
-  if (member.mutationGuard) {
-    takeBack(member);
-    forget(member);
-  }
   applyItems(member, budget);
 }
 
@@ -93,6 +89,7 @@ function applyItems(member: LocalMember, budget: Budget): void {
   const { mailbox } = member;
   while (!mailbox.isEmpty) {
     const { first } = mailbox;
+    if (member.mutationGuard?.kept && !isAboutReceipts(first)) takeBack(member);
     const run = first.kind === 'deliveries' && isRun(member, first) ? first : undefined;
     const before = run?.count ?? 1;
     const pending = run ? applyRun(member, run, budget.items) : attempt(member, mailbox.take());
@@ -100,6 +97,11 @@ function applyItems(member: LocalMember, budget: Budget): void {
     if (budget.spend(before - (run?.count ?? 0))) break;
   }
   endBatch(member);
+}
+
+/** Such items leave the state alone. They are frequent, and would use up the credit of the mutation guard. */
+function isAboutReceipts({ kind }: Item): boolean {
+  return kind === 'progress' || kind === 'settled' || kind === 'durable';
 }
 
 /** Continues a batch that has to wait for a promise: a function is asynchronous, or has thrown. */

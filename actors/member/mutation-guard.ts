@@ -114,17 +114,18 @@ export function takeBack(member: LocalMember): void {
   const { mutationGuard } = member;
   if (!mutationGuard) return;
   check(member, mutationGuard, false);
+  forget(member);
 }
 
 /** Called when the function gets the state. The function may change it, so the record is dropped. */
-export function forget({ mutationGuard }: LocalMember): void {
+function forget({ mutationGuard }: LocalMember): void {
   if (mutationGuard) mutationGuard.kept = undefined;
 }
 
 /** Called when the function has finished for now. Records the state again if a reader may still have a part of it. */
 export function handOver(member: LocalMember): void {
   const { mutationGuard } = member;
-  if (!mutationGuard || mutationGuard.lent.length === 0) return;
+  if (!mutationGuard || mutationGuard.kept || mutationGuard.lent.length === 0) return;
   mutationGuard.lent = mutationGuard.lent.filter((each) => each.deref() !== undefined);
   if (mutationGuard.lent.length > 0) keep(member, mutationGuard);
 }

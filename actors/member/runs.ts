@@ -1,6 +1,6 @@
 /**
  * Applies a *run*: multicasts that came together, and need nothing but a call of the member's function. What holds for
- * all of them is looked up once.
+ * all of them is looked up once. Without runs, small messages take a fifth more processor time (`npm run bench -- rates`).
  *
  * Invariant: no user can tell a run from the same multicasts one by one. So a run ends as soon as a call has changed
  * anything that it has looked up, and items.ts handles whatever is unusual.

@@ -1,7 +1,8 @@
 /**
  * Receipts for the multicasts of a burst. Their callers look at few of them. Yet the outbox would keep each until it is
  * stable, which is long enough to burden the garbage collector. So the caller gets a *ticket*, which the outbox does
- * not keep. It keeps one *roll* for many tickets.
+ * not keep. It keeps one *roll* for many tickets. Without tickets, a process that floods takes 30 to 50 MB more memory
+ * (`npm run bench -- rates`).
  *
  * Invariant: a ticket shows what a receipt would. It becomes one when somebody looks at it, and before the outbox does
  * anything but accept, deliver in order, and make stable: see {@link redeemAll}.

@@ -9,6 +9,7 @@ import { dispatch, query, type Ref } from 'nact';
 import {
   deliveries,
   digestOf,
+  flush,
   memoryHub,
   multicast,
   read,
@@ -17,6 +18,7 @@ import {
   type GroupRef,
   type MemoryHub,
 } from '../../actors/index.js';
+import { testDomain } from '../../actors/testkit/index.js';
 import { patient, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
@@ -281,4 +283,20 @@ test('an observer of deliveries may change the message that it gets', async (t) 
   t.deepEqual(await read(a, ({ byId }) => byId.get(4)), { id: 4, tags: ['x'] });
   const [one, other] = await digests(a, b);
   t.is(one, other);
+});
+
+test('acknowledgements do not use up the credit for guarding a large state', async (t) => {
+  type Rows = Record<string, { n: number }>;
+  const initialState: Rows = Object.fromEntries(Array.from({ length: 20_000 }, (_, i) => [`k${i}`, { n: i }]));
+  const domain = await testDomain({
+    nodes: 2,
+    spawn: (node) => spawnReplicated(node, (state: Rows) => state, 'g', { initialState }),
+  });
+  const { actors } = domain.node('b');
+  const row = await read(actors, (state) => state['k7'] as { n: number });
+  for (let round = 0; round < 10; round++) await domain.until(flush(actors));
+  row.n = 100;
+  multicast(domain.node('a').actors, 'next');
+  await t.notThrowsAsync(domain.expectConverged());
+  domain.stop();
 });
