@@ -20,7 +20,7 @@ export const packages: readonly Tried[] = [
     tests: ['', '-servers', '-recovery', '-processes'].map((part) => `actors/adapters/socket-io${part}.test.js`),
     isByMinor: true,
   },
-  { name: 'express-session', tests: ['actors/adapters/express-session.test.js', 'actors/adapters/processes.test.js'] },
+  { name: 'express-session', tests: ['actors/adapters/express-session.test.js', 'actors/adapters/processes.long.js'] },
   {
     name: '@fastify/session',
     tests: ['actors/adapters/fastify-session.test.js'],
@@ -28,7 +28,7 @@ export const packages: readonly Tried[] = [
     older: ['11.1'],
     beside: (major) => (major === 10 ? ['fastify@4', '@fastify/cookie@9'] : []),
   },
-  { name: 'express-rate-limit', tests: ['actors/adapters/limiters.test.js', 'actors/adapters/processes.test.js'] },
+  { name: 'express-rate-limit', tests: ['actors/adapters/limiters.test.js', 'actors/adapters/processes.long.js'] },
   { name: '@fastify/rate-limit', tests: ['actors/adapters/limiters.test.js'] },
   { name: 'keyv', tests: ['actors/adapters/keyv-versions.test.js'], older: ['4'] },
   { name: 'pm2', tests: ['actors/adapters/releases/pm2.js'] },
