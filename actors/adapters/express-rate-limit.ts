@@ -55,7 +55,7 @@ export class RateLimitStore {
   readonly prefix: string;
   /** Set if the store has no name. */
   readonly #unnamed: { readonly all: Unnamed; readonly origin: CallSite } | undefined;
-  /** Its limit only joins the group. The counts are opened at their first use, when their name and their window are known. */
+  /** This limit only joins the group. The real one opens at first use, when its name and window are known. */
   readonly #lease: Lease<RateLimit>;
   #options: RateLimitOptions & { readonly window: number };
   #name: (() => string) | undefined;
@@ -76,12 +76,12 @@ export class RateLimitStore {
     else this.#unnamed = { all: unnamedOf(this.#lease.system), origin: originOf(new.target as never) };
   }
 
-  /** Takes the length of the window from the middleware. A store without a name is named after the middleware's terms. */
+  /** Takes the window's length from the middleware. A store without a name is named after the middleware's terms. */
   init(options: { readonly windowMs: number }): void {
     this.#options = { ...this.#options, window: options.windowMs };
     this.#opened = undefined;
     if (this.#unnamed) this.#name = this.#unnamed.all.add(termsOf(options), this.#unnamed.origin);
-    // throws if the window is none
+    // throws if the window is invalid
     void rateLimit(this.#lease.system, this.#lease.opened.name, this.#options).close();
   }
 

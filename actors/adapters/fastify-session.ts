@@ -64,8 +64,8 @@ class SessionOrigin {
 }
 
 /**
- * Keeps sessions in a map that processes share. Each read asks the group, so a login or a logout holds for the very next
- * request, whichever process gets it. A session that has ended stays so, even if a slow request saves it.
+ * Keeps sessions in a map that processes share. Each read asks the group, so a login or a logout holds for the very
+ * next request, whichever process gets it. A session that has ended stays so, even if a slow request saves it.
  *
  * @example
  * ```ts

@@ -24,8 +24,8 @@ export interface KeyvStoreOptions extends Omit<SharedMapOptions<unknown>, 'repli
   /** At a limit, a write fails (`refuse`, the default) or evicts the entries written longest ago. */
   readonly whenFull?: 'refuse' | 'evict' | undefined;
   /**
-   * A read asks the group, and so sees every write that any process has completed. Default true. With false it reads this
-   * process's memory: much faster, and also while cut off, but it may miss the latest writes of others.
+   * A read asks the group, and so sees every write that any process has completed. Default true. With false it reads
+   * this process's memory: much faster, and also while cut off, but it may miss the latest writes of others.
    */
   readonly linearizable?: boolean | undefined;
 }
@@ -74,8 +74,8 @@ export class KeyvStore extends EventEmitter {
   }
 
   /**
-   * Keyv 6 reads this when it takes the store, and no earlier Keyv does. The store declares nothing, and so gets a `ttl`
-   * from every Keyv.
+   * Keyv 6 reads this when it takes the store, and no earlier Keyv does. The store declares nothing, and so gets a
+   * `ttl` from every Keyv.
    */
   get capabilities(): undefined {
     this.#isForKeyv6 = true;

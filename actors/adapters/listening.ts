@@ -1,10 +1,10 @@
 /**
  * Lets the servers of a cluster's worker listen only when its adapters have their state.
  *
- * PM2 and most primaries end an old worker as soon as its successor listens. If the successor has no copy of the state by
- * then, the state dies with the old worker. The old worker cannot prevent that: it may not have heard of its successor
- * yet, and a handler of the program or SIGKILL may end it at any moment. So the successor waits, and signals stay the
- * program's own business.
+ * PM2 and most primaries end an old worker as soon as its successor listens. If the successor has no copy of the state
+ * by then, the state dies with the old worker. The old worker cannot prevent that: it may not have heard of its
+ * successor yet, and a handler of the program or SIGKILL may end it at any moment. So the successor waits, and signals
+ * stay the program's own business.
  *
  * In a worker, `listen` asks the primary for the port and returns. So a program has to expect a delay there anyway.
  */

@@ -71,7 +71,7 @@ export function checkOptions(adapter: string, options: unknown, known: readonly 
   if (unknown !== undefined) throw new InvalidOption(`${adapter} has no option '${unknown}': use ${known.join(', ')}`);
 }
 
-/** A worker that its primary has disconnected has closed its servers, and is meant to end. The nodes would keep it alive. */
+/** A worker that its primary has disconnected has closed its servers and should exit. Nodes would keep it alive. */
 function leaveAll(): void {
   for (const { system } of nodes.values()) void leaveDomain(system);
 }
@@ -92,7 +92,7 @@ function sharedNode(options: GroupsOptions): SharedNode {
   const keys = Object.keys(options) as (keyof GroupsOptions)[];
   const other = keys.find((key) => !isDeepStrictEqual(options[key], node.options[key]));
   if (other === undefined) return node;
-  // names an unknown key. Without their values, the options cannot fail for what only the first adapter has given
+  // throws for an unknown key. Without their values, the options cannot fail for what only the first adapter has given
   groups({ ...Object.fromEntries(keys.map((key) => [key, undefined])), domain, name: domain });
   throw new InvalidOption(
     `an earlier adapter has joined domain '${domain}' with another '${other}': give all adapters the same options object`,

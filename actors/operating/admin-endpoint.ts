@@ -32,7 +32,7 @@ export function takeAdminRpc(
   adminServerOf(host).take({ source, address: from, session, send: reply }, said);
 }
 
-/** An operator within a node. `authorize` judges it by the node's name and metadata. Call this anew for each request. */
+/** The admin client of a node. `authorize` sees the node's name and metadata. Call this anew for each request. */
 export function operatorWithin(host: Host): Operator {
   const { incarnation: incarnationState, options, runtime } = host;
   const operator =

@@ -13,7 +13,7 @@ import { drawShare } from '../../transport/encryption/key-agreement.js';
 import type { Runtime } from '../host/runtime.js';
 import { PartialMessage, partOf, encryptMessage, sessionKey, decryptMessage } from './encryption.js';
 
-/** A node forgets a session that was silent for between one and two of these times, in milliseconds. */
+/** The interval of the sweep, in milliseconds. A session that was idle for a whole interval is forgotten. */
 const idleMillis = 60_000;
 const none = new Uint8Array(0);
 
@@ -46,7 +46,7 @@ interface ServedSession {
 
 /** The sessions of one node. */
 export class AdminServer {
-  /** The one that was used longest ago comes first. */
+  /** The least recently used comes first. */
   readonly #sessions = new Map<string, ServedSession>();
   #isSweeping = false;
 

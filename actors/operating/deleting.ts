@@ -16,15 +16,15 @@ import { outdated } from './operator.js';
 import { RequestFailed } from './requests.js';
 
 const markSettings: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };
-/** What `NotAMember` says. The toolkit knows it by its beginning. */
+/** What `NotAMember` says. The toolkit recognizes it by its prefix. */
 const deletedText = 'an operator has deleted the group; open it again to begin anew';
-/** How long a node waits for each step, and how often it looks, in milliseconds. */
+/** How long a node waits for each step, and how often it polls, in milliseconds. */
 const patienceMillis = 10_000;
 const lookMillis = 10;
 
 /** For each group: when the members that a deletion has ended here have closed their files. */
 const endings = new WeakMap<Host, Map<string, Promise<unknown>>>();
-/** The marks that a node holds. */
+/** The deletion markers that a node has joined. */
 const held = new WeakMap<Host, Set<string>>();
 
 /** The durable groups that a node knows of. */
@@ -34,7 +34,7 @@ export function storedGroups({ incarnation }: Host): string[] {
   );
 }
 
-/** Has the domain delete a group. Resolves with the names of the nodes that had a member. Rejects with the remedy. */
+/** Has the domain delete a group. Resolves with the names of the nodes that had a member. An error names the remedy. */
 export async function deleteGroup(host: Host, group: string): Promise<string[]> {
   const { incarnation } = host;
   const mark = deletionMarkerOf(group);
@@ -52,7 +52,7 @@ export async function deleteGroup(host: Host, group: string): Promise<string[]> 
     }
   } finally {
     if (host.incarnation === incarnation) tell(host, { kind: 'leave-group', group: mark, abort: true });
-    // a member that joins while the mark stands would be ended
+    // a member that joins while the marker exists would be ended
     await until(host, () => !isMarked());
     marks.delete(mark);
   }

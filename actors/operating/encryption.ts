@@ -13,7 +13,7 @@ const none = new Uint8Array(0);
 
 type Direction = 'request' | 'answer';
 
-/** The key of a session; null if the other end's share is none. */
+/** Derives a session's key; null if the other end's key share is invalid. */
 export function sessionKey(own: Share, other: Uint8Array): Uint8Array | null {
   const secret = own.secretWith(other);
   return secret && new Uint8Array(hkdfSync('sha256', secret, none, 'nact-groups operator', keyBytes));
@@ -23,14 +23,14 @@ function counterOf(way: Direction, number: number): number {
   return 2 * number + Number(way === 'answer');
 }
 
-/** Encrypts the request or the answer with this number. Call it once for each. */
+/** Encrypts the request or the answer with this number. Call it once for each: the nonce comes from the number. */
 export function encryptMessage(key: Uint8Array, way: Direction, number: number, bytes: Uint8Array): Uint8Array {
   const encrypted = new Uint8Array(tagBytes + bytes.length);
   encrypted.set(encrypt(key, counterOf(way, number), bytes, none, encrypted, 0), tagBytes);
   return encrypted;
 }
 
-/** Opens what {@link encryptMessage} has made; null for anything else. */
+/** Decrypts what {@link encryptMessage} has made; null for anything else. */
 export function decryptMessage(
   key: Uint8Array,
   way: Direction,

@@ -1,8 +1,8 @@
-/** Reads the JSON that `json.ts` writes, or that a person has. It refuses whatever it could only read wrongly. */
+/** Parses the JSON that `json.ts` or a person has written. It refuses input that it cannot read exactly. */
 import { jsonOf } from './json.js';
 import { ShownRef } from './values.js';
 
-/** A text is no value. The message says why, and what to write instead. */
+/** The text is not a valid value. The message says why, and what to write instead. */
 export class NoValue extends Error {}
 
 /** No message holds more levels, and each may take three in JSON. */

@@ -1,6 +1,7 @@
 /**
- * Any value that a message can hold as JSON, and back. What JSON has no form for becomes an object with one key that
- * begins with `$`, such as `{"$Map":[[key,value]]}`. A user's key that begins with `$` gets another.
+ * Writes any value that a message can hold as JSON; `json-reading.ts` reads it back. What JSON has no form for becomes
+ * an object with one key that begins with `$`, such as `{"$Map":[[key,value]]}`. A user's key that begins with `$` gets
+ * a second `$`.
  */
 import { decodeShown, ShownRef } from './values.js';
 
@@ -39,7 +40,7 @@ function* contents(value: object): Generator<string> {
   yield isList ? ']' : '}';
 }
 
-/** JSON leaves some characters as they are that a terminal obeys, or at which an editor breaks the line. */
+/** Also escapes what JSON leaves as it is, but a terminal obeys or an editor takes for a line break. */
 function quoted(text: string): string {
   return JSON.stringify(text).replace(
     /[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g,

@@ -1,6 +1,6 @@
 /**
  * The client of the admin RPC: it picks a node for each request, and fails over to the next. It works alike outside a
- * domain and within a node, since it knows the domain only through a {@link AdminChannel}.
+ * domain and within a node, since it knows the domain only through an {@link AdminChannel}.
  *
  * It never sends a change to a second node if the first may have received it.
  */
@@ -23,9 +23,9 @@ import { decodeShown, encodeShown } from './values.js';
 const waitMillis = 20_000;
 /** A node gets this long to answer a handshake before the next one is asked, in milliseconds. */
 const handshakeMillis = 2000;
-/** Time between two looks at the domain, in milliseconds. */
+/** The interval for polling the configuration, in milliseconds. */
 const lookMillis = 25;
-/** A session that was unused for this long is not used again, since the node may forget it any time. In milliseconds. */
+/** A session that was idle for this many milliseconds is not reused, since the node may forget it at any time. */
 const staleMillis = 20_000;
 
 /** An operator's way to a domain. */
@@ -34,7 +34,7 @@ export interface AdminChannel {
   readonly clock: SessionClock;
   /** The latest configuration of the domain that is known here. */
   config(): Config | null;
-  /** Why no state is known. `refused` ends the wait for one. */
+  /** Why no configuration is known. `refused` ends the wait for one. */
   whyUnknown(): RequestFailed;
   /** Nodes with lower numbers are asked first. */
   distance(node: NodeInfo): number;

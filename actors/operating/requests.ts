@@ -11,7 +11,7 @@ export type EncodedValue = Uint8Array;
 /** An entry of a map. `expiresAt` is null for never. */
 export type EntryRow = readonly [key: string, value: EncodedValue, expiresAt: number | null];
 
-/** False in `isCurrent`: the node is cut off, so the answer may be out of date. */
+/** Part of each read's answer. If `isCurrent` is false, the node is cut off, and the answer may be out of date. */
 interface AdminRead {
   readonly isCurrent: boolean;
 }
@@ -79,7 +79,7 @@ export interface AdminActions {
       } | null;
     };
   };
-  /** The entries as of one moment, a page at a time. `cursor` is null for the first page, and in the answer to the last. */
+  /** A snapshot of the entries, page by page. `cursor` is null in the first request and in the last answer. */
   'map.export': {
     args: { readonly prefix: string; readonly cursor: string | null };
     answer: AdminRead & { readonly rows: readonly EntryRow[]; readonly cursor: string | null };

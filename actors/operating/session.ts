@@ -5,7 +5,7 @@ import type { Runtime } from '../host/runtime.js';
 import { RequestFailed } from './requests.js';
 import { PartialMessage, partOf, encryptMessage, sessionKey, decryptMessage } from './encryption.js';
 
-/** The time after which an operator repeats a message, in milliseconds. It doubles up to the second. */
+/** The retransmission timeout, in milliseconds. It doubles from `least` up to `most`. */
 const repeatMillis = { least: 250, most: 2000 };
 
 /** A clock and its timers. */
@@ -35,7 +35,7 @@ export class AdminSession {
     this.#hear?.(said);
   }
 
-  /** Sends a handshake to the node. Rejects with {@link RequestFailed}. */
+  /** Performs the handshake, which agrees on the session's key. Rejects with {@link RequestFailed}. */
   async open(identity: Identity, millis: number): Promise<void> {
     const own = drawShare();
     const hello: Said = { kind: 'hello', ...identity, share: own.bytes };
@@ -45,7 +45,7 @@ export class AdminSession {
     }
   }
 
-  /** Sends a request and resolves with the answer. Gives up when nothing has moved for so many milliseconds. */
+  /** Sends a request and resolves with the answer. Gives up after `millis` without progress. */
   async call(bytes: Uint8Array, millis: number): Promise<Uint8Array> {
     const [key, number] = [this.#key as Uint8Array, this.#number++];
     const request = encryptMessage(key, 'request', number, bytes);

@@ -49,7 +49,7 @@ export class FileContents {
     return true;
   }
 
-  /** Cuts or extends the file. */
+  /** Truncates or extends the file. */
   resize(size: number): void {
     for (const [at, sector] of this.#cached) {
       if (at + sectorBytes <= size) continue;

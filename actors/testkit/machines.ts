@@ -31,7 +31,7 @@ export class Machines {
     return disk;
   }
 
-  /** The file system for a new incarnation of the process. It outlasts the transport, which a leaving node may close first. */
+  /** The file system of a new incarnation. It outlasts the transport, which a leaving node may close first. */
   mount(medium: Medium<SimulatedProcess>, process: SimulatedProcess): Mount {
     this.kill(process.name);
     const mount = this.diskOf(process.name).mount(

@@ -2,8 +2,8 @@
  * Applies messages to a function as one replica does, and computes a digest of the state after each. This part of
  * `expectDeterministic` runs in a process of its own.
  *
- * In that process `Date` stalls at a given time. So a function that reads the clock gives equal states in replays
- * at one time and different states at another, while one that uses random numbers gives different states in any case.
+ * In that process `Date` is frozen at a given time. So a function that reads the clock gives equal states in replays at
+ * one time and different states at another, while one that uses random numbers gives different states in any case.
  */
 import { Nobody, type ActorPath, type Logger, type Ref } from 'nact';
 import type { GroupOrder } from '../../lib/membership/configuration.js';

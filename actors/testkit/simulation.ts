@@ -1,9 +1,10 @@
 /**
  * Virtual time over real turns of the event loop.
  *
- * Nodes run the same loop as in production, and nact handles each message in a turn of its own. So a step of the simulation takes one event off the agenda (a packet
- * arrives, or a timer fires) and then lets as many turns pass as the actors need to come to rest. The clock stalls meanwhile. All nodes are in one process, and
- * turns come in the order in which they were requested, so a seed determines the run.
+ * Nodes run the same loop as in production, and nact handles each message in a turn of its own. So a step of the
+ * simulation takes one event from the event queue: a packet arrives, or a timer fires. Then it lets turns pass until
+ * the actors are idle. The virtual clock does not move meanwhile. All nodes are in one process, and turns come in the
+ * order in which they were requested, so a seed determines the run.
  */
 import { nextTime, takeNext, createAgenda, type EventQueue } from '../../transport/simulation/event-queue.js';
 import { resumeStreams, type Medium } from '../../transport/simulation/medium.js';
@@ -37,7 +38,7 @@ const socketBytes = 8 * 1024 * 1024;
 const turnsMax = 16;
 /** A turn counts only this much if a member has a backlog, which needs no time but more turns. */
 const backlogWeight = 1 / 256;
-/** How often a reading of the budgets' clock finds a whole budget spent. */
+/** The probability that a reading of `workClock` finds the turn's time budget spent. */
 const preemptionChance = 1 / 16;
 
 /** What the actors of all nodes are doing. */
@@ -72,7 +73,7 @@ export class Simulation implements Medium<SimulatedProcess> {
     this.network.rules.add(rule(conditions, fork(this.random), delayMax));
   }
 
-  /** The clock of the nodes' budgets. Work takes no simulated time, so the seed decides where a turn is cut short. */
+  /** The clock for the nodes' time budgets. Work takes no simulated time, so the seed decides where a turn yields. */
   readonly workClock = (): number => (this.#worked += chance(this.#preemptions, preemptionChance) ? budgetMillis : 0);
 
   post(process: SimulatedProcess, event: Parameters<typeof post>[1]): void {
@@ -107,26 +108,26 @@ export class Simulation implements Medium<SimulatedProcess> {
     }
   }
 
-  /** Separates the sides from each other. All processes that are not named form one more side. */
+  /** Partitions the network into these sides. All processes that are not named form one more side. */
   separate(sides: readonly (readonly string[])[]): void {
     this.join();
     this.#sides = sides;
     for (const process of this.processes) this.#cutOff(process, this.processes.indexOf(process));
   }
 
-  /** The sides of the separation, as given; empty if there is none. */
+  /** The sides of the partition, as given; empty if there is none. */
   get sides(): readonly (readonly string[])[] {
     return this.#sides;
   }
 
-  /** Ends all separation. */
+  /** Heals the partition. */
   join(): void {
     for (const [a, b] of this.#cuts.splice(0)) mend(this.network, a, b);
     this.#sides = [];
     resumeStreams(this);
   }
 
-  /** Replaces all separation by partitions of these directions, between names. They also hold for processes that come later. */
+  /** Replaces the partition by these one-way link failures. They also hold for processes that start later. */
   cutOnly(directions: readonly (readonly [from: string, to: string])[]): void {
     const cuts = directions.map(([from, to]) => [addressOf(from), addressOf(to)] as const);
     // these come first, so that a stream which stays cut does not go on for a moment
@@ -135,7 +136,7 @@ export class Simulation implements Medium<SimulatedProcess> {
     this.#cuts = cuts;
   }
 
-  /** Adds a process, on its side of the separation. */
+  /** Adds a process, on its side of the partition. */
   add(process: SimulatedProcess): void {
     this.processes.push(process);
     this.#cutOff(process, this.processes.length - 1);

@@ -116,7 +116,7 @@ export function transportOf(medium: Medium<SimulatedProcess>, process: Simulated
   return async (_domain, handlers) => {
     process.handlers = handlers;
     const { incarnation } = process;
-    /** false for an earlier incarnation: nothing that it sends is heard */
+    /** False once this incarnation has ended: nothing that it sends is heard. */
     const incarnations = (): boolean => process.incarnation === incarnation;
     const transport: Transport = {
       address: process.address,

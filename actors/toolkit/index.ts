@@ -1,5 +1,6 @@
 /**
- * nact-groups/toolkit: a shared map, locks, leaders, jobs, topics and rate limits for several processes, without a server.
+ * nact-groups/toolkit: a shared map, locks, leaders, jobs, topics and rate limits for several processes, without a
+ * server.
  *
  * @module nact-groups/toolkit
  */

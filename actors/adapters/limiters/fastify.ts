@@ -1,4 +1,4 @@
-/** The counts of one limiter of `@fastify/rate-limit`: of the plugin as a whole, of a route, or of a decorator's call. */
+/** The counts of one `@fastify/rate-limit` limiter: that of the whole plugin, of a route, or of a decorator call. */
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import { environment } from '../../index.js';
@@ -55,7 +55,7 @@ export interface LimiterSource {
 
 type LimiterCount = NonNullable<Parameters<CountCallback>[1]>;
 
-/** A longer part of a name is cut, so that the whole fits the name of a limit. */
+/** A longer part of a name is truncated, so that the whole fits the name of a limit. */
 const partMax = 200;
 const remedy = "give each rateLimit() and createRateLimit() a name, as in { groupId: 'logins' }";
 

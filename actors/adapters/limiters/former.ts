@@ -1,8 +1,8 @@
 /**
- * The counts that release 0.2.0 has made for a limiter without a name. It numbered such limiters as it created them, so
- * a number says nothing certain. An open window goes on only if this program has no other limiter, if the old one
- * uses no other number, and if the window fits. No window is opened under the former name, so that
- * name dies out.
+ * Carries over the counts that release 0.2.0 made for a limiter without a name. That release numbered such limiters in
+ * order of creation, so a number does not identify one. An open window carries over only if this program has no other
+ * limiter, the old program uses no other number, and the window's length fits. Nothing opens a window under the former
+ * name, so that name dies out.
  */
 import type { Ref } from 'nact';
 import { environment } from '../../index.js';

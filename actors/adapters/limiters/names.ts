@@ -1,6 +1,6 @@
 /**
  * Names for limiters that have none. Processes of one program must find the same name for a limiter, and no deploy may
- * give that name to another limiter. The order of creation alone would do that as soon as one is added.
+ * give that name to another limiter. Numbering them in order of creation would break this as soon as a deploy adds one.
  *
  * So a limiter is named after its terms, such as its limit and its window. *Twins* have the same terms. They are also
  * named after the code that has made them, and so begin anew when one of those files changes.
@@ -90,7 +90,7 @@ export function digestOfText(text: string | Buffer): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 12);
 }
 
-/** Tells a twin from the others: by the calls that they do not all share, and by its order among those with the same. */
+/** Tells a twin from the others: by the calls that not all twins share, and by its order among equal ones. */
 function placeOf(at: number, twins: readonly CallSite[]): string {
   const origin = twins[at] as CallSite;
   const isShared = (frame: StackFrame) => twins.every((twin) => twin.some((other) => isSame(frame, other)));

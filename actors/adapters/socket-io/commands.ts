@@ -1,4 +1,4 @@
-/** What one Socket.IO server wants of the others. */
+/** The commands and recovery RPCs that one Socket.IO server sends to the others. */
 import type { BroadcastFlags, Room } from 'socket.io-adapter';
 
 /** The sockets that an operation is for. */
@@ -29,7 +29,7 @@ export type NamespaceOperation =
 /** An operation on the sockets of one namespace. */
 export type Command = NamespaceOperation & { readonly namespace: string; readonly target: SocketSelection };
 
-/** What servers ask each other for connection state recovery. `heir` and `owner` are ids of servers. */
+/** What servers ask each other for connection state recovery. `heir` (the successor) and `owner` are server ids. */
 export type RecoveryRpc =
   | { readonly kind: 'claim'; readonly within: string; readonly pid: string; readonly offset: string }
   | { readonly kind: 'roll-call' }

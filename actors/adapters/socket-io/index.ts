@@ -23,7 +23,9 @@ import { Servers } from './servers.js';
 export interface AdapterOptions {
   /** The name of the group. Servers with the same name act as one. Default `socket-io`. */
   readonly name?: string | undefined;
-  /** How long `fetchSockets`, `serverSideEmit` and a recovery wait for the other servers, in milliseconds. Default 5000. */
+  /**
+   * How long `fetchSockets`, `serverSideEmit` and a recovery wait for the other servers, in milliseconds. Default 5000.
+   */
   readonly timeout?: number | undefined;
   /** How much each server keeps for `connectionStateRecovery`, in bytes. Default 64 MiB. */
   readonly maxBytes?: number | undefined;

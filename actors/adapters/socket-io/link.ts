@@ -62,7 +62,8 @@ export class ServerLink implements LocalServer {
 
   /**
    * What a client that connects now has to wait for, if anything. Before the server is in the group, the client would
-   * miss broadcasts. While the server closes, the client would lose its session: Socket.IO drops the connection instead.
+   * miss broadcasts. While the server closes, the client would lose its session: Socket.IO drops the connection
+   * instead.
    */
   get obstacle(): Promise<void> | undefined {
     if (this.#closing) return this.#closing.then(() => setImmediate());

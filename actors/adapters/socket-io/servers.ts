@@ -1,9 +1,10 @@
 /**
- * The Socket.IO servers of a domain as one group, for all namespaces. A server tells the others a command, or gathers
- * their results. The group's view says who has to answer, so a question does not wait for a server that has died.
+ * The Socket.IO servers of a domain as one group, for all namespaces. A server multicasts a command, and may collect
+ * the results of the others. The group's view says who has to answer, so a question does not wait for a server that has
+ * died.
  *
- * A server sends its results straight to the asker, and replies with their number. So results may be larger than a reply
- * can be, and may come later, as the acknowledgements of clients do.
+ * A server sends its results straight to the asker, and replies with their number. So results may be larger than a
+ * reply can be, and may come later, as the acknowledgements of clients do.
  *
  * A node has one member of a group. Its servers share that member, and reach each other without the network.
  * Commands and results reach every server in causal order, through the queue of microtasks. So listeners of the program

@@ -63,7 +63,7 @@ export function checkFunction(name: string, value: unknown): void {
   if (typeof value !== 'function') throw invalid(name, 'a function', value);
 }
 
-/** The limits that the options name, so that those of other processes stay. Undefined if there are none. */
+/** Picks the limits that the options set, so that other processes' limits stay. Undefined if they set none. */
 export function onlyGiven<T extends object>(
   limits: T,
   options: { readonly [Name in keyof T]?: unknown },

@@ -90,7 +90,7 @@ export function thrownText(error: unknown): string {
   }
 }
 
-/** The error of a call that the replicas of earlier releases would not follow. It has changed nothing. */
+/** The error for a call that replicas of earlier releases cannot apply. The call has changed nothing. */
 export function needsUpgrade(what: string): InvalidOption {
   return new InvalidOption(
     `${what} is not possible while a process of release 0.2.0 holds the state; upgrade all first`,

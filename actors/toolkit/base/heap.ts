@@ -1,10 +1,10 @@
 /** A priority queue from which any item can be removed quickly. */
 
-/** The key under which an item keeps its place in a heap. Digests skip symbols, so replicas may differ in it. */
+/** The key under which an item stores its index in a heap. Digests skip symbols, so replicas may differ in it. */
 export const place = Symbol('place');
 
 /**
- * A binary heap. `isBefore` must order any two items, so that replicas take them in the same order however they built
+ * A binary heap. `isBefore` must be a total order, so that replicas take them in the same order however they built
  * their heaps. An item that is in no heap has the place -1.
  */
 export class Heap<Item extends Record<Key, number>, Key extends symbol = typeof place> {
@@ -51,7 +51,7 @@ export class Heap<Item extends Record<Key, number>, Key extends symbol = typeof 
     return found;
   }
 
-  /** Moves an empty place down to a leaf, and returns that leaf. */
+  /** Sifts a hole down to a leaf, and returns that leaf. */
   #sinkHole(at: number): number {
     const items = this.#items;
     for (let child = 2 * at + 1; child < items.length; child = 2 * at + 1) {

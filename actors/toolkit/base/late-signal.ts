@@ -1,4 +1,4 @@
-/** An `AbortSignal` that is made on first use, because it costs more than the rest of a lock or a job. */
+/** An `AbortSignal` that is created lazily, because creating it costs more than the rest of a lock or a job. */
 export class LateSignal {
   /** Why the work has to stop, if it has to. */
   loss: Error | undefined;

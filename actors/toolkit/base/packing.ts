@@ -1,11 +1,14 @@
 /**
- * Users' values as the tools send and keep them. A value is encoded at the call, so a bad value fails only its own call,
- * and later changes of the object reach no replica. Only a process that reads a value decodes it.
+ * Serializes users' values for the tools. A call encodes its value at once, so a bad value fails only that call, and
+ * later changes of the object reach no replica. Only a process that reads a value decodes it.
  */
 import type { Codec } from '../../index.js';
 import { isWellFormed } from './checks.js';
 
-/** A number or text as it is, or an encoded value. Few bytes are kept as text behind a NUL, which takes less memory. */
+/**
+ * A number or a string unchanged, or any other value encoded. A short encoding is a Latin-1 string after a NUL, which
+ * takes less memory than a `Uint8Array`.
+ */
 export type Packed = number | string | Uint8Array;
 
 const scratch = Buffer.alloc(1024);

@@ -30,8 +30,8 @@ export interface ToolOptions {
   /** With false, this process holds no state and goes through a process that does. Default true. */
   readonly replica?: boolean | undefined;
   /**
-   * While this process is cut off from the majority, calls fail with `GroupWedged` (`refuse`) or wait (`queue`). By default
-   * they wait only while a process of this machine stalls.
+   * While this process is cut off from the majority, calls fail with `GroupWedged` (`refuse`) or wait (`queue`). By
+   * default they wait only while a process of this machine stalls.
    */
   readonly whileWedged?: 'refuse' | 'queue' | undefined;
 }
@@ -70,7 +70,10 @@ export interface Tool extends AsyncDisposable {
   readonly status: ToolStatus;
   /** Resolves when this process has the state and its earlier calls have ended. Only local reads need it. */
   ready(options?: WaitOptions): Promise<void>;
-  /** Why the tool's group waits. Its `summary` has holders and queues, waiting jobs or sizes, if this process has a replica. */
+  /**
+   * Why the tool's group waits. Its `summary` has holders and queues, waiting jobs or sizes, if this process has a
+   * replica.
+   */
   explain(): Explanation;
   /** Ends the use of this object. Its parent's stop and `await using` do the same. */
   close(options?: WaitOptions): Promise<void>;

@@ -13,7 +13,7 @@ export const none = Object.freeze({});
 /** Does nothing. */
 export function ignore(): void {}
 
-/** The two ends of a promise. */
+/** The functions that settle a promise. */
 export interface Settler<T> {
   resolve(value: T): void;
   reject(error: unknown): void;

@@ -1,4 +1,4 @@
-/** One attempt at a job: it calls the user's function, keeps the time limit, and says how the attempt has ended. */
+/** One attempt at a job: calls the user's function, enforces the time limit, and reports the outcome. */
 import { thrownText } from '../base/errors.js';
 import { LateSignal } from '../base/late-signal.js';
 import { pack, type Packed, sizeOf, unpack } from '../base/packing.js';
@@ -17,12 +17,12 @@ export type JobWork = (data: unknown, context: JobContext) => unknown;
 /** How an attempt has ended. */
 export type AttemptOutcome = readonly [how: End[2], outcome: Packed, details: Packed];
 
-/** The ending of an attempt that has to be made again, and does not count as a failure. */
+/** The outcome of an attempt that must be repeated. It does not count as a failure. */
 export const interrupted: AttemptOutcome = ['interrupted', '', ''];
 
-/** A function that was cancelled, or is over its time, keeps its place for so long. In milliseconds. */
+/** A function that was cancelled or has timed out keeps its concurrency slot for this long, in milliseconds. */
 const graceMillis = 2000;
-/** While so many reports of progress are under way, only the newest further one is kept. */
+/** The most progress reports in flight. Beyond that, only the newest report is kept. */
 const progressWindow = 64;
 
 /** One run of a job in this process. */
@@ -30,9 +30,9 @@ export class Attempt extends LateSignal {
   readonly id: string;
   readonly ticket: number;
   readonly addedAt: number;
-  /** The session for which the group counts this attempt, if it does. */
+  /** The session to which the group has assigned this attempt; undefined if it has taken the job back. */
   session: string | undefined;
-  /** True if the function has looked at its signal. */
+  /** True if the function has read its `signal`. */
   #hasSignal = false;
   /** Set when the time limit is over. */
   #overtime: Error | undefined;
@@ -55,7 +55,7 @@ export class Attempt extends LateSignal {
     return this.loss !== undefined && this.#hasSignal;
   }
 
-  /** Calls `end` once: when the function has ended, or when it is given up. `timeLimit` holds if the job has none. */
+  /** Calls `end` once: when the function has ended, or when it is given up. `timeLimit` applies if the job has none. */
   run(f: JobWork | JobPool, timeLimit: number, end: (ending: AttemptOutcome) => void): void {
     const { env } = this.link;
     const [, , id, data, attempt, , , ownLimit] = this.notice;
@@ -88,7 +88,7 @@ export class Attempt extends LateSignal {
     );
   }
 
-  /** Aborts the signal. A function that hangs all the same soon loses its place. */
+  /** Aborts the signal. A function that ignores it loses its slot after `graceMillis`. */
   giveUp(why: Error): void {
     const { env, group } = this.link;
     this.#cancelTimer();
@@ -102,7 +102,7 @@ export class Attempt extends LateSignal {
     this.lose(why);
   }
 
-  /** The group counts this attempt again, for a new session. */
+  /** Notes that the group has assigned this attempt to a new session. */
   adopt(session: string | undefined): void {
     this.session = session;
     this.#progressUnderWay = 0;

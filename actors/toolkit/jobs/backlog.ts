@@ -1,4 +1,4 @@
-/** The jobs and workers of a queue, and the moves of a job from stage to stage. state.ts decides when to make them. */
+/** A queue's jobs and workers, and the transitions of a job between stages. state.ts decides when to make them. */
 import { place } from '../base/heap.js';
 import type { Packed } from '../base/packing.js';
 import type { Full, Turn } from '../link/machine.js';
@@ -17,10 +17,10 @@ import { bytesOf, StageIndex } from './stage-index.js';
 
 /** The pause before another attempt doubles up to this, in milliseconds. */
 const backoffMax = 3_600_000;
-/** The most that is kept of jobs that are done, and of those that have failed. */
+/** The most bytes that a queue keeps of done jobs, and again of failed ones. */
 const keptBytesMax = 64 * 1024 * 1024;
 
-/** The data of a queue's state machine. A move that gets a `loose` job expects one that {@link JobTable.loosen} has taken. */
+/** The data of a queue's state machine. A parameter `loose` is a job that {@link JobTable.loosen} has detached. */
 export class JobTable {
   readonly jobs = new Map<string, JobRecord>();
   readonly workers = new Map<string, WorkerRecord>();
@@ -69,7 +69,7 @@ export class JobTable {
     this.#stageIndex.put(job, job.stage);
   }
 
-  /** The limit that keeps this job out of the unfinished ones, if any does. */
+  /** The limit that one more unfinished job would exceed, if any. */
   refusal(job: JobMessage): Full | undefined {
     const { maxBacklog, maxBytes } = this.bounds;
     const { bytes, done, failed } = this.#stageIndex;
@@ -78,7 +78,7 @@ export class JobTable {
     return total > maxBytes ? { option: 'maxBytes', limit: maxBytes } : undefined;
   }
 
-  /** Returns the record of a worker, which is new if need be. */
+  /** Returns the record of a worker, and creates it if there is none. */
   employ(session: string, number: number): WorkerRecord {
     const key = `${session}/${number}`;
     const worker = this.workers.get(key) ?? { key, session, number, concurrency: 0, running: 0, served: 0 };
@@ -91,7 +91,7 @@ export class JobTable {
     if (concurrency === 0 && running === 0) this.workers.delete(key);
   }
 
-  /** Takes a job off its shelf, and from its worker. */
+  /** Detaches a job from the stage index and from its worker. */
   loosen(job: JobRecord): void {
     this.#stageIndex.takeOff(job);
     if (job.stage !== 'running') return;
@@ -130,14 +130,14 @@ export class JobTable {
     this.#stageIndex.put(loose, 'running');
   }
 
-  /** Lets a job begin again as soon as may be. */
+  /** Queues a job again, to begin as soon as possible. */
   requeue(loose: JobRecord, time: number): void {
     const isSuspect = this.extras?.suspicions.has(loose.id) === true;
     if (isSuspect) loose.dueAt = time;
     this.#stageIndex.put(loose, isSuspect ? 'delayed' : 'waiting');
   }
 
-  /** Goes on after a function has thrown, which `failures` counts already. */
+  /** Schedules a retry after a throw, or fails the job. `failures` already includes that throw. */
   retryOrFail(loose: JobRecord, outcome: Packed, details: Packed, turn: Turn<JobNotice>): void {
     if (loose.failures >= loose.attempts) return this.finish(loose, 'failed', outcome, details, turn);
     const pause = loose.backoff * 2 ** Math.min(loose.failures - 1, 32);
@@ -157,7 +157,7 @@ export class JobTable {
       this.forget(kept.first as JobRecord);
   }
 
-  /** What those learn who wait for a job that has ended. */
+  /** The notice for the sessions that wait for a job that has ended. */
   over({ id, stage, outcome }: JobRecord): JobNotice {
     const details = this.extras?.details.get(id);
     const how = stage === 'done' ? 'done' : 'failed';

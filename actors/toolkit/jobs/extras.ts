@@ -4,7 +4,7 @@
  */
 import { type Packed, sizeOf } from '../base/packing.js';
 
-/** The attempt at a job that runs. */
+/** The current attempt of a running job. */
 export interface Running {
   /** Grows from attempt to attempt, over all jobs. */
   readonly ticket: number;
@@ -16,7 +16,7 @@ export interface Running {
 export interface CrashSuspicion {
   /** The attempts whose workers were lost, and have not come back. */
   readonly lost: readonly (readonly [ticket: number, worker: string])[];
-  /** The most processes that had workers at such a loss. */
+  /** The largest number of processes that had workers when one of these attempts was lost. */
   readonly processes: number;
   /** The next attempt has its process to itself for so long, in milliseconds. */
   readonly aloneMillis: number;
@@ -26,14 +26,14 @@ export interface CrashSuspicion {
   readonly wasAlone: boolean;
 }
 
-/** Where a schedule stands. Ticks are times of the workers' clocks; `dueAt` is a time of the group. */
+/** A schedule's last and next tick. Ticks are times of the workers' clocks; `dueAt` is a time of the group. */
 export interface SchedulePlan {
   readonly last: number;
   /** Undefined until a worker has worked it out. */
   readonly next?: { readonly tick: number; readonly dueAt: number };
 }
 
-/** The state beyond that of release 0.2.0. Entries are replaced, never changed. The first four maps go by the id of a job. */
+/** The added state. Entries are replaced, never changed. The keys of the first four maps are job ids. */
 export interface JobExtras {
   readonly running: Map<string, Running>;
   readonly timeLimits: Map<string, number>;

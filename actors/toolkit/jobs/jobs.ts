@@ -1,4 +1,4 @@
-/** `jobs`. */
+/** The public function `jobs`, which opens a job queue. */
 import type { Ref } from 'nact';
 import { checkOptions, invalid } from '../base/checks.js';
 import { none } from '../base/waiting.js';

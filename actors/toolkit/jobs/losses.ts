@@ -1,6 +1,7 @@
 /**
  * What becomes of a job whose worker is lost. The group cannot tell a crash from a process that only computes. So the
- * job counts as a suspect, until the worker comes back and clears it. quarantine.ts runs the suspects.
+ * job becomes a *suspect*: it may have crashed its process. A worker that rejoins clears its suspects. quarantine.ts
+ * runs the suspects.
  */
 import type { Turn } from '../link/machine.js';
 import type { JobTable } from './backlog.js';
@@ -24,7 +25,7 @@ export function takeBack(queue: JobTable, extras: JobExtras, sessions: ReadonlyS
     const { ticket = 0, startedAt = time } = extras.running.get(job.id) ?? {};
     const { concurrency, session, key } = worker;
     queue.loosen(job);
-    // a worker that leaves in order has said that it wants no more jobs
+    // a worker that shuts down gracefully has said that it wants no more jobs
     if (concurrency === 0) {
       queue.requeue(job, time);
       continue;
@@ -44,7 +45,7 @@ export function takeBack(queue: JobTable, extras: JobExtras, sessions: ReadonlyS
   }
 }
 
-/** Begins the pauses of the jobs that were lost since the last message. */
+/** Starts the pauses of the jobs that were lost since the last message. A view has no current time to count from. */
 export function timeLosses(queue: JobTable, { suspicions }: JobExtras, time: number): void {
   for (const [id, suspicion] of suspicions) {
     if (suspicion.untimedSince === undefined) continue;
@@ -58,7 +59,7 @@ export function timeLosses(queue: JobTable, { suspicions }: JobExtras, time: num
   }
 }
 
-/** Takes the report of an attempt that the group has given up. A result counts if the job has no other. */
+/** Applies the report of an attempt that the group has taken back. A result counts if the job has no other. */
 export function endLate(queue: JobTable, extras: JobExtras, op: End, turn: Turn<JobNotice>): void {
   const [, id, how, outcome, ticket = 0, addedAt = 0, details = ''] = op;
   const job = jobOf(queue, [id, ticket, addedAt]);
@@ -81,9 +82,9 @@ export function endLate(queue: JobTable, extras: JobExtras, op: End, turn: Turn<
 }
 
 /**
- * Clears the jobs of a worker that was only out of the group, and gives it back those that it still runs. Of two
- * attempts the earlier one goes on: otherwise workers that a job stalls in turns would never end it. Returns the
- * tickets that go on.
+ * Handles a worker that was excluded but has not crashed. Clears its suspects, and gives it back the jobs that it still
+ * runs. Of two attempts at a job the earlier one goes on: otherwise a job that stalls one worker after the other would
+ * never end. Returns the tickets of the attempts that go on.
  */
 export function comeBack(
   queue: JobTable,
@@ -108,13 +109,13 @@ export function comeBack(
   });
 }
 
-/** The job of an attempt. A job that was removed and added again, or that has failed and was retried, is another one. */
+/** The job of an attempt. A job that was removed and added again, or failed and was retried, is another one. */
 function jobOf({ jobs }: JobTable, [id, ticket, addedAt]: AttemptId): JobRecord | undefined {
   const job = jobs.get(id);
   return job?.addedAt === addedAt && (ticket > job.number || job.stage === 'failed') ? job : undefined;
 }
 
-/** Takes back the chosen losses of a job. Without any, it is no suspect. */
+/** Strikes the chosen losses from a job's record. A job with none left is no longer a suspect. */
 function clear(
   queue: JobTable,
   { suspicions }: JobExtras,

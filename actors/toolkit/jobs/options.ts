@@ -3,19 +3,19 @@ import { checkCount, checkMillis, invalid, onlyGiven } from '../base/checks.js';
 import { type QueueBounds, boundsDefault } from './records.js';
 import type { JobsOptions, JobTerms } from './types.js';
 
-/** The terms of a job, each with its value. A time limit of 0 is none. */
+/** The options of a job, with the defaults filled in. A time limit of 0 is none. */
 export type ResolvedTerms = Readonly<Record<keyof JobTerms, number>>;
 
 /** The names in {@link JobTerms}. */
 export const termNames = ['attempts', 'backoff', 'delay', 'priority', 'timeLimit'];
 
-/** The usual terms of a queue's jobs. */
+/** The default terms of a queue's jobs. */
 export function usualTerms(options: JobsOptions): ResolvedTerms {
   const { attempts = 1, backoff = 1000, delay = 0, priority = 0 } = options;
   return termsOf({ attempts, backoff, delay, priority, timeLimit: 0 }, options);
 }
 
-/** The given terms, completed by the usual ones. */
+/** The given terms, completed by the queue's defaults. */
 export function termsOf(usual: ResolvedTerms, given: JobTerms): ResolvedTerms {
   const { attempts = usual.attempts, backoff = usual.backoff, delay = usual.delay, priority = usual.priority } = given;
   checkCount('attempts', attempts);

@@ -1,6 +1,7 @@
 /**
- * Runs the jobs that may have crashed a process: each alone in its process, in at most half of the processes, and not
- * soon in the last one. A job that lasts twice as long as it had at the crash gets neighbours again.
+ * Runs the *suspects*: the jobs that may have crashed a process (losses.ts). A suspect runs alone in its process.
+ * Suspects occupy at most half of the processes, or one. They go to the last remaining process only after a wait. Once
+ * a suspect has run twice as long as before its crash, its process gets other jobs again.
  */
 import type { Turn } from '../link/machine.js';
 import type { JobTable } from './backlog.js';
@@ -9,7 +10,7 @@ import type { JobRecord, JobNotice, WorkerRecord } from './records.js';
 
 /** A suspect waits so long for a process without other jobs, in milliseconds. Those may be waiting for the suspect. */
 const patienceMillis = 30_000;
-/** It waits so long before it goes to the last process, and four times as long after each further loss. In milliseconds. */
+/** A suspect's wait before it goes to the last process, in milliseconds. Each further loss quadruples it. */
 const lastMillis = 5000;
 const lastMillisMax = 300_000;
 
@@ -19,7 +20,7 @@ interface WorkerSession {
   running: number;
 }
 
-/** What the suspects leave to the other jobs. */
+/** Which processes the suspects keep from other jobs, and until when. */
 export interface Quarantine {
   /** The sessions that get no other job now. */
   readonly closed: ReadonlySet<string>;
@@ -42,7 +43,7 @@ export function processesOf({ workers }: JobTable): Map<string, WorkerSession> {
   return processes;
 }
 
-/** True if a job has lost too many processes. If it had neighbours the last time, it gets one more attempt. */
+/** True if a job has lost too many processes. If it last ran beside other jobs, it gets one more attempt. */
 export function isGuilty({ bounds, extras }: JobTable, { id, crashes }: JobRecord): boolean {
   return crashes >= bounds.maxCrashes + (extras?.suspicions.get(id)?.wasAlone ? 0 : 1);
 }
@@ -52,7 +53,7 @@ export function convict(queue: JobTable, loose: JobRecord, turn: Turn<JobNotice>
   queue.finish(loose, 'failed', `its process was lost ${loose.crashes} times, which is maxCrashes`, '', turn);
 }
 
-/** Starts the suspects that can begin, and lets processes run dry for the others. */
+/** Starts the suspects that can begin, and drains processes for those that cannot. */
 export function runSuspects(queue: JobTable, extras: JobExtras, turn: Turn<JobNotice>): Quarantine {
   const { time } = turn;
   const closed = new Set<string>();

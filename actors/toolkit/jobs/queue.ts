@@ -1,4 +1,4 @@
-/** A queue of jobs as one user has opened it. */
+/** The object that `jobs` returns. It turns a user's calls into operations of the queue's state machine. */
 import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
 import { domain, environment, NotAMember } from '../../index.js';
@@ -45,7 +45,7 @@ import { Worker } from './worker.js';
 const kind = { noun: 'jobs', create: () => new JobState() };
 const addNames = [...waitNames, ...termNames, 'id'];
 const repeatNames = [...waitNames, ...termNames, 'every', 'cron', 'timeZone'];
-/** An object remembers so many jobs for which it has given up waiting. */
+/** The most jobs for which an object remembers that it has given up waiting. */
 const givenUpMax = 10_000;
 
 /** What `jobs` returns. */
@@ -290,7 +290,7 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     return this.#ask(op, options, (machine) => machine.query(op) as T);
   }
 
-  /** A replica answers by itself, after all that the group has done so far; if it is cut off, at once. */
+  /** Runs a query. A replica first catches up with the group, unless it is cut off, and then reads locally. */
   async #ask<T>(op: Query | LaterOp, options: WaitOptions, read: (machine: JobState) => T): Promise<T> {
     if (!this.hasReplica) return this.call(op, options);
     this.admit('queue');

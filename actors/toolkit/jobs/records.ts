@@ -1,4 +1,4 @@
-/** What the state of a queue of jobs holds, and what it tells the processes. */
+/** The types of a job queue's state machine: its records, operations and notices. */
 import type { place } from '../base/heap.js';
 import type { Packed } from '../base/packing.js';
 
@@ -81,10 +81,10 @@ export interface Schedule extends Timing {
   readonly since: number;
 }
 
-/** Begins the key of a schedule among the settings. */
+/** The prefix of a schedule's key in the settings. */
 export const scheduleMark = 'repeat ';
 
-/** What holds for a whole queue. Replicas of release 0.2.0 keep and pass on the keys that they do not know. */
+/** The settings of a whole queue. Replicas of release 0.2.0 keep and pass on the keys that they do not know. */
 export interface QueueSettings extends QueueBounds {
   readonly isPaused?: boolean;
   readonly [key: `${typeof scheduleMark}${string}`]: Schedule | undefined;
@@ -120,13 +120,13 @@ export type End = readonly [
   details?: Packed,
 ];
 
-/** Asks without changing anything. */
+/** A read-only operation. */
 export type Query =
   | readonly ['get', id: string]
   | readonly ['list', stages: readonly Stage[], limit: number, sizeMax: number]
   | readonly ['counts'];
 
-/** What release 0.2.0 does not know. Beside a replica of that release it does nothing, and its result is undefined. */
+/** An operation that release 0.2.0 lacks. While the group has such a replica, it does nothing and returns undefined. */
 export type LaterOp =
   | readonly ['cancel' | 'discard', id: string]
   | readonly ['progress', id: string, ticket: number, progress: Packed]
@@ -135,7 +135,7 @@ export type LaterOp =
   | readonly ['back', worker: number, sessions: readonly string[], running: readonly AttemptId[]]
   | readonly ['settings'];
 
-/** A worker with a concurrency of 0 gets no more jobs. */
+/** An operation of a queue. `work` sets a worker's concurrency; with 0 it gets no more jobs. */
 export type JobOp =
   | AddJob
   | End

@@ -47,7 +47,7 @@ export class Results implements ToolListener {
     this.#waiting.delete(id);
   }
 
-  /** A job outlasts a time without a replica if it is on disk, so its callers wait until the link ends. */
+  /** A durable job survives the loss of all replicas, so its callers wait until the link ends. */
   ended(why: Error): void {
     for (const settlers of this.#waiting.values()) for (const settler of settlers) settler.reject(why);
     this.#waiting.clear();

@@ -1,6 +1,6 @@
 /**
- * Jobs that repeat, as the replicated state sees them. Replicas may differ in their rules of time zones, so they work
- * out no tick themselves. They ask the workers, take the first answer, and add one job when that tick is due.
+ * Jobs that repeat, as the replicated state sees them. Replicas may have different time zone data, so they compute no
+ * tick themselves. They ask the workers, take the first answer, and add one job when that tick is due.
  */
 import type { Turn } from '../link/machine.js';
 import type { JobTable } from './backlog.js';

@@ -13,7 +13,7 @@ export function bytesOf({ id, data, outcome }: JobMessage): number {
   return id.length + sizeOf(data) + sizeOf(outcome);
 }
 
-/** An index of jobs. Take a job off before you change it. */
+/** An index of jobs. Remove a job with `takeOff` before you change it. */
 export class StageIndex {
   readonly delayed = by(({ dueAt }) => dueAt);
   /** The delayed jobs that may have crashed a process. They do not go on to `waiting` when they are due. */

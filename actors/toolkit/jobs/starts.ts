@@ -1,12 +1,12 @@
-/** Begins the jobs of all queues of a system, one in each turn of the event loop, so that the node stays in touch. */
+/** Starts at most one job of a system per turn of the event loop, so that the node keeps sending heartbeats. */
 import type { Environment } from '../../index.js';
 
-/** A system is in here from a start until the event loop has turned, with the starts that wait. */
+/** The waiting starts of each system. A system has an entry from a start until the event loop has turned. */
 const bySystem = new WeakMap<object, Set<() => void>>();
 
 /**
- * Calls `start` in the next free turn, which is this one unless `isLater`. A function that waits for its turn already is
- * not called twice.
+ * Calls `start` in the next free turn, which may be this one unless `isLater`. A function that already waits is not
+ * queued twice.
  */
 export function inOwnTurn({ system, soon }: Environment, start: () => void, isLater: boolean): void {
   const known = bySystem.get(system);

@@ -1,4 +1,4 @@
-/** The replicated state of one queue of jobs. Every replica gives a job to the same worker, so that takes no message. */
+/** The replicated state of one job queue. All replicas pick the same worker for a job, so that needs no message. */
 import type { Codec, SummaryTable } from '../../index.js';
 import { sizeOf, unpack } from '../base/packing.js';
 import { dueMax, type Full, type Machine, nameOf, type Saved, type Turn } from '../link/machine.js';
@@ -87,7 +87,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return first.filter((job, at) => fits(job) || at === 0);
   }
 
-  /** The settings as they act now. Beside a replica of release 0.2.0 a pause does not. */
+  /** The settings in effect. A pause has no effect while the group has a replica of release 0.2.0. */
   standing(): SettingsAnswer {
     const ticks = new Map([...(this.extras?.plans ?? [])].map(([name, { next }]) => [name, next?.tick]));
     return [this.extras ? this.bounds : { ...this.bounds, isPaused: false }, ticks];
@@ -176,7 +176,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
         return this.#progress(op, extras, turn);
       case 'pause':
         this.bounds = { ...this.bounds, isPaused: op[1] };
-        // they hand back the jobs that wait there for their turn
+        // the workers hand back the jobs that they have not begun
         for (const worker of this.workers.values()) turn.notify(worker.session, ['paused', worker.number]);
         return true;
       case 'listen':

@@ -1,4 +1,4 @@
-/** Works out the ticks of schedules, when the group asks for them. */
+/** Computes the ticks of schedules, when the group asks for them. */
 import { Cron } from 'croner';
 import { InvalidOption } from '../../index.js';
 import { invalid } from '../base/checks.js';
@@ -8,7 +8,7 @@ import type { JobNotice, Timing } from './records.js';
 import type { JobState } from './state.js';
 import type { RepeatOptions } from './types.js';
 
-/** Ticks that were missed for no longer than this are all made up for; otherwise only the first is. In milliseconds. */
+/** A schedule that lags by up to this many milliseconds makes up every missed tick; beyond that, only the first. */
 const catchUpMillis = 10_000;
 /** A hundred years, in milliseconds. */
 const everyMax = 100 * 365 * 24 * 3_600_000;

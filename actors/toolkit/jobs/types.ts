@@ -21,8 +21,8 @@ export interface JobTerms {
   /** Jobs with lower numbers begin first. Default 0. */
   readonly priority?: number | undefined;
   /**
-   * An attempt that runs for so many milliseconds is aborted, and counts as a throw. On a queue it also holds for the jobs
-   * of other processes that have none. Default: no limit.
+   * An attempt that runs for so many milliseconds is aborted, and counts as a throw. On a queue it also holds for the
+   * jobs of other processes that have none. Default: no limit.
    */
   readonly timeLimit?: number | undefined;
 }
@@ -80,8 +80,8 @@ export interface JobContext {
   /** 1 at first. It grows when the function has thrown, and when its process was lost. */
   readonly attempt: number;
   /**
-   * Aborts when the job is cancelled, removed or over its time limit, and when this process is cut off or leaves. Stop the
-   * work then, and throw.
+   * Aborts when the job is cancelled, removed or over its time limit, and when this process is cut off or leaves. Stop
+   * the work then, and throw.
    */
   readonly signal: AbortSignal;
   /** Tells how far the job has come, by any value that a message can hold. {@link Jobs.events} and `get` show it. */
@@ -131,7 +131,7 @@ export interface JobInfo<Data, Result> {
   readonly error: string | undefined;
   /** The stack of that error, followed by the stacks of its causes. */
   readonly stack?: string;
-  /** The `cause` of that error. An error among the causes is a plain object with `name`, `message`, `code` and the like. */
+  /** The `cause` of that error. Errors among the causes are plain objects with `name`, `message`, `code` and so on. */
   readonly cause?: unknown;
   /** What a running job has last given to `progress`. */
   readonly progress?: unknown;
@@ -256,7 +256,7 @@ export interface Jobs<Data, Result> extends Tool {
   resume(options?: WaitOptions): Promise<void>;
   /** True from `pause` until `resume`. */
   isPaused(options?: WaitOptions): Promise<boolean>;
-  /** Adds one job at each tick, however many processes make this call. A second call with the name changes the schedule. */
+  /** Adds one job at each tick, however many processes call this. A second call with the name changes the schedule. */
   repeat(name: string, data: Data, options: RepeatOptions): Promise<void>;
   /** Ends a schedule. The jobs that it has added stay. Resolves with false if the queue has none of this name. */
   stopRepeating(name: string, options?: WaitOptions): Promise<boolean>;

@@ -10,7 +10,7 @@ import type { AttemptId, JobNotice } from './records.js';
 import { inOwnTurn } from './starts.js';
 import type { JobState } from './state.js';
 
-/** A process that was cut off by its own stall has so long to come back before its jobs abort. In milliseconds. */
+/** A process that its own stall has cut off has this many milliseconds to rejoin before its jobs abort. */
 const returnMillis = 3000;
 
 const abortTexts = { cancelled: 'was cancelled', removed: 'was removed', taken: 'has gone to another attempt' };
@@ -18,14 +18,14 @@ const abortTexts = { cancelled: 'was cancelled', removed: 'was removed', taken: 
 /** One function of a queue in this process, with its attempts. */
 export class Worker implements ToolListener {
   readonly #number: number;
-  /** The attempts that wait for their turn, and those that hold a place. */
+  /** The attempts that wait for their turn, and those that hold a concurrency slot. */
   readonly #queued = new Set<Attempt>();
   readonly #running = new Set<Attempt>();
-  /** The running attempts that the group does not count. */
+  /** The running attempts that the group has taken back. */
   readonly #strays = new Set<Attempt>();
-  /** The endings that the group may not have. */
+  /** The outcomes that the group has not confirmed yet. */
   readonly #unconfirmed = new Map<Attempt, AttemptOutcome>();
-  /** The sessions whose end the group may hold against their jobs. */
+  /** This worker's earlier sessions. The group may suspect their jobs of a crash (losses.ts). */
   #former: string[] = [];
   #session: string | undefined;
   #offered: number | undefined;
@@ -84,7 +84,7 @@ export class Worker implements ToolListener {
     this.#startSoon();
   }
 
-  /** A job that computes cuts its own process off. That ends by itself, so the job goes on. */
+  /** A CPU-bound job stalls its process, which is then cut off. That passes, so the job goes on. */
   cut(why: Error): void {
     const { link } = this;
     if (link.over || !this.#mayComeBack) return this.#abortLost(why);
@@ -146,7 +146,7 @@ export class Worker implements ToolListener {
     else this.link.env.after(returnMillis / 10, () => this.#changed());
   }
 
-  /** Offers the group its places, less those of the strays. */
+  /** Offers the group this worker's concurrency slots, less those that strays occupy. */
   #offer(): void {
     const places = this.#isRetired ? 0 : Math.max(0, this.concurrency - this.#strays.size);
     if (this.#session === undefined || places === this.#offered) return;

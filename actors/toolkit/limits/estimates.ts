@@ -1,4 +1,4 @@
-/** Rate limits that are not exact: a process decides alone, by its replica and by what the group does not know yet. */
+/** Rate limits with `exact: false`. A process decides alone, from its replica plus its own takes in flight. */
 import type { ToolLink } from '../link/link.js';
 import { type Full, skewMillisMax, timeOf } from '../link/machine.js';
 import { onePerLink } from '../link/registry.js';
@@ -26,7 +26,7 @@ class Estimates {
     return [used, agreed?.[1] ?? alone?.resetAt ?? (used > 0 ? now + window : now)];
   }
 
-  /** Decides at once. Returns undefined if the group has to decide, because `slack` or the room for keys is used up. */
+  /** Decides at once. Returns undefined if the group has to decide, because `slack` or `maxKeys` is used up. */
   take(op: Take, slack: number): WindowCount | Full | undefined {
     const [, name, key, cost, limit, window, maxKeys] = op;
     const { link } = this;
@@ -72,7 +72,7 @@ class Estimates {
   }
 }
 
-/** The rules by which an open window keeps its end, whatever length later takes bring. */
+/** A turn under release 0.2.0's rules: an open window keeps its end, whatever length a later take gives. */
 function unmoved(time: number): { readonly time: number; readonly isMixed: true } {
   return { time, isMixed: true };
 }

@@ -1,4 +1,4 @@
-/** `rateLimit`. */
+/** The public function `rateLimit`: fixed-window counters that all processes share. */
 import type { Ref } from 'nact';
 import { checkChoice, checkCount, checkKey, checkMillis, checkOptions, invalid } from '../base/checks.js';
 import type { WaitOptions } from '../base/types.js';
@@ -35,7 +35,7 @@ class Limit extends Handle<LimitState> implements RateLimit {
   readonly #isExact: boolean;
   /** An object that only looks or refunds need not repeat the `window`. */
   readonly #hasWindow: boolean;
-  /** The group of the limits with the other `durable`, until the first take. */
+  /** The group for the opposite value of `durable`. The first take checks it and clears this: see switching.ts. */
   #otherGroup: string | undefined;
 
   constructor(parent: Ref<never>, name: string, options: RateLimitOptions) {

@@ -14,7 +14,7 @@ export type Take = readonly [
   maxKeys: number,
 ];
 
-/** Earlier releases take every kind that they do not know for a refund. So a later kind begins with a refund's fields. */
+/** Earlier releases treat any unknown operation as a refund. So each newer one begins with a refund's fields. */
 type LimitOp =
   | Take
   | readonly ['refund', name: string, key: string, cost: number]
@@ -31,7 +31,7 @@ interface Counter {
   readonly key: string;
   used: number;
   resetAt: number;
-  /** The length of the window that `resetAt` stands for. 0 if a replica of an earlier release may have held the counter. */
+  /** The length of the window that ends at `resetAt`. 0 if a replica of an earlier release may have held it. */
   window: number;
   /** Orders counters that end at the same time. */
   readonly number: number;
@@ -74,7 +74,7 @@ export class LimitState implements Machine<LimitOp, never> {
     return [counter.used, counter.resetAt];
   }
 
-  /** Replicas of earlier releases do not keep the windows, and any replica may hand the state on. */
+  /** Replicas of earlier releases do not store window lengths, and any replica may be the donor of a state transfer. */
   changeRules({ isMixed }: LimitMoment): void {
     if (!isMixed) return;
     for (const counters of this.limits.values()) for (const counter of counters.values()) counter.window = 0;

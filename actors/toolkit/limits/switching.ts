@@ -5,7 +5,7 @@ import type { ToolLink } from '../link/link.js';
 import { onePerLink, replicaOf } from '../link/registry.js';
 import type { LimitState } from './state.js';
 
-/** A program may open a limit for each request or customer. The check is for so many names. */
+/** A program may open a limit for each request or customer. So only this many names are checked. */
 const namesMax = 100;
 
 const checkedAt = onePerLink((_: ToolLink<LimitState>) => new Set<string>());

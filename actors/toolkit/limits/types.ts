@@ -20,7 +20,9 @@ export interface RateLimitOptions extends ToolOptions {
   readonly window?: number | undefined;
   /** With false, `take` and `get` answer at once from this process's count, also while it is cut off. Default true. */
   readonly exact?: boolean | undefined;
-  /** If not `exact`: how much of a key this process allows before the others know. Further takes wait. Default: `limit`. */
+  /**
+   * If not `exact`: how much of a key this process allows before the others know. Further takes wait. Default: `limit`.
+   */
   readonly slack?: number | undefined;
   /** How many keys may have an open window. A take for another key fails with {@link ToolFull}. Default 1,000,000. */
   readonly maxKeys?: number | undefined;

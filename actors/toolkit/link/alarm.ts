@@ -1,8 +1,8 @@
-/** A timer for a time of a clock that may jump. Plain timers stall while the machine sleeps. */
+/** A timer for a time of a clock that may jump. Plain timers stop while the machine sleeps. */
 import type { Environment } from '../../index.js';
 import { ignore } from '../base/waiting.js';
 
-/** An alarm looks at its clock at least this often, in milliseconds. */
+/** An alarm reads its clock at least this often, in milliseconds. */
 const lookMillis = 500;
 /** The least wait for a time that is still to come, in milliseconds. */
 const waitMillisMin = 2;

@@ -1,12 +1,12 @@
 /**
- * The limits of a map, when its processes give different ones, as they do during a deploy.
+ * Decides a map's limits when its processes give different ones, as they do during a deploy.
  *
- * Each session has a *claim*: the limits that its process gives, perhaps none. For each limit the newest claim that names
- * it holds, and the default if none does. A claim ends with its session, and keeps its age when its process rejoins.
- * A group without claims keeps its limits until a process says what it wants.
+ * Each session has a *claim*: the limits that its process gives, perhaps none. For each limit, the newest claim that
+ * names it wins. If no claim names it, the default applies. A claim ends with its session, and keeps its age when its
+ * process rejoins. A group without claims keeps its limits until a process makes one.
  *
- * The claims are further keys of the bounds, which replicas of earlier releases store without reading them. While the
- * group has such a replica, the last process that has given a limit sets it, as they expect.
+ * Claims are stored as extra keys of the bounds, which replicas of earlier releases keep without reading them. While
+ * the group has such a replica, the last process to give a limit sets it, as that replica expects.
  */
 import type { ToolLink } from './link.js';
 import { type Machine, nextStamp, timeOf, type Turn } from './machine.js';
@@ -24,7 +24,7 @@ type BoundsRules = Pick<Turn<never>, 'isMixed'>;
 
 const prefix = 'claim of ';
 
-/** Has the process give these limits in each of its sessions. Every object of a user calls this, also without limits. */
+/** Claims these limits in each session of this process. Every map object calls this, even without limits. */
 export function claimBounds<M extends Machine>(link: ToolLink<M>, given: object = {}): void {
   claimantOf(link)(given);
 }
@@ -50,7 +50,7 @@ const claimantOf = onePerLink((link: ToolLink) => {
   };
 });
 
-/** Works out the bounds of a machine. Each method returns the next bounds. Keys that have no default stay as they are. */
+/** Computes a machine's bounds. Each method returns the next bounds. Keys without a default stay as they are. */
 export class BoundsClaims<Bounds extends object> {
   constructor(private readonly defaults: Partial<Bounds>) {}
 
@@ -77,7 +77,7 @@ export class BoundsClaims<Bounds extends object> {
     return [...sessions].filter((session) => claims.delete(session)).length > 0 ? this.#with(bounds, claims) : bounds;
   }
 
-  /** For `Machine.changeRules`. A session without a claim may have given the present limits, so they last while it does. */
+  /** For `Machine.changeRules`. A session without a claim may have set the present limits, so it claims them. */
   changeRules(bounds: Bounds, sessions: Iterable<string>, turn: BoundsRules): Bounds {
     if (turn.isMixed) return bounds;
     const claims = claimsIn(bounds);

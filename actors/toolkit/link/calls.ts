@@ -1,16 +1,16 @@
 /**
  * The calls of a process to one group, in the order in which they were made. The calls of one turn share a multicast, a
- * *batch*: each of its own would cost four times the processor time. Results come back in the order of the calls.
+ * *batch*: a multicast for each call would cost four times the CPU time. Results come back in the order of the calls.
  */
 import { ignore, type Settler } from '../base/waiting.js';
 import type { Operation } from './machine.js';
 
-/** While the process is cut off, a call fails or waits. A `patient` one waits only for a process that stalls. */
+/** What a call does while its process is cut off: fail, wait only for a stalled process (`patient`), or wait. */
 export type Mode = 'refuse' | 'patient' | 'queue';
 
 /** One operation and whoever waits for its result. */
 export interface ToolCall {
-  /** Null only marks a place in the order. */
+  /** Null is a no-op. Its result shows that all earlier calls were applied. */
   op: Operation | null;
   /** The encoded operation has no more bytes than this. */
   readonly bytes: number;
@@ -22,7 +22,7 @@ export interface ToolCall {
 }
 
 const batchCalls = 256;
-/** The most that may wait to be sent. */
+/** The most bytes that may wait to be sent. */
 const queueBytesMax = 256 * 1024 * 1024;
 
 /** One list, with two cursors: answered calls, then sent ones, then queued ones. */
@@ -84,8 +84,8 @@ export class Calls {
   }
 
   /**
-   * Ends the session. Its sent calls fail as `uncertain`, except those that only wait. Without `uncertain` none of them
-   * has taken effect, and all go back to the head of the queue.
+   * Ends the session. Its sent calls fail as `uncertain`, except no-ops in the mode `queue`. Without `uncertain` none
+   * of them has taken effect, and all go back to the head of the queue.
    */
   endSession(uncertain?: Error): void {
     const queued = this.takeQueued();
@@ -112,7 +112,7 @@ export class Calls {
     reject(this.takeQueued(isRefused), why);
   }
 
-  /** Sends an empty operation ahead of the queue. */
+  /** Sends a no-op ahead of the queue. */
   sendProbe(resolve: () => void): void {
     this.send([null]);
     const probe: ToolCall = {

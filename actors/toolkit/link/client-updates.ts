@@ -1,12 +1,12 @@
 /**
- * Sends results and notices from the oldest replica to the clients. A node drops messages to an actor beyond a limit, so
- * each client has a window of unacknowledged bytes.
+ * Sends results and notices (*notes*) from the oldest replica to the clients, the processes without a replica. A node
+ * drops messages to an actor beyond a limit, so each client has a window of unacknowledged bytes.
  */
 import { dispatch, type Ref } from 'nact';
 import { MessageTooLarge } from '../../index.js';
 import { type ToolClient, type ClientUpdate, weightOf } from './sessions.js';
 
-/** The most that is sent to a client and not confirmed. */
+/** The most bytes, by `weightOf`, that a client may leave unacknowledged. */
 const windowWeight = 4 * 1024 * 1024;
 
 /** How many notes this replica has sent to each client, and their weight. */
@@ -24,7 +24,7 @@ export function p2pMessageFor(session: string, client: ToolClient | undefined): 
   return [session, confirmed + from, notes.slice(from, to)];
 }
 
-/** Sends a point-to-point message, in parts if it is large. A note that no message can hold ends the client's session. */
+/** Sends an update, in parts if it is large. A note that no message can hold ends the client's session. */
 export function post(ref: Ref<ClientUpdate>, p2pMessage: ClientUpdate, time: number): void {
   const [session, first, notes] = p2pMessage;
   if (notes === null) return dispatch(ref, p2pMessage);

@@ -1,6 +1,6 @@
 /**
  * The link of a process that holds no replica. It sends its batches as requests from outside the group, and the oldest
- * replica sends the results back. The process also joins a group without messages, only to learn from that group's status
+ * replica sends the results back. The process also joins a group that carries no messages. That group's status tells it
  * when it is cut off.
  */
 import { type Ref, spawnStateless, stop } from 'nact';
@@ -27,14 +27,14 @@ const patienceMillis = 10_000;
 const pauseMillis = 500;
 /** Notes are confirmed with the next batch, or after this time, in milliseconds. */
 const confirmMillis = 20;
-/** The most that is sent and has no result yet. A client has no member, and so no other flow control. */
+/** The most bytes that are sent and have no result yet. A client has no member, and so no other flow control. */
 const sentBytesMax = 16 * 1024 * 1024;
 
 /** A link that reaches the state machine in other processes. */
 export class ClientLink<M extends Machine> extends ToolLink<M> {
   protected readonly member: GroupRef<never>;
   readonly #target: GroupRef<ToolMessage>;
-  /** The same group, for handshakes. */
+  /** The same group with a shorter timeout, for handshakes. */
   readonly #door: GroupRef<ToolMessage>;
   readonly #inbox: Ref<ClientUpdate>;
   #replicas: readonly string[] = [];
@@ -44,7 +44,7 @@ export class ClientLink<M extends Machine> extends ToolLink<M> {
   #isHandshaking = false;
   #received = 0;
   #isConfirming = false;
-  /** The group's time in the last point-to-point message, less this process's clock then. */
+  /** The group's time in the last update, less this process's clock then. */
   #lead = 0;
 
   constructor(

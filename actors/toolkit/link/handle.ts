@@ -1,4 +1,4 @@
-/** What the objects that users get have in common: options, calls with a signal and a timeout, and their end. */
+/** The base class of the tool objects that users get: common options, calls with a signal and a timeout, closing. */
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import { Observable, type Subscriber } from 'rxjs';
@@ -19,7 +19,7 @@ export const toolNames = ['replica', 'whileWedged'];
 /** A kind of tool. */
 export interface ToolKind<M extends Machine> {
   readonly noun: string;
-  /** The group that all names share, in which a process stays. Without it, each name has a group of its own. */
+  /** The group that all names share. A process never leaves it. If absent, each name has a group of its own. */
   readonly group?: string;
   readonly create: () => M;
   readonly sides?: Sides<M>;
@@ -27,7 +27,7 @@ export interface ToolKind<M extends Machine> {
   readonly serve?: (link: ToolLink<M>) => void;
 }
 
-/** Returns the surroundings of a tool's parent, after checking the arguments that all tools take. */
+/** Returns the environment of a tool's parent, after checking the arguments that all tools take. */
 export function checkedEnvironment(noun: string, parent: Ref<never>, name: string): Environment {
   if (typeof parent !== 'object' || parent === null || !('system' in parent)) {
     throw invalid(`the parent of the ${noun}`, 'a system or an actor', parent);
@@ -36,7 +36,7 @@ export function checkedEnvironment(noun: string, parent: Ref<never>, name: strin
   return environment(parent);
 }
 
-/** One object of a user. If its name shares a group, nothing refers to it while it is idle, so it need not be closed. */
+/** A user's tool object. If its group is shared, nothing refers to it while it is idle, so it need not be closed. */
 export class Handle<M extends Machine> implements Tool {
   readonly env: Environment;
   readonly link: ToolLink<M>;

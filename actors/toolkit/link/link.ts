@@ -40,7 +40,8 @@ const graceMillis = 1000;
 const retryMillis = 10;
 /**
  * Bounds the calls whose outcome a partition can leave unknown. Later ones stay queued, so they fail cleanly or go out
- * in the next session. This is not flow control: the member's window would take every call until the partition is noticed.
+ * in the next session. This is not flow control: the member's window would take every call until the partition is
+ * noticed.
  */
 const uncertainBatchesMax = 64;
 /** Room for what surrounds the operations in a message, and for the tags of one operation. */
@@ -64,23 +65,23 @@ export abstract class ToolLink<M extends Machine = Machine> {
   members = 0;
   /** Set from a partition until this process is connected again. */
   cutOff: Error | undefined;
-  /** True while this replica hands out notes just after point-to-point messages to clients, which have not left yet. */
+  /** True while this replica hands out notes, if the updates that it has just sent to clients have not left yet. */
   hasPosted = false;
   /** Set when the link takes no more calls. */
   over: Error | undefined;
   readonly calls: Calls;
   /** The time of the last message that was applied here, by this process's clock. */
   protected time = 0;
-  /** The tool that a user asks about just now. */
+  /** The title of the tool that `explain` is describing. */
   protected explained: string | undefined;
   protected state: GroupStatus = 'joining';
   protected abstract readonly member: GroupRef<never>;
-  /** Notices that came during a partition. A grant among them is worth something only if the session survives. */
+  /** Notices that came during a partition. A grant among them is valid only if the session survives. */
   readonly #held: SessionNote[] = [];
   /** Why this link has left its group by itself. */
   #fault: Error | undefined;
   #isScheduled = false;
-  /** The last stall after which the group has answered. */
+  /** The time of the last stall after which the group has answered. */
   #stall = 0;
   /** The probe whose answer counts: none from before a partition does. */
   #probe: object | undefined;
@@ -310,7 +311,7 @@ export abstract class ToolLink<M extends Machine = Machine> {
     this.#isScheduled = true;
   }
 
-  /** Calls that are sent in a session that is over would fail as uncertain. So in doubt they stay in the queue. */
+  /** Calls sent in a session that has ended would fail as uncertain. So in doubt they stay in the queue. */
   readonly #flush = (): void => {
     this.#isScheduled = false;
     if (this.calls.queued > 0 && this.isSurelyMember()) this.#send();

@@ -1,6 +1,6 @@
 /** The part of a tool that lives in one process and follows its link. */
 export interface ToolListener {
-  /** A session has begun. What this function tells the group goes ahead of the calls that have waited. */
+  /** A session has begun. Operations that this function sends go ahead of the queued calls. */
   opened?(): void;
   /** This replica has applied a view. */
   viewed?(): void;
@@ -11,7 +11,7 @@ export interface ToolListener {
   refused?(why: Error): void;
   /** The session has survived a partition or a stall. */
   confirmed?(): void;
-  /** The process leaves the group. What this function tells the group is the last that is sent. */
+  /** The process leaves the group. Operations that this function sends are its last. */
   stopping?(): void;
   /** The session is over. Comes after `cut`. */
   closed?(): void;

@@ -9,7 +9,7 @@ import type { Codec, Environment, SummaryTable } from '../../index.js';
 /** A call to a machine: its kind, then its arguments. */
 export type Operation = readonly [kind: string, ...rest: unknown[]];
 
-/** The surroundings of a machine while it applies one message or view. */
+/** The context of a machine while it applies one message or view. */
 export interface Turn<Notice> {
   /** The group's agreed time. */
   readonly time: number;
@@ -34,7 +34,7 @@ export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   advance?(turn: Turn<Notice>): void;
   /** The time at which `advance` has something to do. */
   due?(): number | undefined;
-  /** Takes back what belonged to sessions that have ended. */
+  /** Releases what belonged to sessions that have ended. */
   drop?(sessions: ReadonlySet<string>, turn: Turn<Notice>): void;
   /** Called at a view that changes `isMixed`, before anything else. */
   changeRules?(turn: Turn<Notice>, sessions: Iterable<string>): void;
@@ -87,12 +87,12 @@ export function timeOf({ env, lead }: { readonly env: Environment; readonly lead
   return env.now() + lead;
 }
 
-/** The number after `last`. It follows the clock, so it also grows when a group has lost its state and begins anew. */
+/** The next version, fence or message number. It follows the clock, so it grows even if a group loses its state. */
 export function nextStamp(last: number, time: number): number {
   return Math.max(last + 1, Math.floor(time) * 1000);
 }
 
-/** Makes a row of each item when the row is read. */
+/** Maps items to the rows of a snapshot, lazily. */
 export function* rowsOf<Item, Row>(items: Iterable<Item>, rowOf: (item: Item, at: number) => Row): Iterable<Row> {
   let at = 0;
   for (const item of items) yield rowOf(item, at++);

@@ -3,7 +3,8 @@
  * refused.
  *
  * The process names each session itself, since two sides use the same view ids. The message that begins the session
- * follows the merge of the process's side. Until then the process reads its old state, so it never misses its own writes.
+ * follows the merge of the process's side. Until then the process reads its old state, so it never misses its own
+ * writes.
  */
 import { type Environment, InvalidOption, type View } from '../../index.js';
 import { nextNumber } from '../base/numbers.js';

@@ -1,6 +1,6 @@
 /**
- * The operations of a batch as bytes. Each has its number of fields, then a tag and a value for each field. Kinds, names
- * and options seldom change from one operation to the next, so one tag says "as before".
+ * The operations of a batch as bytes. Each has its number of fields, then a tag and a value for each field. Kinds,
+ * names and options seldom change from one operation to the next, so one tag says "as before".
  *
  * Replicas of release 0.2.0 read no other format, and logs hold it. The library's codec only copies these bytes, and
  * encodes the `others`. It could take all fields as `others`, but the short texts that it decodes keep their neighbours
@@ -51,7 +51,7 @@ export function encodeOperations(ops: readonly (Operation | null)[]): EncodedOpe
   return [new Uint8Array(bytes.buffer, 0, at), others];
 }
 
-/** Returns the place after the value. */
+/** Returns the offset after the value. */
 function write(bytes: Buffer, at: number, value: unknown, others: unknown[]): number {
   if (typeof value === 'number') {
     const isInteger = Object.is(value, value | 0);

@@ -1,7 +1,7 @@
 /**
  * The link of a process that holds a replica. Every multicast is uniform, so a process acts only on what all survivors
- * will apply too. The state machine has no effects: its results wait until the member has applied its batch of messages,
- * and in a durable group until they are on the disks.
+ * will apply too. The state machine has no effects: its results wait until the member has applied its batch of
+ * messages, and in a durable group until they are on the disks.
  *
  * The oldest replica also multicasts a tick when a deadline is due, and sends the clients their results.
  */
@@ -43,7 +43,7 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
   #origin: string | undefined;
   #isOldest = false;
   #notes: SessionNote[] = [];
-  /** Notes that wait for the disks, oldest first, and what lets them out. */
+  /** Notes that wait for the disks, oldest first, and the functions that release them. */
   readonly #unsynced = new Map<SessionNote[], () => void>();
   readonly #addressees = new Map<string, Ref<ClientUpdate>>();
   #isReleasing = false;
@@ -153,7 +153,7 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
     this.#isOldest = false;
     this.#addressees.clear();
     this.#alarm.clear();
-    // observers follow what this replica has applied, but a result promises the disks
+    // notices only report what this replica has applied, but a result promises that the write is on disk
     super.close(why, this.durable ? notes.filter(([isResult]) => !isResult) : notes);
   }
 
@@ -167,7 +167,7 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
     return new ToolReducer(state, this, time);
   }
 
-  /** Lets out what the last steps have produced: in a durable group, once those steps are on the disks. */
+  /** Releases the results and notices of the last steps: in a durable group, once those steps are on the disks. */
   readonly #release = (): void => {
     this.#isReleasing = false;
     this.stepped(this.#shared as ToolState<M>);
@@ -191,7 +191,7 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
     this.#sync(notes);
   };
 
-  /** Lets these notes out, and all earlier ones, once their steps are on the disks. */
+  /** Releases these notes and all earlier ones, once their steps are on the disks. */
   #sync(notes: SessionNote[]): void {
     const synced = () => {
       for (const [earlier, letOut] of this.#unsynced) {
@@ -214,8 +214,9 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
   }
 
   /**
-   * The time for the alarm. A tick is due at once if the disks have to learn a new lead. Younger replicas step in only
-   * while the group's time is ahead, since an oldest replica of an earlier release then waits for its own clock.
+   * The alarm's clock. It makes a tick due at once if `lead` has changed and the logs must record that. Younger
+   * replicas tick only while the group's time is ahead, since an oldest replica of an earlier release then waits for
+   * its own clock.
    */
   #look(): number {
     if (!this.#isOldest) return this.lead > 0 ? timeOf(this) : -Infinity;

@@ -1,11 +1,11 @@
 /**
  * The replicated state of a tool's group: its state machine, and a table of sessions like that of Raft's clients.
  *
- * A replica takes its results and notices from its own state machine. Those for a *client*, a process without a replica,
- * stay in the replicated state until the client has acknowledged them, so any replica can send them again.
+ * A replica takes its results and notices from its own state machine. Those for a *client*, a process without a
+ * replica, stay in the replicated state until the client has acknowledged them, so any replica can send them again.
  *
- * A session numbers its batches. The member's own numbers cannot serve: they also count other messages, and a client has
- * none. Replicas of release 0.2.0 check the numbers too.
+ * A session numbers its batches. The member's own numbers cannot serve: they also count other messages, and a client
+ * has none. Replicas of release 0.2.0 check the numbers too.
  */
 import type { Ref } from 'nact';
 import type { View } from '../../index.js';
@@ -28,7 +28,7 @@ export type ClientUpdate = readonly [
   time?: number,
 ];
 
-/** The operations of one turn. A null operation only marks a place in the order. Clients add the last two fields. */
+/** The operations of one turn. A null operation is a no-op. Clients add the last two fields. */
 type OperationBatch = readonly [
   kind: 'batch',
   session: string,
@@ -71,7 +71,7 @@ export function weightOf(value: unknown): number {
   return weight;
 }
 
-/** The whole state. */
+/** The replicated state of a tool's group. */
 export interface ToolState<M extends Machine = Machine> {
   readonly machine: M;
   /** The first session ever. A group that has begun anew has another one. */
@@ -94,7 +94,7 @@ export interface EffectSink {
   readonly session: string | undefined;
   readonly emit: ((notice: unknown) => void) | undefined;
   take(note: SessionNote): void;
-  /** Says that a client has to get a point-to-point message. */
+  /** Notes that a client needs an update. */
   writeTo(session: string, ref: Ref<ClientUpdate>): void;
 }
 

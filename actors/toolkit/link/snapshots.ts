@@ -1,4 +1,4 @@
-/** The state of a tool's group on its way to a joiner or a disk: a head, then pages of rows. */
+/** The snapshot of a tool's group, for a joiner or a disk: a head, then pages of rows. */
 import type { Machine, Saved } from './machine.js';
 import type { ToolState } from './sessions.js';
 

@@ -1,7 +1,8 @@
 /**
  * The claims of one process on locks: those that wait, and those that are granted.
  *
- * A process keeps a read lock after its last reader has left, until a writer recalls it. Further readers need no message.
+ * A process caches a read lock after its last reader has left, until a writer recalls it. So further readers need no
+ * message.
  */
 import { NotAMember } from '../../index.js';
 import { LateSignal } from '../base/late-signal.js';
@@ -72,11 +73,11 @@ export class Use extends LateSignal {
   }
 }
 
-/** A process keeps so many read locks at most. */
+/** The most read locks that a process caches. */
 const keptMax = 16_384;
 /**
- * A process that has stalled may be out of the view without knowing it. So it gives up the read locks that it keeps.
- * Mutual exclusion rests on this, so the bound is fixed: that of `Environment.standstill` grows with the node's timeout.
+ * A process that has stalled may be out of the view without knowing it. So it gives up its cached read locks. Mutual
+ * exclusion rests on this, so the threshold is fixed: that of `Environment.standstill` grows with the node's timeout.
  */
 const pulseMillis = 100;
 const stallMillis = 400;
@@ -101,7 +102,7 @@ class LockClaims implements ToolListener {
     link.listeners.add(this).add({ ended: cancel });
   }
 
-  /** Claims the lock of a user's object. The claim is withdrawn at the signal or the timeout, or if the object closes. */
+  /** Claims a handle's lock. The signal, the timeout or the closing of the handle withdraws the claim. */
   claim(handle: Handle<LockState>, { permits, isTry, mode, settler: caller }: Terms, options: WaitOptions): void {
     const name = handle.title;
     if (this.#leaving?.isFinal) return caller.reject(this.#leaving.why);
@@ -177,7 +178,10 @@ class LockClaims implements ToolListener {
     this.refused(why, (mode) => mode === 'queue');
   }
 
-  /** The work that ends first may still need locks. Those who get one meanwhile are told to end afterwards. */
+  /**
+   * Ends all holds when the node leaves. Work that is finishing may still need locks, so the first call refuses no
+   * claim. A later call ends the holds that were granted meanwhile.
+   */
   #finish(): Promise<unknown> | undefined {
     if (this.#leaving) this.#leaving.isFinal = true;
     const { why, isFinal } = (this.#leaving ??= {
@@ -231,7 +235,10 @@ class LockClaims implements ToolListener {
     return true;
   }
 
-  /** Only `run` knows which code holds a lock. After `acquire`, a wait for oneself looks like any other long wait. */
+  /**
+   * Warns of a likely self-deadlock. Only `run` knows which code holds a lock, so after `acquire` only a long wait
+   * shows one.
+   */
   #lookLater(seen: number): void {
     const { env } = this.link;
     const last = this.#tickets;

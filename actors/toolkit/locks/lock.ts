@@ -35,7 +35,10 @@ export interface LockOptions extends ToolOptions {
  * ```
  */
 export interface AcquireOptions extends WaitOptions {
-  /** Takes a read lock. After a process's first one, they cost no message while nobody writes. Default: as the lock says. */
+  /**
+   * Takes a read lock. After a process's first one, they cost no message while nobody writes. Default: as the lock
+   * says.
+   */
   readonly shared?: boolean | undefined;
 }
 
@@ -58,8 +61,8 @@ export interface Hold extends AsyncDisposable {
 }
 
 /**
- * A lock across processes. First come, first served. `close` aborts `lost`, and waits for the holders: for its `timeout`,
- * by default 5 s. Then it releases the holds from `acquire`.
+ * A lock across processes. First come, first served. `close` aborts `lost`, and waits for the holders: for its
+ * `timeout`, by default 5 s. Then it releases the holds from `acquire`.
  *
  * @example
  * ```ts
@@ -84,7 +87,8 @@ const optionNames = [...toolNames, 'shared', 'permits'];
 const acquireNames = [...waitNames, 'shared'];
 
 /**
- * Opens a lock. It is granted again only when its holder has released it or is out of the view; it has no lease to renew.
+ * Opens a lock. It is granted again only when its holder has released it or is out of the view; it has no lease to
+ * renew.
  *
  * @example
  * ```ts

@@ -30,7 +30,7 @@ export async function runWithin<T>(held: HeldLock, f: () => T): Promise<Awaited<
   }
 }
 
-/** A storage that is in use slows every `await` of the process. Switching it off after each run would cost more. */
+/** An enabled `AsyncLocalStorage` slows every `await` of the process. Disabling it after each run costs more. */
 function rest(): void {
   resting = undefined;
   if (running === 0) storage.disable();

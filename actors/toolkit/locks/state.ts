@@ -5,7 +5,7 @@ import { type Machine, nameOf, nextStamp, type Saved, secondsSince, type Turn } 
 /** The `permits` of a read lock. */
 export const reading = 0;
 
-/** Who holds a lock, and with which fence. */
+/** Who holds a lock, and with which fencing token. */
 export type LockHolder = readonly [session: string, fence: number] | null;
 
 /** A session names each of its claims by a ticket. `release` also withdraws a claim that waits. */
@@ -100,7 +100,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
     if (lock.holders.length === 0) this.locks.set(name, lock);
     const isFirst = lock.queue.length === 0;
     if (isFirst && admits(lock, claim)) return this.#grant(lock, claim, turn);
-    // readers keep a lock that they do not use, so even a try has to ask them
+    // readers cache a lock that they do not use, so even a try has to ask them
     const asksReaders = isFirst && lock.holders[0]?.permits === reading;
     if (claim.isTry && !asksReaders) return turn.notify(claim.session, ['refused', claim.ticket]);
     lock.queue.push(claim);

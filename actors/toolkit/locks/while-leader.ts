@@ -1,4 +1,4 @@
-/** `whileLeader`. The lead is a lock for which each candidate queues again and again. */
+/** `whileLeader`: leader election. The lead is a lock for which each candidate queues again and again. */
 import type { Ref } from 'nact';
 import { checkFunction, checkOptions } from '../base/checks.js';
 import { thrownText } from '../base/errors.js';
@@ -55,8 +55,9 @@ export const leaderKind = { ...lockKind, noun: 'leader' };
 const pauseMillis = 1000;
 
 /**
- * Runs a function in one of the processes that make this call. If that process dies or is cut off, the next one runs it.
- * The process still leads after the function has returned. If the function throws, the log says so and the lead moves on.
+ * Runs a function in one of the processes that make this call. If that process dies or is cut off, the next one runs
+ * it. The process still leads after the function has returned. If the function throws, the log says so and the lead
+ * moves on.
  *
  * @example
  * ```ts

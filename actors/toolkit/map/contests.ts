@@ -1,6 +1,6 @@
 /**
- * Makes `update` fair. The winner of a comparison learns of it first, and would win each next one too. So the sessions
- * whose updates have lost stand in line, and only the first of them may update the key.
+ * Makes `update` fair. The winner of a compare-and-set learns the result first, and would win every later one too. So
+ * the sessions whose updates have lost stand in line, and only the first of them may update the key.
  */
 
 /** By key: the sessions in line, and since when the first one is first. */

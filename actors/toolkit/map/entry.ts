@@ -6,7 +6,7 @@ import { freeze, type Packed, sizeOf, unpack } from '../base/packing.js';
 /** An entry in a message. */
 export type EntryMessage = readonly [key: string, data: Packed, version: number, expiresAt: number];
 
-/** The key of an entry's place among those that a map may evict. */
+/** The key under which an entry stores its index in the eviction heap. */
 export const agePlace = Symbol('place by age');
 
 /** A key's value. */

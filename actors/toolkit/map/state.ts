@@ -17,7 +17,10 @@ export interface MapBounds {
 /** Keys with their values. */
 export type Pairs = readonly (readonly [key: string, data: Packed])[];
 
-/** A `ttl` of 0 means for ever; null keeps the entry's end. An `end` is exact, but release 0.2.0 goes by the `ttl`. */
+/**
+ * A `ttl` of 0 means for ever, and null keeps the entry's expiry. `end` is an exact expiry time, which release 0.2.0
+ * ignores in favour of `ttl`.
+ */
 export type MapOp =
   | readonly ['set', key: string, data: Packed, ttl: number, end?: number]
   | readonly ['replace' | 'update', key: string, data: Packed, ttl: number | null, version: number]
@@ -55,7 +58,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
   isSeeded = false;
   contests: Contests = new Map();
   bounds = unbounded;
-  /** A snapshot or an observer may still read the entries up to this version, so a write has to replace them. */
+  /** Copy-on-write: a snapshot or a subscriber may still read the entries up to this version. */
   #lent = 0;
   #byEnd = byEnd();
   /** Only a map that evicts has this. */

@@ -21,7 +21,9 @@ export interface SharedMapOptions<Value> extends ToolOptions {
   readonly maxEntries?: number | undefined;
   /** Limits the size of all keys and encoded values. A character counts as a byte. Default: no limit. */
   readonly maxBytes?: number | undefined;
-  /** At a limit, a write fails with {@link ToolFull} (`refuse`, the default) or evicts the entries written longest ago. */
+  /**
+   * At a limit, a write fails with {@link ToolFull} (`refuse`, the default) or evicts the entries written longest ago.
+   */
   readonly whenFull?: 'refuse' | 'evict' | undefined;
   /** Keeps the map in the node's `directory`. A write resolves when it is on all disks. Default false. */
   readonly durable?: boolean | undefined;
@@ -109,10 +111,11 @@ export interface MapWriter<Value> extends Tool {
   replace(key: string, value: Value, version: number, options?: WriteOptions): Promise<boolean>;
   /**
    * Writes what `f` makes of a copy of the value, and resolves with that. Calls `f` again if another write came first.
-   * Without any `ttl`, the entry keeps its end. Later writes wait for the update, so `f` must not await a write to this map.
+   * Without any `ttl`, the entry keeps its end. Later writes wait for the update, so `f` must not await a write to this
+   * map.
    */
   update(key: string, f: (old: Value | undefined) => Value | Promise<Value>, options?: WriteOptions): Promise<Value>;
-  /** Adds `by` (default 1) to a number, and resolves with the sum. A new entry starts at 0; an old one keeps its end. */
+  /** Adds `by` (default 1) to a number, and resolves with the sum. A new entry starts at 0; others keep their end. */
   increment(key: string, by?: number, options?: WriteOptions): Promise<number>;
   /** Starts the entry's `ttl` anew. Resolves with false if there is no entry. */
   touch(key: string, options?: WriteOptions): Promise<boolean>;

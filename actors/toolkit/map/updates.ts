@@ -1,6 +1,6 @@
 /**
- * `update`: read, compute, compare and set, until it wins. The updates of one key in one process take turns and share one
- * write, so a thousand of them do not compete with each other.
+ * `update`: read, compute, and compare-and-set, until that succeeds. A process runs its updates of one key in order and
+ * combines them into one write, so a thousand of them do not compete with each other.
  */
 import { invalid } from '../base/checks.js';
 import { pack, type Packed, unpack } from '../base/packing.js';

@@ -152,7 +152,7 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
     return ttlOf(options.ttl) ?? this.#ttl;
   }
 
-  /** Tells the group the limits and the initial entries. Each session does so, because the group may have begun anew. */
+  /** Tells the group the limits and the initial entries. Each session does so, as the group may have begun anew. */
   #introduce(bounds: Partial<MapBounds> | undefined, seed: WritePart | undefined): void {
     const { link } = this;
     const seeding = ['seed', seed?.pairs ?? [], this.#ttl ?? 0] as const;

@@ -1,4 +1,4 @@
-/** What an operator can do to a queue. The actions use an object that the program has opened, and so change no setting. */
+/** An operator's actions on a queue. They use an object that the program has opened, and so change no setting. */
 import { serveOperators } from '../../index.js';
 import { checkChoice, checkCount, checkName } from '../base/checks.js';
 import { infoOf } from '../jobs/describing.js';
@@ -15,7 +15,7 @@ interface JobSelection {
 
 /** The most jobs of one answer. */
 const pageRows = 2000;
-/** A list has only the size of a larger value. */
+/** A list gives only the size of a value that is larger than this. */
 const listedBytesMax = 16 * 1024;
 
 /** Answers operators for as long as the queue is open. */

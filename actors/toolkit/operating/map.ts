@@ -1,4 +1,4 @@
-/** What an operator can do to a map. The actions use an object that the program has opened, and so change no setting. */
+/** An operator's actions on a map. They use an object that the program has opened, and so change no setting. */
 import { domain, NotAMember, serveOperators } from '../../index.js';
 import { checkCount, checkKey, checkMillis } from '../base/checks.js';
 import { nextNumber } from '../base/numbers.js';
@@ -63,7 +63,7 @@ function encoded({ env: { codec } }: OperatedMap, data: Packed): Uint8Array {
   return typeof data === 'object' ? data : codec.encode(unpack(codec, data));
 }
 
-/** The end of an entry by this process's clock. */
+/** The expiry of an entry by this process's clock. */
 function endOf({ link }: OperatedMap, expiresAt: number): number | null {
   return expiresAt === 0 ? null : expiresAt - link.lead;
 }
@@ -85,7 +85,7 @@ async function entryOf(map: OperatedMap, key: string) {
   return { ...read, entry: { value: encoded(map, data), version, expiresAt: endOf(map, expiresAt) } };
 }
 
-/** The least keys. It keeps no more than twice the page, so it never sorts a large map in one go. */
+/** One page of keys in sorted order. It keeps at most two pages in memory, so it never sorts a large map in one go. */
 async function keysOf(
   map: OperatedMap,
   { prefix, after, limit }: { prefix: string; after: string | null; limit: number },
@@ -141,7 +141,7 @@ class Exports {
     return found.rows;
   }
 
-  /** A cursor serves once and at one node, so a page that is lost cannot leave a gap. */
+  /** A cursor is valid once and at one node, so a page that is lost cannot leave a gap. */
   #keep(rows: Iterator<unknown>): string {
     const { env } = this.map;
     const cursor = `${domain(env.system).self} ${nextNumber(env)}`;

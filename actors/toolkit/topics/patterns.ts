@@ -1,4 +1,4 @@
-/** Patterns of topics. Dots part a name into words; `*` stands for one word, and a last `>` for one or more. */
+/** Patterns of topics. Dots split a name into words; `*` stands for one word, and a last `>` for one or more. */
 
 /** True if a name has a wildcard. */
 export function isPattern(name: string): boolean {
@@ -14,7 +14,7 @@ function newBranch<Item>(): Branch<Item> {
   return { items: new Set(), next: new Map() };
 }
 
-/** Items by pattern. Finding those for a topic takes no longer if there are many other patterns. */
+/** A trie of items by pattern. Finding those for a topic takes no longer if there are many other patterns. */
 export class Patterns<Item> {
   /** Names without wildcards, each as one word. */
   readonly #plain = newBranch<Item>();

@@ -8,7 +8,7 @@ import { isPattern, Patterns } from './patterns.js';
 /** A published message. Numbers grow across all topics. */
 export type Post = readonly [number: number, topic: string, data: Packed];
 
-/** Where a subscription begins: with so many kept messages before the number `since`, or after the message with this number. */
+/** Where a subscription begins: `last` kept messages before the number `since`, or after the number `after`. */
 export type SubscriptionStart = { readonly last: number; readonly since: number } | { readonly after: number };
 
 /** Kept messages for a subscription that begins or resumes. */

@@ -10,9 +10,9 @@ import type { TopicBacklog, Post, TopicState } from './state.js';
 export interface Subscription {
   readonly pattern: string;
   readonly last: number;
-  /** Messages from this number on, by this process's clock, were published while the subscriber's process was still joining. */
+  /** Messages from this number on were published while this process was still joining. It is by the local clock. */
   readonly since: number;
-  /** The subscriber has had what it wants up to this number. Undefined until it has begun. */
+  /** The subscriber has had its messages up to this number. Undefined until it has begun. */
   after: number | undefined;
   next(post: Post): void;
   gap(): void;

@@ -1,7 +1,7 @@
 /**
  * What a server keeps for clients that may come back: their sessions, its own journal, the journals of servers that
- * have closed, and copies of other servers' sessions. Everything ends by age, or earlier by size, the oldest first. Who
- * needs what is gone is not recovered.
+ * have closed, and copies of other servers' sessions. Everything expires by age. At the size limit, the oldest is
+ * evicted earlier. A client that needs something that is gone is not recovered.
  */
 import type { Room } from 'socket.io-adapter';
 import type { PackedCommand, PackedResult } from '../format.js';
@@ -36,16 +36,16 @@ export interface RecoveredSession extends Pick<ArchivedSession, 'sid' | 'data' |
   readonly owner?: string | undefined;
 }
 
-/** A session for the case that its server dies. A client that comes with `offsets[i]` needs `missed` from `i` on. */
+/** A session's copy, in case its server dies. A client that comes with `offsets[i]` needs `missed` from `i` on. */
 export interface SessionBackup extends Omit<RecoveredSession, 'live' | 'owner'>, Pick<ArchivedSession, 'pid' | 'at'> {
   readonly within: string;
   readonly offsets: readonly string[];
 }
 
-/** What a copy holds of the events that its client was sent last, and has probably got. */
+/** How many bytes a copy holds of the last events sent to its client. The client has probably received them. */
 const tailBytesMax = 8 * 1024;
 
-/** A piece of an archive on its way to the successor. Entries follow their journal. Times are ages, as negative numbers. */
+/** A piece of an archive for the successor. Entries follow their journal. Times are negative offsets from now. */
 export type Piece =
   | { readonly journal: Pick<EventJournal, 'id' | 'first' | 'sequel'> }
   | { readonly entry: JournalEntry }
@@ -99,7 +99,7 @@ export class Archive {
     if (parcels.length > 0) this.#replays.put(trail, { parcels, at: performance.now() }, undefined);
   }
 
-  /** Gives a session out, once. Undefined if it is not here, or if some of what the client has missed is not. */
+  /** Removes a session and returns it. Undefined if it is not here, or if some of what the client has missed is not. */
   take(within: string, pid: string, offset: string): RecoveredSession | undefined {
     const item = this.#sessions.items.get(pid);
     if (item?.value.trail.namespace !== within) return undefined;
@@ -133,7 +133,7 @@ export class Archive {
     for (const copy of copies) this.#copies.put(copy.pid, { ...copy, at: copy.at + at, owner }, cut);
   }
 
-  /** Gives a copy out, once. Every claim must come by here, so that no copy outlasts its session. */
+  /** Removes a copy and returns it. Every claim must call this, so that no copy outlasts its session. */
   takeCopy(within: string, pid: string, offset: string): RecoveredSession | undefined {
     const item = this.#copies.items.get(pid);
     if (item?.value.within !== within) return undefined;
@@ -173,7 +173,7 @@ export class Archive {
     this.own.interrupt();
   }
 
-  /** Gives all sessions out, with the journals that they need. */
+  /** Removes all sessions for a handoff, and returns them with the journals that they need. */
   bequeath(): Piece[] {
     const now = performance.now();
     const journals = [...this.#journals.values()].flatMap(({ journal }): Piece[] => [
@@ -185,7 +185,7 @@ export class Archive {
     return [...journals, ...sessions.map((session) => ({ session }))];
   }
 
-  /** Takes what another server has bequeathed at the time `at`. That server's own journal goes on at the cut. */
+  /** Takes what another server has handed off at the time `at`. That server's journal continues at the switch. */
   inherit(pieces: readonly Piece[], cut: JournalSwitch, at: number): void {
     let journal: EventJournal | undefined;
     for (const piece of pieces) {
@@ -208,7 +208,7 @@ export class Archive {
     return later && entries.concat(later);
   }
 
-  /** The entries from a cut to the present. What a server does only to its own clients is not among them. */
+  /** The entries from a switch to the present. What a server does only to its own clients is not among them. */
   #entriesAfter({ journal: id, position, seen }: JournalSwitch): JournalEntry[] | undefined {
     const journal = this.#journals.get(id)?.journal;
     const entries = journal && this.#entriesFrom(journal, position);

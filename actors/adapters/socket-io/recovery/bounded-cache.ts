@@ -1,4 +1,4 @@
-/** Values by key, up to a size. The oldest make room for a new one. */
+/** A cache that is bounded in bytes. It evicts the values that were written longest ago. */
 import { bytesOf } from '../format.js';
 
 /** Each value has an `extra`, which is not measured: it is shared, or the program's own. */
@@ -11,7 +11,7 @@ export class BoundedCache<Key, Value, Extra = undefined> {
     this.#bytesMax = bytesMax;
   }
 
-  /** Keeps a value, unless it is larger than the shelf. */
+  /** Keeps a value, unless it is larger than the whole cache. */
   put(key: Key, value: Value, extra: Extra): void {
     this.take(key);
     const bytes = bytesOf(value);

@@ -6,8 +6,8 @@
  * - A server that has lost clients asks another one to *back up* their sessions. That one fetches copies. A copy counts
  *   only if its owner has died, and every claim ends it.
  *
- * A claim never falls between two servers. If the successor gets it before it fetches, then so does the owner, in
- * causal order. Otherwise the successor answers when it has fetched.
+ * A claim never misses a session that is moving between two servers. If the successor gets it before it fetches, then
+ * so does the owner, in causal order. Otherwise the successor answers when it has fetched.
  */
 import { randomInt, randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -23,7 +23,7 @@ export interface Claimed extends RecoveredSession {
   readonly cut: JournalSwitch;
 }
 
-/** A server's answer to a recovery round. */
+/** A server's answer to `roll-call`, the RPC that lists the other servers. */
 interface HandoverPeer {
   readonly id: string;
   readonly process: string;
@@ -37,7 +37,7 @@ const thisProcess = randomUUID();
 /** The pause between two backups, so that one serves many clients. */
 const backupMillis = 200;
 
-/** One server's side of the protocol. */
+/** One server's part in the protocol. */
 export class Handover {
   readonly #archive: Archive;
   readonly #run: RunRpc;

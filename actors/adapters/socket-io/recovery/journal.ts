@@ -2,14 +2,14 @@
  * A journal lists what a server has done to its clients, in that server's order: events, joins, leaves and
  * disconnections. Each entry has a position. The offset that a client gets with an event names journal and position.
  *
- * The journal of a server that has closed goes on in that of its successor, from a *cut*.
+ * The journal of a server that has closed continues in that of its successor, from a *switch*.
  */
 import type { Room } from 'socket.io-adapter';
 import type { SocketSelection } from '../commands.js';
 import type { PackedCommand } from '../format.js';
 import type { CommandId } from '../servers.js';
 
-/** What an entry does to a client. An event without a parcel could not be packed: who misses it is not recovered. */
+/** What an entry does to a client. An event that failed to pack has no `parcel`, and cannot be replayed. */
 export type ClientEffect =
   | { readonly kind: 'event'; readonly parcel?: PackedCommand }
   | { readonly kind: 'join' | 'leave'; readonly changed: readonly Room[] }
@@ -31,8 +31,9 @@ export type SeenCommands = readonly (readonly [origin: string, number: number])[
 /**
  * Where a history goes on at another server: at `position` of `journal`, without the commands that are `seen`.
  *
- * That server notes its position, and then asks. In causal order the question comes after all that the asker had by
- * then, and the answer after all that the other had. So no command is lost at a cut, and none is there twice.
+ * That server notes its position, and then sends its request. By causal order, the request follows every command that
+ * the asker had by then, and the answer follows every command that the other had. So a switch neither loses nor
+ * duplicates a command.
  */
 export interface JournalSwitch {
   readonly journal: string;
@@ -55,7 +56,7 @@ export class EventJournal {
     this.next = first;
   }
 
-  /** The entry that goes next, if there is one. */
+  /** The entry that is dropped next, if there is one. */
   get oldest(): JournalEntry | undefined {
     return this.#entries.get(this.first);
   }

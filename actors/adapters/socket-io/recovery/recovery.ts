@@ -86,8 +86,8 @@ export class SessionRecovery {
   }
 
   /**
-   * Finds the session of a client. The missed events wait for {@link connect}: a middleware may still refuse the client,
-   * and more events may come while it decides.
+   * Finds the session of a client. The missed events wait for {@link connect}: a middleware may still refuse the
+   * client, and more events may come while it decides.
    */
   async restore(within: string, pid: string, offset: string): Promise<Session | null> {
     if (pid.length > offsetLengthMax || offset.length > offsetLengthMax) return null;
@@ -180,7 +180,7 @@ function effectOf(command: Command, request: ServerRequest | undefined): ClientE
 }
 
 /**
- * Takes a recovery back. Another private id tells the client so. The socket has its old id, rooms and data, so its
+ * Cancels a recovery. A new private id tells the client so. The socket has its old id, rooms and data, so its
  * connection ends, and the client comes again as a new one.
  */
 function startAnew(socket: Socket): void {

@@ -1,6 +1,7 @@
 /**
- * The trail of one connection through its server's journal. A server notices a lost connection late, and does not know
- * what has arrived. From the trail and the client's last offset it computes what it has sent since.
+ * The *trail* of a connection records which entries of its server's journal the client was sent. A server notices a
+ * lost connection late, and does not know what has arrived. From the trail and the client's last offset it computes
+ * what it has sent since.
  */
 import type { Room } from 'socket.io-adapter';
 import { bytesOf, type PackedCommand } from '../format.js';

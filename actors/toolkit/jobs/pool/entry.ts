@@ -24,7 +24,7 @@ function bindToParent(parent: number): void {
   });
 }
 
-/** Imports a module. `--import tsx` leaves out the threads of some versions of Node.js, so this asks tsx itself there. */
+/** Imports a module. Some versions of Node.js ignore `--import tsx` in threads, so this falls back to tsx's API. */
 async function importOf(module: string): Promise<unknown> {
   try {
     return await import(module);
@@ -93,7 +93,7 @@ function run(task: PoolTask): Promise<RunOutcome> {
   return running.outcome;
 }
 
-/** Ends with the job, since workerpool passes on progress only while its latest call is open. */
+/** Aborts the job and waits for its end, since workerpool passes on progress only while its latest call is open. */
 async function abort(reason: PoolThrown): Promise<void> {
   running?.controller.abort(unpackThrown(reason));
   await running?.outcome;

@@ -45,12 +45,15 @@ export class JobPool {
   #idle: Runner[] = [];
   /** The runs that have not settled, each with the means to abort it. */
   readonly #runs = new Map<(why: unknown) => void, Promise<unknown>>();
-  /** What lets each waiting run start, the oldest first. */
+  /** Callbacks that start the waiting runs, the oldest first. */
   readonly #waiting = new Set<() => void>();
   #places: number;
   #closed: Error | undefined;
 
-  /** `size`: how many jobs run at once. While `isPatient` says so, an aborted job may run on until `close`. Throws {@link InvalidOption}. */
+  /**
+   * `size`: how many jobs run at once. While `isPatient` says so, an aborted job may run on until `close`. Throws
+   * {@link InvalidOption}.
+   */
   constructor(
     module: URL | string,
     private readonly isolation: Isolation,
@@ -66,8 +69,8 @@ export class JobPool {
   /**
    * Settles as the function does, also after the signal has aborted. A function that has not ended a second after that
    * is ended by force, and the run rejects with the signal's reason. If `progress` throws, that aborts the job too.
-   * Rejects with `JobCrashed` after a crash, and with {@link InvalidOption} if the module gives no function.
-   * Given a `signal` of its own, it reads that of the context only if the function has read it.
+   * Rejects with `JobCrashed` after a crash, and with {@link InvalidOption} if the module gives no function. If the
+   * caller passes `signal`, this reads `context.signal` only if the function has read its own.
    */
   async run(data: unknown, context: PoolContext, signal = context.signal): Promise<unknown> {
     if (this.#closed) throw this.#closed;

@@ -1,6 +1,6 @@
 /**
- * One thread or process of a pool. workerpool starts it, and carries calls and progress. Each runner has a workerpool of
- * its own, because a shared one would give the next job to a worker that has died while it was idle.
+ * One thread or process of a pool. workerpool starts it, and carries calls and progress. Each runner has a workerpool
+ * of its own, because a shared one would give the next job to a worker that has died while it was idle.
  */
 import type { ChildProcess } from 'node:child_process';
 import type { EventEmitter } from 'node:events';
@@ -24,7 +24,7 @@ interface Handler {
   exec(method: string, params: unknown[], resolver: undefined, options: object): PromiseLike<unknown>;
 }
 
-/** `signal` reaches the job. `force` aborts with it, or later. */
+/** `signal` goes to the job. `force` aborts with it or later, and kills the runner after `graceMs`. */
 export interface AbortSignals {
   readonly signal: AbortSignal;
   readonly force: AbortSignal;

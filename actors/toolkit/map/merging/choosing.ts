@@ -1,4 +1,4 @@
-/** Decides what a key holds after a merge. */
+/** Conflict resolution: decides what a key holds after two sides of a partition merge. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Packed } from '../../base/packing.js';
 import type { StoredEntry } from '../entry.js';
@@ -17,10 +17,10 @@ export interface MergeCandidate {
 /** The user's `merge` for packed values. Undefined stands for no entry. */
 export type Combine = (last: Packed | undefined, other: Packed | undefined, key: string) => Packed | undefined;
 
-/** A value that is made from others names so many writes of each. */
+/** A value that is derived from others inherits at most this many write ids from each. */
 export const inheritedMax = 8;
 
-/** Returns one of the claims, a new one with the version 0, or nothing. */
+/** Returns one of the candidates, a new one with the version 0, or nothing. */
 export function choose(
   key: string,
   own?: MergeCandidate,

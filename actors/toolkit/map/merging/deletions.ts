@@ -1,6 +1,6 @@
 /**
- * The latest deletions of a map. A merge needs one only if the other side has written the same key meanwhile. So if a
- * deletion is forgotten, that write wins, but the deleted value never comes back.
+ * The tombstones of a map's latest deletions. A merge needs one only if the other side has written the same key
+ * meanwhile. So if a deletion is forgotten, that write wins, but the deleted value never comes back.
  */
 import type { Knowledge, WriteOrigin } from './knowledge.js';
 

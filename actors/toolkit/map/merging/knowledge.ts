@@ -1,6 +1,7 @@
 /**
- * Which writes a map has seen. A merge tells from this, without any clock, whether one side or both have changed a key.
- * Every side applies the operations of a session in order and without gaps, so one count for each session is enough.
+ * A version vector: which writes a map has seen. A merge tells from this, without any clock, whether one side or both
+ * have changed a key. Every side applies the operations of a session in order and without gaps, so one count for each
+ * session is enough.
  */
 
 /** Names an operation, in the same way at every side. */
@@ -12,7 +13,7 @@ export interface WriteOrigin {
   readonly at: number;
   /** The writes that have made it, the latest last. */
   readonly writes: readonly WriteId[];
-  /** Set if the last of them has only moved the entry's end. */
+  /** Set if the last of them has only moved the entry's expiry. */
   readonly isTouched?: true;
 }
 
@@ -23,7 +24,7 @@ export function untouched(origin: WriteOrigin): WriteOrigin {
 
 interface Known {
   count: number;
-  /** The latest writes that had no effect here. One that was under way at a partition may have succeeded at the other side. */
+  /** The latest writes that had no effect here. One in flight at a partition may have succeeded at the other side. */
   refused: number[];
   /** The last round in which the session mattered. */
   round: number;

@@ -1,4 +1,4 @@
-/** The state of a map with `whenCut: 'both'`. It also knows where each entry comes from, and so can merge with another. */
+/** The state of a map with `whenCut: 'both'`. It tracks the origin of each entry, so that two states can merge. */
 import type { Packed } from '../../base/packing.js';
 import { type PartitionableMachine, dueMax, nextStamp, rowsOf, type Saved, type Turn } from '../../link/machine.js';
 import { StoredEntry, type EntryMessage } from '../entry.js';
