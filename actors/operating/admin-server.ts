@@ -50,7 +50,7 @@ export class AdminServer {
   readonly #sessions = new Map<string, ServedSession>();
   #isSweeping = false;
 
-  constructor(private readonly office: AdminServerHost) {}
+  constructor(private readonly host: AdminServerHost) {}
 
   /** Takes in a message of an operator. */
   take(sender: RpcSender, said: Said<'hello' | 'call' | 'bye'>): void {
@@ -71,7 +71,7 @@ export class AdminServer {
 
   #open({ source, address, send }: RpcSender, { name, metadata, share }: Said<'hello'>): ServedSession | undefined {
     const operator = { id: nodeId(name, source), name, address, metadata };
-    const why = this.office.objection(operator);
+    const why = this.host.objection(operator);
     if (why !== null) return void send({ kind: 'refused', why: reasonOf(why) });
     const own = drawShare();
     const key = sessionKey(own, share);
@@ -80,7 +80,7 @@ export class AdminServer {
 
   /** False if the request is not of this session. */
   #call(session: ServedSession, { send }: RpcSender, said: Said<'call'>): boolean {
-    const { requestBytesMax } = this.office;
+    const { requestBytesMax } = this.host;
     if (said.length > requestBytesMax) {
       send({ kind: 'refused', why: `the request has ${said.length} bytes, and the node takes ${requestBytesMax}` });
       return true;
@@ -99,7 +99,7 @@ export class AdminServer {
     const bytes = decryptMessage(key, 'request', number, encrypted);
     if (bytes === null) return false;
     call.isWhole = true;
-    void this.office.serve(operator, bytes).then((answer) => {
+    void this.host.serve(operator, bytes).then((answer) => {
       call.answer = encryptMessage(key, 'answer', number, answer);
       reply(0);
     });
@@ -117,7 +117,7 @@ export class AdminServer {
       }
       this.#sweepLater();
     };
-    this.office.runtime.after(idleMillis, sweep, 'background');
+    this.host.runtime.after(idleMillis, sweep, 'background');
   }
 }
 

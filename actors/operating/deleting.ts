@@ -15,7 +15,7 @@ import { beginLeave } from '../member/lifecycle.js';
 import { outdated } from './operator.js';
 import { RequestFailed } from './requests.js';
 
-const markSettings: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };
+const markerSettings: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };
 /** What `NotAMember` says. The toolkit recognizes it by its prefix. */
 const deletedText = 'an operator has deleted the group; open it again to begin anew';
 /** How long a node waits for each step, and how often it polls, in milliseconds. */
@@ -37,12 +37,12 @@ export function storedGroups({ incarnation }: Host): string[] {
 /** Has the domain delete a group. Resolves with the names of the nodes that had a member. An error names the remedy. */
 export async function deleteGroup(host: Host, group: string): Promise<string[]> {
   const { incarnation } = host;
-  const mark = deletionMarkerOf(group);
-  const marks = held.get(host) ?? new Set();
-  const members = checkedConfig(host, group, marks.has(mark)).groups.get(group)?.members ?? [];
-  held.set(host, marks.add(mark));
-  tell(host, { kind: 'join-group', group: mark, settings: markSettings });
-  const isMarked = (): boolean => membershipIn(incarnation.domain?.groups.get(mark), incarnation.id) !== undefined;
+  const marker = deletionMarkerOf(group);
+  const markers = held.get(host) ?? new Set();
+  const members = checkedConfig(host, group, markers.has(marker)).groups.get(group)?.members ?? [];
+  held.set(host, markers.add(marker));
+  tell(host, { kind: 'join-group', group: marker, settings: markerSettings });
+  const isMarked = (): boolean => membershipIn(incarnation.domain?.groups.get(marker), incarnation.id) !== undefined;
   try {
     const isDone = await until(host, () => isMarked() && incarnation.domain?.groups.has(group) === false);
     if (!isDone) {
@@ -51,10 +51,10 @@ export async function deleteGroup(host: Host, group: string): Promise<string[]> 
       throw new RequestFailed('uncertain', `'${group}' may be deleted only in part, since ${why}: repeat the command`);
     }
   } finally {
-    if (host.incarnation === incarnation) tell(host, { kind: 'leave-group', group: mark, abort: true });
+    if (host.incarnation === incarnation) tell(host, { kind: 'leave-group', group: marker, abort: true });
     // a member that joins while the marker exists would be ended
     await until(host, () => !isMarked());
-    marks.delete(mark);
+    markers.delete(marker);
   }
   const why = whyHeld(incarnation.domain, group);
   if (why !== undefined) throw new RequestFailed('uncertain', `the members of '${group}' have ended, but ${why}`);

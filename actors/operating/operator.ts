@@ -60,7 +60,7 @@ export class Operator {
   #opened = 0;
   #isClosed = false;
 
-  constructor(private readonly line: AdminChannel) {}
+  constructor(private readonly channel: AdminChannel) {}
 
   /** Asks a node that has the group for an action. Rejects with {@link RequestFailed}. */
   ask<A extends Action>(
@@ -74,7 +74,7 @@ export class Operator {
 
   /** As {@link ask}, for any action. */
   async send(request: AdminRequest, { wait = waitMillis }: AdminRequestOptions = {}): Promise<unknown> {
-    const { clock } = this.line;
+    const { clock } = this.channel;
     await this.domain(wait);
     for (const end = clock.now() + wait; ; await this.#pause()) {
       const errors: RequestFailed[] = [];
@@ -103,12 +103,12 @@ export class Operator {
 
   /** Resolves with the configuration, as soon as one is known. Rejects with {@link RequestFailed}. */
   async domain(wait = waitMillis): Promise<Config> {
-    const { line } = this;
-    for (const end = line.clock.now() + wait; ; await this.#pause()) {
-      const config = line.config();
+    const { channel } = this;
+    for (const end = channel.clock.now() + wait; ; await this.#pause()) {
+      const config = channel.config();
       if (config !== null) return config;
-      const why = line.whyUnknown();
-      if (why.code === 'refused' || line.clock.now() >= end || this.#isClosed) throw why;
+      const why = channel.whyUnknown();
+      if (why.code === 'refused' || channel.clock.now() >= end || this.#isClosed) throw why;
     }
   }
 
@@ -126,7 +126,7 @@ export class Operator {
   }
 
   #pause(): Promise<void> {
-    return new Promise((resolve) => this.line.clock.after(lookMillis, resolve));
+    return new Promise((resolve) => this.channel.clock.after(lookMillis, resolve));
   }
 
   /** The nodes that may take a request, the best first. Throws if there are none. */
@@ -136,7 +136,7 @@ export class Operator {
     if (able.length === 0) throw new RequestFailed('missing', `no node has a member of '${String(group)}'`);
     const later = able.filter((node) => node.capabilities.keepsRoster);
     if (later.length === 0) throw outdated(able);
-    const rank = (node: NodeInfo): number => this.line.distance(node) - (node.incarnation === this.#last ? 0.5 : 0);
+    const rank = (node: NodeInfo): number => this.channel.distance(node) - (node.incarnation === this.#last ? 0.5 : 0);
     return later.sort((one, other) => rank(one) - rank(other));
   }
 
@@ -157,21 +157,21 @@ export class Operator {
   }
 
   async #sessionWith(node: NodeInfo, millis: number): Promise<AdminSession> {
-    const { line } = this;
+    const { channel } = this;
     if (this.#isClosed) throw new RequestFailed('silent', 'the operator has ended');
     for (const [other, { session, usedAt }] of this.#sessions) {
       const isFree = other === node.incarnation || !this.#turns.has(other);
-      if (isFree && (session.isOver || line.clock.now() - usedAt > staleMillis)) this.#sessions.delete(other);
+      if (isFree && (session.isOver || channel.clock.now() - usedAt > staleMillis)) this.#sessions.delete(other);
     }
     const known = this.#sessions.get(node.incarnation);
     if (known) {
-      known.usedAt = line.clock.now();
+      known.usedAt = channel.clock.now();
       return known.session;
     }
     const number = this.#opened++;
-    const session = new AdminSession(node.id, line.clock, (said) => line.send(node, { session: number, said }));
-    this.#sessions.set(node.incarnation, { number, session, usedAt: line.clock.now() });
-    await session.open(line.identity, millis);
+    const session = new AdminSession(node.id, channel.clock, (said) => channel.send(node, { session: number, said }));
+    this.#sessions.set(node.incarnation, { number, session, usedAt: channel.clock.now() });
+    await session.open(channel.identity, millis);
     return session;
   }
 }

@@ -34,21 +34,21 @@ export function registerMetrics(
 ): () => void {
   const host = hostOf(system);
   const names = Object.keys(labels).sort();
-  let board = boards.get(registry);
-  if (!board) boards.set(registry, (board = new RegistryMetrics(registry, names)));
-  if (String(board.labelNames) !== String(names)) {
+  let registered = byRegistry.get(registry);
+  if (!registered) byRegistry.set(registry, (registered = new RegistryMetrics(registry, names)));
+  if (String(registered.labelNames) !== String(names)) {
     const spelled = (some: readonly string[]) => (some.length === 0 ? 'no labels' : `the labels ${some.join(', ')}`);
     throw new InvalidOption(
-      `all nodes in a registry need labels with the same names: the first has ${spelled(board.labelNames)}, this one ${spelled(names)}`,
+      `all nodes in a registry need labels with the same names: the first has ${spelled(registered.labelNames)}, this one ${spelled(names)}`,
     );
   }
-  const end = board.add(host, labels);
+  const end = registered.add(host, labels);
   host.left.promise.then(end, end);
   return end;
 }
 
 /** The metrics that were added to each registry. */
-const boards = new WeakMap<Registry, RegistryMetrics>();
+const byRegistry = new WeakMap<Registry, RegistryMetrics>();
 
 /** A value with its Prometheus labels. */
 interface Labelled {
@@ -91,7 +91,7 @@ class RegistryMetrics {
       readings.stop();
       if (!this.#sources.delete(source) || this.#sources.size > 0) return;
       for (const metric of Object.values<Metric>(metrics)) this.registry.removeSingleMetric(prometheusName(metric));
-      boards.delete(this.registry);
+      byRegistry.delete(this.registry);
     };
   }
 

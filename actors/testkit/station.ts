@@ -117,7 +117,7 @@ export function transportOf(medium: Medium<SimulatedProcess>, process: Simulated
     process.handlers = handlers;
     const { incarnation } = process;
     /** False once this incarnation has ended: nothing that it sends is heard. */
-    const incarnations = (): boolean => process.incarnation === incarnation;
+    const isAlive = (): boolean => process.incarnation === incarnation;
     const transport: Transport = {
       address: process.address,
       isLocal: !process.isApart,
@@ -126,23 +126,23 @@ export function transportOf(medium: Medium<SimulatedProcess>, process: Simulated
       receiveBufferBytes,
       description: `simulated ${process.address}`,
       multicast(bytes) {
-        if (incarnations()) sendMulticast(medium, process, bytes);
+        if (isAlive()) sendMulticast(medium, process, bytes);
         return false;
       },
       unicast(to, bytes) {
-        if (incarnations()) sendUnicast(medium, process, to, bytes);
+        if (isAlive()) sendUnicast(medium, process, to, bytes);
       },
       stream(to, bytes) {
-        if (incarnations()) sendStream(medium, process, to, bytes);
+        if (isAlive()) sendStream(medium, process, to, bytes);
       },
       tether(to) {
-        if (incarnations()) process.livenessConnections = to;
+        if (isAlive()) process.livenessConnections = to;
       },
       look: () => (process.isApart ? 'silence' : look(medium, process)),
       probe: (to) =>
         new Promise((resolve) => {
           process.probes.set(to, [...(process.probes.get(to) ?? []), resolve]);
-          if (incarnations()) probe(medium, process, to);
+          if (isAlive()) probe(medium, process, to);
         }),
       streamBacklog: () => 0,
       // multicasts reach all processes without a list
@@ -151,10 +151,10 @@ export function transportOf(medium: Medium<SimulatedProcess>, process: Simulated
       statistics: () => ({}),
       close: () =>
         new Promise((resolve) => {
-          if (!incarnations()) return resolve();
+          if (!isAlive()) return resolve();
           // deliver what was written before
           schedule(medium.agenda, medium.now + 2 * medium.options.delayMax, () => {
-            if (incarnations()) end(medium, process);
+            if (isAlive()) end(medium, process);
             resolve();
           });
         }),
@@ -180,7 +180,7 @@ export function runtimeOf(
   files: FileSystem,
   clock: () => number,
 ): Runtime {
-  const { incarnation: otherIncarnation } = process;
+  const { incarnation: ownIncarnation } = process;
   const inline = (run: () => void): void =>
     afterCallback(() => (process.paused ? process.overdue.push(() => inline(run)) : run()));
   const runtime: Runtime = {
@@ -192,7 +192,7 @@ export function runtimeOf(
     after(millis, run) {
       const timer: VirtualTimer = { cancelled: false };
       const goOff = (): void => {
-        if (timer.cancelled || process.incarnation !== otherIncarnation) return;
+        if (timer.cancelled || process.incarnation !== ownIncarnation) return;
         if (process.paused) process.overdue.push(goOff);
         else run();
       };

@@ -26,14 +26,14 @@ export interface AdapterSettings {
 }
 
 /** The adapter of a namespace. `position` is the command's place in the journal, if it has one. */
-export interface ForceOrders {
+export interface CommandHandler {
   obey(command: Command, answering: Answering, position: number | undefined): void;
 }
 
 /** One server among the others. */
 export class ServerLink implements LocalServer {
   /** The adapters of the server, by namespace. */
-  readonly adapters = new Map<string, ForceOrders>();
+  readonly adapters = new Map<string, CommandHandler>();
   readonly servers: Servers;
   readonly timeout: number;
   /** Undefined without `connectionStateRecovery`. */

@@ -84,7 +84,7 @@ export class Servers {
   readonly #listeners = new Map<LocalServer, Set<Answering<ServerAnswer>>>();
   readonly #questions = new Map<number, (answer: ServerAnswer, from: string) => void>();
   /** For each member of the view: its servers, and how many messages without a stamp it has sent in this view. */
-  #rows = new Map<string, { servers: number; unstamped: number }>();
+  #peers = new Map<string, { servers: number; unstamped: number }>();
   #view: View | undefined;
   #users = 0;
   #asked = 0;
@@ -111,9 +111,9 @@ export class Servers {
       initialState: null,
       order: 'causal',
       onView: (_state, view) => this.#takeView(view),
-      onDirect: (_state, p2pMessage, { from }) =>
+      onDirect: (_state, envelope, { from }) =>
         queueMicrotask(() =>
-          this.#questions.get((p2pMessage as ServerEnvelope).question)?.(p2pMessage as ServerEnvelope, from.id),
+          this.#questions.get((envelope as ServerEnvelope).question)?.(envelope as ServerEnvelope, from.id),
         ),
     });
     this.#ready = new Promise((resolve, reject) => {
@@ -140,7 +140,7 @@ export class Servers {
   /** The number of servers, those of this node included. */
   get size(): number {
     let size = this.#listeners.size;
-    for (const { servers } of this.#rows.values()) size += servers;
+    for (const { servers } of this.#peers.values()) size += servers;
     return Math.max(size, 1);
   }
 
@@ -240,11 +240,11 @@ export class Servers {
   }
 
   #take({ question, servers, ...message }: ServerMessage, ctx: Context<ServerMessage, number>): void {
-    const row = this.#rows.get(ctx.from.id) ?? { servers: 1, unstamped: 0 };
-    if (servers !== undefined) return void (row.servers = servers);
+    const peer = this.#peers.get(ctx.from.id) ?? { servers: 1, unstamped: 0 };
+    if (servers !== undefined) return void (peer.servers = servers);
     if (this.#listeners.size === 0) return ctx.reply(0);
     // all members deliver a sender's messages in the same view and order, so they count alike
-    const { stamp = { origin: `${ctx.view.id} ${ctx.from.id}`, number: ++row.unstamped }, isExact = false } = message;
+    const { stamp = { origin: `${ctx.view.id} ${ctx.from.id}`, number: ++peer.unstamped }, isExact = false } = message;
     const answering = summing(this.#listeners.size, {
       give: (answer) => give(ctx.from.ref, { question, ...answer }),
       count: (results) => ctx.reply(results),
@@ -263,7 +263,7 @@ export class Servers {
     }
     this.#view = view;
     const others = view.members.filter(({ id }) => id !== me);
-    this.#rows = new Map(others.map(({ id }) => [id, { servers: this.#rows.get(id)?.servers ?? 1, unstamped: 0 }]));
+    this.#peers = new Map(others.map(({ id }) => [id, { servers: this.#peers.get(id)?.servers ?? 1, unstamped: 0 }]));
     if (this.#listeners.size !== 1) queueMicrotask(() => this.#announce());
   }
 
@@ -289,10 +289,10 @@ function summing(servers: number, { give, count }: Answering<ServerAnswer>): Ans
   };
 }
 
-function give(to: Ref<unknown>, p2pMessage: ServerEnvelope): void {
+function give(to: Ref<unknown>, envelope: ServerEnvelope): void {
   try {
-    dispatch(to, p2pMessage);
+    dispatch(to, envelope);
   } catch (error) {
-    dispatch(to, { question: p2pMessage.question, fault: String(error) } satisfies ServerEnvelope);
+    dispatch(to, { question: envelope.question, fault: String(error) } satisfies ServerEnvelope);
   }
 }

@@ -30,7 +30,7 @@ export class JobTable {
   declare extras?: JobExtras;
   readonly #stageIndex = new StageIndex((id) => this.extras?.suspicions.has(id) === true);
 
-  get shelves(): StageIndex {
+  get stageIndex(): StageIndex {
     return this.#stageIndex;
   }
 

@@ -19,7 +19,7 @@ const aloneMillisMax = 600_000;
 /** Takes back the jobs of sessions that have ended. Call it while the queue still has their workers. */
 export function takeBack(queue: JobTable, extras: JobExtras, sessions: ReadonlySet<string>, time: number): void {
   const processes = processesOf(queue);
-  for (const job of queue.shelves.list(['running'], Infinity)) {
+  for (const job of queue.stageIndex.list(['running'], Infinity)) {
     const worker = queue.workers.get(job.worker);
     if (!worker || !sessions.has(worker.session)) continue;
     const { ticket = 0, startedAt = time } = extras.running.get(job.id) ?? {};
@@ -41,7 +41,7 @@ export function takeBack(queue: JobTable, extras: JobExtras, sessions: ReadonlyS
     });
     job.crashes += 1;
     job.dueAt = time + pauseMillis;
-    queue.shelves.put(job, 'delayed');
+    queue.stageIndex.put(job, 'delayed');
   }
 }
 
@@ -55,7 +55,7 @@ export function timeLosses(queue: JobTable, { suspicions }: JobExtras, time: num
     if (job.stage !== 'delayed') continue;
     queue.loosen(job);
     job.dueAt = time + (isGuilty(queue, job) ? verdictMillis : Math.min(job.crashes, 3) * pauseMillis);
-    queue.shelves.put(job, 'delayed');
+    queue.stageIndex.put(job, 'delayed');
   }
 }
 

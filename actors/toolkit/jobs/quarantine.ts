@@ -66,7 +66,7 @@ export function runSuspects(queue: JobTable, extras: JobExtras, turn: Turn<JobNo
     if (worker && awaits(running.startedAt + aloneMillis)) closed.add(worker.session);
   }
   const processes = [...processesOf(queue)].filter(([, { workers }]) => workers.some((one) => one.concurrency > 0));
-  for (const job of queue.shelves.suspects.firsts(processes.length + 8)) {
+  for (const job of queue.stageIndex.suspects.firsts(processes.length + 8)) {
     if (awaits(job.dueAt)) break;
     const isOverdue = !awaits(job.dueAt + patienceMillis);
     const suspicion = extras.suspicions.get(job.id) as CrashSuspicion;

@@ -174,7 +174,7 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
 
   async isPaused(options: WaitOptions = none): Promise<boolean> {
     checkWait('isPaused', options);
-    return (await this.#standing(options))[0].isPaused === true;
+    return (await this.#settings(options))[0].isPaused === true;
   }
 
   async repeat(name: string, value: Data, options: RepeatOptions): Promise<void> {
@@ -197,14 +197,14 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
     checkName('the name of a schedule', name);
     checkWait('stopRepeating', options);
     const key = `${scheduleMark}${name}` as const;
-    const [settings] = await this.#standing(options);
+    const [settings] = await this.#settings(options);
     await this.call(['bound', { [key]: undefined }], options);
     return settings[key] !== undefined;
   }
 
   async schedules(options: WaitOptions = none): Promise<JobSchedule<Data>[]> {
     checkWait('schedules', options);
-    return schedulesOf(this.link, await this.#standing(options)) as JobSchedule<Data>[];
+    return schedulesOf(this.link, await this.#settings(options)) as JobSchedule<Data>[];
   }
 
   override async close(options?: WaitOptions): Promise<void> {
@@ -238,11 +238,11 @@ export class JobQueue<Data, Result> extends Handle<JobState> implements Jobs<Dat
   }
 
   /** Replicas of release 0.2.0 give a client no answer. */
-  async #standing(options: WaitOptions): Promise<SettingsAnswer> {
-    const standing = await this.#ask<SettingsAnswer | undefined>(['settings'], options, (machine) =>
-      machine.standing(),
+  async #settings(options: WaitOptions): Promise<SettingsAnswer> {
+    const answer = await this.#ask<SettingsAnswer | undefined>(['settings'], options, (machine) =>
+      machine.effectiveSettings(),
     );
-    return standing ?? [{ ...boundsDefault }, new Map()];
+    return answer ?? [{ ...boundsDefault }, new Map()];
   }
 
   #warnOfLostPause(): void {

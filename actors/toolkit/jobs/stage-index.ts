@@ -39,19 +39,19 @@ export class StageIndex {
 
   put(job: JobRecord, stage: Stage): void {
     job.stage = stage;
-    this.#shelfOf(job).add(job);
+    this.#heapOf(job).add(job);
     this.bytes[stage] += bytesOf(job);
   }
 
   takeOff(job: JobRecord): void {
-    this.#shelfOf(job).remove(job);
+    this.#heapOf(job).remove(job);
     this.bytes[job.stage] -= bytesOf(job);
   }
 
   /** The first jobs of these stages. */
   list(stages: readonly Stage[], limit: number): JobRecord[] {
-    const stageIndex = stages.flatMap((stage) => (stage === 'delayed' ? [this.suspects, this.delayed] : [this[stage]]));
-    return stageIndex.flatMap((shelf) => shelf.firsts(limit)).slice(0, limit);
+    const heaps = stages.flatMap((stage) => (stage === 'delayed' ? [this.suspects, this.delayed] : [this[stage]]));
+    return heaps.flatMap((heap) => heap.firsts(limit)).slice(0, limit);
   }
 
   summary(now: number): SummaryTable[] {
@@ -80,7 +80,7 @@ export class StageIndex {
     ];
   }
 
-  #shelfOf({ id, stage }: JobRecord): Heap<JobRecord> {
+  #heapOf({ id, stage }: JobRecord): Heap<JobRecord> {
     return stage === 'delayed' && this.isSuspect(id) ? this.suspects : this[stage];
   }
 }

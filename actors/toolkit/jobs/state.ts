@@ -73,7 +73,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
   }
 
   query(op: Query): unknown {
-    if (op[0] === 'counts') return this.shelves.counts;
+    if (op[0] === 'counts') return this.stageIndex.counts;
     if (op[0] === 'get') {
       const job = this.jobs.get(op[1]);
       return job && this.#describe(job);
@@ -83,19 +83,19 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     const fits = (job: Described) =>
       (size += bytesOf(job) + sizeOf(job.details ?? '') + sizeOf(job.progress ?? '') + 100) <= sizeMax;
     // only the very first job may exceed the size
-    const first = this.shelves.list(stages, limit).map((job) => this.#describe(job));
+    const first = this.stageIndex.list(stages, limit).map((job) => this.#describe(job));
     return first.filter((job, at) => fits(job) || at === 0);
   }
 
   /** The settings in effect. A pause has no effect while the group has a replica of release 0.2.0. */
-  standing(): SettingsAnswer {
+  effectiveSettings(): SettingsAnswer {
     const ticks = new Map([...(this.extras?.plans ?? [])].map(([name, { next }]) => [name, next?.tick]));
     return [this.extras ? this.bounds : { ...this.bounds, isPaused: false }, ticks];
   }
 
   advance(turn: Turn<JobNotice>): void {
     const { extras } = this;
-    const { delayed, waiting } = this.shelves;
+    const { delayed, waiting } = this.stageIndex;
     const isPaused = extras && this.bounds.isPaused;
     const nextTick = extras?.plans.size && !isPaused ? addTicks(this, extras, turn) : Infinity;
     for (let count = 0; count < dueMax && delayed.first && delayed.first.dueAt <= turn.time; count++) {
@@ -114,7 +114,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
   }
 
   due(): number | undefined {
-    const due = Math.min(this.shelves.delayed.first?.dueAt ?? Infinity, this.#wakeAt);
+    const due = Math.min(this.stageIndex.delayed.first?.dueAt ?? Infinity, this.#wakeAt);
     return due === Infinity ? undefined : due;
   }
 
@@ -134,10 +134,10 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
 
   changeRules(turn: Turn<JobNotice>, sessions: Iterable<string>): void {
     if (turn.isMixed) {
-      const suspects = this.shelves.suspects.firsts(Infinity);
+      const suspects = this.stageIndex.suspects.firsts(Infinity);
       for (const job of suspects) this.loosen(job);
       delete this.extras;
-      for (const job of suspects) this.shelves.put(job, 'delayed');
+      for (const job of suspects) this.stageIndex.put(job, 'delayed');
       return;
     }
     this.extras = copyOf();
@@ -162,8 +162,8 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
       running,
       concurrency,
     ]);
-    const title = this.standing()[0].isPaused ? 'Workers (the queue is paused)' : 'Workers';
-    return [...this.shelves.summary(now), { title, columns: ['process', 'running', 'concurrency'], rows }];
+    const title = this.effectiveSettings()[0].isPaused ? 'Workers (the queue is paused)' : 'Workers';
+    return [...this.stageIndex.summary(now), { title, columns: ['process', 'running', 'concurrency'], rows }];
   }
 
   #applyLater(op: LaterOp, extras: JobExtras, session: string, turn: Turn<JobNotice>): unknown {
@@ -187,7 +187,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
       case 'back':
         return comeBack(this, extras, [op[1], session, op[2]], op[3], turn);
       case 'settings':
-        return this.standing();
+        return this.effectiveSettings();
     }
   }
 

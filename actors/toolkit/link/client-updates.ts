@@ -13,7 +13,7 @@ const windowWeight = 4 * 1024 * 1024;
 const written = new WeakMap<ToolClient, readonly [count: number, weight: number]>();
 
 /** The notes that a client gets next. From then on they count as sent. */
-export function p2pMessageFor(session: string, client: ToolClient | undefined): ClientUpdate {
+export function updateFor(session: string, client: ToolClient | undefined): ClientUpdate {
   if (!client) return [session, 0, null];
   const { confirmed, confirmedWeight, notes } = client;
   const [count = 0, before = 0] = written.get(client) ?? [];
@@ -25,9 +25,9 @@ export function p2pMessageFor(session: string, client: ToolClient | undefined): 
 }
 
 /** Sends an update, in parts if it is large. A note that no message can hold ends the client's session. */
-export function post(ref: Ref<ClientUpdate>, p2pMessage: ClientUpdate, time: number): void {
-  const [session, first, notes] = p2pMessage;
-  if (notes === null) return dispatch(ref, p2pMessage);
+export function post(ref: Ref<ClientUpdate>, update: ClientUpdate, time: number): void {
+  const [session, first, notes] = update;
+  if (notes === null) return dispatch(ref, update);
   try {
     if (notes.length > 0) dispatch(ref, [session, first, notes, time]);
   } catch (error) {

@@ -35,7 +35,7 @@ export class ClientLink<M extends Machine> extends ToolLink<M> {
   protected readonly member: GroupRef<never>;
   readonly #target: GroupRef<ToolMessage>;
   /** The same group with a shorter timeout, for handshakes. */
-  readonly #door: GroupRef<ToolMessage>;
+  readonly #handshakeTarget: GroupRef<ToolMessage>;
   readonly #inbox: Ref<ClientUpdate>;
   #replicas: readonly string[] = [];
   #domainView = 0;
@@ -56,11 +56,11 @@ export class ClientLink<M extends Machine> extends ToolLink<M> {
     const { system } = env;
     // the default timeout waits for a process that stalls
     this.#target = groupRef(system, group);
-    this.#door = groupRef(system, group, { timeout: patienceMillis });
+    this.#handshakeTarget = groupRef(system, group, { timeout: patienceMillis });
     this.member = spawnMember(system, ignore, `${group}+clients`);
     this.#inbox = spawnStateless(
       system,
-      (p2pMessage: ClientUpdate) => this.#read(p2pMessage),
+      (update: ClientUpdate) => this.#read(update),
       `${group}+inbox${nextNumber(this.env)}`,
     );
     this.follow();
@@ -100,18 +100,18 @@ export class ClientLink<M extends Machine> extends ToolLink<M> {
   }
 
   /** False between the end of an incarnation of this node and its first view in the next. */
-  #incarnations(node: string | undefined): node is string {
+  #isCurrentNode(node: string | undefined): node is string {
     return !this.over && node === domain(this.env.system).self;
   }
 
   #sendHandshake(): void {
     const node = this.#node;
-    if (this.#isHandshaking || this.session !== undefined || !this.#incarnations(node)) return;
+    if (this.#isHandshaking || this.session !== undefined || !this.#isCurrentNode(node)) return;
     const session = `${node}@c${nextNumber(this.env)}`;
     const again = () => this.#sendHandshake();
     const welcomed = () => {
       this.#isHandshaking = false;
-      if (!this.#incarnations(node)) return again();
+      if (!this.#isCurrentNode(node)) return again();
       this.#received = 0;
       this.open(session);
     };
@@ -119,14 +119,14 @@ export class ClientLink<M extends Machine> extends ToolLink<M> {
       this.#isHandshaking = false;
       if (!(error instanceof RequestRefused))
         error.message += '; with replica: false, another process must open this tool with a replica';
-      if (this.#incarnations(node) && this.state === 'active') {
+      if (this.#isCurrentNode(node) && this.state === 'active') {
         this.env.warn('no replica', error.message);
         this.fail(error, error instanceof RequestRefused);
       }
       this.env.after(pauseMillis, again);
     };
     this.attempt(() => {
-      multicast(this.#door, ['hello', session, this.#inbox, this.#domainView, this.durable]).delivered.then(
+      multicast(this.#handshakeTarget, ['hello', session, this.#inbox, this.#domainView, this.durable]).delivered.then(
         welcomed,
         failed,
       );

@@ -338,8 +338,8 @@ export abstract class ToolLink<M extends Machine = Machine> {
   /** Asks the group whether the session lives, unless a probe is under way. */
   #sendProbe(): void {
     if (this.#probe || this.session === undefined) return;
-    const probe = (this.#probe = { standstill: this.env.standstill() });
-    const answered = () => this.#probe === probe && this.#confirm(probe.standstill);
+    const probe = (this.#probe = { stall: this.env.standstill() });
+    const answered = () => this.#probe === probe && this.#confirm(probe.stall);
     const send = (): void => this.attempt(() => this.#probe === probe && this.calls.sendProbe(answered), send);
     send();
   }

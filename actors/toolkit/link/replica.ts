@@ -19,7 +19,7 @@ import {
   type View,
 } from '../../index.js';
 import { Alarm } from './alarm.js';
-import { p2pMessageFor, post } from './client-updates.js';
+import { post, updateFor } from './client-updates.js';
 import { ToolLink } from './link.js';
 import { type Machine, nodeOf, skewMillisMax, timeOf } from './machine.js';
 import type { EncodedOperations } from './operations.js';
@@ -176,13 +176,13 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
     const { session } = this;
     const notes = this.#notes;
     this.#notes = [];
-    const p2pMessages = [...this.#addressees].map(
-      ([client, ref]) => [ref, p2pMessageFor(client, this.#shared?.clients.get(client))] as const,
+    const updates = [...this.#addressees].map(
+      ([client, ref]) => [ref, updateFor(client, this.#shared?.clients.get(client))] as const,
     );
     this.#addressees.clear();
     const letOut = () => {
-      for (const [ref, p2pMessage] of p2pMessages) if (!this.over) post(ref, p2pMessage, timeOf(this));
-      this.hasPosted = p2pMessages.length > 0;
+      for (const [ref, update] of updates) if (!this.over) post(ref, update, timeOf(this));
+      this.hasPosted = updates.length > 0;
       this.receive(session, notes);
       this.hasPosted = false;
     };

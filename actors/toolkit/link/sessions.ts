@@ -105,10 +105,10 @@ export class ToolReducer implements Turn<unknown> {
 
   constructor(
     private readonly state: ToolState,
-    private readonly outlet: EffectSink,
+    private readonly sink: EffectSink,
     readonly time: number,
   ) {
-    this.emit = outlet.emit;
+    this.emit = sink.emit;
   }
 
   get isMixed(): boolean {
@@ -135,7 +135,7 @@ export class ToolReducer implements Turn<unknown> {
   /** Ends the session of a client, and tells the client. */
   dismiss(session: string, ref: Ref<ClientUpdate>): void {
     this.#end([session]);
-    this.outlet.writeTo(session, ref);
+    this.sink.writeTo(session, ref);
   }
 
   /** Ends the sessions of members that are gone, and begins one for each new member. */
@@ -164,7 +164,7 @@ export class ToolReducer implements Turn<unknown> {
     // results are matched to calls by their order, so nothing may follow a batch that was lost
     if (sessions.get(session) !== number - 1) {
       this.#end([session]);
-      if (ref) this.outlet.writeTo(session, ref);
+      if (ref) this.sink.writeTo(session, ref);
       return;
     }
     sessions.set(session, number);
@@ -199,10 +199,10 @@ export class ToolReducer implements Turn<unknown> {
   }
 
   #receiverFor(session: string): ((note: SessionNote) => void) | undefined {
-    if (session === this.outlet.session) return (note) => this.outlet.take(note);
+    if (session === this.sink.session) return (note) => this.sink.take(note);
     const client = this.state.clients.get(session);
     if (!client) return undefined;
-    this.outlet.writeTo(session, client.ref);
+    this.sink.writeTo(session, client.ref);
     return (note) => {
       client.notes.push(note);
       client.weight += weightOf(note);

@@ -113,17 +113,17 @@ class LockClaims implements ToolListener {
       this.#withdraw(ticket);
       return false;
     };
-    const wish = { name, permits, isTry, mode, settler: handle.untilClosed(options, caller, giveUp) };
-    this.#send(wish, ticket);
-    this.#waiting.set(ticket, wish);
+    const request = { name, permits, isTry, mode, settler: handle.untilClosed(options, caller, giveUp) };
+    this.#send(request, ticket);
+    this.#waiting.set(ticket, request);
     if (!this.#isLooking) this.#lookLater(ticket - 1);
   }
 
   /** Takes back a claim that waits. The same message releases the lock if a grant is on its way. */
   #withdraw(ticket: number): void {
-    const wish = this.#waiting.get(ticket);
+    const request = this.#waiting.get(ticket);
     this.#waiting.delete(ticket);
-    if (wish) this.link.tell(['release', wish.name, ticket]);
+    if (request) this.link.tell(['release', request.name, ticket]);
   }
 
   /** Ends a use. Resolves when the group knows, or when this process is cut off. */
@@ -142,7 +142,7 @@ class LockClaims implements ToolListener {
   }
 
   opened(): void {
-    for (const [ticket, wish] of this.#waiting) this.#send(wish, ticket);
+    for (const [ticket, request] of this.#waiting) this.#send(request, ticket);
   }
 
   notice(notice: LockNotice): void {
@@ -150,10 +150,10 @@ class LockClaims implements ToolListener {
     const ticket = notice[1];
     if (notice[0] === 'recalled') return this.#recall(ticket);
     if (notice[0] === 'revoked') return this.#giveUp(ticket);
-    const wish = this.#waiting.get(ticket);
-    if (!wish) return;
+    const request = this.#waiting.get(ticket);
+    if (!request) return;
     this.#waiting.delete(ticket);
-    wish.settler.resolve(notice[0] === 'granted' ? this.#take(wish, ticket, notice[2]) : undefined);
+    request.settler.resolve(notice[0] === 'granted' ? this.#take(request, ticket, notice[2]) : undefined);
   }
 
   cut(why: Error): void {

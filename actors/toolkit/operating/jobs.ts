@@ -62,7 +62,7 @@ async function list(queue: OperatedJobs, { state, offset, limit }: { state: Stag
   const machine = stateOf(queue);
   const jobs: ReturnType<typeof rowOf>[] = [];
   let bytes = 0;
-  for (const { id } of machine.shelves.list([state], offset + Math.min(limit, pageRows)).slice(offset)) {
+  for (const { id } of machine.stageIndex.list([state], offset + Math.min(limit, pageRows)).slice(offset)) {
     const job = machine.query(['get', id]) as Described;
     const row = rowOf(queue, infoOf(queue.link, job), listedBytesMax);
     jobs.push(row);
@@ -72,7 +72,7 @@ async function list(queue: OperatedJobs, { state, offset, limit }: { state: Stag
       bytes += typeof value === 'number' ? value : value.length;
     if (bytes > pageBytes) break;
   }
-  return { ...read, jobs, hasMore: offset + jobs.length < machine.shelves.counts[state] };
+  return { ...read, jobs, hasMore: offset + jobs.length < machine.stageIndex.counts[state] };
 }
 
 function rowOf({ env: { codec } }: OperatedJobs, job: JobInfo<unknown, unknown>, bytesMax: number) {

@@ -129,8 +129,8 @@ export class Archive {
   }
 
   /** Keeps the copies that the server `owner` has made at the time `at`. */
-  keepCopies(owner: string, copies: readonly SessionBackup[], cut: JournalSwitch, at: number): void {
-    for (const copy of copies) this.#copies.put(copy.pid, { ...copy, at: copy.at + at, owner }, cut);
+  keepCopies(owner: string, copies: readonly SessionBackup[], journalSwitch: JournalSwitch, at: number): void {
+    for (const copy of copies) this.#copies.put(copy.pid, { ...copy, at: copy.at + at, owner }, journalSwitch);
   }
 
   /** Removes a copy and returns it. Every claim must call this, so that no copy outlasts its session. */
@@ -168,13 +168,13 @@ export class Archive {
 
   /** Drops all sessions and entries. */
   clear(): void {
-    for (const shelf of [this.#sessions, this.#replays, this.#copies]) shelf.clear();
+    for (const cache of [this.#sessions, this.#replays, this.#copies]) cache.clear();
     for (const id of this.#journals.keys()) if (id !== this.own.id) this.#journals.delete(id);
     this.own.interrupt();
   }
 
   /** Removes all sessions for a handoff, and returns them with the journals that they need. */
-  bequeath(): Piece[] {
+  handOff(): Piece[] {
     const now = performance.now();
     const journals = [...this.#journals.values()].flatMap(({ journal }): Piece[] => [
       { journal: { id: journal.id, first: journal.first, sequel: journal.sequel } },
@@ -186,14 +186,14 @@ export class Archive {
   }
 
   /** Takes what another server has handed off at the time `at`. That server's journal continues at the switch. */
-  inherit(pieces: readonly Piece[], cut: JournalSwitch, at: number): void {
+  inherit(pieces: readonly Piece[], journalSwitch: JournalSwitch, at: number): void {
     let journal: EventJournal | undefined;
     for (const piece of pieces) {
       if ('entry' in piece) journal?.add({ ...piece.entry, at: piece.entry.at + at });
       else if ('session' in piece) this.keep({ ...piece.session, at: piece.session.at + at });
       else {
         journal = new EventJournal(piece.journal.id, piece.journal.first);
-        journal.sequel = piece.journal.sequel ?? cut;
+        journal.sequel = piece.journal.sequel ?? journalSwitch;
         this.#journals.set(journal.id, { journal, at });
       }
     }

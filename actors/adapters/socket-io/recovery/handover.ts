@@ -20,7 +20,7 @@ import { fetchLists, giveList, type RunRpc } from './parts.js';
 
 /** A session, and where its history goes on in this server's journal. */
 export interface Claimed extends RecoveredSession {
-  readonly cut: JournalSwitch;
+  readonly journalSwitch: JournalSwitch;
 }
 
 /** A server's answer to `roll-call`, the RPC that lists the other servers. */
@@ -76,11 +76,11 @@ export class Handover {
     const position = own.next;
     const lists = await fetchLists<PackedCommand, HandoverHead>(this.#run, rpc);
     const all = lists.map(({ items, head: { seen, ...head } }): Claimed => {
-      return { ...head, missed: items, cut: { journal: own.id, position, seen } };
+      return { ...head, missed: items, journalSwitch: { journal: own.id, position, seen } };
     });
     await Promise.all(this.#fetches);
     const here = this.#take(rpc);
-    if (here) all.push({ ...here, cut: { journal: own.id, position: own.next, seen: [] } });
+    if (here) all.push({ ...here, journalSwitch: { journal: own.id, position: own.next, seen: [] } });
     const best = all.find(({ owner }) => owner === undefined) ?? all[0];
     if (best?.owner === undefined) return best;
     return [this.#me, ...(await this.#peers())].some(({ id }) => id === best.owner) ? undefined : best;
@@ -122,7 +122,7 @@ export class Handover {
       case 'hand-over':
       case 'copy': {
         if (rpc.owner !== id) break;
-        const items: (Piece | SessionBackup)[] = rpc.kind === 'copy' ? this.#copies() : this.#archive.bequeath();
+        const items: (Piece | SessionBackup)[] = rpc.kind === 'copy' ? this.#copies() : this.#archive.handOff();
         return void giveList(id, { items, head: this.#archive.seen }, answering);
       }
     }

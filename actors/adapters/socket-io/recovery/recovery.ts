@@ -152,10 +152,10 @@ export class SessionRecovery {
   #catchUp(sid: string, socket: Socket): PackedCommand[] | undefined {
     const claimed = this.#arriving.get(sid);
     this.#arriving.delete(sid);
-    const entries = claimed && this.#archive.own.slice(claimed.cut.position);
+    const entries = claimed && this.#archive.own.slice(claimed.journalSwitch.position);
     if (!entries) return undefined;
     const rooms = new Set(socket.rooms);
-    if (!follow(unseen(entries, claimed.cut.seen), socket.nsp.name, rooms, claimed.missed)) return undefined;
+    if (!follow(unseen(entries, claimed.journalSwitch.seen), socket.nsp.name, rooms, claimed.missed)) return undefined;
     for (const room of [...socket.rooms]) if (!rooms.has(room)) socket.leave(room);
     socket.join([...rooms]);
     return claimed.missed;
