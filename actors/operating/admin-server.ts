@@ -13,7 +13,7 @@ import { drawShare } from '../../transport/encryption/key-agreement.js';
 import type { Runtime } from '../host/runtime.js';
 import { PartialMessage, partOf, encryptMessage, sessionKey, decryptMessage } from './encryption.js';
 
-/** A node forgets a session that was silent for between one and two of these times, in milliseconds. */
+/** The interval of the sweep, in milliseconds. A session that was idle for a whole interval is forgotten. */
 const idleMillis = 60_000;
 const none = new Uint8Array(0);
 
@@ -46,11 +46,11 @@ interface ServedSession {
 
 /** The sessions of one node. */
 export class AdminServer {
-  /** The one that was used longest ago comes first. */
+  /** The least recently used comes first. */
   readonly #sessions = new Map<string, ServedSession>();
   #isSweeping = false;
 
-  constructor(private readonly office: AdminServerHost) {}
+  constructor(private readonly host: AdminServerHost) {}
 
   /** Takes in a message of an operator. */
   take(sender: RpcSender, said: Said<'hello' | 'call' | 'bye'>): void {
@@ -71,7 +71,7 @@ export class AdminServer {
 
   #open({ source, address, send }: RpcSender, { name, metadata, share }: Said<'hello'>): ServedSession | undefined {
     const operator = { id: nodeId(name, source), name, address, metadata };
-    const why = this.office.objection(operator);
+    const why = this.host.objection(operator);
     if (why !== null) return void send({ kind: 'refused', why: reasonOf(why) });
     const own = drawShare();
     const key = sessionKey(own, share);
@@ -80,7 +80,7 @@ export class AdminServer {
 
   /** False if the request is not of this session. */
   #call(session: ServedSession, { send }: RpcSender, said: Said<'call'>): boolean {
-    const { requestBytesMax } = this.office;
+    const { requestBytesMax } = this.host;
     if (said.length > requestBytesMax) {
       send({ kind: 'refused', why: `the request has ${said.length} bytes, and the node takes ${requestBytesMax}` });
       return true;
@@ -99,7 +99,7 @@ export class AdminServer {
     const bytes = decryptMessage(key, 'request', number, encrypted);
     if (bytes === null) return false;
     call.isWhole = true;
-    void this.office.serve(operator, bytes).then((answer) => {
+    void this.host.serve(operator, bytes).then((answer) => {
       call.answer = encryptMessage(key, 'answer', number, answer);
       reply(0);
     });
@@ -117,7 +117,7 @@ export class AdminServer {
       }
       this.#sweepLater();
     };
-    this.office.runtime.after(idleMillis, sweep, 'background');
+    this.host.runtime.after(idleMillis, sweep, 'background');
   }
 }
 

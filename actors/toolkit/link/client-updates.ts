@@ -1,19 +1,19 @@
 /**
- * Sends results and notices from the oldest replica to the clients. A node drops messages to an actor beyond a limit, so
- * each client has a window of unacknowledged bytes.
+ * Sends results and notices (*notes*) from the oldest replica to the clients, the processes without a replica. A node
+ * drops messages to an actor beyond a limit, so each client has a window of unacknowledged bytes.
  */
 import { dispatch, type Ref } from 'nact';
 import { MessageTooLarge } from '../../index.js';
 import { type ToolClient, type ClientUpdate, weightOf } from './sessions.js';
 
-/** The most that is sent to a client and not confirmed. */
+/** The most bytes, by `weightOf`, that a client may leave unacknowledged. */
 const windowWeight = 4 * 1024 * 1024;
 
 /** How many notes this replica has sent to each client, and their weight. */
 const written = new WeakMap<ToolClient, readonly [count: number, weight: number]>();
 
 /** The notes that a client gets next. From then on they count as sent. */
-export function p2pMessageFor(session: string, client: ToolClient | undefined): ClientUpdate {
+export function updateFor(session: string, client: ToolClient | undefined): ClientUpdate {
   if (!client) return [session, 0, null];
   const { confirmed, confirmedWeight, notes } = client;
   const [count = 0, before = 0] = written.get(client) ?? [];
@@ -24,10 +24,10 @@ export function p2pMessageFor(session: string, client: ToolClient | undefined): 
   return [session, confirmed + from, notes.slice(from, to)];
 }
 
-/** Sends a point-to-point message, in parts if it is large. A note that no message can hold ends the client's session. */
-export function post(ref: Ref<ClientUpdate>, p2pMessage: ClientUpdate, time: number): void {
-  const [session, first, notes] = p2pMessage;
-  if (notes === null) return dispatch(ref, p2pMessage);
+/** Sends an update, in parts if it is large. A note that no message can hold ends the client's session. */
+export function post(ref: Ref<ClientUpdate>, update: ClientUpdate, time: number): void {
+  const [session, first, notes] = update;
+  if (notes === null) return dispatch(ref, update);
   try {
     if (notes.length > 0) dispatch(ref, [session, first, notes, time]);
   } catch (error) {

@@ -1,6 +1,6 @@
 /**
  * The link of a process that holds no replica. It sends its batches as requests from outside the group, and the oldest
- * replica sends the results back. The process also joins a group without messages, only to learn from that group's status
+ * replica sends the results back. The process also joins a group that carries no messages. That group's status tells it
  * when it is cut off.
  */
 import { type Ref, spawnStateless, stop } from 'nact';
@@ -27,15 +27,15 @@ const patienceMillis = 10_000;
 const pauseMillis = 500;
 /** Notes are confirmed with the next batch, or after this time, in milliseconds. */
 const confirmMillis = 20;
-/** The most that is sent and has no result yet. A client has no member, and so no other flow control. */
+/** The most bytes that are sent and have no result yet. A client has no member, and so no other flow control. */
 const sentBytesMax = 16 * 1024 * 1024;
 
 /** A link that reaches the state machine in other processes. */
 export class ClientLink<M extends Machine> extends ToolLink<M> {
   protected readonly member: GroupRef<never>;
   readonly #target: GroupRef<ToolMessage>;
-  /** The same group, for handshakes. */
-  readonly #door: GroupRef<ToolMessage>;
+  /** The same group with a shorter timeout, for handshakes. */
+  readonly #handshakeTarget: GroupRef<ToolMessage>;
   readonly #inbox: Ref<ClientUpdate>;
   #replicas: readonly string[] = [];
   #domainView = 0;
@@ -44,7 +44,7 @@ export class ClientLink<M extends Machine> extends ToolLink<M> {
   #isHandshaking = false;
   #received = 0;
   #isConfirming = false;
-  /** The group's time in the last point-to-point message, less this process's clock then. */
+  /** The group's time in the last update, less this process's clock then. */
   #lead = 0;
 
   constructor(
@@ -56,11 +56,11 @@ export class ClientLink<M extends Machine> extends ToolLink<M> {
     const { system } = env;
     // the default timeout waits for a process that stalls
     this.#target = groupRef(system, group);
-    this.#door = groupRef(system, group, { timeout: patienceMillis });
+    this.#handshakeTarget = groupRef(system, group, { timeout: patienceMillis });
     this.member = spawnMember(system, ignore, `${group}+clients`);
     this.#inbox = spawnStateless(
       system,
-      (p2pMessage: ClientUpdate) => this.#read(p2pMessage),
+      (update: ClientUpdate) => this.#read(update),
       `${group}+inbox${nextNumber(this.env)}`,
     );
     this.follow();
@@ -100,18 +100,18 @@ export class ClientLink<M extends Machine> extends ToolLink<M> {
   }
 
   /** False between the end of an incarnation of this node and its first view in the next. */
-  #incarnations(node: string | undefined): node is string {
+  #isCurrentNode(node: string | undefined): node is string {
     return !this.over && node === domain(this.env.system).self;
   }
 
   #sendHandshake(): void {
     const node = this.#node;
-    if (this.#isHandshaking || this.session !== undefined || !this.#incarnations(node)) return;
+    if (this.#isHandshaking || this.session !== undefined || !this.#isCurrentNode(node)) return;
     const session = `${node}@c${nextNumber(this.env)}`;
     const again = () => this.#sendHandshake();
     const welcomed = () => {
       this.#isHandshaking = false;
-      if (!this.#incarnations(node)) return again();
+      if (!this.#isCurrentNode(node)) return again();
       this.#received = 0;
       this.open(session);
     };
@@ -119,14 +119,14 @@ export class ClientLink<M extends Machine> extends ToolLink<M> {
       this.#isHandshaking = false;
       if (!(error instanceof RequestRefused))
         error.message += '; with replica: false, another process must open this tool with a replica';
-      if (this.#incarnations(node) && this.state === 'active') {
+      if (this.#isCurrentNode(node) && this.state === 'active') {
         this.env.warn('no replica', error.message);
         this.fail(error, error instanceof RequestRefused);
       }
       this.env.after(pauseMillis, again);
     };
     this.attempt(() => {
-      multicast(this.#door, ['hello', session, this.#inbox, this.#domainView, this.durable]).delivered.then(
+      multicast(this.#handshakeTarget, ['hello', session, this.#inbox, this.#domainView, this.durable]).delivered.then(
         welcomed,
         failed,
       );

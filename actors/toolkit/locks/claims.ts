@@ -1,7 +1,8 @@
 /**
  * The claims of one process on locks: those that wait, and those that are granted.
  *
- * A process keeps a read lock after its last reader has left, until a writer recalls it. Further readers need no message.
+ * A process caches a read lock after its last reader has left, until a writer recalls it. So further readers need no
+ * message.
  */
 import { NotAMember } from '../../index.js';
 import { LateSignal } from '../base/late-signal.js';
@@ -72,11 +73,11 @@ export class Use extends LateSignal {
   }
 }
 
-/** A process keeps so many read locks at most. */
+/** The most read locks that a process caches. */
 const keptMax = 16_384;
 /**
- * A process that has stalled may be out of the view without knowing it. So it gives up the read locks that it keeps.
- * Mutual exclusion rests on this, so the bound is fixed: that of `Environment.standstill` grows with the node's timeout.
+ * A process that has stalled may be out of the view without knowing it. So it gives up its cached read locks. Mutual
+ * exclusion rests on this, so the threshold is fixed: that of `Environment.standstill` grows with the node's timeout.
  */
 const pulseMillis = 100;
 const stallMillis = 400;
@@ -101,7 +102,7 @@ class LockClaims implements ToolListener {
     link.listeners.add(this).add({ ended: cancel });
   }
 
-  /** Claims the lock of a user's object. The claim is withdrawn at the signal or the timeout, or if the object closes. */
+  /** Claims a handle's lock. The signal, the timeout or the closing of the handle withdraws the claim. */
   claim(handle: Handle<LockState>, { permits, isTry, mode, settler: caller }: Terms, options: WaitOptions): void {
     const name = handle.title;
     if (this.#leaving?.isFinal) return caller.reject(this.#leaving.why);
@@ -112,17 +113,17 @@ class LockClaims implements ToolListener {
       this.#withdraw(ticket);
       return false;
     };
-    const wish = { name, permits, isTry, mode, settler: handle.untilClosed(options, caller, giveUp) };
-    this.#send(wish, ticket);
-    this.#waiting.set(ticket, wish);
+    const request = { name, permits, isTry, mode, settler: handle.untilClosed(options, caller, giveUp) };
+    this.#send(request, ticket);
+    this.#waiting.set(ticket, request);
     if (!this.#isLooking) this.#lookLater(ticket - 1);
   }
 
   /** Takes back a claim that waits. The same message releases the lock if a grant is on its way. */
   #withdraw(ticket: number): void {
-    const wish = this.#waiting.get(ticket);
+    const request = this.#waiting.get(ticket);
     this.#waiting.delete(ticket);
-    if (wish) this.link.tell(['release', wish.name, ticket]);
+    if (request) this.link.tell(['release', request.name, ticket]);
   }
 
   /** Ends a use. Resolves when the group knows, or when this process is cut off. */
@@ -141,7 +142,7 @@ class LockClaims implements ToolListener {
   }
 
   opened(): void {
-    for (const [ticket, wish] of this.#waiting) this.#send(wish, ticket);
+    for (const [ticket, request] of this.#waiting) this.#send(request, ticket);
   }
 
   notice(notice: LockNotice): void {
@@ -149,10 +150,10 @@ class LockClaims implements ToolListener {
     const ticket = notice[1];
     if (notice[0] === 'recalled') return this.#recall(ticket);
     if (notice[0] === 'revoked') return this.#giveUp(ticket);
-    const wish = this.#waiting.get(ticket);
-    if (!wish) return;
+    const request = this.#waiting.get(ticket);
+    if (!request) return;
     this.#waiting.delete(ticket);
-    wish.settler.resolve(notice[0] === 'granted' ? this.#take(wish, ticket, notice[2]) : undefined);
+    request.settler.resolve(notice[0] === 'granted' ? this.#take(request, ticket, notice[2]) : undefined);
   }
 
   cut(why: Error): void {
@@ -177,7 +178,10 @@ class LockClaims implements ToolListener {
     this.refused(why, (mode) => mode === 'queue');
   }
 
-  /** The work that ends first may still need locks. Those who get one meanwhile are told to end afterwards. */
+  /**
+   * Ends all holds when the node leaves. Work that is finishing may still need locks, so the first call refuses no
+   * claim. A later call ends the holds that were granted meanwhile.
+   */
   #finish(): Promise<unknown> | undefined {
     if (this.#leaving) this.#leaving.isFinal = true;
     const { why, isFinal } = (this.#leaving ??= {
@@ -231,7 +235,10 @@ class LockClaims implements ToolListener {
     return true;
   }
 
-  /** Only `run` knows which code holds a lock. After `acquire`, a wait for oneself looks like any other long wait. */
+  /**
+   * Warns of a likely self-deadlock. Only `run` knows which code holds a lock, so after `acquire` only a long wait
+   * shows one.
+   */
   #lookLater(seen: number): void {
     const { env } = this.link;
     const last = this.#tickets;

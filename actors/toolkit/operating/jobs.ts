@@ -1,4 +1,4 @@
-/** What an operator can do to a queue. The actions use an object that the program has opened, and so change no setting. */
+/** An operator's actions on a queue. They use an object that the program has opened, and so change no setting. */
 import { serveOperators } from '../../index.js';
 import { checkChoice, checkCount, checkName } from '../base/checks.js';
 import { infoOf } from '../jobs/describing.js';
@@ -15,7 +15,7 @@ interface JobSelection {
 
 /** The most jobs of one answer. */
 const pageRows = 2000;
-/** A list has only the size of a larger value. */
+/** A list gives only the size of a value that is larger than this. */
 const listedBytesMax = 16 * 1024;
 
 /** Answers operators for as long as the queue is open. */
@@ -62,7 +62,7 @@ async function list(queue: OperatedJobs, { state, offset, limit }: { state: Stag
   const machine = stateOf(queue);
   const jobs: ReturnType<typeof rowOf>[] = [];
   let bytes = 0;
-  for (const { id } of machine.shelves.list([state], offset + Math.min(limit, pageRows)).slice(offset)) {
+  for (const { id } of machine.stageIndex.list([state], offset + Math.min(limit, pageRows)).slice(offset)) {
     const job = machine.query(['get', id]) as Described;
     const row = rowOf(queue, infoOf(queue.link, job), listedBytesMax);
     jobs.push(row);
@@ -72,7 +72,7 @@ async function list(queue: OperatedJobs, { state, offset, limit }: { state: Stag
       bytes += typeof value === 'number' ? value : value.length;
     if (bytes > pageBytes) break;
   }
-  return { ...read, jobs, hasMore: offset + jobs.length < machine.shelves.counts[state] };
+  return { ...read, jobs, hasMore: offset + jobs.length < machine.stageIndex.counts[state] };
 }
 
 function rowOf({ env: { codec } }: OperatedJobs, job: JobInfo<unknown, unknown>, bytesMax: number) {

@@ -86,8 +86,8 @@ export class SessionRecovery {
   }
 
   /**
-   * Finds the session of a client. The missed events wait for {@link connect}: a middleware may still refuse the client,
-   * and more events may come while it decides.
+   * Finds the session of a client. The missed events wait for {@link connect}: a middleware may still refuse the
+   * client, and more events may come while it decides.
    */
   async restore(within: string, pid: string, offset: string): Promise<Session | null> {
     if (pid.length > offsetLengthMax || offset.length > offsetLengthMax) return null;
@@ -152,10 +152,10 @@ export class SessionRecovery {
   #catchUp(sid: string, socket: Socket): PackedCommand[] | undefined {
     const claimed = this.#arriving.get(sid);
     this.#arriving.delete(sid);
-    const entries = claimed && this.#archive.own.slice(claimed.cut.position);
+    const entries = claimed && this.#archive.own.slice(claimed.journalSwitch.position);
     if (!entries) return undefined;
     const rooms = new Set(socket.rooms);
-    if (!follow(unseen(entries, claimed.cut.seen), socket.nsp.name, rooms, claimed.missed)) return undefined;
+    if (!follow(unseen(entries, claimed.journalSwitch.seen), socket.nsp.name, rooms, claimed.missed)) return undefined;
     for (const room of [...socket.rooms]) if (!rooms.has(room)) socket.leave(room);
     socket.join([...rooms]);
     return claimed.missed;
@@ -180,7 +180,7 @@ function effectOf(command: Command, request: ServerRequest | undefined): ClientE
 }
 
 /**
- * Takes a recovery back. Another private id tells the client so. The socket has its old id, rooms and data, so its
+ * Cancels a recovery. A new private id tells the client so. The socket has its old id, rooms and data, so its
  * connection ends, and the client comes again as a new one.
  */
 function startAnew(socket: Socket): void {
