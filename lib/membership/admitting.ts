@@ -1,8 +1,9 @@
 /**
- * Admission: the members' component of joining. `bootstrap.ts` has the joiner's component.
+ * Admission: how the domain's nodes let a new node in. `bootstrap.ts` has the steps of the joiner.
  *
- * A member answers a hello with an invitation, and forwards an offer to the proposer. The proposer refuses the offer and
- * says why, or adds the node by the next configuration change. No incarnation is ever admitted twice (D10).
+ * A member answers a hello with an invitation, and forwards an *offer*, a request to join, to the proposer. The
+ * proposer refuses the offer and says why, or adds the node by the next configuration change. No incarnation is ever
+ * admitted twice (D10).
  */
 import { nodeId, type DomainId, type Incarnation, type Millis } from '../ids.js';
 import {
@@ -166,7 +167,7 @@ function isBeingLetIn({ instance }: Control, { incarnation }: ControlMessageOf<'
   return changes.some((change) => change.kind === 'join' && change.incarnation === incarnation);
 }
 
-/** The number that a joiner at this address has to repeat. */
+/** The challenge: a nonce that a joiner has to echo, to prove that it is at this address. */
 export function numberFor(
   { admission: { challenges } }: Control,
   draw: () => number,
@@ -252,7 +253,7 @@ export function ripeJoins(m: Control, config: Config, now: Millis): readonly Cha
     .map((offer) => ({ kind: 'join', ...profileOf(offer) }));
 }
 
-/** How many nodes may join now. If none may, this node looks again when some may. */
+/** How many nodes the rate limit lets join now. If none, this node wakes when some may. */
 function roomForJoins(m: Control, now: Millis): number {
   const { since, count } = m.admission.joins;
   if (now - since >= joinsCountedFor) return joinsPerSecondMax;
@@ -312,9 +313,10 @@ function heardLately(
 }
 
 /**
- * The readmission check (E8). An excluded node comes back as a new incarnation, and a link that is broken for good would
- * exclude it again and again. So a node at the address of an excluded one is admitted only once it and all members hear
- * each other's multicasts. Its offer names the members that it hears, and their heartbeats name the strangers.
+ * The readmission check (E8). An excluded node comes back as a new incarnation, and a link that is broken for good
+ * would exclude it again and again. So a node at the address of an excluded one is admitted only once it and all
+ * members hear each other's multicasts. Its offer names the members that it hears, and their heartbeats name the
+ * strangers.
  */
 function isHeardByAll(m: Control, config: Config, offer: JoinOffer, now: Millis): boolean {
   if (!m.admission.excludedFrom.has(offer.address)) return true;
@@ -326,7 +328,7 @@ function isHeardByAll(m: Control, config: Config, offer: JoinOffer, now: Millis)
   });
 }
 
-/** Follows a configuration change: counts its joins, and remembers the addresses that it excludes, the latest {@link nodesMax}. */
+/** Counts the joins of a configuration change, and remembers the latest {@link nodesMax} excluded addresses. */
 export function followInAdmission(
   { admission }: Control,
   before: Config,

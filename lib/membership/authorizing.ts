@@ -1,5 +1,5 @@
 /**
- * Authorizing: which nodes may join the domain, and which members of the domain may join a group.
+ * Authorization: which nodes may join the domain, and which members of the domain may join a group.
  *
  * Each node asks its user's function about both. The function has to be the same at all nodes; otherwise the answer
  * depends on which node proposes. A node that gets an offer or a request that the function denies answers with a
@@ -19,7 +19,7 @@ export type AccessRequest = {
   readonly metadata: string;
 } & ({ readonly kind: 'join'; readonly force?: true } | { readonly kind: 'group'; readonly group: string });
 
-/** The reason to refuse a node, or null to let it in. Must not throw, and must always answer the same question alike. */
+/** The reason to refuse a node, or null to let it in. Must not throw, and must answer the same question alike. */
 export type Authorize = (claim: AccessRequest) => string | null;
 
 /** Lets every node in. */

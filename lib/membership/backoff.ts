@@ -9,7 +9,7 @@ function pauseOf(m: Control): Millis {
   return jittered(m, Math.min((heartbeat / 2) * 2 ** Math.min(m.backoff.attempts, 10), timeout));
 }
 
-/** A ballot was in vain, so the next pause is longer. */
+/** A ballot has failed, so the next pause is longer. */
 export function noteFailure(m: Control): void {
   m.backoff.attempts += 1;
 }

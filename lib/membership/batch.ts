@@ -32,7 +32,7 @@ import {
   type NodeInfo,
 } from './configuration.js';
 
-/** The proposer waits for the requests of so many newcomers. */
+/** If one change admits at least this many nodes, the proposer waits for their requests. */
 const manyNewcomers = 4;
 
 /** The next configuration change, or null if no waiting change can be made now. */
@@ -77,9 +77,9 @@ export function gather(m: Control, config: Config, now: Millis): ConfigChange | 
 }
 
 /**
- * True while some of many newcomers have not shown that they are in, for two heartbeats at most (J12). Their requests are about to
- * come, and one configuration change can serve them all. Where deaths are confirmed, a change would wait for their votes anyway
- * (D14).
+ * True while some of many newcomers have not shown that they are in, for two heartbeats at most (J12). Their requests
+ * are about to come, and one configuration change can serve them all. With verified deaths, a change would wait for
+ * their votes anyway (D14).
  */
 function awaitsNewcomers(m: Control, config: Config, now: Millis): boolean {
   if (!confirmsDeaths(config) || config.nodes.at(-manyNewcomers)?.joined !== config.number) return false;
@@ -143,8 +143,8 @@ function grantableLeaves(
 }
 
 /**
- * True if this node has heard a quorum of the nodes that stay just now, and since the leavers asked to leave. If not,
- * some of those nodes may be dead without being suspected yet. Without the leavers, too few nodes would be left to
+ * True if this node has heard a quorum of the remaining nodes, both recently and since the leavers asked to leave. If
+ * not, some of those nodes may be dead without being suspected yet. Without the leavers, too few nodes would be left to
  * exclude them.
  */
 function leavesTheLiving(m: Control, config: Config, configChange: ConfigChange, now: Millis): boolean {
@@ -159,7 +159,7 @@ function leavesTheLiving(m: Control, config: Config, configChange: ConfigChange,
   return canGoOn(config, stay, (id) => heard.has(id));
 }
 
-/** The changes that have an effect, within the limits of a configuration change, and the nodes after them. */
+/** Builds a configuration change of the changes that have an effect and fit. Also returns the nodes after it. */
 function compose(
   config: Config,
   changes: readonly Change[],

@@ -1,14 +1,14 @@
 /**
  * Bootstrap: the first two phases of an incarnation (`phase.ts`). Both end when the node has its first configuration.
  *
- * - **Discovering.** The node says hello, and members answer with an invitation. If none does, the node with the smallest
- *   incarnation bootstraps a domain of its own. So nodes that start together form one domain.
+ * - **Discovering.** The node says hello, and members answer with an invitation. If none does, the node with the
+ *   smallest incarnation bootstraps a domain of its own. So nodes that start together form one domain.
  * - **Joining.** The node repeats its offer to the proposer until the domain admits it, refuses it or is gone.
  *
- * Silence alone is no reason to bootstrap (J3). The process that has the state may be stalled and answer a second later.
- * Then there would be two domains, and one would lose writes that it has confirmed. So the node probes its machine, and
- * waits for any process that has the domain open and has not read its packets. Where the system cannot tell, the node
- * waits for longer than a living process is silent.
+ * Silence alone is no reason to bootstrap (J3). The process that has the state may be stalled and answer a second
+ * later. Then there would be two domains, and one would lose writes that it has confirmed. So the node probes its
+ * machine, and waits for any process that has the domain open and has not read its packets. Where the system cannot
+ * tell, the node waits for longer than a living process is silent.
  */
 import { assertNever } from '../assert.js';
 import type { DomainId, Millis } from '../ids.js';
@@ -43,7 +43,7 @@ import { isInGroup, nodeOf, type Config } from './configuration.js';
 
 const nothing = new Uint8Array(0);
 const padding = new Uint8Array(helloPaddingBytes);
-/** In a mass start, only one in so many offers goes by every way and comes with a hello. */
+/** In a mass start, only one in this many offers goes by every route and comes with a hello. */
 const crowdedOffers = 16;
 
 // Discovering -----------------------------------------------------------------------------------------------------
@@ -77,7 +77,7 @@ export function discover(m: Control, phase: Discovering, now: Millis, out: Outpu
     return;
   }
   if (now >= phase.helloAt) {
-    // in a mass start only the eldest speaks: otherwise some process always has a hello to read, and nobody bootstraps
+    // in a mass start only the oldest speaks: otherwise some process always has an unread hello, and nobody bootstraps
     // (J3)
     const listens = elderUntil > now + 3 * heartbeat && m.discoveredDomains.size === 0 && isMassStart(m);
     if (!listens) {
@@ -137,7 +137,7 @@ function inviteMassStart(m: Control, now: Millis, out: Outputs): void {
     multicast(m, invitationOf(m, m.config, believedProposer(m, m.config)), now, out);
 }
 
-/** Looks for members of a domain, and for other nodes that look for one. */
+/** Looks for members of a domain, and for other discovering nodes. */
 function sayHello(m: Control, now: Millis, out: Outputs): void {
   const { name, address, challenge } = m.options;
   multicast(m, { kind: 'hello', name, address, padding: challenge === null ? nothing : padding }, now, out);
@@ -148,7 +148,7 @@ function isMassStart({ peers }: Control): boolean {
   return peers.size > smallDomainMax && [...peers.values()].filter(({ tag }) => tag === 0).length > smallDomainMax;
 }
 
-/** The strongest domain whose proposer is known. */
+/** Of the domains whose proposer is known, the one with the highest precedence. */
 function bestDiscoveredDomain(m: Control): { id: DomainId; discoveredDomain: DiscoveredDomain } | null {
   let best: { id: DomainId; discoveredDomain: DiscoveredDomain } | null = null;
   for (const [id, discoveredDomain] of m.discoveredDomains) {
@@ -168,8 +168,8 @@ function isBetter(a: DomainId, ofA: DiscoveredDomain, b: DomainId, ofB: Discover
 }
 
 /**
- * True if this node is a voter, and all domains that it hears have never had their majority. Such a domain may be a single
- * node that hears nobody. It has nothing to lose, so it must not keep a majority from bootstrapping (Q6).
+ * True if this node is a voter, and all domains that it hears have never had their majority. Such a domain may be a
+ * single node that hears nobody. It has nothing to lose, so it must not keep a majority from bootstrapping (Q6).
  */
 function hearsOnlyForming({ profile, discoveredDomains }: Control): boolean {
   if (!profile.capabilities.voters || discoveredDomains.size === 0) return false;
@@ -205,7 +205,7 @@ export function onInvitation(m: Control, message: ControlMessageOf<'invitation'>
   const discoveredDomain = isOutside(m) ? noteDomain(m, message, now) : null;
   if (discoveredDomain === null) return;
   discoveredDomain.contact = { id: message.proposer, address: message.address };
-  // leaves others a moment to answer: there may be a stronger domain
+  // leaves others a moment to answer: there may be a domain of higher precedence
   wake(m, now + m.options.heartbeat / 4);
 }
 
@@ -233,7 +233,7 @@ export function join(m: Control, phase: Joining, now: Millis, out: Outputs): voi
     if (phase.offers % 4 === 0 && (phase.offers % crowding === 0 || phase.contact.found === 'nobody'))
       sayHello(m, now, out);
     if (discoveredDomain.contact !== null) {
-      // among many discovering nodes an offer waits for its turn, and each one by every way would wake all of them
+      // among many discovering nodes an offer waits for its turn, and one that goes by every route wakes all of them
       const isAgain = phase.offers > datagramsInVain && phase.offers % crowding === 0;
       // and the proposer has to read them all
       if (isAgain || crowding === 1 || phase.offers % 2 === 1)
@@ -366,7 +366,7 @@ export function onReply(
   }
 }
 
-/** True if the configuration of a component names this node for a stay that is over, whose promises it has forgotten (X2). */
+/** True if a component's configuration names this node for an earlier stay, whose promises it has forgotten (X2). */
 function isOfEarlierStay({ options: { stays }, id }: Control, config: Config): boolean {
   if (stays === undefined) return false;
   return isInGroup(config, id) || (nodeOf(config, id)?.joined ?? 0) <= (stays.get(domainTag(config.id)) ?? 0);

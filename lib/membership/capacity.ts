@@ -1,6 +1,6 @@
 /**
- * The size limit of a configuration (D22). A joiner gets the whole configuration in one message, so one that outgrew the
- * message would lock every joiner out. The domain refuses the group member that would cause this instead.
+ * The size limit of a configuration (D22). A joiner gets the whole configuration in one message, so one that outgrew
+ * the message would lock every joiner out. The domain refuses the group member that would cause this instead.
  *
  * A new group is refused earlier than a new member of a group: it has to leave room for the members that other nodes
  * will add to it, and to all other groups.
@@ -16,13 +16,13 @@ import { createLedger } from './restart/ledger.js';
 import { holdersOf } from './roster.js';
 import type { Change, Config, GroupSettings } from './configuration.js';
 
-/** The bytes of the list: as it is, and once each group has {@link groupMembersPlanned} members. */
+/** The bytes of a configuration and its ledger: now, and once each group has {@link groupMembersPlanned} members. */
 interface Size {
   readonly present: number;
   readonly planned: number;
 }
 
-/** Upper bounds on the wire, for the first two million configuration changes: a group's id, a view, and a member with its rank. */
+/** Most bytes of a group's id, a view, and a member with its rank, for the first two million configurations. */
 const idBytes = 5;
 const viewBytes = 3;
 const memberBytes = 1 + viewBytes;
@@ -42,7 +42,7 @@ export function whyNoRoom(m: Control, config: Config, group: string, settings: G
   );
 }
 
-/** The changes without those joins that would not fit after the ones before them. These wait for the next configuration. */
+/** Drops the group joins that would not fit after the ones before them. These wait for the next configuration. */
 export function withinRoom(m: Control, config: Config, changes: readonly Change[]): readonly Change[] {
   let size: Size | undefined;
   return changes.filter((change) => {

@@ -1,7 +1,7 @@
 /**
- * Catching up. Every packet header has the number of its sender's configuration. A node that sees a lower number than its
- * own pushes the missing changes; one that sees a higher number pulls them. Both first wait a moment, for changes that are
- * in flight.
+ * Catching up. Every packet header has the number of its sender's configuration. A node that sees a lower number than
+ * its own pushes the missing changes; one that sees a higher number pulls them. Both first wait a moment, for changes
+ * that are in flight.
  *
  * A joiner may know the change that admitted it before the older nodes do, if the proposer died after telling it alone.
  * Then the joiner pushes the change to them. So does a node that learns of its own exclusion.
@@ -71,8 +71,8 @@ function patienceToPush(m: Control, config: Config): Millis {
 }
 
 /**
- * True if this node sends what another lacks. In a large domain the proposer does, and a few others by lot. A node that
- * is behind is most often only slow, and a copy from every node would make it slower.
+ * True if this node sends what another lacks. In a large domain the proposer does, and a few others at random. A node
+ * that is behind is most often only slow, and a copy from every node would make it slower.
  */
 function isTurnToPush(m: Control, config: Config): boolean {
   if (!isLarge(config) || m.phase.kind !== 'member' || believedProposer(m, config).id === m.id) return true;
@@ -132,7 +132,7 @@ function supply(m: Control, config: Config, to: Sender, peer: Peer, out: Outputs
   else answer(m, config, to, peer.number, out, isAgain);
 }
 
-/** True if a node may have a large answer now. Its requests are small, and must not cause a flood. It asks again later. */
+/** Rate limit on large answers, so that small requests cause no flood. A node that gets none asks again later. */
 export function mayAnswer(m: Control, to: Sender, now: Millis): boolean {
   const peer = peerOf(m, to, now);
   if (now < peer.answerFrom) return false;
@@ -142,8 +142,7 @@ export function mayAnswer(m: Control, to: Sender, now: Millis): boolean {
 
 /** Sends the configuration changes after a number, or says that this node has forgotten them. */
 function answer(m: Control, config: Config, to: Sender, after: ConfigNumber, out: Outputs, isAgain = false): void {
-  // the configuration change that the other has already shows it whether a copy of a directory has taken the domain
-  // another way
+  // includes the last change that the other has, so that it can detect a fork by a copied directory
   const withLast = m.ledger.groupRecords.size > 0 ? configChangesAfter(m.log, after - 1) : [];
   const configChanges = withLast.length > 1 ? withLast : configChangesAfter(m.log, after);
   const member = nodeByIncarnation(config, to.incarnation) !== undefined ? 'in' : 'out';

@@ -24,7 +24,7 @@ export function covers(log: ConfigChangeLog, number: ConfigNumber, current: Conf
   return number >= current || (log[0] !== undefined && log[0].number <= number + 1);
 }
 
-/** The configuration changes after `number`, as many as one message takes. None if the log has forgotten the next one. */
+/** The configuration changes after `number`, as many as one message takes. None if the log has dropped the next. */
 export function configChangesAfter(log: ConfigChangeLog, number: ConfigNumber): readonly ConfigChange[] {
   const first = log[0];
   if (first === undefined || number + 1 < first.number) return [];

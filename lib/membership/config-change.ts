@@ -2,8 +2,8 @@
  * Applying a configuration change. The functions are pure, so nodes that apply the same changes hold the same
  * configurations, and derive the same views.
  *
- * A single change that is impossible has no effect, such as the join of a node that is in, or the leave of a node that is
- * out. The proposer may have got the same request twice.
+ * A single change that is impossible has no effect, such as the join of a node that is in, or the leave of a node that
+ * is out. The proposer may have got the same request twice.
  */
 import { assert, assertNever } from '../assert.js';
 import { nodeId, type ConfigNumber, type NodeId, type ViewId } from '../ids.js';
@@ -32,7 +32,7 @@ export interface Draft {
   readonly version: number;
   nodes: NodeInfo[];
   readonly groups: Map<string, GroupState>;
-  /** The members that this configuration change makes. All groups that a node enters by it share one. */
+  /** One member record for each node that joins groups by this configuration change. Those groups share it. */
   readonly entrants: Map<NodeId, GroupMember>;
   /** Null if the domain keeps no roster. */
   holders: readonly Holder[] | null;
@@ -103,7 +103,7 @@ function admit(draft: Draft, change: Change & { kind: 'join' }): boolean {
   return true;
 }
 
-/** Excludes a node, which becomes a holder. To exclude a holder releases it. */
+/** Excludes a node, which may become a holder (`roster.ts`). Excluding a holder releases it. */
 function exclude(draft: Draft, id: NodeId): boolean {
   const { holders } = draft;
   if (holders === null) return remove(draft, id);

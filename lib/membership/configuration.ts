@@ -68,7 +68,7 @@ export interface GroupSettings {
   readonly codec: string;
 }
 
-/** A member of a group: a node and the configuration change by which it joined. Leave and rejoin on one node make two members. */
+/** A member of a group: a node, and the configuration change by which it joined. A rejoin makes a new member. */
 export interface GroupMember {
   readonly node: NodeId;
   readonly joined: ConfigNumber;
@@ -97,9 +97,7 @@ export interface Rules {
    * whole number of halves.
    */
   readonly minimumWeight: number;
-  /**
-   * The detector's times, on which confirmed deaths rest. They are the same at all nodes, and 0 if deaths do not count.
-   */
+  /** The bootstrapper's detector times, on which verified deaths rest (`timing.ts`); 0 under `majority`. */
   readonly heartbeat: Millis;
   readonly timeout: Millis;
 }

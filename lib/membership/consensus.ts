@@ -8,7 +8,7 @@
  * - The oldest node proposes one value, and changes that arrive later wait for the next configuration change.
  * - An acceptor that has promised a higher ballot refuses. An oldest node that has promised one does not even propose.
  *
- * Any other node takes over with a higher round and both phases. It carries on the value of the highest ballot that it
+ * Any other node takes over with a higher round and both phases. It adopts the value of the highest ballot that it
  * finds, unchanged, since that value may be decided already. It does so even if the value excludes the proposer itself
  * or a node that can be heard.
  */
@@ -50,7 +50,7 @@ export type Proposer =
       readonly votes: Set<NodeId>;
     };
 
-/** One node's part in the agreement on one configuration change. */
+/** One node's state in the Paxos instance for one configuration change. */
 export interface Instance {
   readonly number: ConfigNumber;
   readonly acceptor: Acceptor;
@@ -97,7 +97,7 @@ export function nextBallot(instance: Instance, rank: number): Ballot {
   return { round: instance.round + 1, rank };
 }
 
-/** The value that a proposer must carry on, null if it is free to choose. */
+/** The accepted value with the highest ballot, which a proposer must adopt; null if it is free to choose. */
 export function valueToCarry(promises: ReadonlyMap<NodeId, Vote | null>): ConfigChange | null {
   let highest: Vote | null = null;
   for (const vote of promises.values()) {

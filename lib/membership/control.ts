@@ -35,7 +35,7 @@ import type { Config, NodeInfo, Profile, Seat } from './configuration.js';
 
 /** The control plane of one node. */
 export interface Control {
-  /** `heartbeat` is the shortest of the configuration's nodes: see `timing.ts`. */
+  /** `heartbeat` is the shortest among the configuration's nodes: see `timing.ts`. */
   options: ControlOptions;
   readonly id: NodeId;
   readonly profile: Profile;
@@ -47,7 +47,7 @@ export interface Control {
   /** The domain as this node knows it. For a departing node, the first configuration without it. */
   config: Config | null;
   readonly log: ConfigChangeLog;
-  /** The past of the domain's durable groups. The groups' own part of the node reads and shortens it. */
+  /** The past of the domain's durable groups. The data plane reads and shortens it. */
   ledger: Ledger;
   /** True if this node knows that the domain has had its minimum of nodes. */
   complete: boolean;
@@ -59,7 +59,7 @@ export interface Control {
   /** The agreement on the next configuration change. */
   instance: Instance;
   readonly backoff: BallotBackoff;
-  /** What this node has inherited; null in the first incarnation of a process that has no folder and is no voter. */
+  /** The recovered acceptor state; null in the first incarnation of a process that has no folder and is no voter. */
   recovered: RecoveredState | null;
 
   // what waits for a change
@@ -173,7 +173,7 @@ export function multicast(m: Control, message: ControlMessage, now: Millis, out:
   out.push({ kind: 'send', to: { kind: 'all', again }, message });
 }
 
-/** The way back to a sender. If the sender is not in the configuration, its name is unknown, and the reply does not need it. */
+/** Where to reply to a sender. The name of one outside the configuration is unknown, and a reply does not need it. */
 export function replyTo(m: Control, from: Sender): Seat {
   const known = m.config === null ? undefined : nodeByIncarnation(m.config, from.incarnation);
   return known ?? { id: nodeId('', from.incarnation), address: from.address };

@@ -1,5 +1,6 @@
 /**
- * Deaths that the operating system confirms, and deciding without the dead (rules `verified-deaths`).
+ * Verified deaths (`quorum: 'verified-deaths'`): the operating system confirms that a process is dead, and Paxos
+ * decides without it.
  *
  * On one machine the system can tell for certain that a process is dead. Then a domain need not stop when most of its
  * nodes die at once. But a survivor may not simply go on: before they died, the dead may have decided something that
@@ -13,13 +14,13 @@
  *   Then any suspicion against it is older than that, and it would have heard of anything that was decided without it.
  *
  * The rules rest on one assumption: of two running processes of the machine, each hears the other within the shortest
- * timeout of their nodes. So a node that another one suspects stalled, or is dead. It has noticed that, since all
- * wait for it at least for its own timeout (`timing.ts`). Among many nodes, the timeout begins only when a node is no
- * longer exempt from heartbeats (`exemptions.ts`).
+ * timeout of their nodes. So a suspected node has stalled, or is dead. It notices such a stall itself, since all wait
+ * for it at least for its own timeout (`timing.ts`). Among many nodes, the timeout begins only when a node is no longer
+ * exempt from heartbeats (`exemptions.ts`).
  *
- * The dead one may have stalled for any time before it died. That time gave it no suspicion: a process that resumes
- * first reads its packets, and hears all who run (`detector.ts`). But a long silence may also mean that the assumption
- * is broken. So the death does not count if the machine showed meanwhile that nobody stalled.
+ * The dead one may have stalled for any time before it died. It came to suspect nobody through that: a process that
+ * resumes first reads its packets, and hears all who run (`detector.ts`). But a long silence may also mean that the
+ * assumption is broken. So the death does not count if the machine showed meanwhile that nobody stalled.
  *
  * Then two proposers never decide differently about one configuration change. Say p decided in a lower ballot, with the
  * answers of the nodes A, and q in a higher one, with the answers of the nodes B. If A and B share a node, q learns the
@@ -34,8 +35,8 @@
  *   q was awake, so p came to no new one. That is a contradiction.
  * - The same holds with p and q exchanged.
  *
- * `quorum: 'majority'` needs no such assumption. `npm run verify -- explore --verified-deaths` tries the rules in every order
- * of events. `sole-survivor.ts` says what becomes of a node at which deaths do not count.
+ * `quorum: 'majority'` needs no such assumption. `npm run verify -- explore --verified-deaths` tries the rules in every
+ * order of events. `sole-survivor.ts` says what becomes of a node at which deaths do not count.
  */
 import type { Millis, NodeId } from '../ids.js';
 import { isMember, wake, type Control } from './control.js';
@@ -47,7 +48,7 @@ import { log, type Outputs } from './outputs.js';
 import { canDoWithout, confirmsDeaths } from './quorum.js';
 import { nodeOf, type Config, type NodeInfo } from './configuration.js';
 
-/** Begins the identity of a process that has only its id to go by. In another container that id means another process. */
+/** Prefixes the identity of a process that is known only by its pid. In another container it means another one. */
 export const bareIdMark = 'pid only ';
 
 /** Asks the system about the nodes that have been silent for longer than living nodes are. */
@@ -106,7 +107,7 @@ export function noteDeath(m: Control, id: NodeId, now: Millis, out: Outputs): vo
   }
 }
 
-/** A process id that nobody has here proves a death only once nobody listens at the node's address either. */
+/** A pid that is unused here proves a death only once nobody listens at the node's address either. */
 function seekWitness(m: Control, peer: Peer, now: Millis): void {
   // on one machine every living node can be connected to (E4)
   peer.reached = true;
@@ -135,7 +136,7 @@ function whyNot(m: Control, config: Config, peer: Peer, now: Millis): string | n
   return isAwake ? null : 'this process had stood still, or others did not hear it';
 }
 
-/** Looks at the machine, at most once a heartbeat. */
+/** Probes the machine for stalled processes, at most once a heartbeat. */
 export function lookSoon(m: Control, now: Millis, out: Outputs): void {
   const { deaths, options } = m;
   if (now < deaths.lookAt) return wake(m, deaths.lookAt);

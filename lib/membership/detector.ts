@@ -7,25 +7,25 @@
  * `liveness-connections.ts`). While nodes are exempt from heartbeats, their silence does not count (see
  * `exemptions.ts`).
  *
- * Patience adapts, between two bounds. A node that came back from a long silence may fall silent again, whatever held
- * up the node or its packets. So the detector grants it twice the longest silence from which it came back lately. If a
- * node says that its event loop comes late, the detector grants it that delay in addition. If this process itself comes
- * late, the detector grants its delay to all nodes. "Lately" fades: after twenty timeouts a silence or a delay counts
- * half as much. A far node gets some round trips in addition: one lost segment holds up all that follows it on a
- * connection.
+ * The timeout adapts, between `timeout` and `timeoutMax`. A node that came back from a long silence may fall silent
+ * again, whatever held up the node or its packets. So the detector grants it twice the longest silence from which it
+ * came back lately. If a node says that its event loop comes late, the detector grants it that delay in addition. If
+ * this process itself comes late, the detector grants its delay to all nodes. "Lately" fades: after twenty timeouts a
+ * silence or a delay counts half as much. A far node gets some round trips in addition: one lost segment holds up all
+ * that follows it on a connection.
  *
- * Multicasts are the way by which everything else can be repaired. So the detector also suspects a node if no packet to
- * all has come from it for three timeouts, whatever else comes from it.
+ * Multicasts are the route by which everything else can be repaired. So the detector also suspects a node if no packet
+ * to all has come from it for three timeouts, whatever else comes from it.
  *
  * Silence that this process has slept through proves nothing. A process that was stopped finds its timers overdue
- * before it has read its queued packets. So after a stall the detector judges nobody until the process has read them.
+ * before it has read its queued packets. So after a stall the detector suspects nobody until the process has read them.
  * After a stall that was longer than the timeout, others may have gone on without this node: it has to hear a quorum
  * before it goes on itself (see `suspicion.ts`).
  */
 import type { Millis } from '../ids.js';
 import { linkRoundTrips, queueRoundTrips, stallRoundTrips } from '../limits.js';
 
-/** How patient a detector is. */
+/** The times of a failure detector. */
 export interface DetectorTimeouts {
   /** A living node sends a packet at least this often. */
   readonly heartbeat: Millis;
@@ -92,7 +92,7 @@ export interface LivenessSignals {
   reachedAfter: Millis;
   /** Until when the node is known to have stalled since it was last heard (`deaths.ts`). */
   stillAt?: Millis;
-  /** The `heardAt` that an unexplained silence has followed. */
+  /** The `heardAt` after which an unexplained silence began (`deaths.ts`). */
   lostAfter?: Millis;
   /** When the system first confirmed the node's death, and whether its silence until then was explained. */
   death?: { readonly at: Millis; readonly isExplained: boolean };
@@ -145,7 +145,7 @@ export function noteBacklog(detector: Detector, heartbeat: Millis, now: Millis):
   if (detector.resumedAt !== null) detector.resumedAt = now;
 }
 
-/** A stall before the first offer is only a later start. But a recovery round may have admitted a node that is not new (D15). */
+/** A stall before the first offer is only a later start, unless a recovery round may have admitted the node (D15). */
 export function noteFirstOffer(detector: Detector, isNew: boolean, now: Millis): void {
   if (isNew) detector.awakeSince = -Infinity;
   detector.offeredAt = now;
@@ -228,8 +228,8 @@ export function muteFrom(detector: Detector, signals: LivenessSignals): Millis {
 }
 
 /**
- * How much silence the detector grants a node. It looks at the time of the node's last sign of life, so that patience
- * does not change with the silence that tries it.
+ * How much silence the detector grants a node. It looks at the time of the node's last sign of life, so that the
+ * timeout does not change while it runs.
  */
 function patienceWith(detector: Detector, signals: LivenessSignals): Millis {
   const { patience } = detector;

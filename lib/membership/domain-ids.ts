@@ -15,7 +15,7 @@ export function bootstrapperOf(domain: DomainId): Incarnation {
   return incarnationOf(domain as string as NodeId);
 }
 
-/** The id of the component that has this origin. It is that of a bootstrapper without a name, which no node is. */
+/** The id of a component, from a digest of its origin. It reads as a node id with an empty name, which no node has. */
 export function componentId(origin: string): DomainId {
   return `#${1 + Number.parseInt(digest(encodeUtf8(origin)).slice(2, 15), 16)}` as DomainId;
 }
@@ -25,7 +25,7 @@ export function isComponent(id: string): boolean {
   return id.startsWith('#');
 }
 
-/** The name under which the components of a domain speak. The domain's own cores take their packets for foreign ones. */
+/** The domain name in the packets of a domain's components. So the domain's own cores ignore them as foreign. */
 export function componentsName(domain: string): string {
   return `${domain}\u0000sides`;
 }

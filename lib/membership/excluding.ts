@@ -5,8 +5,8 @@
  *
  * - The proposer suspects the node itself.
  * - Most nodes that the proposer hears suspect the node.
- * - One node has reported another for a timeout, while the proposer hears both: their link is broken. Then one of the two
- *   goes. Otherwise their groups would never agree again.
+ * - One node has reported another for a timeout, while the proposer hears both: their link is broken. Then one of the
+ *   two goes. Otherwise their groups would never agree again.
  *
  * A proposer that seems to have stopped hearing the others excludes only nodes that have surely crashed (E10).
  */

@@ -1,15 +1,16 @@
 /**
- * Heartbeat exemptions (E13): where the oldest node relays signs of life, which nodes still need each other's heartbeats.
+ * Heartbeat exemptions (E13): where the oldest node relays signs of life, which nodes still need each other's
+ * heartbeats.
  *
- * The oldest node and each other one always watch each other. Any other two exempt each other for as long as they hear the
- * oldest. An exemption does not expire: heartbeats would make a busy machine busier, until nothing could renew it. It ends
- * for one of three reasons:
+ * The oldest node and each other one always watch each other. Any other two *exempt* each other from heartbeats for as
+ * long as they hear the oldest. An exemption does not expire: heartbeats would make a busy machine busier, until
+ * nothing could renew it. It ends for one of three reasons:
  *
- * - A report or an alarm names the exempt node. That node has been stalled then, and sends heartbeats when it resumes.
+ * - A report or an alarm names the exempt node. That node has stalled then, and sends heartbeats when it resumes.
  * - This node suspects the oldest. It sends *alarms*, to which all respond with heartbeats. Their silence counts only
  *   after a timeout, within which they have heard an alarm.
- * - A configuration change ends relaying, or removes the oldest. A node that has voted for the change sends heartbeats until
- *   it learns it. The change needs that vote (D14).
+ * - A configuration change ends relaying, or removes the oldest. A node that has voted for the change sends heartbeats
+ *   until it learns it. The change needs that vote (D14).
  *
  * Invariant: once the silence of a running node counts at another, it sends that one a packet each heartbeat. Confirmed
  * deaths rest on that (`deaths.ts`).
@@ -33,7 +34,7 @@ export function followInExemptions({ id, options, relay }: Control, config: Conf
   }
 }
 
-/** True if nodes relay, and the answers of this one arrive. So datagrams to one node are not lost as a rule. */
+/** True if nodes relay, and the answers of this one arrive. That shows that unicast datagrams usually get through. */
 export function isRelaying({ relay }: Control): boolean {
   return relay.since !== null && relay.unnamed < pollsUnnamedMax;
 }
@@ -51,7 +52,7 @@ export function isExempt(m: Control, now: Millis): boolean {
   return relay.isKnown;
 }
 
-/** True if this node has voted for a configuration change after which others may watch it. They may know that change long before. */
+/** True if this node has voted for a change after which others may watch it. They may learn the change long before. */
 function mayEndExemptions({ instance, options, relay }: Control, { nodes }: Config, now: Millis): boolean {
   const changes = instance.acceptor.accepted?.configChange.changes;
   if (changes === undefined) return false;

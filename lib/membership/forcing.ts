@@ -105,7 +105,7 @@ function oldestOf(config: Config, nodes: readonly string[]): NodeInfo {
 
 /**
  * Tells the other named nodes once, and bootstraps the domain anew. A node that misses the message gives way to the new
- * domain, which is stronger.
+ * domain, which has precedence.
  */
 function begin(m: Control, config: Config, nodes: readonly string[], out: Outputs): void {
   for (const node of config.nodes) if (node.id !== m.id && nodes.includes(node.name)) tell(config, nodes, node, out);

@@ -1,5 +1,6 @@
 /**
- * The binary forms of configurations, their changes, ballots and ledgers. Messages and the votes on disk consist of them.
+ * The binary forms of configurations, their changes, ballots and ledgers. Messages and the votes on disk consist of
+ * them.
  */
 import { incarnationOf, nameOf, nodeId } from '../ids.js';
 import type { ConfigNumber, DomainId, GroupId, Incarnation, NodeId, ViewId } from '../ids.js';
@@ -120,7 +121,7 @@ const group = struct({
   view: uint<ViewId>(),
   members: list(struct({ rank: uint(nodesMax - 1), joined: number }), nodesMax),
 });
-/** A configuration. Its kind of quorum is 2 higher if a roster follows, which makes it malformed for releases that know none. */
+/** A configuration. `form` is its kind of quorum, plus 2 if a roster follows. Releases without rosters reject that. */
 const table = struct({
   id: domain,
   number,
@@ -131,7 +132,7 @@ const table = struct({
   groups: list(group, groupsMax),
 });
 
-/** A roster. It names the groups that the configuration has by their places there. */
+/** A roster. It names a group by its index in the configuration, if the configuration has it. */
 const spelledRoster = struct({
   voters: uint(nodesMax),
   vacant: list(struct({ id, address }), nodesMax),
@@ -276,7 +277,7 @@ export function changeBytes(value: Change): number {
 /** The bytes of each recent node's request to join a group, without the group's name. */
 const joinsWithoutName = new Map<NodeId, { readonly settings: GroupSettings; readonly bytes: number }>();
 
-/** Thousands of joins may wait, and are measured for each configuration change. They differ only in the group's name. */
+/** Thousands of joins may wait, and are measured for each configuration change. Only their group names differ. */
 function joinBytes(value: Change & { kind: 'group-join' }): number {
   let known = joinsWithoutName.get(value.node);
   if (known?.settings !== value.settings) {

@@ -30,7 +30,7 @@ export function heartbeatOf(m: Control, now: Millis): ControlMessageOf<'heartbea
   return { kind: 'heartbeat', ...said, strangers: strangersHeard(m, now), ...rankingOf(m, config, now) };
 }
 
-/** A node that waits to get back into its domain sends no heartbeats. But it tells another lineage of its own. */
+/** A node that waits to rejoin sends no heartbeats. But it answers those of another lineage with its own precedence. */
 export function answerOtherLineage(m: Control, config: Config, from: Sender, now: Millis, out: Outputs): void {
   const said = { domain: config.id, number: config.number, size: 0, suspected: [], lag: 0, strangers: [] };
   unicast(replyTo(m, from), { kind: 'heartbeat', ...said, precedence: precedenceOf(m, config, now) ?? undefined }, out);
@@ -50,8 +50,8 @@ export function beat(m: Control, now: Millis, out: Outputs): void {
 }
 
 /**
- * The oldest node of a large domain has sent its heartbeat. This node sends its own along if that is half due. A process
- * then wakes once for many heartbeats, which costs far less than waking for each.
+ * The oldest node of a large domain has sent its heartbeat. This node sends its own along if that is half due. A
+ * process then wakes once for many heartbeats, which costs far less than waking for each.
  */
 export function beatAlong(m: Control, now: Millis): void {
   if (now - m.beats.lastMulticast < m.options.heartbeat / 2 || isSilent(m, now)) return;

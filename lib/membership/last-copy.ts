@@ -1,18 +1,18 @@
 /**
  * The last copy of a state survives.
  *
- * Invariant: the domain does not let go of the last copy of a group's state while a process that may be alive has it, and
- * another node may want it. A confirmed crash or an operator overrides that, and the waits in 1 and 2 are bounded.
+ * Invariant: the domain does not let go of the last copy of a group's state while a process that may be alive has it,
+ * and another node may want it. A confirmed crash or an operator overrides that, and the waits in 1 and 2 are bounded.
  *
- * A copy can get lost in three ways. The rules close one each:
+ * A copy can get lost in three ways. One rule guards against each:
  *
  * 1. **Its member leaves.** So the last member first hands the state off to nodes that are just coming, as when one
  *    process replaces another (J4). Of members that leave together, the oldest stays for a successor (J5). Among stated
  *    voters, every majority keeps a member of each durable group's last view (Q4).
  * 2. **Its node is excluded.** A process with much data may pause for seconds, while the only other members are joiners
  *    without the state (J8) or leavers (E11). So mere silence does not exclude a node that may have the last copy.
- * 3. **The group begins anew without it.** So an excluded node stays in the roster as a *holder*, and its groups wait for
- *    it (H1, `roster.ts`) until it is back or has ended (H2).
+ * 3. **The group begins anew without it.** So an excluded node stays in the roster as a *holder*, and its groups wait
+ *    for it (H1, `roster.ts`) until it is back or has ended (H2).
  *
  * If all other nodes of a machine die, the survivor goes on with its copy: see `sole-survivor.ts`.
  */
@@ -48,8 +48,8 @@ export function mayHaveSuccessor(m: Control, group: string, now: Millis): boolea
 }
 
 /**
- * J5: the changes, without the leave that would take the last copy away. If all members leave at once, the oldest stays.
- * It asks again once it has handed the state off to the joiners, or if nobody comes.
+ * J5: the changes, without the leave that would take the last copy away. If all members leave at once, the oldest
+ * stays. It asks again once it has handed the state off to the joiners, or if nobody comes.
  */
 export function sparingSuccessors(config: Config, changes: readonly Change[]): readonly Change[] {
   const leaves = changes.filter((change) => change.kind === 'group-leave');
@@ -89,8 +89,8 @@ export function isIndispensable({ id }: Control, config: Config): boolean {
 }
 
 /**
- * How long such a node stays before it stops. Others that stop at the same time may still need its acknowledgements, and
- * its vote to leave their groups in memory.
+ * How long an indispensable node stays before it stops. Others that stop at the same time may still need its
+ * acknowledgements, and its vote to leave their groups in memory.
  */
 export function stopsAfter({ options }: Control, config: Config): Millis {
   const isNeeded = [...config.groups.keys()].some((name) => isInMemory(config, name));
@@ -113,8 +113,8 @@ function canGoOnWithout(config: Config, goes: (id: NodeId) => boolean): boolean 
 /**
  * Q4, at the proposer: the changes that a node still wants, without leaves for which it is not that node's turn.
  *
- * A node leaves its groups before it leaves the domain. So its requests to leave them carry a `leave` that only announces
- * this, and the proposer serves the announcements in turn. `asked` is the node's whole request.
+ * A node leaves its groups before it leaves the domain. So its requests to leave them carry a `leave` that only
+ * announces this, and the proposer serves the announcements in turn. `asked` is the node's whole request.
  */
 export function inLeavingTurn(
   { lastCopy: { leavers } }: Control,

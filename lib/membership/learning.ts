@@ -1,6 +1,6 @@
 /**
- * The learner of Paxos. A node gets its first configuration whole, and then applies each change in order, without a gap.
- * A change that removes the node begins its departure.
+ * The learner of Paxos. A node gets its first configuration whole, and then applies each change in order, without a
+ * gap. A change that removes the node begins its departure.
  */
 import { assert } from '../assert.js';
 import type { ConfigNumber, Millis, NodeId } from '../ids.js';
@@ -25,7 +25,7 @@ import { isLarge, keepsLedger, nodeOf, type ConfigChange, type Config, type Node
 import { livenessConnection } from './liveness-connections.js';
 import { followTimes } from './timing.js';
 
-/** Takes up a first configuration: that of a domain that this node has just bootstrapped, or of one that has let it in. */
+/** Installs this node's first configuration, of a domain that it has just bootstrapped or that has admitted it. */
 export function enter(
   m: Control,
   config: Config,
@@ -89,7 +89,7 @@ function giveLedger({ log: known, ledger }: Control, config: Config, out: Output
   }
 }
 
-/** The nodes that the configuration's own configuration change let in. */
+/** The nodes that are new in this configuration. */
 export function joinersOf(config: Config): readonly NodeInfo[] {
   return config.nodes.filter((node) => node.joined === config.number);
 }
@@ -145,8 +145,8 @@ function depart(m: Control, config: Config, configChange: ConfigChange, now: Mil
 
 /**
  * Ends this incarnation once a quorum of the configuration without it *knows* that configuration, or after ten timeouts
- * (D7, D8). To have voted is not to know. Until then, all nodes that know it may be gone the next moment. Those that stay
- * could then never learn it, since some of the votes that decided it are not theirs.
+ * (D7, D8). To have voted is not to know. Until then, all nodes that know it may be gone the next moment. Those that
+ * stay could then never learn it, since some of the votes that decided it are not theirs.
  */
 export function departWhenKnown(m: Control, now: Millis, out: Outputs): void {
   if (m.phase.kind !== 'departing' || m.config === null) return;
@@ -204,7 +204,7 @@ function forgetConfigChanges(m: Control, config: Config, now: Millis): void {
   }
 }
 
-/** The last configuration change that all have: the domain's nodes, those that have just gone, and those that offer themselves. */
+/** The last configuration change known to all: the domain's nodes, those that have just gone, and joiners. */
 function knownToAll({ id, peers, admission, options }: Control, config: Config, now: Millis): ConfigNumber {
   const tag = domainTag(config.id);
   let known = config.number;

@@ -28,12 +28,9 @@ import type { Outputs } from './outputs.js';
 import { confirmsDeaths } from './quorum.js';
 import { ageRank, type Config, type NodeInfo, type Seat } from './configuration.js';
 
-/** In a domain of up to this many nodes, each node is connected for liveness to all others. */
+/** In a domain of up to this many nodes, each node has a liveness connection to every other. */
 const meshMax = 16;
-/**
- * In a larger domain, each node opens liveness connections to this many older ones, and as many younger ones open
- * liveness connections to it.
- */
+/** In a larger domain, each node connects to this many older ones, and as many younger ones connect to it. */
 const neighbours = 3;
 /** The proposer and the node that would take over from it. */
 const heads = 2;
@@ -91,8 +88,8 @@ export function livenessConnectionBroke(m: Control, address: string, now: Millis
 }
 
 /**
- * True if others notice a crash at this address, and need no witness. Many nodes may have a stream to the oldest, and each
- * that finds its crash tells all others.
+ * True if others notice a crash at this address, and need no witness. Many nodes may have a stream to the oldest, and
+ * each that finds its crash tells all others.
  */
 function isLeftToOthers({ id, config }: Control, address: string): boolean {
   if (config === null || config.nodes.length <= meshMax || !confirmsDeaths(config)) return false;
@@ -235,9 +232,9 @@ function peersAt(m: Control, address: string): readonly Peer[] {
 const timeoutsKnown = 3;
 
 /**
- * J14: true if the seat's machine has lately answered that nobody listens at its address. Silence never shows that a node
- * has ended. Probes the address when that is due. `isCountedOut`: others have all seats, so it is enough that a broker
- * knows no such subscriber.
+ * J14: true if the seat's machine has lately answered that nobody listens at its address. Silence never shows that a
+ * node has ended. Probes the address when that is due. `isCountedOut`: others have all seats, so it is enough that a
+ * broker knows no such subscriber.
  */
 export function isUnattended(
   m: Control,

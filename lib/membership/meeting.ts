@@ -1,9 +1,9 @@
 /**
- * Two lineages of one domain meet, as when both sides of a partition have bootstrapped one. The nodes of the lineage with
- * the lower precedence (`precedence.ts`) abandon it, and join the other as new incarnations.
+ * Two lineages of one domain meet, as when both sides of a partition have bootstrapped one. The nodes of the lineage
+ * with the lower precedence (`precedence.ts`) abandon it, and join the other as new incarnations.
  *
- * A node whose directory has durable groups of its own is refused instead (P10): it neither replaces a running history nor
- * loses its own. It joins only if its lineage continues an earlier one, since the running domain may need its logs.
+ * A node whose directory has durable groups of its own is refused instead (P10): it neither replaces a running history
+ * nor loses its own. It joins only if its lineage continues an earlier one, since the running domain may need its logs.
  */
 import type { DomainId, Millis } from '../ids.js';
 import { heartbeatsHeardFor, discoveredDomainsMax } from '../limits.js';
@@ -22,7 +22,7 @@ import { knownConfig } from './restart/votes.js';
 import { outranks, precedenceOf, winsOver } from './precedence.js';
 import type { Config } from './configuration.js';
 
-/** A silence between two heartbeats of a stronger domain counts as this share of a timeout at most (J11). */
+/** A silence between two heartbeats of a domain with precedence counts as this share of a timeout at most (J11). */
 const silenceShareMax = 2 / 3;
 
 /** Notes a sign of life of a domain that this node is not in. */
@@ -128,7 +128,7 @@ function mayBeSibling({ ledger }: Control, config: Config, id: DomainId): boolea
   return id !== config.id && ledger.ended.length > 0 && !ledger.ended.includes(id);
 }
 
-/** A heartbeat shows that another domain is stronger than this node's own. */
+/** A heartbeat shows that another domain has precedence over this node's own. */
 function noteStronger(m: Control, discoveredDomain: DiscoveredDomain, now: Millis): void {
   const { timeout } = m.options;
   const uncounted = Math.max(0, now - discoveredDomain.strongerAt - silenceShareMax * timeout);
@@ -140,14 +140,14 @@ function noteStronger(m: Control, discoveredDomain: DiscoveredDomain, now: Milli
 }
 
 /**
- * True if a domain's heartbeats have shown for so long that it is stronger (J11). Time that has passed since the last
- * of them proves nothing: they may be late packets of a domain that has ended.
+ * True if a domain's heartbeats have shown for this long that it has precedence (J11). Time that has passed since the
+ * last of them proves nothing: they may be late packets of a domain that has ended.
  */
 function hasLasted({ strongerSince, strongerAt }: DiscoveredDomain, millis: Millis): boolean {
   return strongerSince !== null && strongerAt >= strongerSince + millis;
 }
 
-/** How long another domain has to be stronger. A domain that has never had its minimum of nodes has nothing to lose. */
+/** How long another domain must have precedence. One that has never had its minimum of nodes has nothing to lose. */
 function patienceFor(m: Control, config: Config, id: DomainId, { precedence }: DiscoveredDomain): Millis {
   // the running nodes may be about to learn the configuration change that this directory knows already
   if (id === config.id) return heartbeatsHeardFor * m.options.timeoutMax;
@@ -155,7 +155,7 @@ function patienceFor(m: Control, config: Config, id: DomainId, { precedence }: D
 }
 
 /**
- * Gives way to a domain of the same name that has been stronger for a while, so that the two never both go on. This
+ * Gives way to a domain of the same name that has had precedence for a while, so that the two never both go on. This
  * node asks that domain for no answer: it has to give way even if that domain cannot hear it.
  */
 export function yieldToStronger(m: Control, now: Millis, out: Outputs): void {
@@ -183,8 +183,9 @@ export function yieldToStronger(m: Control, now: Millis, out: Outputs): void {
 }
 
 /**
- * Without a stated number: true if most nodes of this lineage have ended, and another lineage runs without writes. That
- * one gives way, and its nodes would wait with this one for ever. A new lineage takes them in, and is no further one.
+ * Without stated voters: true if most nodes of this lineage have ended, and another lineage runs without writes. That
+ * one gives way, and its nodes would wait with this one for ever. So this node bootstraps a new lineage, which replaces
+ * both.
  */
 function isSuperseded(m: Control, config: Config, other: DiscoveredDomain, now: Millis): boolean {
   if (votersOf(config) > 0 || m.ledger.groupRecords.size > 0 || isQuorate(m) || !isRunning(m, other, now)) return false;

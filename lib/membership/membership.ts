@@ -96,8 +96,7 @@ export function heard(
   awaken(m, now, out);
   const peer = peerOf(m, from, now);
   hear(m.detector, peer, now, isToAll);
-  // a busy node sends packets more often than it names its domain: while that domain lives, this node bootstraps no
-  // other
+  // a busy node sends packets more often than it names its domain: while that lives, this node bootstraps no other
   if (tag !== 0) noteDomainHeard(m, now);
   if (m.config !== null && number <= m.config.number) peer.sameAt = now;
   // the node is alive beside the one that claims its address

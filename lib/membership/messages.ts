@@ -42,10 +42,10 @@ const spelledHeartbeat = struct({
   strangers: list(incarnation, nodesMax),
 });
 
-/** What a heartbeat says about the rank of its domain: see `precedence.ts`. Earlier releases say less, or nothing. */
+/** What a heartbeat says of its domain's precedence (`precedence.ts`). Earlier releases say less, or nothing. */
 export interface Ranking {
   readonly precedence?: Precedence | undefined;
-  /** True if the domain has lasted for a while. */
+  /** True if the domain has lasted for ten timeouts. */
   readonly isEstablished?: boolean;
   /** True if it has durable groups. */
   readonly hasDurableGroups?: boolean;
@@ -100,7 +100,7 @@ const lasting = {
    */
   heartbeat,
   /**
-   * To the proposer: let me in. `seen` is the domain's number when the joiner first offered this incarnation to it.
+   * To the proposer: admit me. `seen` is the domain's number when the joiner first offered this incarnation to it.
    * `hears` are the nodes of the domain that the joiner hears. The joiner speaks the versions from `least` to
    * `version`. `proof` is the number of a challenge, 0 if there was none.
    */
@@ -117,7 +117,7 @@ const lasting = {
       proof: uint(),
     }),
   ),
-  /** To a joiner, at the address that its offer names: offer yourself again, with this number. Smaller than any offer. */
+  /** To a joiner, at its offer's address: offer yourself again, with this number. Smaller than any offer. */
   challenge: struct({ domain, number: uint() }),
 } as const;
 
@@ -166,7 +166,7 @@ const who = withCapabilities(struct({ ...profileFields, rules }));
 
 /** The messages of domains in which nodes have folders: see `restart/`. Release 0.1.0 drops them. */
 const restart = {
-  /** To all: I have restarted with this configuration; who is there? With an `attempt`, to one node: promise, or vote. */
+  /** To all: I have restarted with this configuration; who is there? With `attempt`, to one: promise or vote. */
   call: struct({ domain, number, who, attempt: nullable(struct({ ballot, configChange: nullable(configChange) })) }),
   /** The answer to a call: my configuration, the incarnations for which I vote, and my votes. */
   present: struct({
@@ -198,7 +198,7 @@ const relayed = {
   }),
   /** To the oldest node: I run and suspect nobody. This is its last poll that I have read, or 0. */
   answer: struct({ domain, round: uint() }),
-  /** To all: send heartbeats, and watch these nodes. Unlike a report, it does not say that the sender has any state (J8). */
+  /** To all: send heartbeats, and watch these nodes. Unlike a report, it claims no state for the sender (J8). */
   alarm: struct({ domain, suspected: list(incarnation, nodesMax) }),
 } as const;
 

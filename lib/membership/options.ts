@@ -8,7 +8,7 @@ import type { Rules } from './configuration.js';
 
 /** What one incarnation of a process passes to the next: see `restart/votes.ts`. */
 export interface FormerIncarnation extends Sequel {
-  /** Null if the folder keeps them. */
+  /** The acceptor state; null if the folder keeps it. */
   readonly votes: Votes | null;
   /** True if the history that the process belongs to has confirmed writes. */
   readonly isWritten: boolean;
@@ -32,7 +32,7 @@ export interface ControlOptions {
   readonly timeoutMax: Millis;
   /**
    * In a domain of more nodes than this, with confirmed deaths, the oldest relays the others' signs of life. In a view
-   * of more members than this, the sequencer gathers the acknowledgements.
+   * of more members than this, the sequencer aggregates the ack vectors.
    */
   readonly relayAbove: number;
   /** How long a node looks for a domain before it bootstraps one. */
@@ -60,8 +60,8 @@ export interface ControlOptions {
   /** Decides which nodes may join. */
   readonly authorize: Authorize;
   /**
-   * Draws a number above zero that nobody can guess. A node that wants to join has to repeat the number, and so shows
-   * that it is at the address that it gives.
+   * Draws a nonce above zero that nobody can guess. A node that wants to join has to echo it, and so shows that it is
+   * at the address that it gives.
    *
    * Null: no node has to do so. That is right under a key, which proves the address already, and within one machine.
    */
@@ -73,13 +73,13 @@ export interface ControlOptions {
    * all nodes.
    */
   readonly minimumWeight: number;
-  /** True if the node bootstraps its domain at once, without a look at others, because an operator has forced it on. */
+  /** True if the node bootstraps its domain at once, without discovery, because an operator has forced it on. */
   readonly bootstraps: boolean;
   /** What the last incarnation of this process has passed on, if there was one. */
   readonly former?: FormerIncarnation | undefined;
   /** Only for the core of a component: the id of the component, should this core bootstrap one. */
   readonly lineage?: DomainId;
-  /** Only for the core of a component: the last configuration of each lineage that this incarnation was in before, by tag. */
+  /** Only for the core of a component: this incarnation's last configuration in each earlier lineage, by tag. */
   readonly stays?: ReadonlyMap<number, ConfigNumber>;
   /** The seed for the few things that the node draws by chance (who retries first). */
   readonly seed: number;

@@ -11,7 +11,7 @@ export type Forced = 'found' | 'join';
 
 /**
  * Where a message goes. With `again`, an earlier datagram like it seems to have been lost, so the message also goes by
- * every other way.
+ * every other route (W1).
  */
 export type Destination =
   | { readonly kind: 'all'; readonly again: boolean }
@@ -55,7 +55,7 @@ export type ControlOutput =
   | { readonly kind: 'quorate' }
   /** Ask the system whether the node's process is dead. `noteDeath` takes the answer if it is. */
   | { readonly kind: 'confirm'; readonly who: NodeId; readonly process: string }
-  /** Keep connections to these addresses only; a crash breaks them. */
+  /** Keep liveness connections to these addresses only; a crash breaks them. */
   | { readonly kind: 'tether'; readonly to: readonly string[] }
   /** Find out whether a process listens at this address. `noteProbe` takes the answer. */
   | { readonly kind: 'probe'; readonly to: string; readonly isKnown?: boolean }

@@ -8,7 +8,7 @@ import type { GroupSettings } from './configuration.js';
 export interface Learner {
   /** When this node came into its configuration. */
   movedAt: Millis;
-  /** When this node's domain begins to count as one that has lasted for a while. */
+  /** When this node's domain begins to count as established (`precedence.ts`). */
   establishedFrom: Millis;
   /** The node that has shown a higher number, and when this node requests configuration changes from it. */
   ask: { to: Incarnation; at: Millis } | null;
@@ -37,7 +37,7 @@ export interface PendingChanges {
   readonly left: Map<string, ConfigNumber>;
   /** The views in which this node has sent a barrier, by group. */
   readonly barriers: Map<string, ViewId>;
-  /** The groups that it has to leave and to join for that, and the holders that it wants released. */
+  /** The groups that it still has to leave and to join, and the holders that it wants released. */
   readonly leaves: Set<string>;
   readonly joins: Map<string, GroupSettings>;
   readonly releases: Set<NodeId>;
@@ -52,8 +52,8 @@ export interface PendingChanges {
 export interface Want {
   readonly settings: GroupSettings;
   /**
-   * A membership that began by this configuration change or an earlier one belongs to a previous incarnation in the
-   * group. It has to end first.
+   * A membership that began by this configuration change or an earlier one is an earlier one of this node. It has to
+   * end first.
    */
   readonly after: ConfigNumber;
 }
@@ -65,7 +65,7 @@ export interface Admission {
   readonly offers: Map<Incarnation, JoinOffer>;
   /** The nodes that have withdrawn their offers, and when. Earlier offers of theirs may still arrive. */
   readonly withdrawn: Map<Incarnation, Millis>;
-  /** The numbers that this node has sent to the addresses of joiners. Insertion order is age. */
+  /** The challenges that this node has sent to the addresses of joiners. Insertion order is age. */
   readonly challenges: Map<Incarnation, { readonly address: string; readonly number: number }>;
   /** How many nodes have joined since the given time, for the limit on joins per second. */
   joins: { readonly since: Millis; readonly count: number };
@@ -76,8 +76,8 @@ export interface Admission {
 /** What protects the last copy of a state: `last-copy.ts`. */
 export interface LastCopy {
   /**
-   * The replicated groups of which this node is a member without having their state yet. The groups' own part of the
-   * node maintains this set.
+   * The replicated groups of which this node is a member without having their state yet. The data plane maintains this
+   * set.
    */
   readonly lacking: Set<string>;
   /** At the proposer: the nodes whose turn it is to leave. */
@@ -123,7 +123,7 @@ export interface Beats {
 
 /** This node's part in relaying signs of life: `relaying.ts` and `exemptions.ts`. */
 export interface Relay {
-  /** The first of the relayed configurations that this node has been in since it was in another; null in another. */
+  /** The first of the present run of relayed configurations; null if the present one is not relayed. */
   since: ConfigNumber | null;
   /** True once no node that watches this one can be in a configuration before `since`. */
   isKnown: boolean;

@@ -22,7 +22,7 @@ export interface Peer extends LivenessSignals {
   pushAt: Millis | null;
   /** The earliest time to send the node configuration changes again: the last ones may still be on their way. */
   pushFrom: Millis;
-  /** The earliest time to answer the node's next request for configuration changes: an answer is much larger than a request. */
+  /** The earliest time to answer the node's next request for changes: an answer is much larger than a request. */
   answerFrom: Millis;
   /** How often this node has sent it missing configuration changes since its configuration last advanced. */
   pushes: number;
@@ -32,12 +32,13 @@ export interface Peer extends LivenessSignals {
   reportedAt: Millis;
   /** The nodes outside the domain that the node heard, by its last heartbeat. */
   strangers: readonly Incarnation[];
-  /** How many probes of the node's address are still to be made, since its liveness connection broke or another node reported it. */
+  /** How many probes of its address are still due, after its liveness connection broke or another node reported it. */
   probes: number;
   /** When the next of these probes is due. */
   probeAt: Millis;
   /**
-   * True if a connection to the node's address has ever stood. Only then is a refused connection evidence of a crash.
+   * True if a connection to the node's address has ever succeeded. Only then is a refused connection evidence of a
+   * crash.
    */
   reached: boolean;
   /** When to probe next whether the node can be connected to at all. Infinite while such a probe has no answer. */
@@ -83,13 +84,13 @@ export interface DiscoveredDomain {
   runningIn: ConfigNumber;
   /** Null if its nodes do not say. */
   precedence: Precedence | null;
-  /** True if the domain has lasted for a while. Null if its nodes do not say. */
+  /** True if the domain has lasted for ten timeouts. Null if its nodes do not say. */
   isEstablished: boolean | null;
   /** True if the domain has durable groups. */
   hasDurableGroups: boolean;
-  /** Since when that domain is stronger than this node's own, moved on by long silences; null if it is not. */
+  /** Since when that domain has had precedence over this node's own, not counting long silences; null if it has not. */
   strongerSince: Millis | null;
-  /** When that domain last showed that it is stronger; -Infinity if it never has. */
+  /** When that domain last showed that it has precedence; -Infinity if it never has. */
   strongerAt: Millis;
 }
 

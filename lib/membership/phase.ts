@@ -7,8 +7,8 @@
  * ```
  *
  * Every phase may also end in `over`. A process then goes on as a new incarnation, unless it has left or was refused.
- * `bootstrap.ts` has the steps of the first two phases, and `learning.ts` those of the last two. A node that has recovered
- * acceptor state also runs recovery rounds (`restart/`), in any of the first three.
+ * `bootstrap.ts` has the steps of the first two phases, and `learning.ts` those of the last two. A node that has
+ * recovered acceptor state also runs recovery rounds (`restart/`), in any of the first three.
  */
 import type { ConfigNumber, DomainId, Incarnation, Millis } from '../ids.js';
 import type { Found } from './found.js';
@@ -21,7 +21,7 @@ export type Phase = Discovering | Joining | InDomain | Departing | Over;
 /** The node says hello, and listens for a domain. */
 export interface Discovering {
   readonly kind: 'discovering';
-  /** When the node began to listen, moved on by the time that its process was stalled. */
+  /** When the node began to listen, plus the time for which its process has stalled. */
   since: Millis;
   /** When this node last heard of a domain, or began to listen. */
   domainHeardAt: Millis;
@@ -58,7 +58,7 @@ export interface Joining {
   /** When the next offer is due, and how many turns there have been. */
   offerAt: Millis;
   offers: number;
-  /** The number that the domain has sent to this node's address for it to repeat; 0 if there is none. */
+  /** The challenge that the domain has sent to this node's address for it to echo; 0 if there is none. */
   proof: number;
   /** If the domain fell silent: the result of the last probe of the proposer's address, and its time. */
   readonly contact: { address: string; probeAt: Millis; found: Found | null; at: Millis };
@@ -157,7 +157,7 @@ export function end(m: Phased, output: LastOutput, out: Outputs, sequel?: Sequel
   out.push({ kind: 'tether', to: [] }, output);
 }
 
-/** The same, but for a node that was told to leave, any end completes the leave. */
+/** Like {@link end}, but if the node was told to leave, any end completes the leave. */
 export function endOrLeave(m: Phased, output: LastOutput, out: Outputs, sequel?: Sequel): void {
   end(m, m.leavingSince === null ? output : { kind: 'left' }, out, sequel);
 }

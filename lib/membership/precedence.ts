@@ -1,16 +1,16 @@
 /**
- * Which of two domains of one name goes on when they meet (J9). Each states its *precedence* in its heartbeats, and both
- * compare the same two precedences. Confirmed writes count first, so a domain without any never replaces one that has some.
- * A domain without a quorum has a precedence too, as the rest of it may run elsewhere. So has a process that waits to
- * rejoin.
+ * Which of two domains of one name goes on when they meet (J9). Each states its *precedence* in its heartbeats, and
+ * both compare the same two precedences. Confirmed writes count first, so a domain without any never replaces one that
+ * has some. A domain without a quorum has a precedence too, as the rest of it may run elsewhere. So has a process that
+ * waits to rejoin.
  *
- * Releases up to 0.2.0 state no precedence, and both domains have to judge alike. So beside such a node both use its
- * rule:
+ * Releases up to 0.2.0 state no precedence, and both domains have to judge alike. So if either has such a node, both
+ * use the old rule:
  *
  * 1. A domain with durable groups wins over one without, and of two with some the older wins. A node that has lost its
  *    disk may bootstrap a domain before the others have recovered theirs.
- * 2. An established domain, one that has lasted for a while, wins over a new one. Others may bootstrap a domain while a
- *    process is paused on another machine. They may be more, but the paused process has the older data.
+ * 2. An established domain, one that has lasted for ten timeouts, wins over a new one. Others may bootstrap a domain
+ *    while a process is paused on another machine. They may be more, but the paused process has the older data.
  * 3. The larger wins, then the older. Beside a release that states nothing else, only this counts.
  */
 import type { DomainId, Millis } from '../ids.js';
@@ -38,7 +38,7 @@ export function precedenceOf(m: Control, config: Config, now: Millis): Precedenc
   };
 }
 
-/** What this node's heartbeats say about the rank of its domain. */
+/** What this node's heartbeats say about the precedence of its domain. */
 export function rankingOf(m: Control, config: Config, now: Millis): Ranking {
   const precedence = precedenceOf(m, config, now) ?? undefined;
   return {
@@ -48,14 +48,14 @@ export function rankingOf(m: Control, config: Config, now: Millis): Ranking {
   };
 }
 
-/** True if the nodes that may still run are a quorum. A process that knows a configuration only from disk cannot vouch for it. */
+/** True if the nodes that may still run are a quorum. A process cannot vouch for a configuration from disk. */
 function mayLive(m: Control, config: Config, now: Millis): boolean {
   if (m.config === null && !m.profile.capabilities.isReturning) return false;
   const ended = config.nodes.filter((node) => isSurelyGone(m, node.id) || isReplaced(m, config, node, now));
   return isQuorum(config, (id) => !ended.some((node) => node.id === id));
 }
 
-/** True if a configuration has replicated groups and a node of an earlier release, which does not say whether they have writes. */
+/** True if replicated groups may have unreported writes: a node of an earlier release reports none. */
 export function mayHaveUntoldWrites({ profile }: Control, { nodes, groups }: Config): boolean {
   if (!profile.capabilities.keepsRoster || nodes.every((node) => node.capabilities.keepsRoster)) return false;
   return [...groups.values()].some(({ settings }) => settings.kind === 'replicated' && !isPartitionable(settings));
@@ -66,7 +66,7 @@ export function outranks(a: DomainId, ofA: Precedence, b: DomainId, ofB: Precede
   return (scoreOf(ofA) - scoreOf(ofB) || bootstrapperOf(b) - bootstrapperOf(a)) > 0;
 }
 
-/** The size of this node's domain while the node is in touch with a quorum, else 0. */
+/** The precedence by the old rule: the size of this node's domain while the node is in touch with a quorum, else 0. */
 export function oldPrecedenceOf(m: Control): number {
   return m.config !== null && isQuorate(m) ? m.config.nodes.length : 0;
 }
@@ -83,7 +83,7 @@ export function winsOver(m: Control, own: DomainId, id: DomainId, other: Discove
   return isStronger(id, other.size, own, strength);
 }
 
-/** True if domain `a` is stronger than `b`: it is larger or, at the same size, was bootstrapped first. */
+/** By the old rule: true if domain `a` wins over `b`. It is larger or, at the same size, was bootstrapped first. */
 export function isStronger(a: DomainId, sizeOfA: number, b: DomainId, sizeOfB: number): boolean {
   return sizeOfA > sizeOfB || (sizeOfA === sizeOfB && bootstrapperOf(a) < bootstrapperOf(b));
 }

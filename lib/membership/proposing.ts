@@ -1,8 +1,8 @@
 /**
  * The proposer and the acceptor of Paxos (`consensus.ts`) on the network: ballots, their retries, and the decision.
  *
- * The oldest node proposes in round 0, which skips phase one. If the others suspect it, the next in age takes over with a
- * higher round. No node applies a configuration change before a quorum has accepted it (D1).
+ * The oldest node proposes in round 0, which skips phase one. If the others suspect it, the next in age takes over with
+ * a higher round. No node applies a configuration change before a quorum has accepted it (D1).
  */
 import { must } from '../assert.js';
 import type { Millis } from '../ids.js';
@@ -103,8 +103,8 @@ function repeat(m: Control, config: Config, now: Millis, out: Outputs): void {
 }
 
 /**
- * At an acceptor: promises a ballot or votes for its configuration change, or rejects it. An excluded node's vote for its
- * own exclusion counts like any other.
+ * At an acceptor: promises a ballot or votes for its configuration change, or rejects it. An excluded node's vote for
+ * its own exclusion counts like any other.
  */
 export function onBallot(
   m: Control,

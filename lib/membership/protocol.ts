@@ -6,8 +6,8 @@
  * cannot read. The domain's version only rises. The domain refuses a node that cannot speak it.
  *
  * The version after a configuration change also counts the nodes of the configuration before it. So a node that a
- * change removes can read the message that tells it so. And the other nodes speak a newer version only from a
- * configuration on that a quorum has decided without the old nodes.
+ * change removes can read the message that tells it so. And the others speak a newer version only once a quorum has
+ * decided a configuration without the old nodes.
  *
  * Messages between nodes that need not be in one domain keep one form for ever, whatever the version in their packets:
  * see `messages.ts`.
@@ -31,7 +31,7 @@ export function speaks({ least, most }: Versions, version: number): boolean {
   return least <= version && version <= most;
 }
 
-/** The version that the domain speaks after a configuration change that turns the nodes `before` into the nodes `after`. */
+/** The version that the domain speaks after a change from the nodes `before` to the nodes `after`. */
 export function versionAfter(before: readonly NodeInfo[], after: readonly NodeInfo[]): number {
   return Math.min(...before.map(({ version }) => version), ...after.map(({ version }) => version));
 }

@@ -1,5 +1,6 @@
 /**
- * Quorums. This file alone counts votes and weights: the rest of the protocol asks it, and is the same under every rule.
+ * Quorums. This file alone counts votes and weights: the rest of the protocol asks it, and is the same under every
+ * rule.
  *
  * | question | function |
  * |---|---|
@@ -7,16 +8,16 @@
  * | Is a phase of Paxos complete with these answers? | {@link canDecide} |
  * | The same, in a recovery round? | {@link canRecover} |
  * | Can the domain decide while these nodes are missing? | {@link canDoWithout} |
- * | May the configuration change like this? | {@link keepsQuorum}, {@link keepsWeight}, {@link canGoOn}, {@link roomForJoiners} |
+ * | May the configuration change like this? | `keepsQuorum`, `keepsWeight`, `canGoOn`, `roomForJoiners` |
  *
- * The basic rule is dynamic linear voting (D2): more than half of a configuration's nodes, or exactly half with the oldest.
- * So a domain of two survives the loss of the younger. The oldest is that of the configuration, suspected or not. If it
- * were the oldest *living* node, two halves could both decide. Three options refine the answers:
+ * The basic rule is dynamic linear voting (D2): more than half of a configuration's nodes, or exactly half with the
+ * oldest. So a domain of two survives the loss of the younger. The oldest is that of the configuration, suspected or
+ * not. If it were the oldest *living* node, two halves could both decide. Three options refine the answers:
  *
  * - **Stated voters** (Q1): only voters count, and a quorum is also a majority of the stated number.
  * - **A minimum weight** (D17): nodes that weigh too little do not go on, however many they are.
- * - **Verified deaths** (D14): nodes whose deaths count need not answer, but all unsuspected nodes must. `deaths.ts` proves
- *   that any two such quorums intersect.
+ * - **Verified deaths** (D14): nodes whose deaths count need not answer, but all unsuspected nodes must. `deaths.ts`
+ *   proves that any two such quorums intersect.
  */
 import { incarnationOf, type Incarnation, type NodeId } from '../ids.js';
 import {
@@ -68,7 +69,7 @@ export function votersOf({ roster }: Pick<Config, 'roster'>): number {
 }
 
 /**
- * The number of voters that these nodes put in force. It changes once all that state a number state the same one, and
+ * The number of voters that these nodes put in force. It changes once all voters that state a number agree on it, and
  * are a majority of it. So a rolling restart changes it, and one node with a wrong number does not (Q3).
  */
 export function statedBy(nodes: readonly NodeInfo[], before: number): number {
@@ -108,7 +109,7 @@ export function isHeavy({ rules }: Config, nodes: readonly NodeInfo[]): boolean 
   return weightOf(nodes) > rules.minimumWeight;
 }
 
-/** True if only these nodes weigh too little, while the whole configuration does not. A new domain may still be light. */
+/** True if these nodes weigh too little, while the whole configuration does not. A new domain may still be light. */
 export function areTooLight(config: Config, nodes: readonly NodeInfo[]): boolean {
   return isHeavy(config, config.nodes) && !isHeavy(config, nodes);
 }
@@ -220,8 +221,8 @@ function newcomersAmong(config: Config, answers: readonly Voice[]): number {
 
 /**
  * True if a phase of a recovery round is complete with these answers. Where deaths are confirmed, any one node may have
- * gone on alone, so every node has to be accounted for (P7). Vacant seats vote too, and a new disk votes for a seat that
- * nobody has had yet (Q2).
+ * gone on alone, so every node has to be accounted for (P7). Vacant seats vote too, and a new disk votes for a seat
+ * that nobody has had yet (Q2).
  */
 export function canRecover(config: Config, answers: readonly Voice[]): boolean {
   const absent = new Set(absentFrom(config, answers).map(({ id }) => id));
@@ -233,9 +234,9 @@ export function canRecover(config: Config, answers: readonly Voice[]): boolean {
 }
 
 /**
- * Among stated voters: true if a majority has answered, and no quorum can have decided anything without it (Q5). `ended`
- * is null unless all absent seats have ended; then it counts those whose machines run no node. `idle` counts the absent
- * seats that are known to have decided nothing.
+ * Among stated voters: true if a majority has answered, and no quorum can have decided anything without it (Q5).
+ * `ended` is null unless all absent seats have ended; then it counts those whose machines run no node. `idle` counts
+ * the absent seats that are known to have decided nothing.
  */
 export function blocksAllQuorums(
   config: Config,

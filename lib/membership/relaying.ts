@@ -1,13 +1,13 @@
 /**
- * Relaying (E13): many nodes of one machine show through the oldest that they live.
+ * Relaying (E13): among many nodes of one machine, the oldest relays the signs of life of all others.
  *
- * If each of a hundred nodes sent heartbeats to all, reading them would take most of a machine. So the oldest node polls
- * all each heartbeat. Each sends an answer to it alone each heartbeat, which names the last poll that it has read. The
- * others need no heartbeats meanwhile (`exemptions.ts`).
+ * If each of a hundred nodes sent heartbeats to all, reading them would take most of a machine. So the oldest node
+ * multicasts a *poll* once per heartbeat. Each other node unicasts an answer as often, which names the last poll that
+ * it has read. The others need no heartbeats meanwhile (`exemptions.ts`).
  *
- * The next poll names who has answered which poll, since a confirmed death counts only at a node that has just heard the
- * dead one (`deaths.ts`). Invariant: an answer is a sign of life as of the poll that was answered, and not of the poll
- * that names it. So a slow oldest node cannot make it look new.
+ * The next poll names who has answered which poll, since a confirmed death counts only at a node that has just heard
+ * the dead one (`deaths.ts`). Invariant: an answer is a sign of life as of the poll that was answered, and not of the
+ * poll that names it. So a slow oldest node cannot make it look new.
  *
  * A node that needs the heartbeats of all asks for them by an *alarm*.
  *
@@ -119,7 +119,7 @@ export function answer(m: Control, now: Millis, out: Outputs): void {
   wake(m, relay.answerAt);
 }
 
-/** As good as a heartbeat without suspects that came at this time, from this configuration or an earlier one. */
+/** A relayed sign of life: like a heartbeat without suspects at this time, from this or an earlier configuration. */
 interface Word {
   readonly incarnation: Incarnation;
   readonly number: ConfigNumber;
@@ -132,7 +132,7 @@ function hearOf(m: Control, domain: DomainId, { incarnation, number, at }: Word,
   if (peer === undefined) return;
   if (peer.tag === 0) peer.tag = domainTag(domain);
   if (number > peer.number) peer.number = number;
-  // a joiner on readmission check has to hear the members themselves (E8)
+  // a joiner in the readmission check has to hear the members themselves (E8)
   if (at > peer.heardAt) hear(m.detector, peer, at, config !== null);
   if (config === null) return;
   if (number <= config.number && at > peer.sameAt) peer.sameAt = at;
@@ -170,8 +170,8 @@ export function alarm(m: Control, now: Millis, out: Outputs): void {
 }
 
 /**
- * True if this node misses the oldest. The oldest itself has two reasons: a node on readmission check has to hear all
- * (E8), or others have to watch a suspect that it does not report (J8).
+ * True if this node misses the oldest. The oldest itself has two reasons: a node in the readmission check has to hear
+ * all (E8), or others have to watch a suspect that it does not report (J8).
  */
 function hasReason(m: Control, config: Config): boolean {
   if (config.nodes[0]?.id !== m.id) return missesOldest(m);

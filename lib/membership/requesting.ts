@@ -3,10 +3,11 @@
  * to release a holder, or a new view after a barrier.
  *
  * The node keeps the desired memberships, and reconciles them with the configuration. It sends the difference to the
- * presumed proposer until the configuration shows it. So no request gets lost with a proposer, and none has to be withdrawn.
+ * presumed proposer until the configuration shows it. So no request gets lost with a proposer, and none has to be
+ * withdrawn.
  *
- * Invariant: `leaves` and `joins` hold exactly that difference. A new request or a configuration change reviews only the
- * groups that it touches, so its cost does not grow with the node's other groups.
+ * Invariant: `leaves` and `joins` hold exactly that difference. A new request or a configuration change reviews only
+ * the groups that it touches, so its cost does not grow with the node's other groups.
  */
 import type { ConfigNumber, Millis, ViewId } from '../ids.js';
 import {
@@ -32,8 +33,8 @@ import { membershipIn, sameSettings } from './configuration.js';
 import type { Change, Config, GroupSettings, GroupState, Holder } from './configuration.js';
 
 /**
- * Wants to be in a group. If this node is still in the group from a previous incarnation, that incarnation ends first.
- * So does an incarnation of which this node has not heard, if a configuration change up to `after` began it.
+ * Wants to be in a group. If this node still has an earlier membership of the group, that one ends first. So does one
+ * of which this node has not heard, if a configuration change up to `after` began it.
  */
 export function joinGroup(
   m: Control,
@@ -91,7 +92,7 @@ export function leaveDomain(m: Control, now: Millis, out: Outputs): void {
   } else reconsider(m, [], now, out);
 }
 
-/** Works out which changes this node wants, after a new configuration or a new want that touches these groups; null: all. */
+/** Recomputes the pending changes for the `touched` groups (null: all), after a new configuration or request. */
 export function reconsider(m: Control, touched: Iterable<string> | null, now: Millis, out: Outputs): void {
   if (!isMember(m)) return;
   m.complete ||= m.config.groups.size > 0 || hasMinimum(m, m.config, now);
@@ -162,7 +163,7 @@ function isDone(m: Control, config: Config): boolean {
   return m.pendingChanges.wanted.size === 0 && ![...config.groups.values()].some(holds);
 }
 
-/** Leaves without a configuration change if this node is the last one, or if nobody has answered it for long. True if it has left. */
+/** Leaves without a configuration change if this node is the last, or has long had no answer. True if it has left. */
 function leaveAlone(m: Control, config: Config, since: Millis, now: Millis, out: Outputs): boolean {
   // a node that has just had an answer is about to offer itself
   const soughtUntil = m.admission.soughtAt + m.options.heartbeat;
@@ -217,7 +218,7 @@ export function forgetReleases({ pendingChanges: { releases } }: Control, config
   for (const id of releases) if (!holdersOf(config).some((holder) => holder.id === id)) releases.delete(id);
 }
 
-/** Works out what this node wishes for in one group. */
+/** Recomputes this node's pending changes for one group. */
 function reviewGroup(m: Control, config: Config, name: string, out: Outputs): void {
   refuseDifferentSettings(m, config, name, out);
   const group = config.groups.get(name);
@@ -235,7 +236,7 @@ function reviewGroup(m: Control, config: Config, name: string, out: Outputs): vo
   else joins.delete(name);
 }
 
-/** Gives up the oldest joins while the configuration has no room for them. Each later one is judged when it is the oldest. */
+/** Refuses the oldest joins while the configuration has no room for them. Later ones are checked in their turn. */
 function refuseBeyondRoom(m: Control, config: Config, out: Outputs): void {
   for (const [group, settings] of m.pendingChanges.joins) {
     const why = whyNoRoom(m, config, group, settings);
@@ -257,7 +258,7 @@ export function pendingChangesOf(m: Control): readonly Change[] {
   return m.leavingSince !== null ? [{ kind: 'leave', node: m.id }] : fitting(groupPendingChanges(m));
 }
 
-/** Barriers come before joins: a group stalls until its barrier's configuration change, and thousands of joins may wait. */
+/** Barriers come before joins: a group waits until its barrier gets a new view, and thousands of joins may wait. */
 function* groupPendingChanges({ id: node, pendingChanges, complete, config }: Control): Iterable<Change> {
   // announces why this node leaves its groups: see `last-copy.ts`
   if (pendingChanges.isLeaving && pendingChanges.leaves.size > 0 && config && votersOf(config) > 0)

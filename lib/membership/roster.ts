@@ -2,9 +2,9 @@
  * The roster: what a configuration remembers of nodes that are not in it. It follows from the configuration changes, so
  * all nodes agree on it.
  *
- * - With a stated number of voters, each voter has a *seat*. A voter that goes leaves its seat vacant, and its process or
- *   disk still votes for that seat until another node takes it. So the acceptors are always the whole deployment, however
- *   far the domain has shrunk (Q1 to Q3).
+ * - With a stated number of voters, each voter has a *seat*. A voter that goes leaves its seat vacant, and its process
+ *   or disk still votes for that seat until another node takes it. So the acceptors are always the whole deployment,
+ *   however far the domain has shrunk (Q1 to Q3).
  * - An excluded node may live on with the states of its groups. It is a *holder* until it is back or known to be dead,
  *   and none of these groups begins from its initial state meanwhile (H1, `last-copy.ts`).
  *

@@ -1,15 +1,15 @@
 /**
  * The sole survivor: on one machine, a node goes on after deaths that do not count for its quorum.
  *
- * A death does not count at a node that was stalled, since the dead may have gone on without it (`deaths.ts`). Such a
- * node must decide nothing more in its lineage. But it has the last copy of its states (`last-copy.ts`). So it forces a new
- * lineage, as an operator could (`forcing.ts`), once no other process can go on with the old one:
+ * A death does not count at a node that has stalled, since the dead may have gone on without it (`deaths.ts`). Such a
+ * node must decide nothing more in its lineage. But it has the last copy of its states (`last-copy.ts`). So it forces a
+ * new lineage, as an operator could (`forcing.ts`), once no other process can go on with the old one:
  *
  * - All nodes that it misses are confirmed dead, and none has a disk from which it could come back with more.
- * - The dead may have admitted others. If those ran, this node would have heard them within a timeout. If they were
+ * - The dead may have admitted others. If those ran, this node would have heard them within a timeout. If they had
  *   stalled, the machine would show their unread packets.
- * - Where the machine shows nothing, no packet may have come from such a node. Otherwise this node only restarts as a new
- *   incarnation, as after any exclusion.
+ * - Where the machine shows nothing, no packet may have come from such a node. Otherwise this node only restarts as a
+ *   new incarnation, as after any exclusion.
  *
  * So a write that the dead confirmed without this node is lost, but only with every process that held it.
  */
@@ -65,7 +65,7 @@ function maySurviveAlone(m: Control, config: Config, dead: readonly NodeInfo[]):
   return isWhole && !dead.some(hasFolder) && isHeavy(config, living);
 }
 
-/** True if a new incarnation of this node may find the folders of these dead ones in its directory, and take them over (P6). */
+/** True if this node's next incarnation may take over the folders of these dead from its directory (P6). */
 function mayInherit({ recovered }: Control, dead: readonly NodeInfo[]): boolean {
   return recovered?.isOnDisk === true && dead.some(hasFolder);
 }
@@ -83,7 +83,7 @@ function isAhead({ tag, number }: Peer, config: Config): boolean {
   return tag === domainTag(config.id) && number > config.number;
 }
 
-/** True if a later configuration has a node that this one's lacks, and the machine cannot show whether that one stalls. */
+/** True if a later configuration has a newcomer, and the machine cannot show whether that node stalls. */
 function mayNewcomerHide({ deaths, peers }: Control, config: Config): boolean {
   if (deaths.lastLook?.found === 'nobody') return false;
   return [...peers].some(([incarnation, peer]) => isAhead(peer, config) && !nodeByIncarnation(config, incarnation));
@@ -91,8 +91,7 @@ function mayNewcomerHide({ deaths, peers }: Control, config: Config): boolean {
 
 /**
  * True if this configuration change excludes this node, and may have waited in its socket while its process stalled.
- * The node passes it over: a node that lives will tell it again. If none does, this node has the newest state that is
- * left.
+ * The node ignores it: a node that lives will tell it again. If none does, this node has the newest state that is left.
  */
 export function isOldExclusion(
   { detector, id, options, config }: Control,

@@ -1,8 +1,8 @@
 /**
  * Suspicion: whom this node suspects, whom the others report, and whether this node is in touch with a quorum.
  *
- * A suspicion is the opinion of one node (`detector.ts`), which reports it in its heartbeats and may take it back. Only a
- * configuration change excludes a node (`excluding.ts`). Without a quorum, the node's groups are wedged.
+ * A suspicion is the opinion of one node (`detector.ts`), which reports it in its heartbeats and may take it back. Only
+ * a configuration change excludes a node (`excluding.ts`). Without a quorum, the node's groups are wedged.
  */
 import { must } from '../assert.js';
 import { incarnationOf, type Incarnation, type Millis, type NodeId } from '../ids.js';
@@ -42,7 +42,7 @@ export function isQuorate(m: Control): boolean {
   return !areTooLight(m.config, unsuspected) && canDoWithout(m, m.config, m.suspects);
 }
 
-/** True if a voter has asked for a later configuration for a timeout in vain. Nobody hears it, and it may be excluded there. */
+/** True if a voter has asked in vain for a later configuration for a timeout. Nobody hears it, and it may be out. */
 function isLeftBehind({ learner, detector, options }: Control, config: Config): boolean {
   const { behindSince } = learner;
   return behindSince !== null && votersOf(config) > 0 && behindSince + options.timeout <= detector.awakeAt;
@@ -83,7 +83,7 @@ function unheardOf(m: Control, config: Config, since: Millis): readonly NodeId[]
   return config.nodes.filter((node) => node.id !== m.id && signalsOf(m, node).heardAt <= since).map(({ id }) => id);
 }
 
-/** This process has been stalled: checks again whether it is in touch with a quorum. */
+/** This process has stalled: checks again whether it is in touch with a quorum. */
 export function doubtOneself(m: Control, now: Millis, out: Outputs): void {
   if (isMember(m)) sayWhetherQuorate(m, m.config, now, out);
 }
@@ -213,7 +213,7 @@ export function takeReport(
   return news.length > 0;
 }
 
-/** At the proposer: logs, once, that a node has reported others for half a timeout whom this one has heard meanwhile. */
+/** At the proposer: logs once that a node has reported, for half a timeout, others whom this one still hears. */
 function nameBrokenLinks(m: Control, config: Config, reporter: NodeInfo, now: Millis, out: Outputs): void {
   if (believedProposer(m, config).id !== m.id) return;
   const { reportedAt } = signalsOf(m, reporter);

@@ -1,7 +1,7 @@
 /**
- * The acceptor's and the learner's component of a recovery round: answering calls, and fetching and installing a
- * configuration snapshot. A node that is in touch with a quorum takes no part in a round. Joiners install their snapshot
- * here too.
+ * The acceptor and the learner of a recovery round (`recovery-round.ts`). A node answers calls, and fetches and
+ * installs a configuration snapshot. A node that is in touch with a quorum takes no part in a round. Joiners install
+ * their snapshot here too.
  */
 import { assertNever } from '../../assert.js';
 import type { ConfigNumber, DomainId, Millis } from '../../ids.js';
@@ -143,7 +143,7 @@ function onPresent(m: Control, message: ControlMessageOf<'present'>, now: Millis
   wake(m, now);
 }
 
-/** Sends the configuration. It is much larger than the request, so the asker may first have to prove its address (D19). */
+/** Sends the configuration. It is much larger than the request, so the asker may have to prove its address (D19). */
 function onFetch(m: Control, { domain, who, proof }: ControlMessageOf<'fetch'>, now: Millis, out: Outputs): void {
   const config = knownConfig(m);
   if (config?.id !== domain) return;
@@ -192,7 +192,7 @@ function spread({ config, id }: Control, ledger: Ledger, out: Outputs): void {
   }
 }
 
-/** A member learns the configuration changes that it lacks. If they do not reach back to its configuration, it can only start anew. */
+/** A member learns the changes that it lacks. If they do not reach back to its configuration, it has to restart. */
 function takeAsMember(m: Control, { config, configChanges, ledger }: ConfigSnapshot, now: Millis, out: Outputs): void {
   if (m.config?.id !== config.id) return;
   onConfigChanges(m, configChanges, now, out);

@@ -1,12 +1,13 @@
 /**
  * The end of a lineage: when it has ended, and how a node abandons it.
  *
- * A lineage has ended if its recovery round cannot succeed and no part of it can be running (J14, Q5). A process that has
- * lost its memory never votes for its earlier incarnation, since it has forgotten what that one promised. The nodes that
- * are here bootstrap a new lineage instead, whose groups resume from the best copies.
+ * A lineage has ended if its recovery round cannot succeed and no part of it can be running (J14, Q5). A process that
+ * has lost its memory never votes for its earlier incarnation, since it has forgotten what that one promised. The nodes
+ * that are here bootstrap a new lineage instead, whose groups resume from the best copies.
  *
- * A node that abandons a lineage never votes in it again. That is always safe for durable groups, because a stricter rule
- * holds for their logs from then on (P9). Groups in memory are safe because the next lineage waits for the holders (H4).
+ * A node that abandons a lineage never votes in it again. That is always safe for durable groups, because a stricter
+ * rule holds for their logs from then on (P9). Groups in memory are safe because the next lineage waits for the holders
+ * (H4).
  */
 import { incarnationOf, type DomainId, type Millis } from '../../ids.js';
 import type { Control } from '../control.js';
@@ -62,7 +63,7 @@ function hasCastingVote(m: Control, config: Config, ended: readonly Seat[]): boo
 }
 
 /**
- * Without a stated number: true if nodes that have ended cannot have handed the domain on to others that this node does
+ * Without stated voters: true if nodes that have ended cannot have handed the domain on to others that this node does
  * not hear. Only one machine can show that. A directory waits for the logs of its groups in any case (P9).
  */
 function hasNoSuccessors({ phase, recovered }: Control, config: Config): boolean {
@@ -71,8 +72,8 @@ function hasNoSuccessors({ phase, recovered }: Control, config: Config): boolean
 }
 
 /**
- * True if a node of the lineage runs that has not answered. It may know more than those that have. A voter that shows no
- * later configuration has only stopped hearing, and counts as a silent one.
+ * True if a node of the lineage runs that has not answered. It may know more than those that have. A voter that shows
+ * no later configuration has only stopped hearing, and counts as a silent one.
  */
 function isHeardElsewhere(m: Control, config: Config, answers: readonly Presence[], now: Millis): boolean {
   const tag = domainTag(config.id);
@@ -107,7 +108,7 @@ function wasSeenCrashing(m: Control, config: Config, { id }: Seat, isReplaced: b
   return wasInTouch && crashedAt - peer.heardAt <= timeout && m.detector.awakeSince + timeout <= peer.heardAt;
 }
 
-/** How a node gives its lineage up. */
+/** How a node abandons its lineage. */
 interface Abandonment {
   readonly why: string;
   /** True if the node's word that the lineage has ended may make others give it up too. */
@@ -136,12 +137,12 @@ export function holdersAtEnd(config: Config): readonly Holder[] {
   return [...holdersOf(config), ...config.nodes.flatMap((node) => asHolder(node, config.groups, end))];
 }
 
-/** Gives up a lineage that cannot go on, in favour of one that continues its history. `bootstraps`: this node bootstraps it. */
+/** Abandons a lineage that cannot go on, for one that continues its history. `bootstraps`: this node begins it. */
 export function endLineage(m: Control, config: Config, why: string, bootstraps: boolean, out: Outputs): void {
   giveUp(m, config, { why, isFinal: true, sequel: { holders: holdersAtEnd(config), bootstraps } }, out);
 }
 
-/** Gives up a lineage in favour of a stronger one. A lineage that never had groups has only passed a history on. */
+/** Abandons a lineage for one of higher precedence. A lineage that never had groups has only passed a history on. */
 export function giveWay(m: Control, config: Config, why: string, out: Outputs): void {
   const isDisplaced = m.isWritten && (m.complete || m.config === null);
   // a lineage without writes may have some elsewhere by now, so nobody else is told to give it up

@@ -1,14 +1,15 @@
 /**
- * The ledger: who has been a member of each durable group, and up to which view. A configuration forgets a member that is
- * gone, but that member's disk may hold the only copy of a confirmed message (P4).
+ * The ledger: who has been a member of each durable group, and up to which view. A configuration forgets a member that
+ * is gone, but that member's disk may hold the only copy of a confirmed message (P4).
  *
- * Every node derives its ledger from the configuration changes, gives it to joiners, and stores it with its votes. A ledger
- * forgets its oldest entries first. So if it knows a member, it knows all members of later views.
+ * Every node derives its ledger from the configuration changes, gives it to joiners, and stores it with its votes. A
+ * ledger forgets its oldest entries first. So if it knows a member, it knows all members of later views.
  *
- * To delete a group, a node joins its *deletion marker*: a group whose name no program can give (P11). Each node that sees
- * the marker ends its member of the group. In a configuration with the marker and without the group, the ledger replaces
- * the group's record by a *tombstone*, which names that configuration. A log that ends before the tombstone is dead,
- * whenever its disk turns up. The marker is a group and the tombstone a record, so all releases pass them on and store them.
+ * To delete a group, a node joins its *deletion marker*: a group whose name no program can give (P11). Each node that
+ * sees the marker ends its member of the group. In a configuration with the marker and without the group, the ledger
+ * replaces the group's record by a *tombstone*, which names that configuration. A log that ends before the tombstone is
+ * dead, whenever its disk turns up. The marker is a group and the tombstone a record, so all releases pass them on and
+ * store them.
  */
 import { nameOf, nodeId, type ConfigNumber, type DomainId, type ViewId } from '../../ids.js';
 import { endedDomainsMax, formerMembersMax, formerMembersMin, groupsMax, ledgerEntriesMax } from '../../limits.js';
@@ -108,8 +109,8 @@ export function noteEnded(ledger: Ledger, ended: readonly DomainId[]): void {
  * count as those of another lineage. A group record that seems whole may lack its beginning: release 0.1.0 passes on no
  * ledger.
  *
- * Of a deleted group, only the ledger with the later tombstone counts. But a ledger that `isRunning` keeps its groups: its
- * domain has gone on without the deletion.
+ * Of a deleted group, only the ledger with the later tombstone counts. But a ledger that `isRunning` keeps its groups:
+ * its domain has gone on without the deletion.
  */
 export function addUnknown(ledger: Ledger, other: Ledger, isRunning = false): boolean {
   const { groupRecords } = ledger;
@@ -152,12 +153,12 @@ export interface ConfigId {
   readonly number: ConfigNumber;
 }
 
-/** The moment of a configuration or a view. */
+/** The id of a configuration or a view, comparable across lineages. */
 export function momentOf(domain: DomainId, number: number): ConfigId {
   return { bootstrapper: bootstrapperOf(domain), number };
 }
 
-/** True if one moment comes before the other. No moment comes before all. */
+/** True if one configuration comes before the other. `undefined` comes before all. */
 export function isBefore(one: ConfigId | undefined, other: ConfigId | undefined): boolean {
   return (
     other !== undefined &&
@@ -180,7 +181,7 @@ export function deletedGroupOf(name: string): string | undefined {
   return name.startsWith(tombstoneStart) ? name.slice(tombstoneStart.length) : undefined;
 }
 
-/** When a group was last deleted; undefined if it never was. An earlier release may have joined several tombstones. */
+/** When a group was last deleted; undefined if it never was. An earlier release may have merged several tombstones. */
 export function tombstoneOf({ groupRecords }: Ledger, group: string): ConfigId | undefined {
   let last: ConfigId | undefined;
   for (const { node, joined } of groupRecords.get(tombstoneStart + group)?.former ?? []) {

@@ -1,5 +1,6 @@
 /**
- * Recovered acceptor state: the Paxos state of earlier incarnations, and the progress of the recovery round that uses it.
+ * Recovered acceptor state: the Paxos state of earlier incarnations, and the progress of the recovery round that uses
+ * it.
  *
  * One folder on disk is one acceptor. It votes for all incarnations that have held it, and for those whose votes it has
  * taken over (P6). A process without a folder is one too, for its own incarnations (J13). The promise and the vote
@@ -28,7 +29,7 @@ export interface RecoveredState {
   isOnDisk: boolean;
   /** The dead incarnations for which this node votes, oldest first. */
   incarnations: readonly Incarnation[];
-  /** The newest configuration that this node knows while it is in no domain, and the configuration changes that led to it. */
+  /** The newest configuration that this node knows while it is in no domain, and the changes that led to it. */
   config: Config | null;
   configChanges: readonly ConfigChange[];
   /** The nodes that have lately answered in that configuration, and when. */

@@ -2,9 +2,9 @@
  * The recovery round: restarted nodes bring back a domain that has lost its quorum (P5).
  *
  * A node that has recovered a configuration calls all others. Restarted nodes answer as acceptors for their dead
- * incarnations, and survivors for themselves. Once a quorum answers, the node runs both phases of Paxos, with the rank of
- * a dead incarnation in its ballot. It proposes to replace the dead incarnations by the new ones. If phase one finds an
- * earlier vote, it proposes that value, and calls again in the configuration that follows.
+ * incarnations, and survivors for themselves. Once a quorum answers, the node runs both phases of Paxos, with the rank
+ * of a dead incarnation in its ballot. It proposes to replace the dead incarnations by the new ones. If phase one finds
+ * an earlier vote, it proposes that value, and calls again in the configuration that follows.
  *
  * With a stated number of voters, a member without a quorum calls too, and excluded nodes answer for their seats (Q2).
  */
@@ -62,7 +62,10 @@ function rest(recovered: RecoveredState, now: Millis): void {
   dropRound(recovered);
 }
 
-/** A member votes only for itself. If it lacks a quorum and holds the votes of dead nodes, its next incarnation uses them. */
+/**
+ * A member votes only for itself. If it lacks a quorum and holds the votes of dead nodes, its next incarnation uses
+ * them.
+ */
 function stepOutToCall(m: Control, recovered: RecoveredState, now: Millis, out: Outputs): void {
   const holdsVotes =
     !m.suspicion.quorate && m.config?.nodes.some(({ incarnation }) => recovered.incarnations.includes(incarnation));
@@ -133,7 +136,7 @@ function pause(m: Control, recovered: RecoveredState, now: Millis): void {
   holdUntil(m, now + jittered(m, 2 * m.options.heartbeat));
 }
 
-/** The configuration change that keeps the survivors, and replaces all other nodes by the restarted ones. Null if those are too few. */
+/** The change that keeps the survivors, and replaces all others by the restarted nodes. Null if those are too few. */
 function replacing(m: Control, recovered: RecoveredState, config: Config, now: Millis): ConfigChange | null {
   const answers = allPresent(m, recovered, config);
   const dead = new Set(
@@ -178,7 +181,7 @@ function isHeard(m: Control, { id }: Seat, now: Millis, within = m.options.timeo
   return now - (m.peers.get(incarnationOf(id))?.heardAt ?? -Infinity) <= within;
 }
 
-/** True if an absent node may just have died. A configuration change that kept it could leave the restarted nodes without a quorum. */
+/** True if an absent node may just have died. Keeping it could leave the restarted nodes without a quorum. */
 function hasFallenSilent(m: Control, config: Config, answers: readonly Presence[], now: Millis): boolean {
   const lately = heartbeatsHeardFor * m.options.heartbeat;
   return absentFrom(config, answers).some((node) => isHeard(m, node, now) && !isHeard(m, node, now, lately));
@@ -201,7 +204,7 @@ function announce(
   takeConfigSnapshot(m, configSnapshot, now, out);
 }
 
-/** The lineage cannot come back now. If it has ended, it is bootstrapped anew. Otherwise the log says for whom this node waits. */
+/** The lineage cannot recover now. If it has ended, bootstraps a new one; if not, logs whom this node waits for. */
 function wait(m: Control, recovered: RecoveredState, config: Config, now: Millis, out: Outputs): void {
   if (now - recovered.since < Math.max(m.options.discoveryMax, m.options.timeout)) return;
   if (isForming(m, config))

@@ -30,7 +30,7 @@ export function knownConfigChanges(m: Control): readonly ConfigChange[] {
   return m.config === null ? (m.recovered?.configChanges ?? []) : tail(m.log);
 }
 
-/** True if the directory knows another configuration change of the same number. Only a copy of a directory can vote for both (P10). */
+/** True if the directory knows another change of the same number. Only a copied directory can vote for both (P10). */
 export function hasForked(m: Control, configChanges: readonly ConfigChange[]): boolean {
   if (!m.recovered?.isOnDisk || m.ledger.groupRecords.size === 0) return false;
   const known = m.config === null ? m.recovered.configChanges : m.log;
@@ -47,8 +47,8 @@ export function votesOf(m: Control, recovered: RecoveredState): Votes {
   // an earlier release tells nobody of writes, and this node may have to go back to it
   const isUnwritten = m.ledger.groupRecords.size > 0 && !m.isWritten && (config === null || keepsRoster(config));
   const past = { ledger: m.ledger, ...(isUnwritten && { isUnwritten }) };
-  // the incarnations before a bootstrapper knew no configuration, so they have never voted: another domain may have let
-  // one in unawares
+  // the incarnations before a bootstrapper knew no configuration, so they have never voted: another domain may have
+  // admitted one without its knowledge
   const innocent =
     m.config !== null && bootstrapperOf(m.config.id) === m.options.incarnation ? recovered.incarnations : [];
   if (recovered.isGivenUp)
@@ -116,7 +116,7 @@ export function sequelOf({ phase, config, options }: Control): Sequel {
   return (phase.kind === 'over' && phase.sequel) || { holders, bootstraps: false };
 }
 
-/** Takes up what the last incarnation has passed on. A voter answers recovery rounds even if it has inherited nothing. */
+/** Takes up what the last incarnation has passed on. A voter answers recovery rounds even if it inherits nothing. */
 export function takeFormerIncarnation(m: Control, now: Millis): void {
   const { former, lineage } = m.options;
   if (lineage !== undefined) return;
@@ -133,7 +133,7 @@ function listenFirst(m: Control, now: Millis): void {
   holdUntil(m, now + m.options.discovery + jittered(m, m.options.heartbeat / 4));
 }
 
-/** Makes one acceptor of several. It has their newest configuration, and the highest promise and vote in that configuration. */
+/** Merges several acceptors into one, with their newest configuration, and the highest promise and vote in it. */
 function merge(m: Control, recovered: RecoveredState, all: readonly Votes[], now: Millis): void {
   const newest = newestOf(all);
   if (newest !== undefined) moveOn(m, recovered, newest, now);
@@ -197,7 +197,7 @@ export function moveOn(
   wake(m, now);
 }
 
-/** The votes say whether the durable groups have writes. */
+/** Notes that the history has writes. With durable groups the votes on disk record that, so they are written again. */
 export function takeWritten(m: Control): void {
   m.isWritten = true;
   if (m.recovered && m.ledger.groupRecords.size > 0) m.recovered.kept = null;
