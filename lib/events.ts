@@ -54,9 +54,9 @@ export interface ViewInfo {
 }
 
 /**
- * Where a member stands: it waits for its first view (`joining`), gets the state (`transferring`), works (`active`), waits for the next
- * view (`changing`) or for a majority (`wedged`), was dropped by the others (`excluded`) or has left (`left`). `disconnected` is kept for
- * programs that name it; no member has it.
+ * Where a member stands: it waits for its first view (`joining`), gets the state (`transferring`), works (`active`),
+ * waits for the next view (`changing`) or for a majority (`wedged`), was dropped by the others (`excluded`) or has left
+ * (`left`). `disconnected` is kept for programs that name it; no member has it.
  *
  * @example
  * ```ts
@@ -83,7 +83,7 @@ export interface RequestId {
   readonly number: number;
 }
 
-/** How many members have to answer: this many, more than half, or all members of the view in which the request is delivered. */
+/** How many members of the view that delivers a request have to answer: this many, more than half, or all. */
 export type Wanted = number | 'majority' | 'all';
 
 /** A member's own request: its number, the replies that it wants, and when its time is up. */
@@ -91,7 +91,7 @@ export interface Ask {
   readonly number: number;
   readonly replies: Wanted;
   readonly until: Millis;
-  /** If set, the request has so long again after a process of this machine has held up its node. */
+  /** If set, the request gets this much time again after a process of this machine has held up its node. */
   readonly renewal?: Millis | undefined;
 }
 
@@ -99,7 +99,7 @@ export interface Ask {
 export interface DeliveredRequest extends RequestId {
   /** True if the client waits for replies of the members. */
   readonly wantsReply: boolean;
-  /** True if the request was delivered before, and came again after a fail-over. It must take no effect a second time. */
+  /** True if the request is a duplicate that came after a fail-over. It must take no effect a second time. */
   readonly repeated: boolean;
 }
 
@@ -154,7 +154,7 @@ export type DurableItem =
   | { readonly kind: 'irreplaceable'; readonly incarnations: readonly Incarnation[] }
   /** In place of `found`: the group goes on from the end of this log of the member. */
   | { readonly kind: 'resume'; readonly copy: StateCopy }
-  /** Comes before the first chunk of a state: the group's history and position, and the requests that the state contains. */
+  /** Precedes the first chunk of a state: the group's history and position, and the requests that it contains. */
   | {
       readonly kind: 'incoming';
       readonly history: HistoryId;
@@ -322,7 +322,7 @@ export type NodeEvent =
    */
   | { readonly kind: 'looked'; readonly found: Found }
   /**
-   * Time has passed. `behind`: packets that came during a stall may still be queued, so the node judges nobody by
+   * Time has passed. `behind`: packets that came during a stall may still be queued, so the node suspects nobody for
    * silence. It does the rest as usual.
    */
   | { readonly kind: 'tick'; readonly behind?: boolean }
@@ -417,7 +417,7 @@ export type NodeEvent =
   | { readonly kind: 'written' }
   /** The answer to a `survey`. */
   | { readonly kind: 'logs'; readonly group: string; readonly logs: readonly FoundLog[] }
-  /** The member's disk has a whole state, this view, and all up to this position: `bytes` of payloads more than before. */
+  /** The member's disk has a whole state, this view, and all up to this position. `bytes` of payloads are new. */
   | {
       readonly kind: 'synced';
       readonly group: string;
@@ -448,8 +448,8 @@ export type Effect =
   | { readonly kind: 'unicast'; readonly to: string; readonly bytes: Uint8Array }
   | { readonly kind: 'stream'; readonly to: string; readonly bytes: Uint8Array }
   /**
-   * Keep a stream open to each of these addresses, since a crash breaks it. Keep no other stream open if nothing is
-   * written to it.
+   * Keep a liveness connection to each of these addresses, since a crash breaks it. Keep no other stream open if
+   * nothing is written to it.
    */
   | { readonly kind: 'tether'; readonly to: readonly string[] }
   /** Find out whether anybody listens at this address; `probed` is the answer. `isKnown`: a node has been there. */
@@ -466,7 +466,7 @@ export type Effect =
     }
   /** One reply to a request of this node. */
   | { readonly kind: 'answer'; readonly number: number; readonly from: NodeId; readonly payload: Uint8Array }
-  /** What became of a request of this node. Each request gets exactly one. `maybeDone`: the request may have taken effect. */
+  /** The outcome of a request of this node; exactly one for each. `maybeDone`: the request may have taken effect. */
   | {
       readonly kind: 'answered';
       readonly number: number;
@@ -480,7 +480,7 @@ export type Effect =
   | { readonly kind: 'remote'; readonly from: NodeId; readonly payload: Uint8Array }
   /** A message of an operator to this node, or of another node to an operator within this one. */
   | { readonly kind: 'admin-rpc'; readonly source: Incarnation; readonly from: string; readonly adminRpc: AdminRpc }
-  /** The domain's configuration as of a configuration change. */
+  /** The domain's new configuration. */
   | { readonly kind: 'domain'; readonly config: Config }
   /** The node has joined the domain, was refused for good, or has left of its own accord (`left`). */
   | { readonly kind: 'joined' }

@@ -1,6 +1,6 @@
 /**
- * The types that name things everywhere else: who (nodes, incarnations, ranks), which configuration (configuration
- * changes, views), which multicast (seqnos), when (milliseconds).
+ * The types that name things everywhere else: who (nodes, incarnations, ranks), which configuration or view, which
+ * multicast (seqnos), when (milliseconds).
  *
  * Numbers carry a flavor. A plain number fits, but a number of another flavor does not, so nobody can pass a rank for a
  * seqno.
@@ -9,21 +9,21 @@ type Flavor<T, F extends string> = T & { readonly __flavor?: F };
 
 /** One incarnation of a node, `name#incarnation`. No id is used twice: a process that restarts is another node. */
 export type NodeId = string & { readonly __brand: 'NodeId' };
-/** The number in a node id, unique in the domain and for ever. It is a positive safe integer, which the runner hands in. */
+/** The number in a node id: a positive safe integer that the runner hands in, unique in the domain for ever. */
 export type Incarnation = Flavor<number, 'Incarnation'>;
-/** Number of a domain configuration; configuration change *k* turns configuration *k - 1* into *k*. */
+/** The number of a configuration; configuration change *k* turns configuration *k - 1* into *k*. */
 export type ConfigNumber = Flavor<number, 'DecreeNumber'>;
 /** A view's id: the number of the configuration change that made it. Ids of one group grow and may skip. */
 export type ViewId = Flavor<number, 'ViewId'>;
 /** Names a lineage, the chain of configurations that one bootstrap begins: the id of the node that began it. */
 export type DomainId = string & { readonly __brand: 'DomainId' };
-/** A group's number in its domain: the number of the configuration change that created it and a count within it. Never reused. */
+/** A group's id, never reused: the number of the configuration change that created it, and a count within that. */
 export type GroupId = Flavor<number, 'GroupId'>;
 /** Index of a member in its view, oldest first. */
 export type Rank = Flavor<number, 'Rank'>;
 /** A record's number in its sender's stream of one view, from 1. */
 export type Seqno = Flavor<number, 'Seqno'>;
-/** A multicast's number among those of its sender in its group, from 1; with the sender's node id it names the multicast for ever. */
+/** A multicast's number among its sender's in the group, from 1. With the sender's id it names it for ever. */
 export type MessageNumber = Flavor<number, 'MessageNumber'>;
 /** A multicast's place in the total order of its group, from 1, carried on across views. */
 export type Position = Flavor<number, 'Position'>;
@@ -48,8 +48,8 @@ export function incarnationOf(id: NodeId): Incarnation {
 }
 
 /**
- * Shortens a name to at most this many letters by cutting its middle, because names that an orchestrator gives differ
- * only at their ends.
+ * Shortens a name to at most this many characters by cutting its middle, because names that an orchestrator gives
+ * differ only at their ends.
  */
 export function shortened(name: string, charsMax: number): string {
   const chars = [...name];

@@ -1,7 +1,7 @@
 /**
- * Every bound on what others can make grow, and every repetition time of the core, each with its reason. The data plane
- * comes first, then the control plane, sockets and connections, and applications. Times are in milliseconds. What a
- * user may set is in `NodeOptions` and `GroupsOptions`.
+ * Every bound on what others can make grow, and every retransmission time of the core, each with its reason. The data
+ * plane comes first, then the control plane, sockets and connections, and applications. Times are in milliseconds. What
+ * a user may set is in `NodeOptions` and `GroupsOptions`.
  *
  * Whatever would exceed a limit is dropped and counted, waits, comes again, or is refused with a reason. docs/limits.md
  * lists the limits for readers.
@@ -19,7 +19,7 @@ export const ackDelay = 4;
 export const ackDelayMax = 20;
 /** After a member has asked for ack vectors, the members of a durable group tell all of each sync for this long. */
 export const ackVectorsAskedFor = 100;
-/** A receiver acknowledges at once when it has taken in this share of a sender's window, so that the window never empties. */
+/** A receiver acknowledges at once after this share of a sender's window, so that the window never empties. */
 export const ackShare = 1 / 2;
 /**
  * The same share for a window that is no larger than the least one. For a larger window, the receiver acknowledges
@@ -41,29 +41,32 @@ export const nakDelayMax = 200;
 export const repeatDelay = 40;
 /** The longest time between two reminders of what is unstable. */
 export const repeatDelayMax = 640;
-/** Once reminders are this far apart, they go by every way to the members that lack something, and those answer by every way. */
+/** Once reminders are this far apart, they go by every route to the members that lag, and so do the answers. */
 export const repeatEveryWay = 320;
 /** A member repeats its flush messages after this long. */
 export const flushRepeat = 40;
 /** Once repetitions of a flush message are this far apart, it goes over the stream as well. */
 export const flushRepeatOverStream = 4 * flushRepeat;
-/** Once repetitions of a flush message are this far apart, it goes by every way. */
+/** Once repetitions of a flush message are this far apart, it goes by every route. */
 export const flushRepeatEveryWay = 8 * flushRepeat;
-/** For each so many groups that have work, a node's repetitions wait {@link crowdMillis} longer. */
+/** Load backoff: for each this many groups with work, a node's retransmissions wait {@link crowdMillis} longer. */
 export const crowdGroups = 32;
 /** The time that busy nodes need to answer for {@link crowdGroups} groups. */
 export const crowdMillis = 16;
 /** Ack vectors that the members of a large view send together in a heartbeat. */
 export const ackVectorsPerHeartbeat = 64;
-/** Stable watermarks that a sequencer sends in the pause between two ack vectors of a member, unless a sender needs one at once. */
+/** Stable watermarks that a sequencer sends between two ack vectors of a member, unless a sender needs one at once. */
 export const watermarksPerAckVectorPause = 4;
-/** After so many answers to the sequencer that have not raised the stable watermark, a member sends its ack vectors to all for a while. */
+/**
+ * After this many answers to the sequencer that do not raise the stable watermark, a member sends its ack vectors to
+ * all for a while.
+ */
 export const answersInVainMax = 2;
 /** It then sends so many ack vectors to all, and each further time so many times more. */
 export const ackVectorsToAllFactor = 16;
 /** The longest time between two repetitions of a flush message. */
 export const flushRepeatMax = 400;
-/** After this many unanswered requests for a gap, requests and answers go by other ways in turn. */
+/** After this many unanswered requests for a gap, requests and answers go by other routes in turn. */
 export const nakTriesOverDatagrams = 4;
 /** A datagram of this size crosses every path (IPv6's least MTU, less its headers). */
 export const safeDatagramBytes = 1200;
@@ -105,7 +108,10 @@ export const piecesAnswerBytesMax = 128 * 1024;
  * does. Further requests for the chunk get no answer.
  */
 export const resendWindow = 8;
-/** Bytes of one stream that a member keeps ahead of a gap, or a window if that is more. It drops further ones and asks for them again. */
+/**
+ * Bytes of one stream that a member keeps ahead of a gap, or a window if that is more. It drops further ones and asks
+ * for them again.
+ */
 export const aheadBytesMax = 4 * 1024 * 1024;
 /**
  * Bytes of frames that a member keeps for views that it has not installed yet. It drops the oldest to make room, and
@@ -127,7 +133,7 @@ export const membersMax = 1024;
 export const heldBytesMax = 64 * 1024 * 1024;
 /** Bytes of one chunk of state, or of one message from member to member: well below what a stream message may have. */
 export const linkMessageBytesMax = 1024 * 1024 - 4096;
-/** Chunks of state that may wait for a joiner's actor: enough to keep it busy, and little next to a configuration. */
+/** Chunks of state that may wait for a joiner's actor: enough to keep it busy, and little next to a state. */
 export const stateChunksMax = 16;
 /** A joiner tells its donor each time that its actor has taken in this many chunks. */
 export const stateChunksTold = 4;
@@ -135,7 +141,7 @@ export const stateChunksTold = 4;
 export const linkWindowBytes = 2 * 1024 * 1024;
 /**
  * A link that has made no progress for this long sends again what is not acknowledged. If that is in vain, it tries its
- * other ways in turn.
+ * other routes in turn.
  */
 export const linkRepeat = 1000;
 /**
@@ -157,7 +163,7 @@ export const p2pHeldBytesMax = 64 * 1024 * 1024;
  * so they come again.
  */
 export const p2pEarlyBytesMax = 16 * 1024 * 1024;
-/** Each point-to-point message that waits, and each piece of one, counts this much more, so that empty messages are bounded too. */
+/** Each waiting point-to-point message or piece counts this much more, so that empty messages are bounded too. */
 export const p2pOverheadBytes = 256;
 /** A client sends a request that was refused for now to a member again after this long. */
 export const askAgainDelay = 50;
@@ -176,7 +182,7 @@ export const repliesBytesMax = 64 * 1024 * 1024;
 export const servedPerMessageMax = 4096;
 /** Approximate bytes of replies and names in one message that tells a joiner which requests were served. */
 export const servedBytesMax = 256 * 1024;
-/** Bytes of link messages that came before the view that explains them. Further ones are not acknowledged, so they come again. */
+/** Bytes of link messages that came before their view. Further ones are not acknowledged, so they come again. */
 export const earlyBytesMax = 8 * 1024 * 1024;
 /** Each link message that came early counts this much more, so that empty ones are bounded too. */
 export const earlyOverheadBytes = 256;
@@ -210,24 +216,27 @@ export const queueRoundTrips = 50;
 // Control plane
 // ------------------------------------------------------------------------------------------------------------------
 
-/** Nodes of a domain. Between machines every node hears the heartbeats of every other, so more nodes would spend their time on that. */
+/**
+ * Nodes of a domain. Between machines every node hears the heartbeats of every other, so more nodes would spend their
+ * time on that.
+ */
 export const nodesMax = 1024;
 
-/** The largest stated number of voters. Each votes on every configuration change, and its vacant seat is part of the state. */
+/** The most stated voters. Each votes on every change, and its vacant seat is part of the configuration. */
 export const votersMax = 255;
-/** Above this many nodes a domain is large. Its nodes then put off what each would otherwise do at once for all others. */
+/** Above this many nodes a domain is large. Its nodes defer what each would otherwise do at once for all others. */
 export const smallDomainMax = 16;
 /** A node remembers so many polls. An answer to an earlier one is no sign of life. */
 export const pollsKept = 16;
 /** A node whose answer so many polls in a row have not named sends heartbeats again. */
 export const pollsUnnamedMax = 4;
-/** Within so many heartbeats, all nodes that excuse a dead one have had its death confirmed. */
+/** Within so many heartbeats, all nodes that exempt a dead one from heartbeats have had its death confirmed. */
 export const heartbeatsToConfirm = 3;
 /** Wall clocks that differ by no more than this, in milliseconds, count as right: see `group/clock.ts`. */
 export const clockSkewMax = 1000;
 /** Groups of a domain. */
 export const groupsMax = 65_536;
-/** Bytes of a configuration that a joiner can get: one message of a stream, less room for the configuration changes that come with it. */
+/** Bytes of a configuration that a joiner can get: one stream message, less room for the changes that come with it. */
 export const stateBytesMax = 960 * 1024;
 /** Of these bytes, groups leave so many to the entries of nodes that join. */
 export const stateSpareBytes = 16 * 1024;
@@ -246,7 +255,7 @@ export const joinsPerSecondMax = 256;
 export const joinsCountedFor = 1000;
 /** A node or an offer counts as there if it was heard within this many heartbeats: one may be lost, and one late. */
 export const heartbeatsHeardFor = 3;
-/** A node that has come into the domain asks for its groups within this many heartbeats: a program may load something first. */
+/** A new node asks for its groups within this many heartbeats: a program may load something first. */
 export const heartbeatsToAsk = 5;
 /** The last member of a group stays for this many heartbeats, to hear of nodes that are just starting. */
 export const heartbeatsToHearOfSuccessors = 5;
@@ -261,13 +270,13 @@ export const heartbeatsToComeRound = 2;
 export const creationsPerProposalMax = 1000;
 /** Group ids set aside for each configuration change. */
 export const groupIdsPerConfig = 4096;
-/** Changes in one configuration change. */
+/** Single changes in one configuration change. */
 export const changesPerProposalMax = 2048;
-/** Bytes of the changes in one configuration change: a proposal and the configuration change before it fit one datagram of 60,000 bytes. */
+/** Bytes of one configuration change: a proposal and the change before it fit one datagram of 60,000 bytes. */
 export const configChangeBytesMax = 16_384;
 /** Configuration changes that a node keeps for nodes that are behind. */
 export const logLengthMax = 1024;
-/** Beyond so many changes in these configuration changes, a node keeps only those that another node may still need. */
+/** Above this many single changes in its log, a node keeps only the entries that another node may still need. */
 export const logChangesKept = 1024;
 /** Configuration changes in one answer to a node that is behind; it asks again for more. */
 export const configChangesPerMessageMax = 256;
@@ -276,7 +285,7 @@ export const configChangesPerMessageMax = 256;
  * more than it can take in, and its questions are small.
  */
 export const answersPerHeartbeat = 16;
-/** Bytes of the configuration changes in one message, and of a state that is sent to all: both together fit one datagram as well. */
+/** Bytes of the changes in one message, and of a configuration that is sent to all: both together fit one datagram. */
 export const messageBytesMax = 24_576;
 /** Incarnations that a node remembers: those of the domain, those that were in it, and those that look for one. */
 export const peersMax = 4096;
@@ -332,17 +341,14 @@ export const summariesBytesMax = 32 * 1024;
 /** How often an observer asks, and how long it relies on what a node has shown, in milliseconds. */
 export const lookEvery = 500;
 export const shownKeptFor = 3000;
-/**
- * Nodes that want to join, and of which a node remembers the number that they have to repeat. The oldest makes room for
- * a new one, and is sent another number.
- */
+/** Joiners whose challenges a node remembers. The oldest makes room for a new one, and is sent another challenge. */
 export const challengesMax = 256;
 /**
  * Bytes that pad a hello where nodes have to prove their addresses. So no invitation is larger than the hello that it
  * answers, even with the longest names and addresses.
  */
 export const helloPaddingBytes = 576;
-/** After a message went out this many times without effect, it goes by every other way as well. */
+/** After a message went out this many times without effect, it goes by every other route as well (W1). */
 export const datagramsInVain = 3;
 
 // Sockets and connections
@@ -370,7 +376,7 @@ export const guestsMax = nodesMax + strangersMax;
 export const silentMillisMax = 5000;
 /** The largest message of a stream. The core cuts larger ones, so that none holds up those behind it for long. */
 export const streamMessageBytesMax = 1024 * 1024;
-/** Unwritten bytes of streams to one address: four of the largest application messages. A peer that is so far behind is cut off. */
+/** Unwritten stream bytes to one address: four of the largest user messages. A peer so far behind is cut off. */
 export const streamBacklogBytesMax = 64 * 1024 * 1024;
 /**
  * Bytes of datagrams that wait for the system, or for one peer of a mesh: eight of the largest windows. Further
@@ -387,16 +393,16 @@ export const connectingBytesMax = 1024 * 1024;
  * thousands in one go would hold up the event loop and use up the open files. Nodes of the domain are not counted.
  */
 export const seedDialsMax = 64;
-/** Addresses of seeds, from names, records and files: more than the largest domain has. Further addresses are left out. */
+/** Seed addresses from names, records and files: more than the largest domain has. Further ones are left out. */
 export const endpointsMax = 4096;
-/** Addresses whose forms a node remembers. Above this it forgets all of them and learns them again. Domains are far smaller. */
+/** Addresses whose forms a node caches. Above this it clears the cache. Domains are far smaller. */
 export const knownAddressesMax = 4096;
-/** Bytes in an encrypted record of a stream: as many as are read at once. Larger records would be decrypted no faster. */
+/** Bytes in an encrypted record of a stream: as many as are read at once. Larger ones would decrypt no faster. */
 export const recordBytesMax = 64 * 1024;
 /**
  * What one key of AES-GCM may encrypt, in blocks of 16 bytes, each message counted as one more: 256 GiB, or three
- * thousand million small messages. An observer who compares the ciphertexts with noise then sees a difference with a
- * probability of at most 2^-61 (blocks^2 / 2^129: draft-irtf-cfrg-aead-limits, 5.1.1).
+ * thousand million small messages. An eavesdropper who compares the ciphertexts with noise then sees a difference with
+ * a probability of at most 2^-61 (blocks^2 / 2^129: draft-irtf-cfrg-aead-limits, 5.1.1).
  */
 export const encryptedBlocksMax = 2 ** 34;
 /**
@@ -460,11 +466,11 @@ export const formerKeysMax = 16;
 export const groupKeyAskDelay = 10;
 /** Each further question for a group key comes after twice as long, up to this time. */
 export const groupKeyAskDelayMax = 160;
-/** After this many questions for a group key in vain, questions and answers go as multicasts, too: a path may eat unicasts. */
+/** After this many unanswered requests for a group key, both ends multicast too: a path may drop unicasts. */
 export const groupKeyAsksByUnicast = 2;
 /** After this many questions for a group key in vain, the node logs that it waits. */
 export const groupKeyAsksToWarn = 8;
-/** How long failures of one kind are counted before they are logged again, in milliseconds: a line a second can still be read. */
+/** Milliseconds for which failures of one kind are counted between log lines: a line a second can still be read. */
 export const logWindowMillis = 1000;
 /**
  * Kinds of log lines that are counted apart. The code and the system's errors name them, so there are a few dozen. All
@@ -507,7 +513,7 @@ export const queueBytesMax = 64 * 1024 * 1024;
 export const clientsMax = 10_000;
 /** Characters of the reason why there is no reply: a reason is for people to read. */
 export const replyReasonLengthMax = 1000;
-/** Multicasts that one message reports as left out. Those that are left out meanwhile go together in the next message. */
+/** Multicasts that one message reports as left out. Those that are left out meanwhile go together in the next one. */
 export const verdictsPerMessageMax = 64;
 /**
  * Multicasts of which a member remembers that it, or another member, has left them out. Above this it gives up the
@@ -540,7 +546,7 @@ export const formerMembersMin = 4;
 export const ledgerEntriesMax = 8192;
 /** Earlier lineages of a domain that a ledger remembers. */
 export const endedDomainsMax = 64;
-/** Dead incarnations for which a folder votes, besides those of its configuration: a later configuration may still have them. */
+/** Dead incarnations for which a folder votes, besides those of its configuration: a later one may still have them. */
 export const inheritedIncarnationsMax = 256;
 /** Logs of one group of which a member tells its coordinator. */
 export const logsShownMax = 1024;
@@ -556,7 +562,7 @@ export const inheritEvery = 300;
 /** Lineages of which a node remembers that it has split off from them. No packet of an older one is still under way. */
 export const splitsMax = 256;
 
-/** Bytes of the states that a member brings back from a component. Every member holds them in memory during the merge. */
+/** Bytes of the states that a member brings back from a component. All members hold them in memory for the merge. */
 export const carriedBytesMax = 512 * 1024 * 1024;
 
 /** Senders and components that a partitionable group remembers as parts of its state. */

@@ -3,7 +3,7 @@
  * encoding, UTF-8 or UTF-16, and is no part of the text. Without a mark the text is UTF-8. Lines may end with `\n`,
  * `\r\n` or `\r`; the text that is read has only `\n`.
  *
- * The reader guesses nothing else. Bytes that are wrong are a fault with its line, and never become other letters.
+ * The reader guesses nothing else. Bytes that are wrong are a fault with its line, and never become other characters.
  */
 
 /** The platform's `TextDecoder`, since the language itself has none. */
@@ -24,7 +24,7 @@ export interface TextFault {
 /** The text, or the reason why there is none. */
 export type UserText = { readonly ok: true; readonly text: string } | { readonly ok: false; readonly fault: TextFault };
 
-/** A fault shows at most this many letters before the wrong byte. */
+/** A fault shows at most this many characters before the wrong byte. */
 const beforeMax = 30;
 const remedy = 'save it as UTF-8';
 

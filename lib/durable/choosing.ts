@@ -32,7 +32,7 @@ export function compareOrigins(a: HistoryId, b: HistoryId): number {
   return bootstrapperOf(a.domain) - bootstrapperOf(b.domain) || a.view - b.view;
 }
 
-/** The last view of the member that wrote a log; 0 if the ledger does not know it. A log is of one membership only (P3). */
+/** The last view of a log's writer; 0 if the ledger does not know it. A log is of one membership only (P3). */
 function lastViewOf({ owner }: StateCopy, { former }: GroupRecord): number {
   return former.findLast(({ node, joined }) => node === owner.node && joined === owner.joined)?.last ?? 0;
 }

@@ -1,4 +1,4 @@
-/** Replays the records of a log, and tracks the view and position that it has reached. Writers and readers both use it. */
+/** Replays the records of a log, and tracks the view and position reached. Writers and readers both use it. */
 import type { FoundLog, ServedRequests } from '../events.js';
 import type { DomainId, Incarnation, NodeId, Position, WallTime } from '../ids.js';
 import { assertNever } from '../assert.js';

@@ -2,7 +2,8 @@
  * The records in the log of a durable group. docs/disk-format.md describes their bytes.
  *
  * A log is a single `blank` record, or it begins with `start`. Then come the chunks of one snapshot, and the views and
- * messages that follow the snapshot. Chunks may stand between those, because the snapshot is written beside the traffic.
+ * messages that follow the snapshot. Chunks may stand between those, because the snapshot is written beside the
+ * traffic.
  */
 import type { Deliveries, MemberInfo, ViewInfo } from '../events.js';
 import {
@@ -58,7 +59,10 @@ const logRecord = union({
   }),
   /** The bytes of the chunk follow. */
   chunk: struct({ last: bool }),
-  /** `isOwn` is false for a view that the writer has missed, and has fetched from another member's log. A byte may follow: see `upToDate`. */
+  /**
+   * `isOwn` is false for a view that the writer has missed, and has fetched from another member's log. The byte
+   * `upToDate` may follow.
+   */
   view: struct({ view, isOwn: bool }),
   /** Consecutive multicasts of one sender. The first payload follows, and then the others as records of a frame. */
   messages: struct({
@@ -111,7 +115,7 @@ export function loggedView(info: ViewInfo, history: HistoryId): LoggedView {
   return { ...info, history, members: info.members.map(memberOf), joined: info.joined.map(memberOf), left };
 }
 
-/** Follows the record of a view whose members all run a release later than 0.2.0. Earlier releases pass it on unread. */
+/** Follows the record of a view whose members all run a release later than 0.2.0. Earlier ones pass it on unread. */
 export const upToDate = Uint8Array.of(1);
 
 /** True if this is the record of such a view. */

@@ -30,7 +30,7 @@ function domainOf(node: Node): DomainId {
   return must(node.domain, 'the domain of a member').id;
 }
 
-/** Asks the runner to look at the logs: once when the node is in its domain, and again while the group cannot resume. */
+/** Asks the runner to look at the logs: when the node is in its domain, and again while the group cannot resume. */
 export function askForLogs(node: Node, group: Group, durability: Durability): void {
   const { askedAt, obstacle } = durability;
   if (node.domain === null) return;
@@ -112,7 +112,7 @@ export function durableInstall(
   };
 }
 
-/** The members that may go on from a log of theirs. One that has left to fetch the state anew does not trust its own. */
+/** The members that may go on from their own log. One that has left to fetch the state anew does not trust its log. */
 function olderOf(target: AgreedView, held: readonly (Holdings | null)[]): DurableInstall['older'] {
   return target.members.flatMap(({ node }, rank) => {
     const copy: StateCopy | null = held[rank]?.best ?? null;

@@ -8,8 +8,8 @@
  *    └── left, healed ── rejoining ◄── refetch, heal        leaving ── end ──► gone
  * ```
  *
- * Events come from two places. The protocol core and the user speak of the present. The member's actor speaks of the
- * item that it takes from its mailbox, which may be old: even of an incarnation of the node that has ended.
+ * Events come from two places. Those of the protocol core and the user are current. Those of the member's actor concern
+ * the item that it takes from its mailbox, which may be old, or even of an incarnation that has ended.
  *
  * Invariants, which test/lib/member-phases.test.ts checks in every order of events:
  * - The member asks the core to join only while it is out of the group.
@@ -19,8 +19,8 @@
 import { assertNever } from '../assert.js';
 
 /**
- * The member's copy of the state. `awaited`: it has not arrived or is not restored yet. `discarded`: it is wrong or of no
- * more use, so the actor drops all deliveries.
+ * The member's copy of the state. `awaited`: it has not arrived or is not restored yet. `discarded`: it is wrong or of
+ * no more use, so the actor drops all deliveries.
  */
 export type Replica = 'awaited' | 'usable' | 'discarded';
 

@@ -5,7 +5,7 @@ import type { Node } from '../state/node.js';
 /** What a component says of itself as a domain. The runner knows only the real one. */
 const inward = new Set<Effect['kind']>(['domain', 'joined', 'tether', 'look', 'restart', 'left']);
 
-/** Adds the effects of one core to those of the node. Keeps back the end of the node's incarnation, which comes last (X6). */
+/** Adds the effects of one core to the node's. Holds back the end of the node's incarnation, which comes last (X6). */
 export function takeEffects(node: Node, core: Node, effects: readonly Effect[], all: Effect[]): void {
   for (const effect of effects) {
     if (core !== node) {

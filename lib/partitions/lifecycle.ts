@@ -11,9 +11,9 @@ import { partitionableGroups } from './moving.js';
 import { mayPart, part, repeatSplit, findComponent } from './splitting.js';
 import { discoveryOf } from '../membership/bootstrap.js';
 
-/** A node lacks its quorum for so many heartbeats before it parts: by then it misses all nodes of the other component. */
+/** A node splits off after this many heartbeats without a quorum: by then it misses all nodes beyond the partition. */
 const heartbeatsToPart = 3;
-/** A node has its quorum back for so many heartbeats before its component ends: by then it knows whether it is excluded. */
+/** A node ends its component after this many heartbeats with a quorum: by then it knows whether it is excluded. */
 const heartbeatsToReturn = 2;
 /** A node tries for so many timeouts to get into its domain, or into a component, before it does without. */
 const timeoutsToGetIn = 3;
@@ -45,7 +45,7 @@ function isDue({ partition, now }: Node, at: Millis): boolean {
   return now >= at;
 }
 
-/** Follows another node into a component, if this one is in the same configuration and cannot go on in it either (X1). */
+/** Follows another node into a component, if this one is in the same configuration and cannot go on either (X1). */
 function followInvitation(node: Node): boolean {
   const { partition } = node;
   const { invitation, component } = partition;
@@ -101,7 +101,7 @@ function steerDomain(node: Node): boolean {
   return true;
 }
 
-/** Looks for a component if the node neither finds nor bootstraps a domain, as when it waits for the folders of a quorum. */
+/** Looks for a component if the node neither finds nor bootstraps a domain, as when it waits for a quorum's folders. */
 function discoverWithoutDomain(node: Node): boolean {
   const { membership, options } = node;
   const { phase } = membership;
@@ -129,7 +129,7 @@ function steerComponent(node: Node, component: Component<Node>): void {
   else partInTurn(node, core);
 }
 
-/** If a core gives way to a stronger one, all its nodes part in order to end with the same states. True if so. */
+/** If a core gives way to another lineage, its nodes split off together, to end with equal states. True if so. */
 function endTogether(node: Node, core: Node): boolean {
   const { phase, discoveredDomains, config } = core.membership;
   const givesWay =
@@ -140,9 +140,9 @@ function endTogether(node: Node, core: Node): boolean {
 }
 
 /**
- * Parts with the nodes that this one hears, when it is its turn. The oldest member of a partitionable group goes first.
- * If that one does not take this node along, this node goes without the members that are older. True if it has split
- * off.
+ * Splits off with the nodes that this one hears, when it is its turn. The oldest member of a partitionable group goes
+ * first. If that one does not take this node along, this node goes without the members that are older. True if it has
+ * split off.
  */
 function partInTurn(node: Node, core: Node): boolean {
   const { partition, options, now, self } = node;

@@ -73,7 +73,7 @@ function movePendingChanges({ membership: old, now, outputs }: Node, { membershi
   leaveGroup(old, name, now, outputs);
 }
 
-/** Drops what came early from the old lineage, whose later views have the same numbers as those of the component (X3). */
+/** Drops what came early from the old lineage, whose later views have the same numbers as the component's (X3). */
 function forgetTheOthers(group: Group, number: number): void {
   group.splitOffAt = number;
   group.future = [];
@@ -84,7 +84,7 @@ function forgetTheOthers(group: Group, number: number): void {
 
 /**
  * The core for the next request to a group. All open requests to the group are in that core afterwards (X3): a group
- * takes a request for a repetition if it has served a later one of that node.
+ * takes a request for a duplicate if it has served a later one of that node.
  */
 export function gatherRequests(node: Node, { core, closing }: Component<Node>, group: string): Node {
   const isToGroup = (ask: OpenRequest): boolean => ask.group === group && ask.payload !== null;

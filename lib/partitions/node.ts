@@ -1,6 +1,6 @@
 /**
- * A node whose *partitionable* groups (`whenCut: 'both'`) go on when it is cut off. It is stepped like the node below
- * it.
+ * A node whose *partitionable* groups (`whenCut: 'both'`) go on when it is cut off. It wraps the core (`node/node.ts`),
+ * and has the same `step`, `ready` and `nextTick`.
  *
  * A node without a quorum keeps its core, which waits as ever, so nothing changes for the other groups. It moves its
  * partitionable groups into a second core. The second cores of nodes that hear each other form a *component*: a domain
@@ -19,7 +19,7 @@ import { takeEffects } from './effects.js';
 import { gatherRequests } from './moving.js';
 import { receiveOfComponent } from './packets.js';
 
-/** True if bytes are a packet neither of this domain nor of one of its components. The node need not be stepped for them. */
+/** True if bytes are no packet of this domain or of its components. The node need not be stepped for them. */
 export function turnAway(node: Node, bytes: Uint8Array): boolean {
   return whose(bytes, node.partition.tag) !== 'ours' && isNotForCore(node, bytes);
 }

@@ -3,7 +3,7 @@
  *
  * An incarnation is in one domain for ever, but it may be in many components, and in one component twice. All these
  * number their configurations, views and links alike. So the core of a component gets only packets that belong to the
- * present stay of both ends.
+ * present *stay* of both ends: their latest time in that component.
  */
 import type { NodeEvent } from '../events.js';
 import type { Millis } from '../ids.js';

@@ -2,10 +2,10 @@
  * How a node gets into a component: it splits off from a configuration together with others, or it looks for a
  * component that is there.
  *
- * Splitting off needs no agreement. A component's first configuration follows from the configuration before and the list
- * of its nodes, and a node splits off from each configuration at most once (X1). A node of the list that goes another
- * way is silent in this component, as if it had crashed. So the configurations form a tree, and along each path the
- * groups see nothing but ordinary view changes.
+ * Splitting off needs no agreement. A component's first configuration follows from the configuration before and the
+ * list of its nodes, and a node splits off from each configuration at most once (X1). A node of the list that goes
+ * another way is silent in this component, as if it had crashed. So the configurations form a tree, and along each path
+ * the groups see nothing but ordinary view changes.
  */
 import { must } from '../assert.js';
 import type { DomainId } from '../ids.js';
@@ -29,7 +29,7 @@ export function mayPart({ partition }: Node, { domain, out }: Node): boolean {
   return domain !== null && domain.number > (partition.splitOff.get(out.lineage) ?? 0);
 }
 
-/** Goes on with the nodes of these ranks in the configuration of `from`. `isLast`: the component ends at once, without a new view. */
+/** Splits off from `from` with the nodes of these ranks. `isLast`: the component ends at once, without a new view. */
 export function part(node: Node, from: Node, ranks: readonly number[], isLast: boolean): void {
   const before = must(from.domain, 'a state to part from');
   const id = componentId(`${before.id} ${before.number} ${ranks.join(' ')} ${isLast}`);
@@ -63,7 +63,7 @@ function firstConfig(before: Config, { ranks, isLast }: Split): Config {
   return { ...before, number, nodes, groups, roster: undefined };
 }
 
-/** Looks for a component, for members that are in no view. `bootstraps`: bootstraps one at once. */
+/** Looks for a component, for members that are in no view. With `bootstraps`, it bootstraps one at once. */
 export function findComponent(node: Node, from: Node, bootstraps: boolean): void {
   const { core } = openComponent(node, componentId(`${node.self} ${node.partition.cores}`), null, bootstraps);
   moveGroups(from, core);
@@ -94,7 +94,7 @@ function openComponent(node: Node, lineage: DomainId, split: Split | null, boots
   return partition.component;
 }
 
-/** Tells of the component's beginning, as long as one of its nodes has not been heard in it. */
+/** Repeats the announcement of the split, as long as one of its nodes has not been heard in it. */
 export function repeatSplit({ core, split }: Component<Node>): void {
   const { peers } = core.membership;
   const isAwaited = core.domain?.nodes.some(({ incarnation }) => peers.get(incarnation)?.heardAt === -Infinity);

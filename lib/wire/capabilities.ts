@@ -1,12 +1,13 @@
 /**
  * Capabilities: what a node or a group can do that release 0.1.0 did not know of.
  *
- * The packet format has no fields for them. So they travel inside texts that every release passes on unchanged, and only
- * this file knows how:
+ * The packet format has no fields for them. So they travel inside texts that every release passes on unchanged, and
+ * only this file knows how:
  *
  * - A node's capabilities are white space around its metadata, which is JSON: times, then the JSON, then traits, then a
  *   final mark. The decoder puts them into the field `capabilities`, and the protocol reads only that.
- * - A group's are a suffix of its codec's name. So a node of 0.1.0 stays in the domain, and cannot join such a group.
+ * - A group's capabilities are a suffix of its codec's name. So a node of 0.1.0 stays in the domain, and cannot join
+ *   such a group.
  */
 
 import type { Millis } from '../ids.js';

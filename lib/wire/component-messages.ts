@@ -1,4 +1,4 @@
-/** The messages by which a component begins and ends: see `partitions/`. Each travels in a packet of its own, to all. */
+/** The messages by which a component begins and ends: see `partitions/`. Each goes to all in its own packet. */
 import type { ConfigNumber } from '../ids.js';
 import { nodesMax } from '../limits.js';
 import { bool, list, struct, uint, union } from './schema.js';
@@ -18,7 +18,7 @@ export const Stage = {
 
 /** How a message of a component is written, read and bounded. */
 export const componentMessage = union({
-  /** The nodes of these ranks go on as a component, from the configuration with this tag and number. `isLast`: only to end it. */
+  /** These ranks split off from the configuration with this tag and number. `isLast`: only to end at once. */
   part: struct({
     from: uint(0xffffffff),
     number: uint<ConfigNumber>(),

@@ -63,7 +63,7 @@ export const holdingsForm = struct({
   best: nullable(copy),
   /** True if the member's ledger does not go back to the group's beginning. */
   hasPast: bool,
-  /** See `Roll`. */
+  /** See `GroupRecord` in `membership/restart/ledger.ts`. */
   forcedAt: uint<ConfigNumber>(),
 });
 /** See {@link holdingsForm}. */

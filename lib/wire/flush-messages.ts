@@ -43,7 +43,7 @@ export type InstallRecord = Of<typeof installRecord> & { readonly durable?: Dura
 const memoryCopy = struct({
   /** The bootstrapper of the domain in which the node had it; 0 if that history has lost against another. */
   bootstrapper: uint<Incarnation>(),
-  /** The last state of that domain in which the node was, and the position of the copy. */
+  /** The last configuration of that domain that had the node, and the position of the copy. */
   last: uint<ConfigNumber>(),
   position: uint<Position>(),
 });
@@ -62,7 +62,7 @@ const reportFields = {
   hasState: bool,
   /** The transfer of state that the member waits for. */
   waitsFor: nullable(struct({ donor: text<NodeId>(512), view: viewId })),
-  /** True if the member has repeated its report often: it wants the answer by every way. */
+  /** True if the member has repeated its report often: it wants the answer by every route (W1). */
   inVain: bool,
 };
 const bareReport = struct(reportFields);

@@ -7,7 +7,8 @@
  * source incarnation, destination incarnation (0: everybody). Incarnations name both ends, so a node believes nothing
  * that is from or for an earlier incarnation.
  *
- * Section: kind (1 byte), length (3 bytes, little-endian), body. Headers of both kinds have this form in every version.
+ * Section: kind (1 byte), length (3 bytes, little-endian), body. The packet header and the section header have this
+ * form in every version.
  */
 import type { ConfigNumber, Incarnation } from '../ids.js';
 import { type Reader, type Writer, Malformed } from './bytes.js';
@@ -35,7 +36,7 @@ export const Section = {
   component: 13,
   /** Measures a round trip: see `links/distances.ts`. */
   echo: 14,
-  /** A question or an order of an operator outside the domain: see `inspection/force-orders.ts`. The answer is `shown`. */
+  /** An outside operator's question or order: see `inspection/force-orders.ts`. The answer is `shown`. */
   instruction: 15,
   /** An operator's request to one node, or the answer: see `inspection/admin-rpc.ts`. */
   adminRpc: 16,
@@ -57,7 +58,7 @@ export interface PacketHeader {
 
 /** Upper bound of a header's length. */
 export const headerBytesMax = 3 + 4 + 4 + 8 + 8 + 8;
-/** Where lineage tag and configuration number stand in a packet. */
+/** The offset of the lineage tag and the configuration number in a packet. */
 const stampAt = 3 + 4;
 const stampBytes = 4 + 8;
 /** Length of a section's own header. */
@@ -114,7 +115,7 @@ export function readHeader(r: Reader): PacketHeader {
   return { version, domain, lineage, number, source: r.varint(), destination: r.varint() };
 }
 
-/** Says by the first bytes of a packet whose it is: `ours`, of an `other` domain, or `none` if the bytes are no packet. */
+/** Tells by its first bytes whose a packet is: `ours`, of an `other` domain, or `none` if it is no packet. */
 export function whose(bytes: Uint8Array, domain: number): 'none' | 'other' | 'ours' {
   if (bytes.length < stampAt || bytes[0] !== 0x4e || bytes[1] !== 0x47 || bytes[2] === 0) return 'none';
   const tag = (bytes[3] as number) | ((bytes[4] as number) << 8) | ((bytes[5] as number) << 16);

@@ -7,8 +7,8 @@ import { type PacketHeader, readHeader, readSection, Section } from './packet.js
 import { pieceKindAt } from './pieces.js';
 
 /**
- * What a section is for: what users say, in the clear (`payload`) or `encrypted`, the `keys` for that, or the protocol
- * (`plain`).
+ * What a section is for: what users say, in the clear (`payload`) or encrypted (`sealed`), the `keys` for that, or the
+ * protocol (`plain`).
  */
 export type Purpose = 'payload' | 'sealed' | 'keys' | 'plain';
 

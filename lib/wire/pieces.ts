@@ -1,8 +1,10 @@
 /**
- * Fragments sections that are too large for one small datagram, because a path may drop large datagrams, and streams too.
+ * Fragments sections that are too large for one small datagram, because a path may drop large datagrams, and streams
+ * too.
  *
- * A piece names its section by a digest of the content, not by a number. So the pieces of a retransmission, on whatever
- * route, add to those that came before, and even a lossy path lets any section through in the end.
+ * A fragment, or *piece*, names its section by a digest of the content, not by a number. So the pieces of a
+ * retransmission, on whatever route, add to those that came before, and even a lossy path lets any section through in
+ * the end.
  *
  * Piece: digest (8 bytes), section kind (1 byte), length of the whole, offset, bytes.
  */

@@ -18,7 +18,7 @@ export function encodeUtf8(text: string): Uint8Array {
 
 const notAscii = /[^\0-\x7f]/;
 
-/** True if each point-to-point message of a text is one byte. */
+/** True if each character of a text is one byte. */
 export function isAscii(text: string): boolean {
   return !notAscii.test(text);
 }
