@@ -11,19 +11,19 @@ export interface Suffix {
   readonly until: { readonly domain: LogPoint['domain']; readonly view: ViewId };
   readonly cursor: Cursor;
   /** `absent`: the log does not pass through the point. */
-  phase: 'discovering' | 'collecting' | 'found' | 'absent';
+  phase: 'searching' | 'collecting' | 'found' | 'absent';
   readonly records: LogRecord[];
   bytes: number;
 }
 
 /** A search before the log's first record. */
 export function createSuffix(from: LogPoint, until: Suffix['until']): Suffix {
-  return { from, until, cursor: createCursor(), phase: 'discovering', records: [], bytes: 0 };
+  return { from, until, cursor: createCursor(), phase: 'searching', records: [], bytes: 0 };
 }
 
 /** Takes in the log's next record. */
 export function seekSuffix(suffix: Suffix, record: LogRecord): void {
-  if (suffix.phase === 'discovering') seek(suffix, record);
+  if (suffix.phase === 'searching') seek(suffix, record);
   else if (suffix.phase === 'collecting') collect(suffix, record);
 }
 

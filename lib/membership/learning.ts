@@ -22,7 +22,7 @@ import { dropRound } from './restart/recovered-state.js';
 import { followInLedger } from './restart/ledger.js';
 import { mayHaveUntoldWrites } from './precedence.js';
 import { isLarge, keepsLedger, nodeOf, type ConfigChange, type Config, type NodeInfo } from './configuration.js';
-import { livenessConnection } from './liveness-connections.js';
+import { updateLivenessConnections } from './liveness-connections.js';
 import { followTimes } from './timing.js';
 
 /** Installs this node's first configuration, of a domain that it has just bootstrapped or that has admitted it. */
@@ -47,7 +47,7 @@ export function enter(
   m.ledger.ended = m.ledger.ended.filter((id) => id !== config.id);
   out.push({ kind: 'installed', config, configChange: null }, { kind: 'joined' });
   log(out, 'info', 'in the domain', { founding: config.id, number: config.number, size: config.nodes.length });
-  livenessConnection(m, out);
+  updateLivenessConnections(m, out);
   reconsider(m, null, now, out);
 }
 
@@ -65,7 +65,7 @@ export function learn(m: Control, configChange: ConfigChange, now: Millis, out: 
   forgetTheGone(m, before, config);
   if (nodeOf(config, m.id) === undefined) {
     depart(m, config, configChange, now, out);
-    livenessConnection(m, out);
+    updateLivenessConnections(m, out);
     return;
   }
   log(out, 'info', 'decree', {
@@ -76,7 +76,7 @@ export function learn(m: Control, configChange: ConfigChange, now: Millis, out: 
   out.push({ kind: 'installed', config, configChange });
   sayGoodbye(m, before, configChange, now, out);
   if (m.ledger.groupRecords.size > 0 && !before.nodes.every(keepsLedger)) giveLedger(m, config, out);
-  livenessConnection(m, out);
+  updateLivenessConnections(m, out);
   const touched = groupsTouchedBy(configChange);
   // the ledger may have heard of more durable groups since the last configuration change
   reconsider(m, touched && [...touched, ...m.ledger.groupRecords.keys()], now, out);

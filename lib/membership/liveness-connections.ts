@@ -53,7 +53,7 @@ const reachesMax = 8;
 const reachTimeouts = 5;
 
 /** Asks for the liveness connections that this node ought to have in the domain's new configuration. */
-export function livenessConnection(m: Control, out: Outputs): void {
+export function updateLivenessConnections(m: Control, out: Outputs): void {
   const to = isMember(m) ? livenessConnectionsOf(m, m.config) : [];
   if (
     to.length === m.probing.livenessAddresses.length &&

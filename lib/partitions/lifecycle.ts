@@ -8,11 +8,11 @@ import type { Component } from '../state/partition.js';
 import type { Node } from '../state/node.js';
 import { beginClosing, continueClosing, endComponent, endMemberships } from './closing.js';
 import { partitionableGroups } from './moving.js';
-import { mayPart, part, repeatSplit, findComponent } from './splitting.js';
+import { maySplitOff, splitOff, repeatSplit, findComponent } from './splitting.js';
 import { discoveryOf } from '../membership/bootstrap.js';
 
 /** A node splits off after this many heartbeats without a quorum: by then it misses all nodes beyond the partition. */
-const heartbeatsToPart = 3;
+const heartbeatsToSplit = 3;
 /** A node ends its component after this many heartbeats with a quorum: by then it knows whether it is excluded. */
 const heartbeatsToReturn = 2;
 /** A node tries for so many timeouts to get into its domain, or into a component, before it does without. */
@@ -51,12 +51,12 @@ function followInvitation(node: Node): boolean {
   const { invitation, component } = partition;
   const core = component?.core ?? node;
   partition.invitation = null;
-  if (invitation === null || core.domain === null || component?.closing || !mayPart(node, core)) return false;
+  if (invitation === null || core.domain === null || component?.closing || !maySplitOff(node, core)) return false;
   if (invitation.from !== core.out.lineage || invitation.number !== core.domain.number) return false;
   const { nodes } = core.domain;
   if (!invitation.ranks.some((rank) => nodes[rank]?.id === node.self)) return false;
   if (!invitation.isLast && (core.quorate || isOut(core))) return false;
-  part(node, core, invitation.ranks, invitation.isLast);
+  splitOff(node, core, invitation.ranks, invitation.isLast);
   return true;
 }
 
@@ -83,9 +83,9 @@ function steerDomain(node: Node): boolean {
     partition.lackingSince = null;
     return groups.length > 0 && discoverWithoutDomain(node);
   }
-  if (entered.length > 0) return partInTurn(node, node);
+  if (entered.length > 0) return splitOffInTurn(node, node);
   partition.lackingSince ??= now;
-  const hasSplitOff = kind === 'member' && !mayPart(node, node);
+  const hasSplitOff = kind === 'member' && !maySplitOff(node, node);
   const isNoQuorumHeard =
     kind === 'member' || [...membership.discoveredDomains.values()].every(({ size }) => size === 0);
   // the other nodes of a minimum may be about to start
@@ -93,7 +93,7 @@ function steerDomain(node: Node): boolean {
   if (
     !isDue(
       node,
-      partition.lackingSince + (hasSplitOff ? heartbeatsToPart * options.heartbeat : timeouts * options.timeout),
+      partition.lackingSince + (hasSplitOff ? heartbeatsToSplit * options.heartbeat : timeouts * options.timeout),
     )
   )
     return false;
@@ -126,7 +126,7 @@ function steerComponent(node: Node, component: Component<Node>): void {
   else if (core.domain === null) {
     if (isDue(node, component.since + timeoutsToGetIn * options.timeout)) findComponent(node, core, true);
   } else if (core.quorate || core.groups.size === 0) partition.lackingSince = null;
-  else partInTurn(node, core);
+  else splitOffInTurn(node, core);
 }
 
 /** If a core gives way to another lineage, its nodes split off together, to end with equal states. True if so. */
@@ -134,8 +134,8 @@ function endTogether(node: Node, core: Node): boolean {
   const { phase, discoveredDomains, config } = core.membership;
   const givesWay =
     phase.kind === 'over' && [...discoveredDomains.values()].some(({ strongerSince }) => strongerSince !== null);
-  if (!givesWay || config === null || config !== core.domain || !mayPart(node, core)) return false;
-  part(node, core, [...config.nodes.keys()], true);
+  if (!givesWay || config === null || config !== core.domain || !maySplitOff(node, core)) return false;
+  splitOff(node, core, [...config.nodes.keys()], true);
   return true;
 }
 
@@ -144,7 +144,7 @@ function endTogether(node: Node, core: Node): boolean {
  * first. If that one does not take this node along, this node goes without the members that are older. True if it has
  * split off.
  */
-function partInTurn(node: Node, core: Node): boolean {
+function splitOffInTurn(node: Node, core: Node): boolean {
   const { partition, options, now, self } = node;
   const { domain, membership } = core;
   // a process that stalled has to listen first
@@ -161,10 +161,10 @@ function partInTurn(node: Node, core: Node): boolean {
       heard.findIndex(({ id }) => id === self),
     )
     .filter(({ id }) => members.has(id));
-  const turn = (heartbeatsToPart + elders.length) * options.heartbeat + (elders.length > 0 ? options.timeout : 0);
+  const turn = (heartbeatsToSplit + elders.length) * options.heartbeat + (elders.length > 0 ? options.timeout : 0);
   if (!isDue(node, partition.lackingSince + turn)) return false;
   const ranks = heard.filter((one) => !elders.includes(one)).map((one) => domain.nodes.indexOf(one));
-  part(node, core, ranks, false);
+  splitOff(node, core, ranks, false);
   return true;
 }
 

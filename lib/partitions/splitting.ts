@@ -25,12 +25,12 @@ import { moveGroups, noteSplitOff } from './moving.js';
 import { tellComponent } from './announcements.js';
 
 /** True unless this node has split off from the present configuration of the core before. */
-export function mayPart({ partition }: Node, { domain, out }: Node): boolean {
+export function maySplitOff({ partition }: Node, { domain, out }: Node): boolean {
   return domain !== null && domain.number > (partition.splitOff.get(out.lineage) ?? 0);
 }
 
 /** Splits off from `from` with the nodes of these ranks. `isLast`: the component ends at once, without a new view. */
-export function part(node: Node, from: Node, ranks: readonly number[], isLast: boolean): void {
+export function splitOff(node: Node, from: Node, ranks: readonly number[], isLast: boolean): void {
   const before = must(from.domain, 'a state to part from');
   const id = componentId(`${before.id} ${before.number} ${ranks.join(' ')} ${isLast}`);
   const split: Split = { kind: 'part', from: domainTag(before.id), number: before.number, ranks, isLast };
