@@ -1,13 +1,12 @@
 /** A domain's id is that of its bootstrapper. This file has what follows from an id, and the ids of components. */
 import { incarnationOf, type DomainId, type Incarnation, type NodeId } from '../ids.js';
 import { digest } from '../wire/digest.js';
+import { tagOf } from '../wire/packet.js';
 import { encodeUtf8 } from '../wire/utf8.js';
 
 /** A 32-bit tag of a domain for packet headers (FNV-1a); never 0, which stands for none. */
 export function domainTag(id: DomainId): number {
-  let hash = 0x811c9dc5;
-  for (let i = 0; i < id.length; i++) hash = Math.imul(hash ^ id.charCodeAt(i), 0x01000193);
-  return hash >>> 0 || 1;
+  return tagOf(id);
 }
 
 /** The incarnation of a domain's bootstrapper. The smaller it is, the older is the domain. */
