@@ -1,13 +1,12 @@
 /** A domain's id is that of its bootstrapper. This file has what follows from an id, and the ids of components. */
 import { incarnationOf, type DomainId, type Incarnation, type NodeId } from '../ids.js';
 import { digest } from '../wire/digest.js';
+import { tagOf } from '../wire/packet.js';
 import { encodeUtf8 } from '../wire/utf8.js';
 
 /** A 32-bit tag of a domain for packet headers (FNV-1a); never 0, which stands for none. */
 export function domainTag(id: DomainId): number {
-  let hash = 0x811c9dc5;
-  for (let i = 0; i < id.length; i++) hash = Math.imul(hash ^ id.charCodeAt(i), 0x01000193);
-  return hash >>> 0 || 1;
+  return tagOf(id);
 }
 
 /** The incarnation of a domain's bootstrapper. The smaller it is, the older is the domain. */
@@ -15,7 +14,7 @@ export function bootstrapperOf(domain: DomainId): Incarnation {
   return incarnationOf(domain as string as NodeId);
 }
 
-/** The id of the component that has this origin. It is that of a bootstrapper without a name, which no node is. */
+/** The id of a component, from a digest of its origin. It reads as a node id with an empty name, which no node has. */
 export function componentId(origin: string): DomainId {
   return `#${1 + Number.parseInt(digest(encodeUtf8(origin)).slice(2, 15), 16)}` as DomainId;
 }
@@ -25,7 +24,7 @@ export function isComponent(id: string): boolean {
   return id.startsWith('#');
 }
 
-/** The name under which the components of a domain speak. The domain's own cores take their packets for foreign ones. */
+/** The domain name in the packets of a domain's components. So the domain's own cores ignore them as foreign. */
 export function componentsName(domain: string): string {
   return `${domain}\u0000sides`;
 }
