@@ -5,15 +5,16 @@
  * each sends its ack vector to the sequencer alone. The sequencer multicasts the *stable watermark*: the least entry of
  * each column.
  *
- * A stable watermark has the form of an ack vector that asks nobody. Then comes what only ack vectors would have told,
- * in one number for each rank: a member that holds its column down, and whether its own actor is behind.
+ * On the wire, a watermark is an ack vector that asks nobody for an answer. One number for each rank follows, with what
+ * the members no longer learn from each other's ack vectors: which member holds that rank's column down, and whether
+ * that rank's actor is behind.
  *
  * Invariant: a stable watermark names only what every member has acknowledged in this view. Progress does not rest on
  * ack aggregation. A member whose ack vectors seem not to reach the sequencer sends them to all. A member for which
  * nothing becomes stable reminds the sequencer first, and then all others, which answer to all.
  *
- * Where nodes relay (E13), polls show that unicasts reach the oldest node. A sequencer there is only slow, and ack vectors
- * to all would make it slower. So a member reminds the others only after a timeout.
+ * Where nodes relay (E13), polls show that unicasts reach the oldest node. A silent sequencer on that node is only
+ * slow, and ack vectors to all would make it slower. So a member reminds the others only after a timeout.
  */
 import type { Rank, Seqno } from '../ids.js';
 import {
@@ -46,8 +47,8 @@ import {
 const scratch = new Writer();
 
 /**
- * This member's part in gathering; null if it sends all its ack vectors to all. In a durable group each member needs to
- * know how far each other has synced. Far apart, the second hop would hold up the window.
+ * This member's state for ack aggregation; null if it sends all its ack vectors to all. In a durable group each member
+ * needs to know how far each other has synced. Between far nodes, the second hop would hold up the window.
  */
 export function aggregationOf(node: Node, group: Group, state: ViewState): AckAggregation | null {
   if (state.size <= node.options.relayAbove || state.rank === state.sequencer) return null;
@@ -74,7 +75,7 @@ function reachesSequencer({ membership }: Node, { view, sequencer }: ViewState):
   return isRelaying(membership) && view.members[sequencer]?.node === membership.config?.nodes[0]?.id;
 }
 
-/** Counts an ack vector that this member is about to send. True if it has to go to all, since the sequencer seems not to get any. */
+/** Counts an outgoing ack vector. True if it has to go to all, since the sequencer seems to get none. */
 export function countAckVector(node: Node, aggregation: AckAggregation, state: ViewState): boolean {
   if (reachesSequencer(node, state)) return false;
   if (aggregation.isAsked && aggregation.ackVectorsToAll === 0 && ++aggregation.answers > answersInVainMax) {
@@ -103,8 +104,8 @@ export function noteReminder(aggregation: AckAggregation, { size, sequencer }: V
 }
 
 /**
- * True if `observer` is to blame that `sender`'s stream is not stable up to `seqno`. With stable watermarks this member
- * knows that of one observer only. If it knows of none, it waits for the sequencer.
+ * True if the member `observer` keeps `sender`'s stream from being stable up to `seqno`. A stable watermark names only
+ * one such member. If that one has caught up, the sequencer counts as the cause.
  */
 export function isLacking(
   { aggregation, stability, sequencer }: ViewState,
@@ -118,7 +119,7 @@ export function isLacking(
   return observer === (stability.received(slowest, sender) < seqno ? slowest : sequencer);
 }
 
-/** At the sequencer: a member has sent its ack vector here alone. `isAsking` is true if it may have missed the last stable watermark. */
+/** At the sequencer: a member has sent its ack vector here alone. `isAsking`: it may have missed the last watermark. */
 export function noteGathered(state: ViewState, flags: number, isAsking: boolean): void {
   state.watermark ??= {
     sent: zeros(state.size),
@@ -131,7 +132,7 @@ export function noteGathered(state: ViewState, flags: number, isAsking: boolean)
   state.watermark.isUrgent ||= (flags & urgentFlag) !== 0;
 }
 
-/** At the sequencer: multicasts the stable watermark if it has risen or a member has asked for it, and if it is time. */
+/** At the sequencer: multicasts the stable watermark when it is time, if it has risen or a member has asked. */
 export function tellWatermark(node: Node, group: Group, state: ViewState): void {
   const { watermark, stability } = state;
   if (watermark === null) return;

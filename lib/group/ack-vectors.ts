@@ -1,4 +1,4 @@
-/** What other members say in their ack vectors: how much of each stream they have received, and whether their actors keep up. */
+/** Applies ack vectors to the stability matrix, and defines the flags that frames and ack vectors share. */
 import type { Node } from '../state/node.js';
 import type { Rank, Seqno } from '../ids.js';
 import { must } from '../assert.js';
@@ -18,15 +18,15 @@ const windowShift = 3;
 /** The window is sent as a power of √2, times this. */
 const windowUnit = 4096;
 /**
- * Set in the flags of an ack vector that a member sends because its multicasts were in vain. A member that the ack
- * vector names as lacking something answers by the same ways.
+ * Set in the flags of an ack vector that a member sends by unicast and stream, because its reminders by multicast got
+ * no answer. A member that it names as lagging answers by the same routes.
  */
 export const inVainFlag = 2;
 /** Set in the flags of an ack vector that goes to the sequencer alone: see `ack-aggregation.ts`. */
 export const gatheredFlag = 8;
 /** Set in the flags of such an ack vector if a sender's window or a uniform multicast waits for it. */
 export const urgentFlag = 16;
-/** Set in the flags of an ack vector that holds what all members have received. */
+/** Set in the flags of a stable watermark, which has the form of an ack vector. */
 export const watermarkFlag = 32;
 // the two highest bits of an ack vector's flags belong to `notices.ts`
 
@@ -105,7 +105,7 @@ function releaseStable(node: Node, group: Group, state: ViewState, sender: Rank)
   node.dirty.add(group);
 }
 
-/** Set in a frame's or an ack vector's flags if a number follows them: how far the sender has synced, see `Durability`. */
+/** Set in a frame's or an ack vector's flags if a number follows: how far the sender has synced (`Durability`). */
 const syncedFlag = 4;
 
 /** Writes the flags of a frame or an ack vector, with what this member has to say of its actor and its disk. */

@@ -4,8 +4,8 @@
  *
  * A member that sends frames piggybacks the vector on them. Any other member sends it alone, after a short delay. While
  * something is unstable and nothing moves, a member repeats its vector with backoff, as a *reminder* that names the
- * members that lag. Once everything is stable and everybody knows it, the group is silent. In a large view most vectors go
- * to the sequencer alone (`ack-aggregation.ts`).
+ * members that lag. Once everything is stable and everybody knows it, the group is silent. In a large view most vectors
+ * go to the sequencer alone (`ack-aggregation.ts`).
  */
 import type { Millis, Rank } from '../ids.js';
 import { must } from '../assert.js';
@@ -27,10 +27,7 @@ import type { Durability } from '../state/durability.js';
 
 const scratch = new Writer();
 
-/**
- * Sends this member's whole ack vector to all. The ack vector names the members that seem to lack something, so that
- * they answer with their own ack vectors.
- */
+/** Multicasts this member's whole ack vector. It names the lagging members, so that they answer with theirs. */
 function sendAckVector(node: Node, group: Group, state: ViewState, lagging: readonly Rank[]): void {
   state.pausedSent = isPaused(node, group);
   addSection(node.out, node.out.all, Section.ackVector, ackVectorOf(node, group, state, lagging, 0));
@@ -38,7 +35,7 @@ function sendAckVector(node: Node, group: Group, state: ViewState, lagging: read
   noteWholeAckVector(node, state);
 }
 
-/** Sends this member's whole ack vector to those who need it. All need it if one has asked, or if this member's actor is behind. */
+/** Sends the whole ack vector to the sequencer, or to all if a member has asked or this member's actor is behind. */
 function sendAcknowledgement(node: Node, group: Group, state: ViewState, isUrgent: boolean): void {
   const aggregation = aggregationOf(node, group, state);
   if (
@@ -70,7 +67,7 @@ function noteWholeAckVector(node: Node, state: ViewState): void {
   noteAckVectorSent(state);
 }
 
-/** Sends the ack vector to one member by all ways but multicast: the path of that member, or of this one, may lose multicasts. */
+/** Sends the ack vector to one member by unicast and stream, since the path between the two may lose multicasts. */
 function sendAckVectorTo(node: Node, group: Group, state: ViewState, to: Rank, flags: number): void {
   const { node: peer } = must(state.view.members[to], 'member');
   const address = node.addresses.get(peer);
@@ -94,7 +91,10 @@ export function tellWaiter(node: Node, group: Group, durability: Durability, sta
   );
 }
 
-/** Asks for ack vectors if a flush or an answer waits here, while the others may tell only a busy sender of their syncs. */
+/**
+ * Asks for ack vectors if a user's `flush` or an answer waits for the disks. Without that, the others may report their
+ * syncs only to a busy sender.
+ */
 export function askForSyncs(node: Node, group: Group, durability: Durability, state: ViewState): void {
   if (group.settling.length + durability.answers.length === 0) return;
   if (durability.waiter === null || durability.awaited <= durability.durable) return;
@@ -127,8 +127,8 @@ export function ackVectorOf(
 }
 
 /**
- * Acknowledges what was received, if it is time. To be called at the end of a batch, when no frame has carried the
- * acknowledgement.
+ * Acknowledges what was received, if it is time. To be called at the end of a batch of steps, when no frame has carried
+ * the acknowledgement.
  */
 export function acknowledge(node: Node, group: Group, state: ViewState): void {
   let owed = state.owesSynced || isPaused(node, group) !== state.pausedSent;
@@ -213,7 +213,7 @@ export function remind(node: Node, group: Group, state: ViewState): void {
   }
 }
 
-/** The answers to a sequencer that gathers go to it alone. So it need not spare the members while a sender waits. */
+/** A sequencer that aggregates gets the answers alone. So it need not spare the members while a sender waits. */
 function reminderDelay(node: Node, { watermark, view }: ViewState): Millis {
   return crowdDelay(node, view) - (watermark?.isUrgent ? 2 * ackVectorPause(node, view) : 0);
 }

@@ -1,6 +1,6 @@
 /**
- * Parses the records of a frame into the hold-back queues, where multicasts wait for their delivery, and notes the order
- * that the sequencer has assigned. `delivery.ts` says when each multicast is delivered.
+ * Parses the records of a frame into the hold-back queues, where multicasts wait for their delivery, and notes the
+ * order that the sequencer has assigned. `delivery.ts` says when each multicast is delivered.
  */
 import { deliver, lastSeqno } from './delivery.js';
 import type { Node } from '../state/node.js';
@@ -33,8 +33,8 @@ const place = { start: 0, end: 0 };
 const noWholes: readonly QueuedMulticast[] = [];
 
 /**
- * Goes once through records that were just received in order. `wholes` are those of this member's own multicasts in them
- * that it delivers from their payloads, and not from the frame.
+ * Goes once through records that were just received in order. `wholes` are those of this member's own multicasts in
+ * them that it delivers from their payloads, and not from the frame.
  */
 export function scan(node: Node, group: Group, state: ViewState, rank: Rank, chunk: Chunk, wholes = noWholes): void {
   const stream = must(state.streams[rank], 'stream');

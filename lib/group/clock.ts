@@ -1,10 +1,10 @@
 /**
  * The clock by which a member stamps its multicasts (rule O7).
  *
- * A group's time never goes back. So it would stall for as long as all wall clocks are behind it: after a
- * clock was set back, or when the member whose clock was ahead has gone. Instead, a member adds a *lead* to its wall
- * clock, and the group's time runs on from where it is. Only the stamps change. The rule that turns stamps into the
- * agreed time is the same in all releases, and so are the replicas.
+ * A group's time never goes back. So it would stop for as long as all wall clocks are behind it: after a clock was set
+ * back, or when the member whose clock was ahead has gone. Instead, a member adds a *lead* to its wall clock, and the
+ * group's time runs on from where it is. Only the stamps change. The rule that turns stamps into the agreed time is the
+ * same in all releases, and so are the replicas.
  *
  * In doubt a lead is too small, never too large: what waits for a time then happens late, never early.
  */
@@ -18,7 +18,7 @@ export function stampOf({ wall, now }: Node, { lead }: Group): WallTime {
   return Math.max(0, Math.floor(wall + now + lead));
 }
 
-/** How far the group's time is ahead of the wall clock, in whole milliseconds. A joiner knows only the time of its view. */
+/** How far the group's time is ahead of the wall clock, in whole milliseconds. A joiner knows only its view's time. */
 export function leadOf(node: Node, group: Group): number {
   return Math.round(group.timeAt === null ? leadTo(node, group.time) : group.lead);
 }
@@ -54,19 +54,19 @@ export function timeOriginOf({ time, timeAt }: Group): WallTime {
   return timeAt === null ? -Infinity : time - timeAt;
 }
 
-/** Goes on from the time of an earlier incarnation, in a group that this member bootstraps with the state of that incarnation. */
+/** Goes on from the time of an earlier incarnation, whose state this member bootstraps the group with. */
 export function continueTime(node: Node, group: Group, origin: WallTime): void {
   group.timeAt = Math.floor(node.now);
   group.lead = leadTo(node, origin + node.now);
   group.isLeadOwn = true;
 }
 
-/** Counts the time for which a durable group has stalled. `lead` is the lead that the group had before. */
+/** Counts the time for which a durable group was down. `lead` is the lead that the group had before. */
 export function restoreLead(group: Group, lead: number): void {
   if (group.lead > 0 && group.isLeadOwn && isTimePassed(lead - group.lead, lead)) group.lead = lead;
 }
 
-/** The time of a multicast without a position. Members need not agree on it, so it runs on by this member's own timer. */
+/** The time of a multicast without a position. Members need not agree on it, so it runs on by this member's timer. */
 export function nextUnorderedTime({ now }: Node, group: Group, stamp: WallTime): WallTime {
   const { unorderedTime, unorderedAt } = group;
   const passed = stamp < unorderedTime - clockSkewMax ? Math.floor(now) - unorderedAt : 0;

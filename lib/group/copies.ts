@@ -33,8 +33,8 @@ function holdersIn(config: Config | null, { name, settings, waitsForHolders }: G
 }
 
 /**
- * At the coordinator: the install of a group that is not durable, made from the one that begins with the initial state.
- * Null if the group has to wait.
+ * At the coordinator of a group that is not durable: amends an install that would bootstrap with the initial state, so
+ * that the member with the best copy bootstraps. Null if the group has to wait.
  */
 export function installFromCopies(
   node: Node,
@@ -63,7 +63,7 @@ export function installFromCopies(
 
 type CopyPoint = Pick<MemoryCopy, 'bootstrapper' | 'last'>;
 
-/** Positive if `a` is from a later state than `b`. The present lineage is the latest, whatever the clocks said. */
+/** Positive if `a` is from a later configuration than `b`. The present lineage is last, whatever the clocks said. */
 function compareStates({ id }: Config, a: CopyPoint, b: CopyPoint): number {
   const isOurs = ({ bootstrapper }: CopyPoint) => Number(bootstrapper === bootstrapperOf(id));
   return isOurs(a) - isOurs(b) || a.bootstrapper - b.bootstrapper || a.last - b.last;

@@ -1,18 +1,18 @@
 /**
- * When this member delivers the multicasts that have arrived.
+ * Decides when this member delivers the multicasts in its hold-back queues.
  *
- * It delivers FIFO multicasts as they are received, causal ones when their past is delivered, and total ones in the
- * order of the sequencer's stream. The sequencer's own multicasts stand in their place in that stream, and assignments
- * in it order the multicasts of all others. Causal and total multicasts of one sender are delivered in sending order,
- * so one number per sender says what was delivered. Barriers wait for the end of the view and are the last multicasts
- * delivered in it.
+ * It delivers FIFO multicasts as they are received, causal ones when their causal past is delivered, and total ones in
+ * the order of the sequencer's stream. The sequencer's own multicasts stand in their place in that stream, and
+ * assignments in it order the multicasts of all others. Causal and total multicasts of one sender are delivered in
+ * sending order, so one number per sender says what was delivered. Barriers wait for the end of the view and are the
+ * last multicasts delivered in it.
  *
  * A uniform multicast waits until all members of the view have received it, its assignment and everything delivered
  * before it, that is, until these are stable. So if one member delivers it, every member that goes on will.
  *
  * Time follows the total order. The time of a multicast is its sender's clock, read off the sender's stream, but never
- * earlier than the time of the position before. So it is the same at every member that agrees on the order.
- * `clock.ts` keeps that time from stalling.
+ * earlier than the time of the position before. So it is the same at every member that agrees on the order. `clock.ts`
+ * keeps that time running.
  */
 import { questionDelivered } from '../requests/answers.js';
 import { type Node, log } from '../state/node.js';
@@ -180,7 +180,7 @@ export function deliverRest(node: Node, group: Group, state: ViewState, target: 
   }
 }
 
-/** Rank 0 of the next view acts on multicasts of departed members that are delivered only now. */
+/** At rank 0 of the next view: marks the undelivered multicasts of departed members as `mine`, so it acts on them. */
 function handOff(node: Node, group: Group, state: ViewState, target: AgreedView): void {
   if (rankIn(target, selfIn(node.self, group)) !== 0) return;
   state.streams.forEach((stream, rank) => {

@@ -1,7 +1,4 @@
-/**
- * Messages from one member to another. They arrive in the order in which they were sent, and after everything that
- * their sender had seen.
- */
+/** Direct messages: point-to-point messages from one member to another. They arrive in FIFO and causal order. */
 import { type Node, log } from '../state/node.js';
 import type { NodeId } from '../ids.js';
 import { nameOf } from '../ids.js';

@@ -11,8 +11,8 @@ import type { Group } from '../state/group.js';
 import { mayTryEveryWay } from '../membership/control.js';
 
 /**
- * Sends a message by datagram. It also goes by other ways if this member has repeated its messages in vain, or if the
- * other node has (`inVain`) and seems not to hear the answers.
+ * Sends a message by datagram. It also takes the other routes (W1) if this member's retransmissions got no answer, or
+ * if those of the other node got none (`inVain`).
  */
 export function sendTo(node: Node, group: Group, to: NodeId, message: FlushMessage, inVain = false): void {
   const address = node.addresses.get(to);

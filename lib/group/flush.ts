@@ -42,7 +42,7 @@ import { crowdDelay, firstReportAt } from './load-backoff.js';
 import { createViewState } from './view-state.js';
 import { grown } from '../lists.js';
 
-/** A configuration change has made a new view of the group: it is the target from now on. */
+/** A configuration change has made a new view of the group. That view is the target from now on. */
 export function addTarget(node: Node, group: Group, view: AgreedView): void {
   group.targets = grown(group.targets, view);
   startFlush(node, group);
@@ -204,7 +204,7 @@ function finishAt(node: Node, group: Group, to: NodeId, target: AgreedView, reco
   else sendTo(node, group, to, message);
 }
 
-/** Bootstraps the group: nobody in the target has ever installed a view. The oldest member's initial state becomes the group's. */
+/** Nobody in the target has ever installed a view, so the oldest member's initial state becomes the group's. */
 function bootstrapGroup(node: Node, group: Group, target: AgreedView): void {
   const first = Math.floor(group.id / groupIdsPerConfig) === target.id;
   sendInstall(node, group, target, {

@@ -85,7 +85,7 @@ export function createGroup(name: string, settings: GroupSettings, lastMessage: 
   };
 }
 
-/** The user multicasts a message. The message waits in the queue until the end of the batch, or longer if it has to. */
+/** The user multicasts a message. It waits in the queue at least until the end of the batch of steps. */
 export function takeMulticast(node: Node, group: Group, event: NodeEvent & { kind: 'multicast' }): void {
   const { messageBytesMax, queueLengthMax } = node.options;
   assert(event.message === group.lastMessage + 1, 'multicasts are numbered without a gap');
@@ -111,7 +111,7 @@ export function takeMulticast(node: Node, group: Group, event: NodeEvent & { kin
   node.dirty.add(group);
 }
 
-/** The end of a batch: does once whatever the events of the batch allow. */
+/** Runs at the end of a batch of steps, and does once whatever its events allow. */
 export function serveGroup(node: Node, group: Group): void {
   if (group.ended) return;
   checkCut(node, group);

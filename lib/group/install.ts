@@ -1,6 +1,6 @@
 /**
- * Installing a view: this member delivers what is left of the old view, the same as every other member, and begins the
- * new one.
+ * Installing a view: this member delivers what is left of the old view (the *base*), the same as every other member,
+ * and begins the new one.
  *
  * Invariant: every member that goes from the base to the target has received exactly the cut, delivers the same
  * multicasts in the same order and ends at the same position. A member that does not has met a bug and stops.

@@ -64,7 +64,7 @@ function mayHandOff(node: Node, group: Group): boolean {
   const since = node.handingOff.get(group) ?? node.now;
   node.handingOff.set(group, since);
   const { heartbeat, timeout } = node.options;
-  // a node that looks for a domain says so at least once a heartbeat, once its transport is open
+  // a discovering node announces itself at least once a heartbeat, once its transport is open
   if (node.now - since < heartbeatsToHearOfSuccessors * heartbeat) return true;
   return node.now - since < timeoutsToHandOver * timeout && mayHaveSuccessor(node.membership, group.name, node.now);
 }

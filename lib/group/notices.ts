@@ -1,9 +1,9 @@
 /**
- * Notices: two bits by which members tell each other that one of them holds up the group. The core only carries them. The
- * runtime decides which member steps out (`actors/member/pace.ts`, `actors/member/durable/stalls.ts`).
+ * Notices: two bits by which members tell each other that one of them holds up the group. The core only carries them.
+ * The runtime decides which member steps out (`actors/member/pace.ts`, `actors/member/durable/stalls.ts`).
  *
- * A notice travels in the flags of an ack vector, which flow control never blocks. So it may get lost, and it counts only
- * in its own view. Earlier releases ignore these flags.
+ * A notice travels in the flags of an ack vector, which flow control never blocks. So it may get lost, and it counts
+ * only in its own view. Earlier releases ignore these flags.
  */
 import type { Notice } from '../events.js';
 import type { Rank } from '../ids.js';
@@ -27,7 +27,7 @@ export function sendNotice(node: Node, group: Group, notice: Notice): void {
   addSection(node.out, node.out.all, Section.ackVector, ackVector);
 }
 
-/** Hands the notice in the flags of an ack vector to the runner. Relief counts only from the second oldest, at the oldest. */
+/** Hands the notice in an ack vector's flags to the runner. Relief counts only from rank 1, at rank 0. */
 export function takeNotice(node: Node, group: Group, state: ViewState, sender: Rank, flags: number): void {
   const notice = notices[flags >>> noticeShift];
   if (notice === undefined || (notice === 'relief' ? sender !== 1 || state.rank !== 0 : !group.durability)) return;

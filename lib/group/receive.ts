@@ -132,7 +132,7 @@ export function replayFuture(node: Node, group: Group, view: ViewId): void {
   }
 }
 
-/** Takes in a row: what one member has received of all streams, and the members for which it waits. */
+/** Takes in an ack vector: what one member has received of all streams, and the members for which it waits. */
 export function receiveAckVector(node: Node, group: Group, source: NodeId, view: ViewId, r: Reader): void {
   const state = group.current;
   if (!state || view !== state.view.id) return;

@@ -14,8 +14,8 @@ import { rankIn, type AgreedView, viewOf } from '../state/view.js';
  * Follows a configuration change that was installed; `configChange` is null when this node learned the configuration as
  * a whole.
  *
- * A node that joins again ignores its former membership, which the state may still show: the node counts as a member
- * only by a configuration change later than `after`.
+ * A node that joins again ignores its former membership, which the configuration may still show: the node counts as a
+ * member only by a configuration change later than `after`.
  */
 export function followConfigChange(
   node: Node,

@@ -1,6 +1,6 @@
 /**
- * Retransmission by negative acknowledgements (NAKs): a member requests the frames that it lacks, and any member that has
- * them answers. The timers here only cause repetitions, so safety does not depend on them.
+ * Retransmission by negative acknowledgements (NAKs): a member requests the frames that it lacks, and any member that
+ * has them answers. The timers here only cause retransmissions, so safety does not depend on them.
  */
 import type { Millis, NodeId, Rank, Seqno, ViewId } from '../ids.js';
 import { must } from '../assert.js';
@@ -87,8 +87,8 @@ export function fetchFrom(
 }
 
 /**
- * A member that has the seqno: the sender first, then the others in turn. Suspected members come into question only if
- * nobody else has it.
+ * A member that has the seqno: the sender first, then the others in turn. It picks a suspected member only if nobody
+ * else has it.
  */
 function whoHas(node: Node, state: ViewState, sender: Rank, seqno: Seqno, tries: number): Rank | undefined {
   const holders: Rank[] = [];
@@ -102,15 +102,12 @@ function whoHas(node: Node, state: ViewState, sender: Rank, seqno: Seqno, tries:
   return candidates[tries % Math.max(1, candidates.length)];
 }
 
-/**
- * The way by which a request wants its answer. The last three are for when earlier requests were in vain. Datagrams
- * then go in pieces.
- */
+/** The route for the answer to a NAK. The last three follow unanswered NAKs; datagrams then go in pieces. */
 const AnswerBy = { anyDatagram: 0, stream: 1, multicast: 2, datagram: 3 } as const;
 const ways = [AnswerBy.stream, AnswerBy.multicast, AnswerBy.datagram] as const;
 type RepairRoute = (typeof AnswerBy)[keyof typeof AnswerBy];
 
-/** The ways of the next request and of its answer. After some requests in vain, every pair of ways is tried in turn. */
+/** The routes of the next NAK and of its answer. After some unanswered NAKs, each pair of routes gets a turn (W3). */
 function waysOf(tries: number): { readonly ask: RepairRoute; readonly answer: RepairRoute } {
   const turn = tries - nakTriesOverDatagrams;
   if (turn < 0) return { ask: AnswerBy.anyDatagram, answer: AnswerBy.anyDatagram };
@@ -125,8 +122,8 @@ function wayAt(turn: number): RepairRoute {
 /**
  * Asks one member for what is missing of a part of a stream. The answer carries the tag.
  *
- * If many requests were in vain, a path may carry no datagrams of this kind or size. Request and answer then go by
- * other ways.
+ * If many requests got no answer, a path may carry no datagrams of this kind or size. Request and answer then take
+ * other routes.
  */
 function requestFrom(
   node: Node,

@@ -1,8 +1,8 @@
 /**
  * The core's output to a member's actor: one ordered sequence of views, deliveries and changes of status.
  *
- * A joiner buffers this sequence until its state transfer is complete. What was delivered since the snapshot's view then
- * follows the state, in order.
+ * A joiner buffers this sequence until its state transfer is complete. What was delivered since the snapshot's view
+ * then follows the state, in order.
  */
 import { lackOf } from '../membership/suspicion.js';
 import { type Node, trace } from '../state/node.js';

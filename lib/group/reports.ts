@@ -39,8 +39,8 @@ export function isNewer(known: FlushReport | undefined, report: FlushReport): bo
 }
 
 /**
- * The nodes that take part in a flush: all members of the target that could know of an earlier view. Members whose
- * first target this is cannot.
+ * The nodes that take part in a flush: all members of the target that could know of an earlier view. A member that
+ * joins with this target cannot.
  */
 export function participants(target: AgreedView): NodeId[] {
   return target.members.filter((member) => member.joined < target.id).map((member) => member.node);

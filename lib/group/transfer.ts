@@ -5,7 +5,7 @@
  * it reaches that view in its mailbox, after everything delivered before. So the state is that of the cut. The joiner
  * holds back what is delivered from then on until the last chunk is in.
  *
- * The protocol has a part of the state as well: which requests were served. The donor sends that ahead of the actor's
+ * The core holds a part of the state as well: the table of served requests. The donor sends that ahead of the actor's
  * part. So plain members, whose actors have no state to send, take part as well.
  *
  * If the donor goes, the install of the view that removes it names another donor, which takes its snapshot at that
@@ -107,7 +107,7 @@ function createGiving(group: Group, token: TransferToken): DonorTransfer {
   };
 }
 
-/** Waits for a state. If it is another state than before, the member forgets everything that it held back for earlier views. */
+/** Waits for a state. If the donor or the view has changed, the member forgets all that it has held back. */
 function awaitState(group: Group, token: TransferToken): void {
   const { replica } = group;
   if (replica.kind === 'transferring' && replica.token.view === token.view && replica.token.donor === token.donor)

@@ -1,10 +1,9 @@
 /**
- * Sending: packs multicasts into frames for as long as the window has room. Acknowledgements, assignments and
- * dependencies go along.
+ * Sending: packs multicasts into frames for as long as the window has room. The frames piggyback acknowledgements,
+ * order assignments and causal dependencies.
  *
- * A frame is: group, view, tag, rank of the stream, first seqno, first message number, flags, what changed in the
- * sender's ack vector of the stability matrix, count, records. The tag is 0, or names the target for which a flush
- * fetched the frame.
+ * A frame is: group, view, tag, rank of the stream, first seqno, first message number, flags, the changed entries of
+ * the sender's ack vector, count, records. The tag is 0, or names the target for which a flush fetched the frame.
  *
  * A member sends nothing while its group is wedged, so the ack vector that it has reported to a flush stays true.
  */
@@ -231,7 +230,7 @@ function writeFront(
   for (const each of entriesOf(leader, front)) traceSent(node, group, each, leader.traced, state.view.id);
 }
 
-/** Puts what is left of a batch back to the head of the queue, with a new head. */
+/** Puts what is left of a batch back at the front of the queue. Its first entry becomes the new head. */
 function requeueRest(
   group: Group,
   { order, uniform, traced }: QueuedMulticast,
@@ -309,7 +308,7 @@ function writeFrameHeader(
   writeFlags(w, node, group, state, flags);
 }
 
-/** Writes the entries of this member's ack vector that have changed since it last told all, so that the frame acknowledges as well. */
+/** Piggybacks the entries of this member's ack vector that have changed since it last told all. */
 function writeChangedAckVector(w: Writer, state: ViewState): void {
   const at = w.length;
   w.u8(0);
@@ -340,7 +339,7 @@ function writeChangedAckVector(w: Writer, state: ViewState): void {
   noteAckVectorSent(state);
 }
 
-/** Sends a chunk of any stream again, to one member or to all. A chunk that is larger than `bytesMax` goes in pieces. */
+/** Sends a chunk of any stream again, to one member or to all. A chunk larger than `bytesMax` goes in pieces. */
 export function resend(
   node: Node,
   group: Group,

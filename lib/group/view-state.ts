@@ -1,8 +1,8 @@
 /**
  * Creates the data plane of a new view: nothing sent, nothing received.
  *
- * A view without traffic shares one frozen data plane, and gets its own at the first packet (copy on write). That halves
- * the heap of an idle group: 5 kB instead of 10 kB (`npm run bench -- scale`).
+ * A view without traffic shares one frozen data plane, and gets its own at the first packet (copy on write). That
+ * halves the heap of an idle group: 5 kB instead of 10 kB (`npm run bench -- scale`).
  */
 import { type Arena, createArena } from '../multicasts/arena.js';
 import type { ViewInfo } from '../events.js';

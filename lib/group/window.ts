@@ -24,7 +24,7 @@ export function createWindow(): SendWindow {
   return { unstable: 0, opened: 0, limit: 0, sentAt: -Infinity, heardAt: new Map(), waiting: new Set() };
 }
 
-/** The window of each node if all nodes send at once. It reckons with at least four nodes, since a small domain may grow. */
+/** The window of each node if all nodes send at once. It assumes at least four, since a small domain may grow. */
 export function leastWindow(node: Node): number {
   return node.options.windowBytes / Math.max(4, node.domain?.nodes.length ?? 0);
 }
@@ -45,8 +45,8 @@ export function updateWindow(node: Node): void {
 }
 
 /**
- * Notes that a frame of another sender has come. Far apart the window decides the throughput. There a node that only
- * orders multicasts, or sends tiny frames, gets no share: a sender that lacks room fills its frames.
+ * Notes that a frame of another sender has come. Between far nodes the window decides the throughput. There a node that
+ * only orders multicasts, or sends tiny frames, gets no share: a sender that lacks room fills its frames.
  */
 export function noteSender({ window, distances, now }: Node, sender: NodeId, bytes: number): void {
   if (distances.longest === 0 || bytes > frameOverheadBytes) window.heardAt.set(sender, now);
@@ -84,7 +84,7 @@ export function hasRest({ window, options }: Node, group: Group): boolean {
   return group.stableMessage === group.acceptedMessage && window.unstable < options.windowBytes;
 }
 
-/** Counts this many more bytes of this node as under way. */
+/** Counts this many more bytes of this node as in flight. */
 export function fillWindow({ window, now }: Node, bytes: number): void {
   window.unstable += bytes;
   window.sentAt = now;
@@ -102,7 +102,7 @@ export function openWindow(node: Node, bytes: number): void {
   window.waiting.clear();
 }
 
-/** Lets the next waiting group go on, if room is left. Thousands may wait, and an acknowledgement makes room for few. */
+/** Lets the next waiting group go on, if room is left. Thousands may wait, and an ack makes room for few. */
 export function wakeNext(node: Node): void {
   if (node.window.unstable < node.window.limit) wakeFirst(node);
 }

@@ -2,9 +2,9 @@
  * The messages of the admin RPC, by which an operator asks one node to read or change data. The operator need not be in
  * the domain.
  *
- * The two first open a *session* with a key agreement. Requests and answers are numbered, and encrypted under the
- * session's key. A node executes each number once, and never revives a session that it has forgotten. So a repeated or
- * replayed request takes effect at most once.
+ * Operator and node first open a *session* with a key agreement. Requests and answers are numbered, and encrypted under
+ * the session's key. A node executes each number once, and never revives a session that it has forgotten. So a repeated
+ * or replayed request takes effect at most once.
  *
  * Both travel over streams, in parts. The operator retransmits its last message until the node replies, and the node
  * only ever replies. So a node keeps no retransmission timer for an operator who has vanished. See `actors/operating/`
@@ -34,7 +34,7 @@ export const adminRpc = struct({
     call: struct({ number, has: uint(), ...part }),
     bye: struct({}),
     welcome: struct({ share }),
-    /** A part of an answer, whose `length` is 0 until there is one. `has`: the bytes of the request that have arrived. */
+    /** A part of an answer, whose `length` is 0 until there is one. `has`: the request's bytes that have arrived. */
     reply: struct({ number, has: uint(), ...part }),
     refused: struct({ why: text(reasonBytesMax) }),
     /** The node does not know the session. */

@@ -1,4 +1,4 @@
-/** Says in words why there is a new view. The words are the same at a member, on the inspector's page and in a trace. */
+/** Says in words why there is a new view, alike at a member, on the inspector's page and in a trace. */
 import type { LeaveCause } from '../membership/configuration.js';
 
 /** What a view changes, with the names of the members. */

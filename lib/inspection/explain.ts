@@ -286,7 +286,7 @@ function explainOrder(current: ViewState, nodes: readonly NodeId[], add: AddWait
   add('a uniform multicast and its place in the order to be with all members', lacking, place);
 }
 
-/** What this node has asked for or sent so often that some path seems to eat it: gaps in streams, and messages on links. */
+/** Gaps in streams and messages on links that this node has retried so often that a path seems to drop them. */
 function explainPaths(node: Node, group: Group, add: AddWait): void {
   const { current } = group;
   current?.streams.forEach((stream, rank) => {

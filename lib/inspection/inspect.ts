@@ -153,12 +153,12 @@ export function hearing({ domain, membership, self }: Node, now: Millis): readon
   });
 }
 
-/** What a quorum is missing, in words. Null if the nodes that can be heard are a quorum, or if this node is in no domain. */
+/** What a quorum is missing, in words. Null if this node hears a quorum, or is in no domain. */
 export function lack(node: Node): string | null {
   return node.domain === null || node.quorate ? null : lackOf(node.membership);
 }
 
-/** The nodes that went lately, and why, the latest last. This reaches back as far as the node remembers configuration changes. */
+/** The nodes that went lately, and why, the latest last, as far back as the log of configuration changes reaches. */
 export function departures({ membership }: Node): ReadonlyMap<NodeId, LeaveCause> {
   return new Map(membership.log.flatMap(departuresIn));
 }
@@ -168,10 +168,7 @@ export interface Matrix {
   readonly view: ViewId;
   /** By rank. */
   readonly members: readonly NodeId[];
-  /**
-   * A row for each observer, a column for each sender. An entry is the highest contiguous seqno that the observer is
-   * known to have received.
-   */
+  /** The ack vector of each member, by rank: the highest contiguous seqno of each sender that it is known to have. */
   readonly received: readonly (readonly Seqno[])[];
   /** By rank: true if the member's actor is behind. */
   readonly paused: readonly boolean[];

@@ -38,7 +38,7 @@ import { list, nullable, oneOf, struct, text, uint, union, type Of } from '../wi
 
 /**
  * An observer's question to all nodes: what do you see? `lineage` and `number` name the latest configuration that the
- * observer has. `proof` is as in an offer.
+ * observer has. `proof` echoes the node's nonce, or is 0.
  */
 export const question = struct({
   name: text(nameBytesMax),
@@ -57,7 +57,7 @@ const member = struct({
 
 /** The answer of one node. */
 export const answer = union({
-  /** Ask again, with this number. This answer has only a few bytes, as the question had. */
+  /** Ask again, with this nonce. This answer is as small as the question, so it amplifies nothing. */
   prove: struct({ number: uint() }),
   refused: struct({ why: text(reasonBytesMax) }),
   /**

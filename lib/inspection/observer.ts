@@ -28,7 +28,7 @@ import {
 } from '../wire/packet.js';
 import { type Pieces, createPieces, forgetPieces, takePiece } from '../wire/pieces.js';
 
-/** Who looks, and at what. */
+/** The observer's identity, and the domain that it watches. */
 export interface ObserverOptions {
   /** The domain's name. */
   readonly domain: string;
@@ -47,7 +47,7 @@ export interface HeardNode {
   address: string;
   heardAt: Millis;
   lag: Millis;
-  /** The number that the node wants to be told before it shows anything; 0 if it wants none. */
+  /** The nonce that the node wants echoed before it reports anything; 0 if it wants none. */
   proof: number;
   /** What the node has shown last, and when. */
   shown: NodeReport | null;
@@ -146,7 +146,7 @@ export function adminRpcTo(observer: Observer, destination: Incarnation, message
   return adminRpcPacket(header, { ...message, proof: nodes.get(destination)?.proof ?? 0 });
 }
 
-/** Takes in a packet, from wherever it came. True if the observer knows another configuration of the domain by it. */
+/** Takes in a packet, from wherever it came. True if it has changed the configuration that the observer knows. */
 export function overhearPacket(observer: Observer, bytes: Uint8Array, from: string, now: Millis): boolean {
   const { options, tag, config } = observer;
   if (whose(bytes, tag) !== 'ours') return false;
@@ -189,7 +189,7 @@ function hearSection(observer: Observer, source: Incarnation, node: HeardNode, k
   }
 }
 
-/** Follows configuration changes as they are announced. An observer that has missed one gets the configuration when it asks next. */
+/** Applies announced configuration changes. An observer that misses one gets the configuration at its next poll. */
 function hearControl(observer: Observer, node: HeardNode, message: ControlMessage): void {
   const { config } = observer;
   node.isNode = true;
@@ -232,9 +232,8 @@ function take(observer: Observer, node: HeardNode, said: ReturnType<typeof answe
 }
 
 /**
- * True if a configuration is better than the one that the observer knows. Of one domain, the later configuration is
- * better. Of two domains with the same name, the one that goes on is better, unless the observer does not hear the
- * other any more.
+ * True if a configuration is better than the one that the observer knows. Within one lineage, the later configuration
+ * is better. Of two lineages, the one that goes on is better, unless the observer does not hear the other any more.
  */
 function isBetter(observer: Observer, config: Config, goesOn: boolean, now: Millis): boolean {
   const { config: known } = observer;

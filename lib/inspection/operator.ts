@@ -102,7 +102,7 @@ function runs(nodes: readonly unknown[]): string {
   return nodes.length === 1 ? 'runs' : 'run';
 }
 
-/** Refuses to give up nodes that run. An excluded node keeps its states into its next incarnation, so a holder goes by its name. */
+/** Refuses to give up nodes that run. A holder is matched by name, since its next incarnation keeps its states. */
 function vetted(target: Situation, answering: readonly Pick<NodeReport, 'id'>[]): ForcePlan {
   const { place, missing, nodes } = target;
   if (place === 'wedged' && missing.length === 0)
@@ -132,8 +132,8 @@ export function progressOf(observer: Observer, target: Situation, now: Millis): 
   const ordered = observer.nodes.get(incarnationOf(target.id))?.situation;
   const outcome = ordered?.said.outcome ?? null;
   if (outcome !== null && outcome.refusal !== '') return { kind: 'refused', why: outcome.refusal };
-  // a node that is forced on begins a new incarnation, unless only its groups have waited. The answer of the old may be
-  // lost
+  // a node that is forced on begins a new incarnation, unless only its groups have waited. The old incarnation's answer
+  // may be lost
   const restarted = situationsOf(observer, now).find(({ id }) => id !== target.id && nameOf(id) === nameOf(target.id));
   const situation = restarted ?? (outcome === null ? undefined : ordered?.said);
   if (situation === undefined) return { kind: 'unanswered' };

@@ -1,4 +1,4 @@
-/** How things stand at a node, for an operator: whether it waits, who would go on, and what would be given up. */
+/** A node's *situation*, for an operator: whether it waits, who would go on, and what would be given up. */
 import { holderWait } from '../group/copies.js';
 import type { NodeId } from '../ids.js';
 import { membersShownMax, nodesMax, waitsShownMax } from '../limits.js';

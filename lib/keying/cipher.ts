@@ -5,7 +5,7 @@
 
 /** Bytes of a group key. */
 export const groupKeyBytes = 32;
-/** Bytes by which a receiver sees that nobody has changed what was encrypted. */
+/** Bytes of the authentication tag. */
 export const authTagBytes = 16;
 /** Bytes of a group key that was encrypted for one node. */
 export const givenBytes = authTagBytes + groupKeyBytes;
@@ -14,21 +14,21 @@ export const givenBytes = authTagBytes + groupKeyBytes;
 export interface Cipher {
   /** The public half of this incarnation's pair, by which the others encrypt group keys for it. */
   readonly publicKey: string;
-  /** True if the node with this public key can open what was encrypted under a renewed key. */
+  /** True if the node with this public key can decrypt what was encrypted under a renewed key. */
   knowsRenewal(publicKey: string): boolean;
-  /** Encrypts a group key for the node with this public key. Two keys need two contexts. Null if the public key is not valid. */
+  /** Encrypts a group key for the node with this public key; null if that is not valid. Two keys need two contexts. */
   give(to: string, context: string, key: Uint8Array): Uint8Array | null;
-  /** Opens what {@link give} has encrypted. Null if another node encrypted it, or if it was encrypted for another context. */
+  /** Decrypts what {@link give} has encrypted. Null if another node encrypted it, or for another context. */
   take(from: string, context: string, given: Uint8Array): Uint8Array | null;
-  /** The domain has no other nodes than those with these public keys: secrets that this node shares with others are not needed any more. */
+  /** Forgets the secrets that this node shares with all nodes but those with these public keys. */
   keepOnly(publicKeys: ReadonlySet<string>): void;
   /** The key of one sender, after so many renewals. It follows from the group key and from the sender's public key. */
   senderKey(groupKey: Uint8Array, publicKey: string, renewals: number): Uint8Array;
-  /** How much of a key's life it takes to encrypt so many bytes, and to authenticate so many more: see `encryptedBlocksMax`. */
+  /** What encrypting and authenticating so many bytes takes of a key's usage limit: see `encryptedBlocksMax`. */
   blocksOf(bytes: number, authenticated: number): number;
   /**
-   * Encrypts bytes under a counter that was never used with this key. Returns the ciphertext, which is as long as the bytes, and writes the
-   * tag into `head` at `tagAt`.
+   * Encrypts bytes with a nonce, `counter`, that was never used with this key. Returns the ciphertext, which is as long
+   * as the bytes, and writes the tag into `head` at `tagAt`.
    */
   encrypt(
     key: Uint8Array,

@@ -43,7 +43,7 @@ export function missKey(keying: Keying, epoch: Epoch, now: Millis): void {
   askLater(keying, now);
 }
 
-/** Gives a node the latest key. `again`: by every way, because a path may eat unicasts. */
+/** Gives a node the latest key. `again`: by multicast too, because a path may drop unicasts. */
 export function give(keying: Keying, config: Config, to: NodeInfo, again: boolean): void {
   const { self, cipher } = keying.options;
   const latest = keying.keys.held[0];
@@ -53,7 +53,7 @@ export function give(keying: Keying, config: Config, to: NodeInfo, again: boolea
   if (given !== null) tell(keying, config, to, { kind: 'give', at: config.number, epoch, given }, again);
 }
 
-/** Plans the next question. Each waits twice as long as the one before. */
+/** Schedules the next request for the key. Each waits twice as long as the one before. */
 export function askLater(keying: Keying, now: Millis): void {
   if (keying.askAt !== Infinity) return;
   keying.askAt = now + Math.min(groupKeyAskDelay * 2 ** keying.asks, groupKeyAskDelayMax);
@@ -107,7 +107,7 @@ function tell(keying: Keying, config: Config, to: NodeInfo, said: GroupKeyMessag
   if (byMulticast) keying.effects.push({ kind: 'send', way: { kind: 'multicast' }, bytes });
 }
 
-/** A node says something about keys. True if this node has a new key by it. */
+/** Takes in a key, or a request for one. True if this node now has a new key. */
 export function hear(keying: Keying, source: NodeInfo | undefined, said: GroupKeyMessage, now: Millis): boolean {
   const { config } = keying;
   if (said.kind === 'give') {

@@ -54,10 +54,10 @@ export interface GroupKeys {
   held: readonly HeldKey[];
   /** Packets that this incarnation has encrypted. */
   counter: number;
-  /** How often this incarnation has renewed its own key in the present epoch, and what the key has encrypted since, in blocks. */
+  /** How often this incarnation has renewed its key in the present epoch, and the blocks encrypted since. */
   renewals: number;
   blocks: number;
-  /** True if every node of the domain can open what is encrypted under a renewed key. */
+  /** True if every node of the domain can decrypt what is encrypted under a renewed key. */
   canRenew: boolean;
 }
 
@@ -71,7 +71,7 @@ export function latestEpoch({ held }: GroupKeys): Epoch {
   return held[0]?.epoch ?? 0;
 }
 
-/** True if the domain needs a new epoch because this incarnation cannot renew its key, and has used it up or has renewed it before. */
+/** True if a new epoch is needed: this incarnation may not renew its key, and has used it up or renewed it before. */
 export function isWorn({ canRenew, renewals, blocks, blocksMax }: GroupKeys): boolean {
   return !canRenew && (renewals > 0 || blocks >= blocksMax);
 }
@@ -116,7 +116,7 @@ export function encrypt(keys: GroupKeys, head: Uint8Array, plain: Uint8Array, pa
   return w.bytes.subarray(0, w.length);
 }
 
-/** This incarnation is about to encrypt so many blocks. It renews its key first if the key may not encrypt so many more. */
+/** Counts blocks against the key's usage limit. Renews the key first if they would exceed it. */
 function wear(keys: GroupKeys, blocks: number): void {
   if (keys.canRenew && keys.blocks + blocks > keys.blocksMax && keys.renewals < renewalsMax) {
     keys.renewals += 1;
@@ -126,8 +126,8 @@ function wear(keys: GroupKeys, blocks: number): void {
 }
 
 /**
- * Opens a section that came with this head from the node with this public key. Null if the section is not authentic, or if this node does not
- * hold the key.
+ * Decrypts a section that came with this head from the node with this public key. Null if the section is not authentic,
+ * or if this node does not hold the key.
  */
 export function open(
   keys: GroupKeys,

@@ -100,7 +100,7 @@ function follow(keying: Keying, config: Config, key: Uint8Array, now: Millis): v
 /** Sees whether this configuration begins an epoch (K1, K8). */
 function noteChanges(keying: Keying, before: Config, config: Config): void {
   const { keys, options } = keying;
-  // a node that cannot follow renewals could open nothing of a sender that has renewed its key in the present epoch
+  // a node that cannot follow renewals could decrypt nothing of a sender that has renewed its key in the present epoch
   if (keys.canRenew && !canAllRenew(keying, config)) keying.needed = config.number;
   const present = new Set(config.nodes.map(({ id }) => id));
   if (before.nodes.every(({ id }) => present.has(id))) return;
@@ -114,7 +114,7 @@ function canAllRenew({ options }: Keying, { nodes }: Config): boolean {
   return nodes.every(({ publicKey }) => options.cipher.knowsRenewal(publicKey));
 }
 
-/** Why this node holds back what users say, in words; null if it does not. */
+/** Why this node holds back users' payloads, in words; null if it does not. */
 export function obstacleOf(keying: Keying): string | null {
   return isReady(keying) || keying.config === null ? null : waitingFor(keying.config);
 }

@@ -7,9 +7,9 @@ import type { Epoch } from './group-keys.js';
 
 /** The messages, as they travel. */
 export const groupKeyMessage = union({
-  /** To the oldest node: please give me the group key. `again`: earlier questions were in vain, so answer by every way. */
+  /** Asks the oldest node for the group key. `again`: earlier requests got no answer, so answer by multicast too. */
   ask: struct({ again: bool }),
-  /** The key of an epoch, encrypted for one node. `at` is the number of the configuration in which the giver gives it. */
+  /** The key of an epoch, encrypted for one node. `at` is the number of the sender's configuration. */
   give: struct({ at: uint(), epoch: uint(), given: blob(givenBytes) }),
 });
 

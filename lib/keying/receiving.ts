@@ -19,7 +19,7 @@ export function receive(keying: Keying, arrival: ReceivedPacket, now: Millis): v
   unlessMalformed(keying, () => takeIn(keying, arrival, now));
 }
 
-/** Bytes from outside may be bad whenever this node reads them, also after they have waited: it counts them and goes on. */
+/** Counts malformed bytes and goes on. They may show whenever this node reads a section, also after it has waited. */
 function unlessMalformed({ counts }: Keying, take: () => void): void {
   try {
     take();
@@ -40,7 +40,7 @@ function takeIn(keying: Keying, { by, bytes, from }: ReceivedPacket, now: Millis
   const opened: Uint8Array[] = [];
   for (const { purpose, bytes: part } of parts) {
     if (purpose === 'plain') opened.push(part);
-    // a node of this domain never says this in the clear
+    // a node of this domain never sends a payload in the clear
     if (purpose === 'payload') keying.counts.payloadsRefused += 1;
     if (purpose !== 'sealed') continue;
     const plain = openOrWait(keying, { by, from, header, head, section: part }, now);
@@ -53,7 +53,7 @@ function hearAll(keying: Keying, { header, parts }: PacketParts, now: Millis): v
   if (header.destination !== incarnationOf(keying.options.self)) return;
   const source = keying.nodes.get(header.source);
   const said = parts.filter(({ purpose }) => purpose === 'keys').map(({ bytes }) => read(bytes));
-  // first what leaves under a new key, then what it opens: the core answers that, and its answer must not overtake on a stream
+  // send the held packets before decrypting the waiting ones: on a stream, the core's answers must not overtake them
   const hasNewKey = said.map((each) => hear(keying, source, each, now)).includes(true);
   if (hasNewKey) openWaiting(keying, now);
 }
@@ -65,7 +65,7 @@ function read(section: Uint8Array): GroupKeyMessage {
   return said;
 }
 
-/** What is encrypted. Null if the section waits, or if this node refuses it. */
+/** The plaintext of a section. Null if the section waits, or if this node refuses it. */
 function openOrWait(keying: Keying, encrypted: Encrypted, now: Millis): Uint8Array | null {
   const { header, head, section } = encrypted;
   // a node that is in no domain has no part in what others say in one
@@ -101,7 +101,7 @@ function forget(keying: Keying, encrypted: Encrypted): void {
   if (keying.waiting.delete(encrypted)) keying.waitingBytes -= encrypted.section.length + frameOverheadBytes;
 }
 
-/** Tries again to open what waits: this node has a new key, or knows a new node. */
+/** Tries again to decrypt what waits: this node has a new key, or knows a new node. */
 export function openWaiting(keying: Keying, now: Millis): void {
   for (const encrypted of [...keying.waiting]) {
     forget(keying, encrypted);

@@ -19,8 +19,9 @@ export interface ReceivedPacket {
 /** What happens to a node. */
 export type KeyingEvent =
   /**
-   * The domain has a new configuration, which this node is in. The runner tells the node of each configuration, before it sends anything
-   * that follows from the configuration. `key`: 32 random bytes, which become the group key if this node begins an epoch.
+   * The domain has a new configuration, which this node is in. The runner tells the node of each configuration, before
+   * it sends anything that follows from the configuration. `key`: 32 random bytes, which become the group key if this
+   * node begins an epoch.
    */
   | { readonly kind: 'state'; readonly config: Config; readonly key: Uint8Array }
   /** The core sends a packet. */
@@ -58,7 +59,7 @@ export interface KeyOffer {
   readonly given: Uint8Array;
 }
 
-/** An encrypted section that this node cannot open yet, with the packet that it came in. */
+/** An encrypted section that this node cannot decrypt yet, with the packet that it came in. */
 export interface Encrypted extends Omit<ReceivedPacket, 'bytes'> {
   readonly header: PacketHeader;
   readonly head: Uint8Array;
@@ -83,7 +84,7 @@ export interface Keying {
   offered: KeyOffer | null;
   /** When this node asks for the key; `Infinity` if it lacks none. */
   askAt: Millis;
-  /** Questions since this node had a key last. */
+  /** Requests for the key since this node last had the current one. */
   asks: number;
   /** The earliest time at which this node shows its latest key to a node that uses a former one. */
   showAt: Millis;
@@ -91,7 +92,7 @@ export interface Keying {
   held: { readonly way: PacketRoute; readonly bytes: Uint8Array }[];
   heldDatagramBytes: number;
   heldStreamBytes: number;
-  /** Sections that wait for a key to open them, the oldest first. */
+  /** Sections that wait for a key to decrypt them, the oldest first. */
   readonly waiting: Set<Encrypted>;
   waitingBytes: number;
   /** Keys that came into use, packets that waited for one, and packets that were refused, or dropped above a limit. */
@@ -99,7 +100,7 @@ export interface Keying {
   effects: KeyingEffect[];
 }
 
-/** True if this node may encrypt what users say. */
+/** True if this node may encrypt users' payloads. */
 export function isReady({ keys, needed }: Keying): boolean {
   return latestEpoch(keys) > 0 && latestEpoch(keys) >= needed;
 }

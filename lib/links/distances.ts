@@ -2,9 +2,9 @@
  * Estimates the round-trip time to each other node (W6). Timers add the round trip to a far node, so that they do not
  * retransmit what is still in flight. The round trip to a near node counts as 0.
  *
- * A node sends a timestamp to each new node, which echoes it. The estimate is the minimum of the last few samples, since a
- * busy process answers late. One quick echo proves that a node is near; the two then measure again only after a timeout.
- * A far node is measured periodically.
+ * A node sends a timestamp to each new node, which echoes it. The estimate is the minimum of the last few samples,
+ * since a busy process answers late. One quick echo proves that a node is near; the two then measure again only after a
+ * timeout. A far node is measured periodically.
  *
  * An echo is: 0, a byte that is 1 in an answer, the time. Release 0.1.0 reads the 0 as a group that it does not have,
  * and skips the section. So its nodes count as near.
@@ -23,7 +23,7 @@ interface Distance {
   roundTrip: Millis;
   readonly samples: Millis[];
   sampledAt: Millis;
-  /** The earliest time of the next question, and the number of questions since the last answer. */
+  /** The earliest time of the next echo request, and the number of requests since the last answer. */
   askAt: Millis;
   inVain: number;
 }
@@ -37,7 +37,7 @@ export interface Distances {
   readonly open: Set<Distance>;
   /** The longest round trip; 0 if all nodes are near. */
   longest: Millis;
-  /** In a large domain: the earliest time of the next question. */
+  /** In a large domain: the earliest time of the next echo request. */
   turnAt: Millis;
 }
 
@@ -83,7 +83,7 @@ export function measureAgain({ to, open }: Distances, peer: NodeId): void {
   if (distance) open.add(distance);
 }
 
-/** Sends the questions that are due. They need no timer, since a node wakes once a heartbeat. */
+/** Sends the echo requests that are due. They need no timer, since a node wakes once a heartbeat. */
 export function askForEchoes(out: PacketOutbox, distances: Distances, pause: Millis, now: Millis): void {
   const { open } = distances;
   for (const distance of pause === 0 ? open : nextInTurn(distances, pause, now)) {
@@ -98,8 +98,8 @@ export function askForEchoes(out: PacketOutbox, distances: Distances, pause: Mil
 }
 
 /**
- * Among many nodes, each asks one other and then pauses. Echoes between all pairs would keep the nodes so busy that they
- * seemed far, and were measured for ever.
+ * Among many nodes, each asks one other and then pauses. Echoes between all pairs would keep the nodes so busy that
+ * they seemed far, and were measured for ever.
  */
 function nextInTurn(distances: Distances, pause: Millis, now: Millis): readonly Distance[] {
   if (now < distances.turnAt || distances.open.size === 0) return [];
@@ -107,7 +107,7 @@ function nextInTurn(distances: Distances, pause: Millis, now: Millis): readonly 
   return [[...distances.open].reduce((next, each) => (each.askAt < next.askAt ? each : next))];
 }
 
-/** Answers a question, or takes an answer as a sample. True if there is a new sample. */
+/** Answers an echo request, or takes an answer as a sample. True if there is a new sample. */
 export function receiveEcho(out: PacketOutbox, distances: Distances, peer: NodeId, r: Reader, now: Millis): boolean {
   const group = r.varint();
   const kind = r.u8();
@@ -117,7 +117,7 @@ export function receiveEcho(out: PacketOutbox, distances: Distances, peer: NodeI
   const distance = distances.to.get(peer);
   if (!distance) return false;
   if (kind === 0) send(out, distance, true, askedAt);
-  // a process that stalled answers many questions at once: they are one sample
+  // a process that stalled answers many requests at once: they are one sample
   if (kind === 0 || askedAt < Math.floor(distance.sampledAt) || askedAt > now) return false;
   takeSample(distances, distance, now - askedAt, now);
   return true;

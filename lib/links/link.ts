@@ -2,9 +2,10 @@
  * A reliable FIFO channel between two nodes, for state transfers and point-to-point messages. It uses sequence numbers,
  * cumulative acknowledgements and go-back-N. Each message arrives once and in order for as long as both nodes live.
  *
- * Messages normally travel on the transport's stream, and acknowledgements in datagrams. A firewall may block either. So
- * a link that makes no progress falls back on its other routes in turn: small unicast datagrams, then multicasts. It keeps
- * a route that works for a while, with a small window. A receiver that gets a duplicate acknowledges on all routes.
+ * Messages normally travel on the transport's stream, and acknowledgements in datagrams. A firewall may block either.
+ * So a link that makes no progress falls back on its other routes in turn: small unicast datagrams, then multicasts. It
+ * keeps a route that works for a while, with a small window. A receiver that gets a duplicate acknowledges on all
+ * routes.
  */
 import type { Millis, NodeId } from '../ids.js';
 import { must } from '../assert.js';
@@ -40,14 +41,14 @@ import { Section, beginSection, endSection, sectionHeaderBytes } from '../wire/p
 /** A message's number, as a varint. */
 const numberBytesMax = 8;
 
-/** After this many repetitions in vain a link tries the next way. Streams that break at once count little. */
+/** After this many unanswered retransmissions a link tries the next route. Streams that break at once count little. */
 const repeatsPerWay = 2;
 const breaksMax = 8;
-/** After an acknowledgement seems to have been lost, this many go by every way. */
+/** After an acknowledgement seems to have been lost, this many go by every route. */
 const acksEveryWay = 64;
 
 const ways = ['stream', 'datagram', 'multicast'] as const;
-/** The way by which a link sends its messages at present. */
+/** The route by which a link sends its messages at present. */
 export type LinkRoute = (typeof ways)[number];
 
 /** Both directions of a link, at one end. */
@@ -63,18 +64,18 @@ export interface Link {
   /** When this node sends again what is not acknowledged. */
   repeatAt: Millis;
   way: LinkRoute;
-  /** How often this node has repeated messages, and how often the stream broke, since anything was acknowledged. */
+  /** How often this node has retransmitted, and how often the stream broke, since anything was acknowledged. */
   repeats: number;
   breaks: number;
-  /** The last message that was sent by `way` since the link chose that way or last repeated something. */
+  /** The last message that was sent by `way` since the link chose that route or last retransmitted. */
   written: number;
-  /** When the link tries the stream again if it uses another way, and how long it then waits if that is in vain. */
+  /** When the link tries the stream again if it uses another route, and how long it then waits if that fails. */
   streamAt: Millis;
   streamAfter: Millis;
   /** How many messages this node has taken in. */
   received: number;
   owesAck: boolean;
-  /** This many acknowledgements still go by every way, since some seem to have been lost. */
+  /** This many acknowledgements still go by every route, since some seem to have been lost. */
   acksEveryWay: number;
   readonly p2pMessages: P2pQueues;
 }
@@ -155,7 +156,7 @@ function packerOf(out: PacketOutbox, { way, peer, address }: Link): Packer {
 }
 
 /**
- * Sends what is not acknowledged and was not sent by the present way yet. In datagrams it sends only so much that no
+ * Sends what is not acknowledged and was not sent by the present route yet. In datagrams it sends only so much that no
  * buffer overflows.
  */
 function writeRest(out: PacketOutbox, link: Link): void {
@@ -183,7 +184,7 @@ export function nextLinkMessage(link: Link, r: Reader): Uint8Array | null {
   return number === link.received + 1 ? r.raw(r.left) : null;
 }
 
-/** Takes in an acknowledgement. One of messages that were never sent is malformed. */
+/** Takes in an acknowledgement. It is malformed if it covers messages that were never sent. */
 export function takeLinkAck(link: Link, r: Reader, now: Millis): void {
   const received = r.varint();
   r.mustEnd();
@@ -214,7 +215,7 @@ export function linkBroke(link: Link, now: Millis): void {
   link.repeatAt = now + linkReopenDelay;
 }
 
-/** Acknowledges, and repeats what is not acknowledged, when it is time. */
+/** Acknowledges, and retransmits what is not acknowledged, when it is time. */
 export function serveLink(out: PacketOutbox, link: Link, now: Millis): void {
   if (link.owesAck) acknowledge(out, link);
   if (link.way !== 'stream' && now >= link.streamAt) beginAnew(link, 'stream');
@@ -236,7 +237,7 @@ function acknowledge(out: PacketOutbox, link: Link): void {
   } else addSection(out, toNode(out, incarnation, link.address), Section.linkAck, w.take());
 }
 
-/** Repeats messages, since nothing was acknowledged for long. After two tries in vain the link goes on to its next way. */
+/** Retransmits, since nothing was acknowledged for long. After two tries the link goes on to its next route. */
 function repeat(link: Link, now: Millis): void {
   link.repeats++;
   if (link.repeats >= repeatsPerWay) {

@@ -9,7 +9,7 @@ const groupName = text(512);
 const nodeName = text<NodeId>(512);
 const configChange = uint<ConfigNumber>();
 
-/** Requests of one client that were served, from the lowest that the client still waits for, with the donor's replies. */
+/** One client's served requests, from the lowest that it still waits for, with the donor's replies. */
 const servedPiece = struct({
   client: nodeName,
   floor: uint(),
@@ -46,12 +46,12 @@ export const linkMessage = union({
 });
 /** See {@link linkMessage}. */
 export type LinkMessage = Of<typeof linkMessage>;
-/** The messages that are sent as point-to-point messages: neither state nor pieces. */
+/** The link messages that are point-to-point messages: all but state transfer and pieces. */
 export type P2pMessage = Exclude<LinkMessage, { kind: 'state' | 'served' | 'taken' | 'piece' }>;
 
-/** What a point-to-point message's writer had sent and delivered before, as far as that is new to the reader. */
+/** A message's causal context: what its sender had sent and delivered before, as far as that is new to the receiver. */
 export const linkContext = struct({
-  /** The configuration. */
+  /** The number of the sender's configuration. */
   state: configChange,
   groups: list(
     struct({

@@ -1,4 +1,4 @@
-/** Coalesces sections into packets: all that is ready for one destination at the end of a batch of steps shares packets. */
+/** Coalesces the sections that a batch of steps makes for one destination into shared packets. */
 import type { Effect } from '../events.js';
 import type { ConfigNumber, Incarnation, Millis } from '../ids.js';
 import { safeDatagramBytes, smallDatagramsFor, smallDatagramsForMax } from '../limits.js';
@@ -67,11 +67,11 @@ export interface PacketOutbox {
 
 /**
  * The largest packet on a stream. No section but a data frame is larger than a fraction of this, so packets need not be
- * split below it. The rest of what a message of a stream may have is room for what encrypts the packet.
+ * split below it. The rest of a stream message's limit is room for the overhead of encryption.
  */
 const streamPacketBytesMax = 1024 * 1024 - 1024;
 
-/** Kinds of sections that carry multicasts, states and point-to-point messages, also when they are sent again or in pieces. */
+/** Kinds of sections that carry multicasts, states and point-to-point messages, also retransmitted or in pieces. */
 const dataKinds = (1 << Section.data) | (1 << Section.link) | (1 << Section.piece);
 const ackKinds = (1 << Section.ackVector) | (1 << Section.linkAck);
 
@@ -131,8 +131,8 @@ export function toNode(out: PacketOutbox, destination: Incarnation, address: str
 }
 
 /**
- * The packer for small datagrams to one node that travel as multicasts do. Whatever else a path eats, these get through
- * wherever heartbeats do. The other nodes drop them, because of the destination in the header.
+ * The packer for small datagrams to one node that travel as multicasts do. Whatever else a path drops, these get
+ * through wherever heartbeats do. The other nodes drop them, because of the destination in the header.
  */
 export function byMulticast(out: PacketOutbox, destination: Incarnation): Packer {
   return packer(out, 'multicast', destination, '', Math.min(out.datagramBytesMost, safeDatagramBytes));
@@ -159,7 +159,7 @@ function packer(
   return found;
 }
 
-/** A writer with room for a section of `bytes`, its header included. If the packet has too little room, it goes out first. */
+/** A writer with room for a section of `bytes`, its header included. A packet that lacks the room goes out first. */
 export function room(out: PacketOutbox, packer: Packer, bytes: number): Writer {
   if (packer.writer && packer.writer.length + bytes > packer.bytesMax) finish(out, packer);
   if (!packer.writer) {
@@ -198,7 +198,7 @@ export function addSection(
   for (const piece of cutIntoPieces(kind, body, pieceBytesMax)) addWhole(out, packer, Section.piece, piece);
 }
 
-/** Adds a section by every way that leads to a node, in pieces that every path carries. */
+/** Adds a section by all three routes to a node, in pieces that every path carries. */
 export function addEveryWay(
   out: PacketOutbox,
   destination: Incarnation,
@@ -210,7 +210,7 @@ export function addEveryWay(
   addSection(out, byMulticast(out, destination), kind, body);
 }
 
-/** Adds a section by every way that leads to a node except that of multicasts. */
+/** Adds a section by two routes to a node: unicast and stream. */
 export function addBesides(
   out: PacketOutbox,
   destination: Incarnation,
@@ -257,7 +257,7 @@ function count(counts: Counts, packer: Packer): void {
   packer.kinds = 0;
 }
 
-/** Changes the version of the protocol in which sections are written. All sections of a packet have the same version. */
+/** Changes the protocol version in which sections are written. All sections of a packet have the same version. */
 export function speak(out: PacketOutbox, version: number): void {
   if (version === out.version) return;
   finishOpen(out);

@@ -1,4 +1,4 @@
-/** The point-to-point messages between this node and another that are on their way out or in. Plain data: the functions are in `p2p/`. */
+/** The queues of point-to-point messages to and from one node. Plain data: the functions are in `p2p/`. */
 import type { GroupId, MessageNumber, Seqno, ViewId } from '../ids.js';
 import type { CausalContext, P2pMessage } from './messages.js';
 import { Queue } from '../queue.js';
@@ -9,13 +9,13 @@ export interface CausalPast {
   readonly seqnos: readonly Seqno[];
 }
 
-/** What point-to-point messages need to know of a group for which they wait: which of this node's own multicasts were sent. */
+/** The part of a group that a held message waits on: which of this node's own multicasts were sent. */
 interface SenderProgress {
   readonly ended: boolean;
   readonly acceptedMessage: MessageNumber;
 }
 
-/** A point-to-point message on its way out. It leaves when this node has sent its own multicasts in these groups, up to the given ones. */
+/** An outgoing message. It leaves once this node has sent its own multicasts in these groups, up to the given ones. */
 interface HeldP2pMessage {
   readonly p2pMessage: P2pMessage;
   readonly payload: Uint8Array;
@@ -25,7 +25,7 @@ interface HeldP2pMessage {
 /** A point-to-point message that came in and is not handed out yet. */
 interface EarlyP2pMessage {
   readonly context: CausalContext;
-  /** Null if the point-to-point message was too large. It is not handed out, but what it told of its writer's past counts. */
+  /** Null if the message was too large. It is not handed out then, but its causal context counts. */
   readonly p2pMessage: P2pMessage | null;
   readonly payload: Uint8Array;
 }
@@ -36,14 +36,14 @@ export interface P2pQueues {
   heldBytes: number;
   readonly early: Queue<EarlyP2pMessage>;
   earlyBytes: number;
-  /** The first pieces of a point-to-point message that is too large for one message. */
+  /** The first pieces of a point-to-point message that is too large for one link message. */
   pieces: Uint8Array[];
   piecesBytes: number;
-  /** What the point-to-point messages so far have told of this node's past. */
+  /** What the messages so far have told the peer of this node's causal past. */
   readonly told: Map<GroupId, CausalPast>;
   /** The groups that may have moved since the last point-to-point message, by name; null: all. */
   untold: Set<string> | null;
-  /** Point-to-point messages that this node has taken in to be sent, and messages that it has handed out, for the trace. */
+  /** For the trace: how many messages this node has taken in to send, and how many it has handed out. */
   sent: number;
   read: number;
 }

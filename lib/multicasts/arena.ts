@@ -1,9 +1,9 @@
 /**
  * A slab allocator for the retransmission buffer: the copies of frames that a member keeps until they are stable.
  *
- * The frame itself goes to the user, who may change it, so the buffer needs a copy. A new array for each copy would live
- * long enough to reach V8's old generation, and cause full collections. Without the arena, a delivery of 8 KB takes 1.4
- * to 3 times the processor time (`npm run bench -- rates --sizes 8k`, with `slabBytes: 0`).
+ * The frame itself goes to the user, who may change it, so the buffer needs a copy. A new array for each copy would
+ * live long enough to reach V8's old generation, and cause full collections. Without the arena, a delivery of 8 KB
+ * takes 1.4 to 3 times the processor time (`npm run bench -- rates --sizes 8k`, with `slabBytes: 0`).
  *
  * Frames become stable in about the order in which they came. So the arena fills one slab after the other, and reuses a
  * slab when its reference count is zero. If a view ends without releasing its frames, their slabs become garbage.

@@ -1,8 +1,8 @@
 /**
  * Measures how far the user's function lags behind delivery, for flow control and for the log.
  *
- * The core hands deliveries to the group's actor at once, and the actor reports later how many bytes it has applied. Once
- * a second the core records the total handed over, which gives the age of the oldest bytes that still wait.
+ * The core hands deliveries to the group's actor at once, and the actor reports later how many bytes it has applied.
+ * Once a second the core records the total handed over, which gives the age of the oldest bytes that still wait.
  */
 import type { Millis } from '../ids.js';
 import { backlogNotesMax, backlogToldAfter } from '../limits.js';
@@ -14,7 +14,7 @@ export interface Backlog {
   bytes: number;
   /** All bytes that the actor was handed. */
   handed: number;
-  /** How many bytes had been handed over at which time, the oldest first. Notes whose bytes are all taken are dropped. */
+  /** How many bytes had been handed over at which time, oldest first. Notes whose bytes are all taken are dropped. */
   notes: readonly { readonly handed: number; readonly at: Millis }[];
   /** True if the log says that the function is behind, and not yet that it has caught up. */
   isTold: boolean;

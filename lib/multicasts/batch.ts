@@ -1,10 +1,11 @@
 /**
- * A batch: small multicasts that follow another one, their *head*. They have its order and the next numbers.
+ * A batch: small multicasts that enter the core together. Its *entries* follow one ordinary multicast, the *head*. They
+ * have the head's order and the next message numbers.
  *
- * They are records already. So a burst takes a few objects and copies on its way into a frame, and not a few for each
- * multicast. No other node can tell that multicasts have come in a batch.
+ * The entries are encoded as records already. So a burst takes a few objects and copies on its way into a frame, and
+ * not a few for each multicast. No other node can tell that multicasts have come in a batch.
  *
- * Invariant: a batch's memory is only lent. No view of it leaves this file but to be copied into a frame, and the core
+ * Invariant: a batch's memory is only lent. A slice of it leaves this file only to be copied into a frame, and the core
  * reads nothing of it once it has ended the loan.
  */
 import { locate } from './record.js';
@@ -66,7 +67,7 @@ export function behind(
   return rest;
 }
 
-/** The bytes of a batch's payloads, without the heads of their records. */
+/** The bytes of a batch's payloads, without the headers of their records. */
 export function payloadBytesOf({ bytes, start, end }: MulticastBatch): number {
   let sum = 0;
   for (let at = start; at < end; at = place.end) {

@@ -5,8 +5,8 @@ import type { Order } from '../membership/configuration.js';
 import { type MulticastBatch, payloadsOf } from './batch.js';
 
 /**
- * A class and no literal: after a burst V8 would make the objects of a literal in its old generation. There each would
- * keep its payload alive until a major collection.
+ * A class, not an object literal: after a burst, V8 would allocate a literal's objects in its old generation
+ * (pretenuring). There each would keep its payload alive until a major collection.
  */
 export class QueuedMulticast {
   /** Bytes already sent as fragments in this view. */

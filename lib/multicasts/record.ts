@@ -1,7 +1,7 @@
 /**
- * Records: what a stream is made of. Each record has a seqno, which follows from its place. Records hold multicasts and
- * their fragments, and also the sender's order assignments, causal dependencies and clock. So retransmission and the
- * flush recover these like any other record.
+ * Records: the entries of a sender's stream. Each record has a seqno, which follows from its place. Records hold
+ * multicasts and their fragments, and also the sender's order assignments, causal dependencies and clock. So
+ * retransmission and the flush recover these like any other record.
  *
  * Form: one byte (kind, flags), length, payload.
  */
@@ -103,7 +103,7 @@ export function readFragment(payload: Uint8Array): { left: number; bytes: Uint8A
   return { left: r.varint(), bytes: r.raw(r.left) };
 }
 
-/** One entry of an assignment (the next `count` total multicasts of `rank`) or of dependencies (`rank`, up to `count`). */
+/** An entry of an assignment (next `count` total multicasts of `rank`) or of dependencies (`rank`, up to `count`). */
 export interface RankCount {
   readonly rank: Rank;
   readonly count: number;

@@ -6,7 +6,7 @@ import { text } from '../wire/schema.js';
 
 /** What is written before a request's own bytes in its multicast. */
 export interface RequestHead extends RequestId {
-  /** The lowest number for which the client still waits; 0 for a member's own question, which members do not remember. */
+  /** The lowest number that the client still awaits; 0 for a member's own question, which members do not remember. */
   readonly lowest: number;
   readonly wantsReply: boolean;
   /** True if the request takes no effect, because its client was gone when it was sent. */

@@ -1,10 +1,10 @@
 /**
  * NAK timers for a sender with a long round trip (W7).
  *
- * A whole window is in flight within one round trip, so the stream has several gaps of different ages. A receiver checks
- * the stream many times per round trip. The seqnos that have appeared since the last check form a *span*, which has its
- * own timer. So a new gap does not wait for the repair of an older one, and no NAK is repeated while its answer is in
- * flight.
+ * A whole window is in flight within one round trip, so the stream has several gaps of different ages. A receiver
+ * checks the stream many times per round trip. The seqnos that have appeared since the last check form a *span*, which
+ * has its own timer. So a new gap does not wait for the repair of an older one, and no NAK is repeated while its answer
+ * is in flight.
  */
 import type { Millis, Seqno } from '../ids.js';
 import { looksPerRoundTrip, overtakingShare, spansMax, stallRoundTrips } from '../limits.js';
@@ -29,7 +29,7 @@ export function dueSpans(stream: Stream, shown: Seqno, roundTrip: Millis, now: M
   return stream.spans.filter(({ askAt }) => now >= askAt);
 }
 
-/** Has a span begin at its first gap. False if it has none. */
+/** Moves the start of a span to its first gap. False if it has none. */
 function narrow(stream: Stream, span: Span): boolean {
   const [gap] = missing(stream, span.to, 1, span.from);
   if (!gap) return false;

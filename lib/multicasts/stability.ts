@@ -1,7 +1,7 @@
 /**
- * The stability matrix of one view. A row is an observer, a column a sender. An entry is the highest contiguous seqno
- * of the sender that the observer is known to have received. A multicast is stable once it is in every row: then nobody
- * ever needs it again from this node.
+ * The stability matrix of one view. A row is the ack vector of one member (`observer`), a column is a sender. An entry
+ * is the highest contiguous seqno of the sender that the member is known to have received. A multicast is stable once
+ * it is in every row: then nobody ever needs it again from this node.
  *
  * Invariant: entries only grow, and `stable[c]` is the least entry of column c. Ack vectors may be lost, repeated or
  * arrive in any order. Merging them by maximum makes that harmless. A stable watermark raises `stable[c]` alone, so an
@@ -31,14 +31,14 @@ export class Stability {
     return this.#stable[sender] as number;
   }
 
-  /** The first observer that is not known to have more of `sender`'s stream than what is stable. */
+  /** The first member that is not known to have more of `sender`'s stream than what is stable. */
   slowest(sender: Rank): Rank {
     let observer = 0;
     while (observer < this.size - 1 && this.received(observer, sender) > this.stable(sender)) observer++;
     return observer;
   }
 
-  /** Notes that `observer` has received `sender`'s stream up to `seqno`. True if that makes more of the stream stable. */
+  /** Notes that `observer` has received `sender`'s stream up to `seqno`. True if that makes more of it stable. */
   raise(observer: Rank, sender: Rank, seqno: Seqno): boolean {
     this.#entries ??= zeros(this.size * this.size);
     const at = observer * this.size + sender;

@@ -53,7 +53,7 @@ export interface Stream {
   lastUniform: Seqno;
   /** A multicast that has come in part; null if there is none, or this member is its sender. */
   partial: Assembly | null;
-  /** When this member asks for a gap (Infinity: there is none), how long it waits after that, and how often it has asked. */
+  /** When this member sends its next NAK (Infinity: no gap), how long it waits after that, and how many it has sent. */
   nakAt: number;
   nakDelay: number;
   nakTries: number;

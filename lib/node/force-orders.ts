@@ -1,9 +1,9 @@
 /**
- * Takes an operator's order to force the domain on, which comes from a process outside it
+ * Takes in what an operator sends from outside the domain: admin RPCs, and orders to force the domain on
  * (`inspection/force-orders.ts`).
  *
- * The network may duplicate or delay an order, and an attacker may replay it. So a node takes an order only if it quotes
- * a status report of this incarnation that is recent, still true, and later than the last order.
+ * The network may duplicate or delay an order, and an attacker may replay it. So a node takes an order only if it
+ * quotes a *situation*, a status report of this incarnation, that is recent, still true, and later than the last order.
  */
 import { nodeId } from '../ids.js';
 import { showEvery } from '../limits.js';
@@ -19,7 +19,7 @@ import type { PacketHeader } from '../wire/packet.js';
 import { forceNode } from './forcing.js';
 import { carryOut } from './outputs.js';
 
-/** Carries out an operator's order, or says how things stand: that not more often than `showEvery` allows. */
+/** Carries out an operator's order. Without an order it reports the situation, at most once in `showEvery`. */
 export function carryOutOrder(node: Node, { source, destination }: PacketHeader, from: string, r: Reader): void {
   const { name, metadata, proof, order } = instruction.read(r);
   r.mustEnd();

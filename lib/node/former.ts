@@ -1,4 +1,4 @@
-/** What a node passes to its next incarnation: its votes, and the positions of the states that its actors keep in memory. */
+/** What a node passes to its next incarnation: its votes, and the positions of the copies that its actors keep. */
 import type { Deliveries } from '../events.js';
 import { timeOriginOf } from '../group/clock.js';
 import { deliverRest } from '../group/delivery.js';
@@ -13,7 +13,7 @@ import type { Node } from '../state/node.js';
 import type { FormerNode } from '../state/options.js';
 import { createDigest } from '../wire/digest.js';
 
-/** What a node whose incarnation has ended passes on. The copies of a history that was displaced come after all others. */
+/** What an ended incarnation passes on. The copies of a displaced lineage rank below all others. */
 export function formerNodeOf({ membership, copies }: Node, isDisplaced: boolean): FormerNode {
   const kept = [...copies].map(([group, copy]) => [group, isDisplaced ? { ...copy, bootstrapper: 0 } : copy] as const);
   return { ...formerIncarnationOf(membership), copies: new Map(kept) };
@@ -46,7 +46,7 @@ function restOf(node: Node, group: Group, current: ViewState): readonly Deliveri
 
 /**
  * In the first configuration of an incarnation: judges the copies by what the domain remembers. One from a lineage that
- * the domain does not continue counts last. The domain's groups may lack its writes, and those of a node that it has
+ * the domain does not continue ranks last. The domain's groups may lack its writes, and those of a node that it has
  * released (H2).
  */
 export function judgeCopies(node: Node, config: Config): void {

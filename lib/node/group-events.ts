@@ -32,8 +32,7 @@ export function joinGroup(node: Node, event: NodeEvent & { kind: 'join-group' })
 
 /** Asks the domain to let a member in. */
 function requestJoin(node: Node, { name, settings }: Group): void {
-  // an earlier member left before the configuration change that let it in, and the state that came by that change is
-  // lost
+  // an earlier member left before the change that let it in, so the state sent for it is lost
   const lost = node.lostStates.get(name) ?? 0;
   node.lostStates.delete(name);
   askToJoin(node.membership, name, settings, node.now, node.outputs, lost);
@@ -80,8 +79,8 @@ export function stepGroup(node: Node, group: Group, event: GroupInput): void {
 }
 
 /**
- * Takes in `consumed` between two batches, if no sender waits for it. That saves the runner a batch for each delivery at
- * low load. False if the runner has to pass the event.
+ * Takes in `consumed` between two batches of steps, if no sender waits for it. That saves the runner a batch for each
+ * delivery at low load. False if the runner has to pass the event.
  */
 export function consumeQuietly(node: Node, name: string, bytes: number): boolean {
   const group = coreOf(node, name).groups.get(name);
@@ -90,7 +89,7 @@ export function consumeQuietly(node: Node, name: string, bytes: number): boolean
   return true;
 }
 
-/** The runner has looked at the logs. The folder now speaks for this incarnation, so the member may ask to join (P4). */
+/** The runner has read the logs. The folder now speaks for this incarnation, so the member may ask to join (P4). */
 function takeLogs(node: Node, group: Group, logs: readonly FoundLog[]): void {
   if (group.durability === null) return;
   const isFirst = group.durability.logs === null;

@@ -1,6 +1,6 @@
 /**
- * Demultiplexes incoming packets: checks the header, and passes each section to its handler. Packets that are malformed,
- * from an unknown node or for another incarnation are counted and dropped.
+ * Demultiplexes incoming packets: checks the header, and passes each section to its handler. Packets that are
+ * malformed, from an unknown node or for another incarnation are counted and dropped.
  */
 import type { Millis, NodeId } from '../ids.js';
 import { carryOut } from './outputs.js';
@@ -77,7 +77,7 @@ function receiveSection(node: Node, header: PacketHeader, from: string, kind: nu
   if (kind === Section.instruction) return carryOutOrder(node, header, from, r);
   if (kind === Section.adminRpc) return takeAdminRpc(node, header, from, r);
   if (kind === Section.control) {
-    // one welcome goes to all for several joiners, and holds the whole state
+    // one welcome goes to all for several joiners, and holds the whole configuration
     if (header.destination === 0 && node.membership.phase.kind !== 'joining' && isWelcome(r)) return;
     const message = controlMessage.read(r);
     r.mustEnd();

@@ -7,7 +7,7 @@ import { isLarge } from '../membership/configuration.js';
 import type { Node } from '../state/node.js';
 import type { Reader } from '../wire/bytes.js';
 
-/** Asks for the echoes that are due. Among many nodes of one machine, a late echo only shows that the machine is busy. */
+/** Sends the echo requests that are due. Among many nodes of one machine, a late echo shows only a busy machine. */
 export function measureDistances(node: Node, now: Millis): void {
   const { out, distances, membership, options, domain } = node;
   if (domain?.rules.quorum !== 'verified-deaths' || !isLarge(domain))

@@ -1,10 +1,10 @@
 /**
- * One node of a domain as a value that is stepped: `step` takes in what happened, and `ready` gives what is to be done.
- * The core has no clock, no socket and no randomness, so the same core runs under the simulator, the transports and the
- * tests.
+ * The core: one node of a domain as a deterministic state machine, as in etcd's raft. `step` takes in an event, and
+ * `ready` returns the effects. The steps between two calls of `ready` are a *batch of steps*. The core has no clock, no
+ * socket and no randomness, so the same core runs under the simulator, the transports and the tests.
  *
- * This file joins the two planes: the control plane (`membership/`) says who is there, the data plane (`group/`) what
- * was said.
+ * This file joins the two planes: the control plane (`membership/`) agrees on the configurations, and the data plane
+ * (`group/`) moves the multicasts.
  */
 import { assertNever } from '../assert.js';
 import type { Effect, NodeEvent } from '../events.js';
@@ -116,7 +116,7 @@ export function createNode(options: NodeOptions, now: Millis): Node {
   return node;
 }
 
-/** Takes in one event. A runner may pass several events before the next `ready`: their effects are then packed together. */
+/** Takes in one event. The effects of all events before the next `ready` are packed together. */
 export function step(node: Node, event: NodeEvent, now: Millis): void {
   node.now = now;
   switch (event.kind) {

@@ -1,6 +1,6 @@
 /**
- * Carries out what the control plane says: sends its messages, has the data plane follow its configurations, and ends
- * every group when this node's membership ends.
+ * Carries out the outputs of the control plane: sends its messages, has the data plane follow its configurations, and
+ * ends every group when this node's membership ends.
  */
 import { followNodes } from '../links/distances.js';
 import type { NodeId } from '../ids.js';
@@ -105,7 +105,7 @@ function carryOutOne(node: Node, output: ControlOutput): void {
 
 /**
  * Sends a control message by datagram or, if it is too large for one, over streams. A message to all then goes to each
- * node that is known. A message that seems to get lost goes by every way.
+ * node that is known. A message that seems to get lost goes by every route.
  */
 function sendControl(node: Node, to: Destination, body: Uint8Array): void {
   const { out } = node;
@@ -148,12 +148,12 @@ function endAll(node: Node, status: 'left' | 'excluded', why: string): void {
     if (status === 'excluded') keepCopy(node, group);
     if (status === 'left' || !isPartitionable(group.settings)) endGroup(node, group, status, why);
   }
-  // what the waiting point-to-point messages follow may be lost, and nobody would know
+  // the causal past of the held point-to-point messages may be lost, and nobody would know
   for (const link of node.links.values()) link.p2pMessages.held.clear();
   if (node.options.lineage === undefined) endAllAsks(node, why);
 }
 
-/** `isContact`: nodes are heard again or not, in the same configuration. */
+/** `isContact`: the cause is a change in who can be heard, not a new configuration. */
 function updateQuorate(node: Node, isContact = false): void {
   const quorate = isQuorate(node.membership);
   if (quorate && node.quorate) return;

@@ -1,4 +1,4 @@
-/** Point-to-point messages and pieces of state come in on the links, and each goes to the part of the node that it is for. */
+/** Receives point-to-point messages and pieces of state from the links, and passes each to its handler. */
 import { assertNever } from '../assert.js';
 import { receiveDirect } from '../group/direct.js';
 import { receiveState } from '../group/transfer.js';
@@ -15,7 +15,7 @@ import { type Node, log, trace } from '../state/node.js';
 
 const nothing = new Uint8Array(0);
 
-/** Takes in a point-to-point message or a piece of state from a link. False if there is no room for it now: it then comes again. */
+/** Takes in a message from a link. False if there is no room for it now: the peer then retransmits it. */
 export function receiveP2pMessage(node: Node, link: Link, body: Reader): boolean {
   const context = linkContext.read(body);
   const p2pMessage = linkMessage.read(body);
@@ -61,7 +61,7 @@ export function noteLostState(node: Node, { group, view }: LinkMessage & { kind:
   node.lostStates.set(group, Math.max(view, node.lostStates.get(group) ?? 0));
 }
 
-/** Sends and hands out the point-to-point messages whose time has come. True if there were any. */
+/** Sends and hands out the point-to-point messages that wait for nothing any more. True if there were any. */
 export function moveP2pMessages(node: Node): boolean {
   let moved = false;
   for (const link of node.writing) {

@@ -2,8 +2,8 @@
  * After a wedge, a node waits a moment before it sends the multicasts that it has kept (rule D13).
  *
  * The first packets after a partition may be old ones that a connection has kept. They restore the quorum, although the
- * others have excluded this node meanwhile. A multicast that it sent now would be lost, while one that waits reaches its
- * next incarnation.
+ * others have excluded this node meanwhile. A multicast that it sent now would be lost, while one that waits reaches
+ * its next incarnation.
  */
 import type { Node } from '../state/node.js';
 
@@ -12,7 +12,7 @@ export function holdSends(node: Node): void {
   if (node.domain?.rules.quorum === 'majority') node.sendsHeldUntil = node.now + 2 * node.options.heartbeat;
 }
 
-/** Lets the multicasts go when the time is over, unless this node has heard of a later configuration. */
+/** Lets the multicasts go when the wait is over, unless this node has heard of a later configuration. */
 export function resumeSends(node: Node): void {
   if (node.sendsHeldUntil === null || node.now < node.sendsHeldUntil || node.membership.learner.behindSince !== null)
     return;

@@ -29,14 +29,14 @@ export function serveGroups(node: Node): Effect[] {
   return deliveries;
 }
 
-/** Tells the control plane whether this member lacks its state. The control plane then spares the nodes that may give it. */
+/** Tells the control plane whether this member lacks its state. It then spares the nodes that may give the state. */
 function noteLack({ membership }: Node, { name, settings, replica, id, ended }: Group): void {
   const { lacking } = membership.lastCopy;
   if (settings.kind === 'replicated' && replica.kind !== 'present' && id !== 0 && !ended) lacking.add(name);
   else if (lacking.size > 0) lacking.delete(name);
 }
 
-/** Does whatever the events allow in all groups. Point-to-point messages go out after multicasts, and are handed out after deliveries. */
+/** Serves all groups that have work. Point-to-point messages follow the multicasts, both outgoing and incoming. */
 function serveAll(node: Node): ReadonlySet<Group> {
   const served = new Set<Group>();
   do {
@@ -73,7 +73,7 @@ export function wakeTimed(node: Node, now: Millis): void {
   }
 }
 
-/** When the first group is due. In a crowd it may be too early: a needless tick costs less than a look at all in each turn. */
+/** When the first group is due. With many timers it may be too early: a needless tick costs less than a scan. */
 export function firstDue({ timed, timedFrom }: Node): Millis {
   if (timed.size > crowdGroups) return timedFrom;
   let due = Infinity;

@@ -1,9 +1,9 @@
 /**
- * The causal context of point-to-point messages: for each group a vector clock of what a node has sent and delivered. The
- * receiver holds a message back until it has delivered as much.
+ * The causal context of point-to-point messages: for each group a vector clock of what a node has sent and delivered.
+ * The receiver holds a message back until it has delivered as much.
  *
  * A message carries only the entries that have changed since the last one to the same node. An index of the groups that
- * have moved spares a look at all: with 2,000 groups, a message would otherwise cost ten times as much.
+ * have moved avoids a scan of all groups: with 2,000 groups, a message would otherwise cost ten times as much.
  */
 import type { Group, ViewState } from '../state/group.js';
 import type { GroupId, Rank, Seqno } from '../ids.js';
@@ -12,7 +12,7 @@ import type { Node } from '../state/node.js';
 import type { P2pQueues, CausalPast } from '../links/p2p-queues.js';
 import type { CausalContext } from '../links/messages.js';
 
-/** What a point-to-point message says of this node's past. It leaves out what the last message to the same node has said. */
+/** The causal context of the next message to a node. It leaves out what earlier messages have told that node. */
 export function contextFor(node: Node, p2pMessages: P2pQueues): CausalContext {
   const groups: CausalContext['groups'][number][] = [];
   const add = (group: GroupId, past: CausalPast): void => {
@@ -33,7 +33,7 @@ export function contextFor(node: Node, p2pMessages: P2pQueues): CausalContext {
   return { state: node.domain?.number ?? 0, groups };
 }
 
-/** The groups that may have moved since the last point-to-point message to a node. They are few, even if this node has thousands. */
+/** The groups that may have moved since the last message to a node. They are few, even among thousands. */
 function takeUntold(node: Node, p2pMessages: P2pQueues): Iterable<Group> {
   if (node.groups.size <= 1) return node.groups.values();
   const moved = [...node.moved, ...node.dirty];
@@ -67,7 +67,7 @@ function seqnoIn(state: ViewState, rank: Rank): Seqno {
   return rank === state.rank ? state.lastOrdered : (state.delivered[rank] as number);
 }
 
-/** True if everything that a point-to-point message follows is delivered here. */
+/** True if this node has delivered the whole causal past of a message. */
 export function isDue(node: Node, { state, groups }: CausalContext): boolean {
   if ((node.domain?.number ?? 0) < state) return false;
   return groups.every(({ group: id, view, entries }) => {
@@ -79,7 +79,7 @@ export function isDue(node: Node, { state, groups }: CausalContext): boolean {
   });
 }
 
-/** Keeps what a point-to-point message tells of groups in which this node is no member, for this node's own messages. */
+/** Keeps a message's causal context for groups in which this node is no member, to pass it on in its own messages. */
 export function passOn(node: Node, { groups }: CausalContext): void {
   for (const { group, view, entries } of groups) {
     if (node.groupsById.get(group)?.ended === false) continue;
@@ -116,7 +116,7 @@ export function followPasts(node: Node, config: Config): void {
 
 /**
  * Keeps what this node delivered as a member of a group that it has just left. To be called before point-to-point
- * messages are moved, because a message of the same batch must tell it.
+ * messages are moved, because a message of the same batch of steps must tell it.
  */
 export function keepPast(node: Node, group: Group): void {
   const state = node.domain?.groups.get(group.name);

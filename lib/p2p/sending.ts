@@ -1,18 +1,18 @@
 /**
  * Point-to-point messages: what one node says to another alone, for a member, a reply or an actor there. They are
- * reliable, and arrive in the order in which they were sent. They keep causality across groups and nodes: the reader's
- * node hands a message out only after everything that the writer had sent or delivered before, in whatever group.
+ * reliable, and arrive in the order in which they were sent. They keep causality across groups and nodes: the receiving
+ * node hands a message out only after everything that the sender had sent or delivered before, in whatever group.
  *
- * - A point-to-point message leaves after the causal and total multicasts that this node had taken in before it, so
- *   that these have a seqno.
- * - It carries what has changed in its writer's past since the last point-to-point message to the same node: the
- *   configuration of the domain and, for each group, the view and how much of each sender's stream was sent or
- *   delivered (only causal and total multicasts count).
- * - Its reader waits until it is in that configuration and has delivered as much, or has installed a later view, which
- *   implies it.
- * - If a point-to-point message tells its reader of groups in which the reader is no member, the reader passes that on
- *   with messages of its own. Say p asks q, q asks r, and r multicasts to a group of p's: that multicast follows p's
- *   multicasts, although q never saw the group.
+ * - A message leaves after the causal and total multicasts that this node had taken in before it, so that these have a
+ *   seqno.
+ * - It carries what has changed in its sender's causal past since the last message to the same node: the configuration
+ *   of the domain and, for each group, the view and how much of each sender's stream was sent or delivered (only causal
+ *   and total multicasts count).
+ * - The receiver waits until it is in that configuration and has delivered as much, or has installed a later view,
+ *   which implies it.
+ * - If a message tells of groups in which the receiver is no member, the receiver passes that on with messages of its
+ *   own. Say p asks q, q asks r, and r multicasts to a group of p's: that multicast follows p's multicasts, although q
+ *   never saw the group.
  *
  * State transfers share the link but carry no past. They wait for nothing, and point-to-point messages may wait for
  * them.
@@ -54,11 +54,11 @@ export function linkIsIdle(node: Node, to: NodeId): boolean {
 }
 
 /**
- * Sends a point-to-point message to another node, at the end of the batch or later. False if it is not sent: one of the
- * two nodes is not in the domain any more, or too much waits for the other node already.
+ * Sends a point-to-point message to another node, at the end of the batch of steps or later. False if it is not sent:
+ * one of the two nodes is not in the domain any more, or too much waits for the other node already.
  */
 export function postP2pMessage(node: Node, to: NodeId, p2pMessage: P2pMessage, payload: Uint8Array): boolean {
-  // a node that was excluded may have lost what its point-to-point message follows
+  // a node that was excluded may have lost the causal past of its message
   const link = node.membership.phase.kind === 'member' ? linkTo(node, to) : undefined;
   if (!link || link.p2pMessages.heldBytes > p2pHeldBytesMax) return false;
   const after: { group: Group; message: number }[] = [];
@@ -76,7 +76,7 @@ export function postP2pMessage(node: Node, to: NodeId, p2pMessage: P2pMessage, p
   return true;
 }
 
-/** Sends those point-to-point messages to a node whose time has come. True if there were any. */
+/** Sends the held messages of a link that wait for nothing any more. True if there were any. */
 export function sendHeld(node: Node, link: Link): boolean {
   const { p2pMessages } = link;
   let moved = false;

@@ -1,5 +1,5 @@
 /**
- * The client's component of a request to a group: collects the replies, and ends each request exactly once.
+ * The client's side of a request to a group: collects the replies, and ends each request exactly once.
  *
  * The members of the view in which a request is delivered are expected to reply. The node stops waiting for a member
  * that fails or leaves. A request ends when it has enough replies, when nobody is left to wait for, or at its deadline.
@@ -158,7 +158,7 @@ export function settle(node: Node, ask: OpenRequest): void {
   endAsk(node, ask, 'ok', '');
 }
 
-/** True if enough members have replied. A reply of a member that is not expected does not count towards all, or a majority. */
+/** True if enough members have replied. Only expected members count towards all, or towards a majority. */
 function hasEnough({ replies, got }: OpenRequest, expected: readonly GroupMember[]): boolean {
   if (typeof replies === 'number') return got.size >= replies;
   let count = 0;
@@ -175,7 +175,7 @@ export function isSame(a: GroupMember, b: GroupMember): boolean {
   return a.node === b.node && a.joined === b.joined;
 }
 
-/** True if a member is still in the group: by the view installed here or, if this node is no member, by the domain's configuration. */
+/** True if a member is still in the group: by the view installed here or, without one, by the configuration. */
 function isThere(node: Node, ask: OpenRequest, member: GroupMember): boolean {
   const view = node.groups.get(ask.group)?.current?.view;
   const members = view ? view.members : (node.domain?.groups.get(ask.group)?.members ?? []);

@@ -1,10 +1,10 @@
 /**
- * Asking a group, at the node that asks.
+ * Sends a node's requests to groups, and retries them when a member fails.
  *
- * A member asks by a multicast of its own. A node that is no member, or that does not care, sends its request to one
- * member, its contact, which multicasts the request. If the contact goes, the node sends the same request to another
- * member. Every member that delivers a request knows whether it was delivered before (see `serving.ts`). So the request
- * takes effect once, however often it is sent.
+ * A member asks by a multicast of its own. Any node, member or not, may instead send its request to one member, its
+ * contact, which multicasts the request. If the contact goes, the node sends the same request to another member. Every
+ * member that delivers a request knows whether it was delivered before (see `serving.ts`). So the request takes effect
+ * once, however often it is sent.
  *
  * `answers.ts` deals with what comes back.
  */
@@ -120,7 +120,7 @@ export function followAsks(node: Node, configChange: ConfigChange | null): void 
   asks.review = true;
 }
 
-/** At the end of a batch: stops waiting for members that are gone, and gives requests without a contact to one. */
+/** After a batch of steps: stops waiting for members that are gone, and gives requests without a contact to one. */
 export function reviewAsks(node: Node): void {
   const { asks } = node;
   if (asks.review) {

@@ -1,5 +1,5 @@
 /**
- * Requests from outside the group, at its members.
+ * Serves requests from outside the group, and deduplicates them, like the client sessions of Raft.
  *
  * A client sends its request to one member, its contact. The contact has its actor look at the request, and then
  * multicasts it as a total and uniform multicast. So a member that delivers the request knows that every member that
@@ -184,7 +184,7 @@ function keepReply(group: Group, served: Served, number: number, reply: Uint8Arr
   if (isKept) group.repliesBytes += reply.length;
 }
 
-/** Forgets the requests of all clients that the configuration of the domain lacks. To be called when a view is installed. */
+/** Forgets the requests of all clients that the configuration lacks. To be called when a view is installed. */
 export function forgetGone(group: Group, nodes: ReadonlySet<NodeId>): void {
   for (const [client, served] of group.served) {
     if (nodes.has(client)) continue;
@@ -200,7 +200,7 @@ export function servedNow(group: Group): ReadonlyMap<NodeId, Served> {
   );
 }
 
-/** Messages of bounded size that tell a joiner which requests were served, with the replies that this member knows by now. */
+/** Messages of bounded size that tell a joiner the served requests, with the replies that this member knows by now. */
 export function* servedMessages(group: Group, asOf: ReadonlyMap<NodeId, Served>): Generator<ServedPiece[]> {
   let pieces: ServedPiece[] = [];
   let count = 0;

@@ -1,4 +1,4 @@
-/** The requests of a node to groups that are not answered yet. Plain data: the functions are in `requests/asking.ts`. */
+/** A node's open requests to groups. Plain data: the functions are in `requests/`. */
 import type { Wanted } from '../events.js';
 import type { MessageNumber, Millis, NodeId } from '../ids.js';
 import type { GroupMember, LeaveCause } from '../membership/configuration.js';
@@ -10,7 +10,7 @@ export interface OpenRequest {
   readonly replies: Wanted;
   readonly until: Millis;
   readonly renewal?: Millis | undefined;
-  /** The bytes that a contact has to multicast; null if this node's own member has asked, by the multicast `message`. */
+  /** The bytes that a contact must multicast; null if this node's own member has asked, by the multicast `message`. */
   readonly payload: Uint8Array | null;
   readonly message: MessageNumber;
   /** The contact that has the request in hand. */
@@ -31,8 +31,8 @@ export interface OpenRequest {
  */
 export interface Contact {
   /**
-   * The contact, named by its node and configuration change: a node that left and came back has nothing in hand. Null
-   * if the node has to choose a contact when it is time.
+   * The contact, named by its node and the configuration change that let it in: a node that left and came back has
+   * nothing in hand. Null if the node has to choose a contact when it is time.
    */
   member: GroupMember | null;
   /** Contacts chosen so far. */
@@ -51,7 +51,7 @@ export interface OpenRequests {
   last: number;
   /** When this node next has to look at its requests. */
   due: Millis;
-  /** When a process that stalls last held this node up. */
+  /** When a stalled process last held this node up. */
   delayedAt?: Millis;
   /** True if members may have gone, so that some requests wait for them in vain. */
   review: boolean;

@@ -1,4 +1,4 @@
-/** What a member of a durable group holds besides, as plain data. The functions that work on it are in `durable/`. */
+/** The extra state of a member of a durable group. Plain data: the functions are in `durable/`. */
 import type { FoundLog, TransferToken } from '../events.js';
 import type { MessageNumber, Millis, NodeId, Position, ViewId, Rank } from '../ids.js';
 import type { LinkMessage } from '../links/messages.js';
@@ -40,7 +40,7 @@ export interface Durability {
   awaited: Position;
   /** The sender of that position; null for a request, whose answer any member may hold. */
   waiter: Rank | null;
-  /** The last position for which somebody else than `waiter` waits. */
+  /** The last position for which somebody other than `waiter` waits. */
   awaitedByOthers: Position;
   /** The member that alone has to hear at once how far this one has synced; null if there is none. */
   owedTo: Rank | null;

@@ -1,8 +1,8 @@
 /**
  * Everything a node holds of one group, as plain data. The functions that work on it are in `group/`.
  *
- * What belongs to one installed view is in {@link ViewState} and goes with it: after an install nothing of the old view
- * is ever needed again.
+ * What belongs to one installed view is in {@link ViewState} and is dropped with that view: after an install nothing of
+ * the old view is ever needed again.
  */
 import type { GroupItem, TransferToken, ViewInfo } from '../events.js';
 import type {
@@ -32,15 +32,15 @@ import type { Durability } from './durability.js';
 import type { SparseMap } from '../lazy-map.js';
 
 /**
- * How much this node has under way and may have under way, over all its groups. Each frame counts the kernel's overhead
- * as well.
+ * The send window: how many bytes this node has in flight and may have, over all its groups. Each frame counts the
+ * kernel's overhead as well.
  */
 export interface SendWindow {
   /** Bytes of this node's frames that are not known to be stable. */
   unstable: number;
   /** How far the window has opened since this node began to send. */
   opened: number;
-  /** The most that `unstable` may reach: the smaller of `opened` and this node's share, but at least the least window. */
+  /** The limit of `unstable`: the smaller of `opened` and this node's share, but no less than `leastWindow`. */
   limit: number;
   /** When this node last sent a frame of its own. */
   sentAt: Millis;
@@ -68,7 +68,7 @@ export interface Sent {
   readonly past: number[];
 }
 
-/** The part of a member of a large view whose ack vectors the sequencer may gather. */
+/** A member's state for ack aggregation in a large view: see `group/ack-aggregation.ts`. */
 export interface AckAggregation {
   /** True if all members can read stable watermarks, and the group is not durable. */
   readonly isPossible: boolean;
@@ -76,21 +76,18 @@ export interface AckAggregation {
   isAsked: boolean;
   /** Answers to the sequencer since the stable watermark last rose. */
   answers: number;
-  /** So many more ack vectors go to all, because answers were in vain; and so many the next time. */
+  /** How many more ack vectors go to all, because the sequencer seemed to get none; and how many the next time. */
   ackVectorsToAll: number;
   nextAckVectorsToAll: number;
   /** True if no stable watermark has come since this member last reminded the sequencer. */
   hasReminded: boolean;
   /** The time of the first reminder since something became stable. */
   remindedFrom: Millis;
-  /**
-   * By sender: a member that held the last stable watermark down. Empty before the first stable watermark, and while
-   * all are asked for ack vectors.
-   */
+  /** By sender: a member that held the last watermark down. Empty before the first, and after a reminder to all. */
   readonly slowest: Rank[];
 }
 
-/** What the sequencer of a large view tells all of the ack vectors that it gathers. */
+/** The sequencer's state for ack aggregation: the stable watermark that it multicasts, and when the next is due. */
 export interface StableWatermark {
   /** What it has last called stable, by sender. */
   readonly sent: number[];
@@ -105,7 +102,7 @@ export interface StableWatermark {
 export interface ViewState {
   readonly view: AgreedView;
   readonly info: ViewInfo;
-  /** True while nothing was sent or received in this view. Its streams and ack vectors are shared then: see `view-state.ts`. */
+  /** True until the view has traffic. Till then it shares its streams and ack vectors: see `group/view-state.ts`. */
   readonly isQuiet: boolean;
   readonly size: number;
   /** This member's rank. */
@@ -138,9 +135,9 @@ export interface ViewState {
   readonly sent: Queue<Sent>;
   /** The latest `past` in `sent`. Frames share it for as long as nothing is delivered. */
   past: number[];
-  /** This member's ack vector of the stability matrix, as it last told all others. */
+  /** This member's ack vector, as it last told all others. */
   readonly ackVectorSent: number[];
-  /** The rank at which the next frame goes on with the ack vector, if the ack vector is too long for one frame. */
+  /** The rank at which the next frame goes on with the ack vector, if that is too long for one frame. */
   ackVectorFrom: Rank;
   /** Bytes received from each sender since this member last sent its ack vector. */
   readonly bytesSinceAckVector: number[];
@@ -151,20 +148,20 @@ export interface ViewState {
   owesSince: Millis;
   ackAt: Millis;
   ackNow: boolean;
-  /** The end of the pause after this member's last ack vector: see `load-backoff.ts`. */
+  /** The end of the pause after this member's last ack vector: see `group/load-backoff.ts`. */
   nextAckVectorAt: Millis;
   /** True if this member's disk has come further since its last frame or ack vector. */
   owesSynced: boolean;
   /**
-   * Another member has asked for this member's ack vector. Earlier ack vectors may be lost, so this member sends the
-   * whole ack vector again.
+   * Another member has asked for this member's ack vector. Earlier ack vectors may be lost, so this member sends all
+   * entries again.
    */
   ackVectorAsked: boolean;
   /** At the other members of a large view, from their first acknowledgement on. */
   aggregation: AckAggregation | null;
   /** At the sequencer, once a member has sent its ack vector here alone. */
   watermark: StableWatermark | null;
-  /** Members that multicasts may not reach: this member sends them its ack vector by other ways as well. */
+  /** Members that multicasts may not reach: this member sends them its ack vector by the other routes as well. */
   readonly askedInVain: Set<Rank>;
   /** 1 for each member whose actor is behind. While there is one, nobody sends. */
   readonly paused: number[];
@@ -174,8 +171,8 @@ export interface ViewState {
   repeatAt: Millis;
   repeatDelay: Millis;
   /**
-   * When this member began to note what it sends again, to whom it sent each chunk, and how many bytes it sent each
-   * member: see `resendWindow`.
+   * Recent retransmissions: since when they are noted, who got each chunk, and how many bytes each member got. See
+   * `resendWindow`.
    */
   resentAt: Millis;
   resent: SparseMap<string, NodeId | 'all'>;
@@ -205,7 +202,7 @@ export interface Flush {
 
 /**
  * What a joiner holds back until it has the state: items for its actor and, where a view begins, the nodes of the
- * domain by the view's configuration change. At that point the joiner forgets the requests of all other nodes.
+ * view's configuration. At that point the joiner forgets the requests of all other nodes.
  */
 export type HeldItem = GroupItem | { readonly kind: 'nodes'; readonly nodes: ReadonlySet<NodeId> };
 
@@ -227,7 +224,7 @@ export type ReplicaState =
       told: number;
     };
 
-/** A transfer of state from this member to a joiner. This member's actor makes the chunks, and the link carries them. */
+/** A state transfer from this member to a joiner. This member's actor makes the chunks, and the link carries them. */
 export interface DonorTransfer {
   readonly token: TransferToken;
   /** True while the actor waits to be asked for the next chunk. */
@@ -262,7 +259,7 @@ export interface PendingFlush {
 export interface Served {
   /** The client waits for no request below this number any more. */
   floor: number;
-  /** The requests from `watermark` on, each with this member's reply. `open`: its actor may still reply. `unknown`: it never will. */
+  /** The requests from `floor` on, with this member's replies. `open`: its actor may yet reply. `unknown`: it won't. */
   readonly requests: Map<number, Uint8Array | 'open' | 'unknown'>;
 }
 
@@ -284,7 +281,7 @@ export interface Group {
   /** Views that configuration changes have made and that this member has not installed, oldest first. */
   targets: readonly AgreedView[];
   current: ViewState | null;
-  /** The install record of the current view. This member keeps it until the next install, in case no other member has it. */
+  /** The install record of the current view. It is kept until the next install, in case no other member has it. */
   lastInstall: InstallRecord | null;
   flush: Flush | null;
   /** Why members have left since the current view began. */
@@ -298,7 +295,7 @@ export interface Group {
   lead: number;
   /** True if the lead comes from this node's clock or disk, and not from the multicasts of others. */
   isLeadOwn: boolean;
-  /** False if the group rather begins anew than wait for a node that is cut off with its state (H1). */
+  /** False if the group would rather begin anew than wait for a node that is cut off with its state (H1). */
   waitsForHolders: boolean;
   /** The latest time of a multicast that was delivered without a position, and when it was reached. */
   unorderedTime: WallTime;
@@ -322,10 +319,7 @@ export interface Group {
   /** Flushes of the user that have not ended. */
   settling: readonly PendingFlush[];
   readonly queue: Queue<QueuedMulticast>;
-  /**
-   * This member's last multicast that the user has handed over, that was sent (`acceptedMessage`), and that is stable
-   * (`stableMessage`).
-   */
+  /** The last multicast that the user has handed over, and the last that this member has sent. */
   lastMessage: MessageNumber;
   acceptedMessage: MessageNumber;
   /** This member's last multicast that is causal or total. */
@@ -355,9 +349,9 @@ export interface Group {
     readonly payload: Uint8Array;
   }[];
   earlyBytes: number;
-  /** The state from which this member has last split off, or 0. Transfers up to that view have lost their links (X3). */
+  /** The configuration from which this member last split off, or 0. Transfers up to it have lost their links (X3). */
   splitOffAt: number;
-  /** Items that the actor gets at the end of the batch. */
+  /** Items that the actor gets at the end of the batch of steps. */
   items: readonly GroupItem[];
   status: (GroupItem & { kind: 'status' })['status'] | null;
   why: string;

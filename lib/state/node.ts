@@ -59,7 +59,7 @@ export interface Node {
   readonly lostStates: Map<string, ConfigNumber>;
   /** The states that this node's actors have kept from earlier incarnations, by group: see group/copies.ts. */
   readonly copies: Map<string, KeptCopy>;
-  /** True if the domain that this incarnation came into did not wait for these copies. Its groups may lack their writes. */
+  /** True if the domain that this incarnation joined did not await these copies. Its groups may lack their writes. */
   areCopiesGivenUp: boolean;
   /** Until when this node sends no multicast after a wedge; null if it holds none back. */
   sendsHeldUntil: Millis | null;
@@ -69,17 +69,17 @@ export interface Node {
   readonly links: Map<NodeId, Link>;
   /** Links with point-to-point messages that wait. */
   readonly writing: Set<Link>;
-  /** What point-to-point messages have told of groups in which this node is no member. */
+  /** The causal pasts, learned from point-to-point messages, of groups in which this node is no member. */
   readonly pasts: Map<GroupId, CausalPast>;
   readonly asks: OpenRequests;
   readonly out: PacketOutbox;
-  /** Sections of which only some pieces have come. */
+  /** Fragmented sections of which only some pieces have come. */
   readonly pieces: Pieces;
   /** The observers outside the domain that have asked this node. Insertion order is age. */
   readonly observers: Map<Incarnation, KnownObserver>;
   /** The last order that an operator has given from outside. */
   order: TakenOrder | null;
-  /** Groups with work for the end of the batch, and groups that wait for a time. */
+  /** Groups with work for the end of the batch of steps, and groups that wait for a time. */
   readonly dirty: Set<Group>;
   readonly timed: Set<Group>;
   /** No group of `timed` is due earlier. */
@@ -103,7 +103,7 @@ export interface Node {
   readonly handingOff: Map<Group, Millis>;
   leavingDomain: 'no' | 'groups' | 'asked';
   effects: Effect[];
-  /** Effects that come last in a batch, such as the beginning and the end of an incarnation. */
+  /** Effects that come last in a batch of steps, such as the beginning and the end of an incarnation. */
   lastEffects: Effect[];
   readonly dropped: { malformed: number; foreign: number; unknown: number };
   /** How often this node has begun to suspect another. */
@@ -113,10 +113,10 @@ export interface Node {
   bytesOut: number;
 }
 
-/** A node outside the domain that looks at it and has asked this one: see inspection/node-reports.ts. */
+/** An observer that has polled this node: see inspection/node-reports.ts. */
 export interface KnownObserver {
   readonly address: string;
-  /** The number that the observer has to repeat, to show that it is at its address. */
+  /** The nonce that the observer has to echo, to prove that it is at its address. */
   readonly number: number;
   /** The node does not answer the observer before this time. */
   answerFrom: Millis;
@@ -149,7 +149,7 @@ export function log(
 
 type LogLevel = (Effect & { kind: 'log' })['level'];
 
-/** The core that runs this node's member of a group: that of its component during a partition, and otherwise its own. */
+/** The core that runs this node's member of a group: that of its component during a partition, otherwise its own. */
 export function coreOf(node: Node, group: string): Node {
   const core = node.partition.component?.core;
   return core?.groups.has(group) ? core : node;

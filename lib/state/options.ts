@@ -1,7 +1,4 @@
-/**
- * The options of a node that a user or a runner may set, with defaults that suit a LAN. The bounds that nobody sets are
- * in `limits.ts`.
- */
+/** The options that a user or a runner may set, with defaults for a LAN. The fixed bounds are in `limits.ts`. */
 import type { WallTime } from '../ids.js';
 import { smallDomainMax } from '../limits.js';
 import { letIn } from '../membership/authorizing.js';
@@ -31,7 +28,7 @@ export interface NodeOptions extends ControlOptions {
   readonly former?: FormerNode | undefined;
   /** The domain's name. The node ignores domains of other names. */
   readonly domain: string;
-  /** What the wall clock shows when the core's own time is zero; a fraction is allowed. A `clock` event sets it anew. */
+  /** What the wall clock shows when the core's own time is zero; may be fractional. A `clock` event sets it anew. */
   readonly wall: WallTime;
   /** True if the runner wants trace effects. */
   readonly trace: boolean;
@@ -43,10 +40,7 @@ export interface NodeOptions extends ControlOptions {
   readonly windowBytes: number;
   /** A node with a round trip of at least so many milliseconds is far. With Infinity this node measures none. */
   readonly farFrom: number;
-  /**
-   * Bytes of each piece of memory in which the node keeps frames until they are stable; 0: each frame has memory of its
-   * own. See multicasts/arena.ts.
-   */
+  /** Bytes of each slab of the retransmission buffer; 0: each frame has its own array. See multicasts/arena.ts. */
   readonly slabBytes: number;
   /** The most multicasts that may wait to be sent, per group. */
   readonly queueLengthMax: number;

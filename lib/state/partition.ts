@@ -28,7 +28,7 @@ export interface Component<Core> {
 
 /** A node's part in partitions. */
 export interface PartitionState<Core> {
-  /** Stands in the packets of components, in place of the domain's hash. */
+  /** The packets of components carry this in place of the hash of the domain's name. */
   readonly tag: number;
   component: Component<Core> | null;
   /** Since when the core that runs the partitionable groups has lacked a quorum. */
@@ -37,7 +37,7 @@ export interface PartitionState<Core> {
   quorateSince: Millis | null;
   /** Another node's word that this one is in a new component. */
   invitation: Split | null;
-  /** The last configuration that this node knew of each lineage that it has split off from, by tag. Insertion order is age. */
+  /** By lineage tag: the last configuration that this node knew before it split off. Insertion order is age. */
   readonly splitOff: Map<number, ConfigNumber>;
   /** How many cores this node has made for components. */
   cores: number;

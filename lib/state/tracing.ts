@@ -21,7 +21,7 @@ function traceSend(node: Node, group: Group, next: QueuedMulticast, v: string | 
   });
 }
 
-/** Records once that the node has taken a multicast in. The view in which the last fragment goes out is recorded later. */
+/** Records once that the node has taken a multicast in. A later record names the view of its last fragment. */
 export function traceQueuedOne(node: Node, group: Group, next: QueuedMulticast): void {
   if (next.traced || !node.options.trace) return;
   traceSend(node, group, next, null);

@@ -22,7 +22,7 @@ export interface AgreedView {
   readonly nodes: ReadonlySet<NodeId>;
 }
 
-/** The view that a group's state describes, in a domain of these nodes. */
+/** The view that a configuration gives a group, in a domain of these nodes. */
 export function viewOf(group: GroupState, nodes: ReadonlySet<NodeId>, domain: DomainId): AgreedView {
   const { view: id, members } = group;
   if (last?.id !== id || last.members !== members || last.nodes !== nodes || last.domain !== domain)
@@ -41,7 +41,7 @@ function ranksOf(members: readonly GroupMember[]): AgreedView['ranks'] {
   return lastRanks;
 }
 
-/** The member's rank in the view; undefined if the view does not have the node, or has it as a later or earlier member. */
+/** The member's rank in the view; undefined if the view lacks the node, or has it as a later or earlier member. */
 export function rankIn(view: AgreedView, member: GroupMember): Rank | undefined {
   const rank = view.ranks.get(member.node);
   return rank !== undefined && view.members[rank]?.joined === member.joined ? rank : undefined;

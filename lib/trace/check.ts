@@ -83,8 +83,8 @@ export interface Report {
 /**
  * Checks the records of any number of traces. The records of one process must be in the order in which it wrote them;
  * otherwise the order does not matter. Time and memory are linear in the records, for causality also in the members,
- * and for point-to-point messages also in the groups. Each side of a partition and each merge takes another pass over the
- * records of its group.
+ * and for point-to-point messages also in the groups. Each component of a partition and each merge takes another pass
+ * over the records of its group.
  */
 export function check(records: readonly Traced[], options: CheckOptions = {}): Report {
   const agreed = agreedIn(records);

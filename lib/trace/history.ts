@@ -40,7 +40,7 @@ export interface Track {
   readonly process: Process;
   readonly group: TracedGroup;
   readonly incarnations: TracedMembership[];
-  /** The current incarnation; null before the first view and after the process left. */
+  /** The current membership; null before the first view and after the process left. */
   incarnation: TracedMembership | null;
   /** The process's own multicasts, in the order of their `send` records. */
   readonly sends: Multicast[];
@@ -48,9 +48,9 @@ export interface Track {
   readonly transmitted: Multicast[];
   /** The `blocked` record that is in force, until the next view. */
   blocked: Of<'blocked'> | null;
-  /** How many of `sends` belong to incarnations that are over. */
+  /** How many of `sends` belong to memberships that are over. */
   sendsOfOldIncarnations: number;
-  /** States that the process received before the first view of the incarnation that they begin. */
+  /** States that the process received before the first view of the membership that they begin. */
   statesAhead: StateIn[];
   /** Multicasts that the process transmitted before the trace shows that view. */
   ahead: Multicast[];

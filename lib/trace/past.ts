@@ -35,7 +35,7 @@ export interface TracedPast {
   readonly causes: Int32Array;
 }
 
-/** A point-to-point message that a process was handed too early, with the process's stay and the multicast that it lacked. */
+/** A point-to-point message that a process got too early, with the process's stay and the multicast that it lacked. */
 export interface EarlyDelivery {
   readonly tell: TracedP2pMessage;
   readonly told: TracedP2pMessage;
@@ -90,7 +90,7 @@ interface Walker {
   readonly places: Map<Track, PastCursor>;
   /** The groups in which the process has come further since it last wrote a point-to-point message. */
   readonly dirty: Set<PastCursor>;
-  /** The past that the process's next point-to-point message carries, and all pasts that its messages have carried, in order. */
+  /** The past that the process's next message carries, and all pasts that its messages have carried, in order. */
   readonly known: Map<GroupLineage, TracedPast>;
   readonly said: TracedPast[];
   /** How many of the pasts in `said` of each other process have reached this one. */
@@ -325,7 +325,7 @@ function lackingRank({ got }: PastCursor, stay: Stay, { view, causes }: TracedPa
   return rank < 0 ? null : rank;
 }
 
-/** What this member sends after the point-to-point message follows the message's past, though the member has not delivered it. */
+/** Adds a message's past to the clock: what the member sends next follows that past, even if it is not delivered. */
 function follows(place: PastCursor, { causes }: TracedPast): void {
   place.clock = place.clock.map((cause, rank) => Math.max(cause, causes[rank]!));
   place.copy = null;

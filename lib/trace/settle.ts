@@ -135,9 +135,7 @@ function togetherIn(view: TracedView): Stay[][] {
   return [...listsBy(complete, ({ until }) => until).values()].filter((stays) => stays.length > 1);
 }
 
-/**
- * Cuts a lineage into epochs. A new one begins where no member with the group's state came over from the view before.
- */
+/** Divides a lineage into epochs. A new one begins where no member with the state came over from the view before. */
 function epochsOf(lineage: GroupLineage): TracedView[][] {
   const views = [...lineage.views.values()].sort((a, b) => a.k - b.k);
   const epochs: TracedView[][] = [];

@@ -8,16 +8,19 @@ import { isComponent } from '../../membership/domain-ids.js';
 import type { Traced } from '../format.js';
 import { domainGroup, type Of } from '../history.js';
 
-/** The way to a component. */
+/** The path from the root of that tree to a component. */
 interface Path {
   readonly component: string;
-  /** The number of the last state on the path, for each lineage and component on it. */
+  /** The number of the last configuration on the path, for each lineage and component on it. */
   readonly limits: ReadonlyMap<string, number>;
   /** The lineage that each process's own core is in. */
   readonly lineages: ReadonlyMap<string, string>;
 }
 
-/** A delivery that a member made alone may end a request. That delivery is in no run: TRANSITIONAL and MERGE-ALL judge it. */
+/**
+ * Voids the outcome of each request that a transitional delivery served. Such a delivery is in no run: TRANSITIONAL and
+ * MERGE-ALL judge it.
+ */
 export function agreedIn(records: readonly Traced[]): readonly Traced[] {
   const alone = new Set(records.filter((record) => record.e === 'transitional').map(({ r }) => r));
   if (alone.size === 0) return records;
@@ -76,7 +79,7 @@ function along(path: Path, records: readonly Traced[]): Traced[] {
   });
 }
 
-/** The nodes that were in the component twice. Their point-to-point messages are numbered anew in each stay, so they cannot be paired. */
+/** The nodes that were in the component twice. Each stay numbers its messages anew, so they cannot be paired. */
 function comebacks({ component }: Path, records: readonly Traced[]): Set<string> {
   const states = records.filter(
     (one): one is Of<'view'> => one.e === 'view' && one.g === domainGroup && one.side === component,
@@ -90,7 +93,7 @@ function comebacks({ component }: Path, records: readonly Traced[]): Set<string>
   return back;
 }
 
-/** The last state on the path of the core that wrote the record; -1 if the path does not lead through that core. */
+/** The last configuration on the path of the core that wrote the record; -1 if the path avoids that core. */
 function limitOf({ limits, lineages }: Path, { side: component, p }: Traced): number {
   const lineage = component ?? lineages.get(p);
   return lineage === undefined ? -1 : (limits.get(lineage) ?? -1);

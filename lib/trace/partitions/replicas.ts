@@ -7,7 +7,7 @@ import type { Of } from '../history.js';
 import { createDigest, spellDigest, update } from '../../wire/digest.js';
 import { encodeUtf8 } from '../../wire/utf8.js';
 
-/** One membership in a partitionable group, from its state to its end. It goes on when its node parts. */
+/** One membership in a partitionable group, from its state to its end. It goes on when its node splits off. */
 export interface TracedReplica {
   readonly process: string;
   readonly steps: (Of<'view'> | Of<'deliver'> | Of<'transitional'>)[];

@@ -1,4 +1,7 @@
-/** Causal and Reliable Causal of Chockler, Keidar, Vitenberg, ACM CSUR 33(4), 2001, through multicasts and point-to-point messages. */
+/**
+ * Checks causal order through multicasts and point-to-point messages: Causal and Reliable Causal of Chockler, Keidar,
+ * Vitenberg, ACM CSUR 33(4), 2001.
+ */
 import { finding, omits, violate, type Finding } from '../finding.js';
 import { processOf, viewsIn, type History, type Multicast, type Stay } from '../history.js';
 import { causeIn, type EarlyDelivery, type Pasts } from '../past.js';

@@ -8,7 +8,10 @@ import { finding, violate, type Finding } from '../finding.js';
 import type { Traced } from '../format.js';
 import type { Of } from '../history.js';
 
-/** SIDES: a component has one origin, a process splits off from each state at most once, and no view of a component is primary. */
+/**
+ * SIDES: a component has one origin, a process splits off from each configuration at most once, and no view of a
+ * component is primary.
+ */
 export function components(records: readonly Traced[]): Finding {
   const found = finding('SIDES');
   const origins = new Map<string, Of<'part'>>();

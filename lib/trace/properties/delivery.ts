@@ -5,7 +5,7 @@
 import { finding, omits, violate, type Finding } from '../finding.js';
 import { processOf, tracksIn, viewsIn, type History, type Multicast, type Of, type Stay } from '../history.js';
 
-/** NO-DUP: an id is delivered at most once per incarnation, sent once and transmitted once. */
+/** NO-DUP: an id is delivered at most once per process, sent once and transmitted once. */
 export function noDuplication(history: History): Finding {
   const found = finding('NO-DUP');
   for (const { record, other } of history.repeatedSends) violate(found, 'a multicast is sent twice', other, record);
@@ -121,7 +121,7 @@ function checkTransmission(found: Finding, multicast: Multicast): void {
   }
 }
 
-/** VSYNC: if p and q both go from v to v', they have delivered the same set in v. The quiet end counts as a next view. */
+/** VSYNC: if p and q both go from v to v', they delivered the same set in v. The quiet end counts as a next view. */
 export function virtualSynchrony(history: History): Finding {
   const found = finding('VSYNC');
   const inFirst = new Int32Array(history.multicasts.length);

@@ -83,9 +83,9 @@ function checkOrder(
 }
 
 /**
- * ONE-HISTORY: a group resumes from a point that it has reached, and only if no member has the state. Of the generations
- * that go on from the same one, only one confirms anything. Within a lineage, a group that has confirmed something
- * never begins with its initial state again.
+ * ONE-HISTORY: a group resumes from a point that it has reached, and only if no member has the state. Of the
+ * generations that go on from the same one, only one confirms anything. Within a lineage, a group that has confirmed
+ * something never begins with its initial state again.
  */
 export function oneHistory(history: History): Finding {
   const found = finding('ONE-HISTORY');

@@ -61,8 +61,8 @@ function spell({ merges }: Passage): string {
 }
 
 /**
- * MERGE-ONCE: each state that a member merges has something that the member's own state lacks: a view, a multicast, or the
- * order in which a sender has applied its own multicast.
+ * MERGE-ONCE: each state that a member merges has something that the member's own state lacks: a view, a multicast, or
+ * the order in which a sender has applied its own multicast.
  */
 export function mergeOnce(groups: readonly MergingGroup[]): Finding {
   const found = finding('MERGE-ONCE');
@@ -84,9 +84,9 @@ function checkNews(found: Finding, group: MergingGroup, replica: TracedReplica):
 }
 
 /**
- * MERGE-ALL: a member drops a carried state only if its own contains all multicasts of that one. At a quiet end, its state
- * contains all that it has delivered since it last left the group, in whichever component and incarnation of its node.
- * Neither holds for a state that a member has reported as `unmerged`.
+ * MERGE-ALL: a member drops a carried state only if its own contains all multicasts of that one. At a quiet end, its
+ * state contains all that it has delivered since it last left the group, in whichever component and incarnation of its
+ * node. Neither holds for a state that a member has reported as `unmerged`.
  */
 export function mergeAll(history: History, groups: readonly MergingGroup[], records: readonly Traced[]): Finding {
   const found = finding('MERGE-ALL');

@@ -108,7 +108,7 @@ function has(origins: Origins, incarnation: TracedMembership, applied: readonly 
   const donorsAreKnown = oldest.statesIn.length === 0;
   const start = oldest.stays.find(({ covered }) => !covered)?.view;
   if (!donorsAreKnown || start === undefined) return true;
-  // true if the group was bootstrapped after the request, by a member without a state or in another domain
+  // true if the group was bootstrapped after the request, by a member without a state or in another lineage
   return applied.every(({ stay: { view } }) => view.lineage !== start.lineage || view.k < start.k);
 }
 

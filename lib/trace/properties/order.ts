@@ -1,6 +1,6 @@
 /**
- * FIFO and Reliable FIFO (no gap) of Chockler, Keidar, Vitenberg, ACM CSUR 33(4), 2001, and Isis' GBCAST. Causality has a
- * file of its own.
+ * Checks FIFO order and barriers: FIFO and Reliable FIFO (no gap) of Chockler, Keidar, Vitenberg, ACM CSUR 33(4), 2001,
+ * and Isis' GBCAST. `causality.ts` checks causal order.
  */
 import { finding, omits, violate, type Finding } from '../finding.js';
 import type { History, Multicast, Of, Stay } from '../history.js';

@@ -84,7 +84,7 @@ function checkAnswer(found: Finding, { history, asks, answers, silent }: TracedA
 }
 
 /**
- * The number of incarnations in which a member has applied a request. A group that all members left has forgotten what
+ * The number of memberships in which a member has applied a request. A group that all members left has forgotten what
  * it served.
  */
 function incarnationsOf(history: History, record: Of<'answered'>): number {

@@ -94,9 +94,9 @@ export function primaryUniqueness(history: History): Finding {
 }
 
 /**
- * PRIMARY-CHAIN: each primary configuration of the domain keeps a quorum of the state before it, not counting graceful
- * leavers and the confirmed dead. It also keeps the minimum weight, if the state before had it. After a restart,
- * folders stand in for their dead nodes. With a stated number of voters, each state has a majority of that number
+ * PRIMARY-CHAIN: each primary configuration of the domain keeps a quorum of the one before it, not counting graceful
+ * leavers and the confirmed dead. It also keeps the minimum weight, if the one before had it. After a restart, folders
+ * stand in for their dead nodes. With a stated number of voters, each configuration has a majority of that number
  * instead.
  */
 export function primaryChain(history: History): Finding {
@@ -122,24 +122,24 @@ export function primaryChain(history: History): Finding {
   return found;
 }
 
-/** True if a state has a majority of its stated number of voters, or states none. */
+/** True if a configuration has a majority of its stated number of voters, or states none. */
 function hasMajority({ stays }: TracedView): boolean {
   const { voters = 0, seated = 1 } = stays[0]?.record ?? {};
   return 2 * seated > voters;
 }
 
-/** True if a state weighs more than the minimum, or if the domain has no weights. */
+/** True if a configuration weighs more than the minimum, or if the domain has no weights. */
 function isHeavy({ stays }: TracedView): boolean {
   const { w, wmin } = stays[0]?.record ?? {};
   return w === undefined || wmin === undefined || w > wmin;
 }
 
 /**
- * True if a state keeps more than half of the nodes before it, or half of them with the oldest (dynamic linear voting).
- * Nodes that left gracefully or are certainly dead do not count.
+ * True if a configuration keeps more than half of the nodes of the one before, or half of them with the oldest (dynamic
+ * linear voting). Nodes that left gracefully or are certainly dead do not count.
  */
 function keepsQuorum(before: TracedView, view: TracedView): boolean {
-  // a node that comes from an older state sums up everything that happened since
+  // a node that comes from an older configuration sums up everything that happened since
   const fromBefore = view.stays.filter(({ record }) => record.prev === before.id);
   const leavers = new Set<string>();
   for (const { record } of fromBefore.length > 0 ? fromBefore : view.stays) {
@@ -153,7 +153,7 @@ function keepsQuorum(before: TracedView, view: TracedView): boolean {
   return isQuorum(counted, (member) => view.ranks.has(member));
 }
 
-/** True if the nodes that stay are a quorum of the whole state together with the dead that have left folders. */
+/** True if the nodes that stay and the dead that have left folders are a quorum of the whole configuration before. */
 function isRecoveryRound(before: TracedView, view: TracedView): boolean {
   const folders = before.stays[0]?.record.folders ?? [];
   const voters = (view.stays[0]?.record.dead ?? []).filter((member) => folders.includes(member));
@@ -166,7 +166,7 @@ function isQuorum(counted: readonly string[], isAmong: (member: string) => boole
   return 2 * stay.length > counted.length;
 }
 
-/** PRIMARY-ONLY: no delivery in a view that is not primary, and none in a component unless the group is partitionable. */
+/** PRIMARY-ONLY: no delivery in a non-primary view, and none in a component unless the group is partitionable. */
 export function primaryOnly(history: History): Finding {
   const found = finding('PRIMARY-ONLY');
   for (const stay of history.stays) {
