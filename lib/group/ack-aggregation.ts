@@ -120,7 +120,7 @@ export function isLacking(
 }
 
 /** At the sequencer: a member has sent its ack vector here alone. `isAsking`: it may have missed the last watermark. */
-export function noteGathered(state: ViewState, flags: number, isAsking: boolean): void {
+export function noteAggregated(state: ViewState, flags: number, isAsking: boolean): void {
   state.watermark ??= {
     sent: zeros(state.size),
     isAsked: false,

@@ -23,7 +23,7 @@ const windowUnit = 4096;
  */
 export const inVainFlag = 2;
 /** Set in the flags of an ack vector that goes to the sequencer alone: see `ack-aggregation.ts`. */
-export const gatheredFlag = 8;
+export const aggregatedFlag = 8;
 /** Set in the flags of such an ack vector if a sender's window or a uniform multicast waits for it. */
 export const urgentFlag = 16;
 /** Set in the flags of a stable watermark, which has the form of an ack vector. */

@@ -16,13 +16,13 @@ import { incarnationOf } from '../ids.js';
 import type { Node } from '../state/node.js';
 import { Section } from '../wire/packet.js';
 import { countAckVector, aggregationOf, isForSequencer, noteReminder } from './ack-aggregation.js';
-import { gatheredFlag, inVainFlag, isPaused, noteAckVectorSent, urgentFlag, writeFlags } from './ack-vectors.js';
+import { aggregatedFlag, inVainFlag, isPaused, noteAckVectorSent, urgentFlag, writeFlags } from './ack-vectors.js';
 import type { Group, ViewState } from '../state/group.js';
 import { acknowledgeWithData } from './transmit.js';
 import { acknowledgedAfter } from './window.js';
 import { Writer } from '../wire/bytes.js';
 import { hasSyncedLess } from '../durable/confirming.js';
-import { crowdDelay, ackStretch, ackVectorPause, fewOf } from './load-backoff.js';
+import { loadDelay, ackStretch, ackVectorPause, fewOf } from './load-backoff.js';
 import type { Durability } from '../state/durability.js';
 
 const scratch = new Writer();
@@ -53,7 +53,7 @@ function sendToSequencer(node: Node, group: Group, state: ViewState, asked: read
   const { node: peer } = must(state.view.members[state.sequencer], 'sequencer');
   const address = node.addresses.get(peer);
   if (address !== undefined) {
-    const ackVector = ackVectorOf(node, group, state, asked, gatheredFlag | flags);
+    const ackVector = ackVectorOf(node, group, state, asked, aggregatedFlag | flags);
     addSection(node.out, toNode(node.out, incarnationOf(peer), address), Section.ackVector, ackVector);
   }
   noteWholeAckVector(node, state);
@@ -215,7 +215,7 @@ export function remind(node: Node, group: Group, state: ViewState): void {
 
 /** A sequencer that aggregates gets the answers alone. So it need not spare the members while a sender waits. */
 function reminderDelay(node: Node, { watermark, view }: ViewState): Millis {
-  return crowdDelay(node, view) - (watermark?.isUrgent ? 2 * ackVectorPause(node, view) : 0);
+  return loadDelay(node, view) - (watermark?.isUrgent ? 2 * ackVectorPause(node, view) : 0);
 }
 
 function remindAll(node: Node, group: Group, state: ViewState, behind: readonly Rank[]): void {

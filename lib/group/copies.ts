@@ -64,18 +64,18 @@ export function installFromCopies(
 type CopyPoint = Pick<MemoryCopy, 'bootstrapper' | 'last'>;
 
 /** Positive if `a` is from a later configuration than `b`. The present lineage is last, whatever the clocks said. */
-function compareStates({ id }: Config, a: CopyPoint, b: CopyPoint): number {
+function compareConfigs({ id }: Config, a: CopyPoint, b: CopyPoint): number {
   const isOurs = ({ bootstrapper }: CopyPoint) => Number(bootstrapper === bootstrapperOf(id));
   return isOurs(a) - isOurs(b) || a.bootstrapper - b.bootstrapper || a.last - b.last;
 }
 
 function compare(domain: Config, a: MemoryCopy, b: MemoryCopy): number {
-  return compareStates(domain, a, b) || a.position - b.position;
+  return compareConfigs(domain, a, b) || a.position - b.position;
 }
 
 /** True if a copy has every confirmed write that the holder has. */
 function covers(domain: Config, copy: MemoryCopy, holder: Holder): boolean {
-  return compareStates(domain, copy, holder) >= 0;
+  return compareConfigs(domain, copy, holder) >= 0;
 }
 
 /** The holders for which a member without a state has waited for a while; null if there are none. */

@@ -38,7 +38,7 @@ import { assignTransfers } from './transfer.js';
 import { type AgreedView, rankIn } from '../state/view.js';
 import { durableInstall, holdingsOf, noteObstacle } from '../durable/resuming.js';
 import { copyToReport, installFromCopies, tellHolderWait } from './copies.js';
-import { crowdDelay, firstReportAt } from './load-backoff.js';
+import { loadDelay, firstReportAt } from './load-backoff.js';
 import { createViewState } from './view-state.js';
 import { grown } from '../lists.js';
 
@@ -99,7 +99,7 @@ export function activateView(node: Node, group: Group): void {
 export function continueFlush(node: Node, group: Group): void {
   const { flush } = group;
   if (!flush || node.now < flush.repeatAt) return;
-  flush.repeatAt = node.now + flush.repeatDelay + crowdDelay(node, flush.target);
+  flush.repeatAt = node.now + flush.repeatDelay + loadDelay(node, flush.target);
   flush.repeatDelay = Math.min(flush.repeatDelay * 2, flushRepeatMax);
   if (holdersOf(node.domain).length > 0) updateStatus(node, group);
   if (flush.cut && !holdsCut(group)) fetch(node, group);
@@ -270,7 +270,7 @@ function onCut(node: Node, group: Group, source: NodeId, message: FlushMessage &
   activateView(node, group);
   flush.cut = message;
   flush.repeatDelay = flushRepeat;
-  flush.repeatAt = node.now + flushRepeat + crowdDelay(node, flush.target);
+  flush.repeatAt = node.now + flushRepeat + loadDelay(node, flush.target);
   must(group.current, 'current').streams.forEach((stream, rank) => {
     stream.known = Math.max(stream.known, must(message.cut[rank], 'cut'));
   });

@@ -10,7 +10,7 @@ import type { Group } from '../state/group.js';
 import { draw } from '../membership/random.js';
 
 /** How much longer a retransmission in this view waits now; 0 if the view is small and few groups have work. */
-export function crowdDelay(node: Node, view: AgreedView): Millis {
+export function loadDelay(node: Node, view: AgreedView): Millis {
   return Math.floor((node.dirty.size + node.timed.size) / crowdGroups) * crowdMillis + 2 * ackVectorPause(node, view);
 }
 
@@ -38,7 +38,7 @@ export function ackStretch({ members }: AgreedView): number {
  */
 export function firstReportAt(node: Node, group: Group, target: AgreedView): Millis {
   const isNeeded = group.joined < target.id || group.durability !== null || target.members[0]?.node === node.self;
-  const delay = isNeeded ? 0 : crowdDelay(node, target);
+  const delay = isNeeded ? 0 : loadDelay(node, target);
   return delay > 0 ? node.now + delay : 0;
 }
 

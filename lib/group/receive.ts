@@ -12,11 +12,11 @@ import { Malformed, Reader, countMalformed, owned } from '../wire/bytes.js';
 import { type Chunk, checkRecords, slice } from '../multicasts/record.js';
 import { scan } from './arriving.js';
 import { deliverReady } from './delivery.js';
-import { aggregationOf, noteGathered, receiveWatermark } from './ack-aggregation.js';
+import { aggregationOf, noteAggregated, receiveWatermark } from './ack-aggregation.js';
 import { takeNotice } from './notices.js';
 import {
   watermarkFlag,
-  gatheredFlag,
+  aggregatedFlag,
   inVainFlag,
   mustBeSent,
   notePaused,
@@ -161,7 +161,7 @@ export function receiveAckVector(node: Node, group: Group, source: NodeId, view:
   }
   const isBySequencer = observer === state.sequencer && (flags & inVainFlag) === 0;
   const aggregation = isAsked && isBySequencer ? aggregationOf(node, group, state) : null;
-  if ((flags & gatheredFlag) !== 0 && state.rank === state.sequencer) noteGathered(state, flags, isAsked);
+  if ((flags & aggregatedFlag) !== 0 && state.rank === state.sequencer) noteAggregated(state, flags, isAsked);
   else if (aggregation) aggregation.isAsked = true;
   else state.ackVectorAsked ||= isAsked;
   if (lagging > 0 && group.durability) group.durability.ackVectorsAskedAt = node.now;

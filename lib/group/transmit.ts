@@ -218,7 +218,7 @@ function writeFront(
   group: Group,
   state: ViewState,
   w: Writer,
-  leader: QueuedMulticast,
+  head: QueuedMulticast,
   front: MulticastBatch,
 ): void {
   if (front.count === 0) return;
@@ -227,7 +227,7 @@ function writeFront(
   group.acceptedMessage += front.count;
   group.undelivered += front.count;
   if (!node.options.trace) return;
-  for (const each of entriesOf(leader, front)) traceSent(node, group, each, leader.traced, state.view.id);
+  for (const each of entriesOf(head, front)) traceSent(node, group, each, head.traced, state.view.id);
 }
 
 /** Puts what is left of a batch back at the front of the queue. Its first entry becomes the new head. */
@@ -239,9 +239,9 @@ function requeueRest(
 ): void {
   const rest = behind(batch, front);
   if (!rest) return;
-  const leader = new QueuedMulticast(group.acceptedMessage + 1, order, uniform, rest.payload, null, 0, rest.batch);
-  leader.traced = traced;
-  group.queue.unshift(leader);
+  const head = new QueuedMulticast(group.acceptedMessage + 1, order, uniform, rest.payload, null, 0, rest.batch);
+  head.traced = traced;
+  group.queue.unshift(head);
 }
 
 function writeMulticast(

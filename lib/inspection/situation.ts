@@ -20,8 +20,8 @@ interface ForceImpact extends Pick<Situation, 'place' | 'nodes' | 'missing' | 'l
 
 /** The node's situation, without the outcome of an order. */
 export function situationOf(node: Node): Situation {
-  const stakes = stakesOf(node);
-  const { place, nodes, missing, lost } = stakes;
+  const impact = impactOf(node);
+  const { place, nodes, missing, lost } = impact;
   return {
     id: node.self,
     place,
@@ -31,15 +31,15 @@ export function situationOf(node: Node): Situation {
     waits: waitsOf(node),
     addresses: (node.membership.config?.nodes ?? []).map(({ address }) => address),
     at: Math.floor(node.now),
-    digest: tagOf(JSON.stringify(stakes)),
+    digest: tagOf(JSON.stringify(impact)),
     outcome: null,
   };
 }
 
-function stakesOf(node: Node): ForceImpact {
+function impactOf(node: Node): ForceImpact {
   const m = node.membership;
   const { config } = m;
-  if (m.phase.kind !== 'member' || config === null) return stakesOutside(node);
+  if (m.phase.kind !== 'member' || config === null) return impactOutside(node);
   if (!isQuorate(m)) {
     const nodes = config.nodes.filter(({ id }) => !m.suspects.has(id)).map(({ name }) => name);
     const missing = config.nodes.filter(({ id }) => m.suspects.has(id)).map(({ id }) => id);
@@ -64,7 +64,7 @@ function stakesOf(node: Node): ForceImpact {
   };
 }
 
-function stakesOutside({ membership: m }: Node): ForceImpact {
+function impactOutside({ membership: m }: Node): ForceImpact {
   const { recovered } = m;
   if (!recovered?.config || !isOutside(m))
     return { place: 'outside', nodes: [m.options.name], missing: [], lost: [], basis: null };

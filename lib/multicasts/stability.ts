@@ -48,8 +48,8 @@ export class Stability {
     this.#entries[at] = seqno;
     if (before > stable) return false;
     let least = seqno;
-    for (let ackVector = sender; ackVector < this.#entries.length && least > stable; ackVector += this.size) {
-      if ((this.#entries[ackVector] as number) < least) least = this.#entries[ackVector] as number;
+    for (let entry = sender; entry < this.#entries.length && least > stable; entry += this.size) {
+      if ((this.#entries[entry] as number) < least) least = this.#entries[entry] as number;
     }
     return this.raiseAll(sender, least);
   }

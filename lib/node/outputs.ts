@@ -57,7 +57,7 @@ function carryOutOne(node: Node, output: ControlOutput): void {
       return sendControl(node, output.to, w.take());
     }
     case 'installed':
-      return followState(node, output.config, output.configChange);
+      return followConfig(node, output.config, output.configChange);
     case 'excluded':
       return endAll(node, 'excluded', output.why);
     case 'joined':
@@ -173,7 +173,7 @@ function holdsBack({ current, settings }: Group): boolean {
 }
 
 /** Has the data plane follow a new configuration of the domain. */
-function followState(node: Node, config: Config, configChange: ConfigChange | null): void {
+function followConfig(node: Node, config: Config, configChange: ConfigChange | null): void {
   const before = node.domain;
   node.domain = config;
   if (before === null) judgeCopies(node, config);

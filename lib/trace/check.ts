@@ -93,7 +93,7 @@ export function check(records: readonly Traced[], options: CheckOptions = {}): R
   const positions = totalPositions(history);
   const findings = checkAll(history, options, positions);
   for (const run of ofComponents(agreed)) checkComponent(run, findings);
-  findings.push(...checkCuts(history, records));
+  findings.push(...checkPartitions(history, records));
   for (const found of findings) expectHeld(found, options.expect ?? []);
   return {
     ok: findings.every((found) => found.violations.length === 0),
@@ -154,7 +154,7 @@ function checkComponent(records: readonly Traced[], findings: readonly Finding[]
   }
 }
 
-function checkCuts(history: History, records: readonly Traced[]): Finding[] {
+function checkPartitions(history: History, records: readonly Traced[]): Finding[] {
   const groups = partitionableIn(records);
   return [
     components(records),

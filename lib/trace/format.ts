@@ -37,7 +37,7 @@ export type TraceRecord = {
       readonly dead?: readonly string[];
       /** Only for `$domain`: the nodes that keep their votes on disk, if any do. */
       readonly folders?: readonly string[];
-      /** Only for `$domain`: the stated number of voters, if one is in force, and how many of them the state has. */
+      /** Only for `$domain`: the stated number of voters, if one is in force, and how many the configuration has. */
       readonly voters?: number;
       readonly seated?: number;
       /** Only for `$domain`: the total weight of its nodes, and the minimum, if there is one. */

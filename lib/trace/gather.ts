@@ -137,7 +137,7 @@ function take(history: History, process: Process, record: Traced, at: number): v
 }
 
 function viewNow(process: Process, group: string): TracedView | null {
-  return process.tracks.get(group)?.incarnation?.stays.at(-1)?.view ?? null;
+  return process.tracks.get(group)?.membership?.stays.at(-1)?.view ?? null;
 }
 
 /** Notes that something happened to a member between two point-to-point messages of its process. */
@@ -149,7 +149,7 @@ function touch(track: Track): void {
 
 function takeP2pMessage(process: Process, record: Of<'tell'> | Of<'told'>): void {
   const marks = process.touched.map((track) => {
-    const stay = process.ended === null ? (track.incarnation?.stays.at(-1) ?? null) : null;
+    const stay = process.ended === null ? (track.membership?.stays.at(-1) ?? null) : null;
     track.isTouched = false;
     return { track, stay, delivered: stay?.delivered.length ?? 0, sent: track.sends.length };
   });
@@ -163,17 +163,17 @@ function takeView(history: History, track: Track, record: Of<'view'>, at: number
   if (!rejoins && !stillThere(history, track, record)) return;
   if (record.h !== undefined && record.g !== domainGroup) track.group.replicated = true;
   const view = viewOf(history, track.group, record);
-  const previous = track.incarnation?.stays.at(-1) ?? null;
+  const previous = track.membership?.stays.at(-1) ?? null;
   if (previous !== null && previous.view === view) {
     history.repeatedViews.push({ record, other: previous.record });
     return;
   }
-  const continues = track.incarnation !== null && previous?.view.lineage === view.lineage;
-  const incarnation = continues && track.incarnation !== null ? track.incarnation : newIncarnation(track);
-  const stay = newStay(history, incarnation, view, record, at);
+  const continues = track.membership !== null && previous?.view.lineage === view.lineage;
+  const membership = continues && track.membership !== null ? track.membership : newMembership(track);
+  const stay = newStay(history, membership, view, record, at);
   if (stay.previous !== null) stay.previous.next = stay;
-  incarnation.stays.push(stay);
-  incarnation.byView.set(record.v, stay);
+  membership.stays.push(stay);
+  membership.byView.set(record.v, stay);
   view.stays.push(stay);
   track.blocked = null;
   touch(track);
@@ -194,7 +194,7 @@ function takeSend(history: History, track: Track, record: Of<'send'>, at: number
   multicast.uniform = record.u;
   track.sends.push(multicast);
   touch(track);
-  const stay = track.incarnation?.stays.at(-1) ?? null;
+  const stay = track.membership?.stays.at(-1) ?? null;
   if (stay !== null) {
     multicast.sentIn = stay;
     multicast.seen = stay.delivered.length;
@@ -218,27 +218,27 @@ function takeXmit(history: History, track: Track, record: Of<'xmit'>): void {
 function transmit(track: Track, multicast: Multicast, record: Of<'send'> | Of<'xmit'>, view: string): void {
   multicast.transmission = record;
   multicast.blocked = track.blocked;
-  multicast.current = track.incarnation?.stays.at(-1) ?? null;
-  if (track.incarnation === null) {
+  multicast.current = track.membership?.stays.at(-1) ?? null;
+  if (track.membership === null) {
     multicast.ahead = true;
     track.ahead.push(multicast);
   }
-  multicast.stay = stayIn(track.incarnation, view);
+  multicast.stay = stayIn(track.membership, view);
   multicast.stay?.transmitted.push(multicast);
   track.transmitted.push(multicast);
 }
 
 function takeDeliver(history: History, track: Track, record: Of<'deliver'>, at: number): void {
   if (!stillThere(history, track, record)) return;
-  const incarnation = track.incarnation;
-  const stay = stayIn(incarnation, record.v);
-  if (incarnation === null || stay === null) return void history.strays.push(record);
+  const membership = track.membership;
+  const stay = stayIn(membership, record.v);
+  if (membership === null || stay === null) return void history.strays.push(record);
   const multicast = multicastOf(history, track.group, record.id, record);
   if (!isTotal(record.o)) track.group.mixed = true;
-  if (isLate(incarnation, stay)) stay.late.push(record);
+  if (isLate(membership, stay)) stay.late.push(record);
   stay.delivered.push(multicast);
   stay.deliveries.push(record);
-  incarnation.deliveredLast = stay;
+  membership.deliveredLast = stay;
   touch(track);
   if (record.r !== undefined) takeServing(track, record.r, { record, stay, multicast });
   if (multicast.sender === record.p && multicast.own === null) {
@@ -256,22 +256,22 @@ function takeServing(track: Track, request: string, serving: Serving): void {
  * True if a member delivers in an old view, although nothing allows that. A joiner installs views while it waits for
  * its state. Only then may its deliveries follow a later view, and even then they come in the order of the views.
  */
-function isLate(incarnation: TracedMembership, stay: Stay): boolean {
-  const current = incarnation.stays.at(-1);
+function isLate(membership: TracedMembership, stay: Stay): boolean {
+  const current = membership.stays.at(-1);
   if (current === undefined || current === stay) return false;
-  const state = incarnation.statesIn.at(-1);
+  const state = membership.statesIn.at(-1);
   const waited = state !== undefined && state.at > current.at;
-  return !waited || (incarnation.deliveredLast !== null && incarnation.deliveredLast.at > stay.at);
+  return !waited || (membership.deliveredLast !== null && membership.deliveredLast.at > stay.at);
 }
 
 function takeDurable(history: History, track: Track, record: Of<'durable'>): void {
-  const stay = stayIn(track.incarnation, record.v);
+  const stay = stayIn(track.membership, record.v);
   if (stillThere(history, track, record) && stay !== null) stay.durable = record;
 }
 
 function takeHash(track: Track, record: Of<'hash'>): void {
   track.group.replicated = true;
-  stayIn(track.incarnation ?? track.incarnations.at(-1) ?? null, record.v)?.hashes.push(record);
+  stayIn(track.membership ?? track.memberships.at(-1) ?? null, record.v)?.hashes.push(record);
 }
 
 /**
@@ -281,10 +281,10 @@ function takeHash(track: Track, record: Of<'hash'>): void {
 function takeStateIn(track: Track, record: Of<'state-in'>, at: number): void {
   track.group.replicated = true;
   track.group.transfers = true;
-  const over = track.incarnations.at(-1)?.byView.has(record.v) === true ? track.incarnations.at(-1) : undefined;
-  const incarnation = track.incarnation ?? over;
-  const state: StateIn = { record, at, after: incarnation?.deliveredLast ?? null };
-  (incarnation?.statesIn ?? track.statesAhead).push(state);
+  const over = track.memberships.at(-1)?.byView.has(record.v) === true ? track.memberships.at(-1) : undefined;
+  const membership = track.membership ?? over;
+  const state: StateIn = { record, at, after: membership?.deliveredLast ?? null };
+  (membership?.statesIn ?? track.statesAhead).push(state);
 }
 
 function takeStateOut(history: History, group: TracedGroup, record: Of<'state-out'>): void {
@@ -303,17 +303,17 @@ function takeEnd(history: History, process: Process, record: Of<'left'> | Of<'ex
   }
   const track = trackOf(history, process, record.g);
   track.blocked = null;
-  track.sendsOfOldIncarnations = track.sends.length;
+  track.sendsOfOldMemberships = track.sends.length;
   track.ahead = [];
   touch(track);
-  if (track.incarnation === null) return;
-  track.incarnation.ended = record;
-  track.incarnation = null;
+  if (track.membership === null) return;
+  track.membership.ended = record;
+  track.membership = null;
 }
 
 /** True if the member may still trace this record. If not, notes the record as one after the end. */
 function stillThere(history: History, track: Track, record: Traced): boolean {
-  const end = track.process.ended ?? (track.incarnation === null ? track.incarnations.at(-1)?.ended : null) ?? null;
+  const end = track.process.ended ?? (track.membership === null ? track.memberships.at(-1)?.ended : null) ?? null;
   if (end === null) return true;
   history.afterEnd.push({ record, other: end });
   return false;
@@ -324,8 +324,8 @@ function stillThere(history: History, track: Track, record: Traced): boolean {
  * state.
  */
 function mayTransmit(history: History, track: Track, record: Of<'send'> | Of<'xmit'>): boolean {
-  const over = track.incarnations.at(-1);
-  if (track.process.ended !== null || track.incarnation !== null || over === undefined) {
+  const over = track.memberships.at(-1);
+  if (track.process.ended !== null || track.membership !== null || over === undefined) {
     return stillThere(history, track, record);
   }
   history.comebacks.push({ record, over });
@@ -333,9 +333,9 @@ function mayTransmit(history: History, track: Track, record: Of<'send'> | Of<'xm
 }
 
 /** The member's stay in the view of this id; almost always the current one. */
-function stayIn(incarnation: TracedMembership | null, view: string): Stay | null {
-  const current = incarnation?.stays.at(-1);
-  return current?.view.id === view ? current : (incarnation?.byView.get(view) ?? null);
+function stayIn(membership: TracedMembership | null, view: string): Stay | null {
+  const current = membership?.stays.at(-1);
+  return current?.view.id === view ? current : (membership?.byView.get(view) ?? null);
 }
 
 function processIn({ processes }: History, id: string): Process {
@@ -360,12 +360,12 @@ function trackOf(history: History, process: Process, name: string): Track {
   return entryOf(process.tracks, name, () => ({
     process,
     group: groupOf(history, name),
-    incarnations: [],
-    incarnation: null,
+    memberships: [],
+    membership: null,
     sends: [],
     transmitted: [],
     blocked: null,
-    sendsOfOldIncarnations: 0,
+    sendsOfOldMemberships: 0,
     statesAhead: [],
     ahead: [],
     requests: new Set(),
@@ -373,8 +373,8 @@ function trackOf(history: History, process: Process, name: string): Track {
   }));
 }
 
-function newIncarnation(track: Track): TracedMembership {
-  const incarnation: TracedMembership = {
+function newMembership(track: Track): TracedMembership {
+  const membership: TracedMembership = {
     track,
     stays: [],
     byView: new Map(),
@@ -385,22 +385,22 @@ function newIncarnation(track: Track): TracedMembership {
   };
   track.statesAhead = [];
   track.ahead = [];
-  track.incarnations.push(incarnation);
-  track.incarnation = incarnation;
-  return incarnation;
+  track.memberships.push(membership);
+  track.membership = membership;
+  return membership;
 }
 
 function newStay(
   { stays }: History,
-  incarnation: TracedMembership,
+  membership: TracedMembership,
   view: TracedView,
   record: Of<'view'>,
   at: number,
 ): Stay {
-  const previous = incarnation.stays.at(-1) ?? null;
+  const previous = membership.stays.at(-1) ?? null;
   const stay: Stay = {
     index: stays.length,
-    incarnation,
+    membership,
     view,
     rank: view.ranks.get(record.p) ?? 0,
     record,

@@ -39,9 +39,9 @@ export interface Process {
 export interface Track {
   readonly process: Process;
   readonly group: TracedGroup;
-  readonly incarnations: TracedMembership[];
+  readonly memberships: TracedMembership[];
   /** The current membership; null before the first view and after the process left. */
-  incarnation: TracedMembership | null;
+  membership: TracedMembership | null;
   /** The process's own multicasts, in the order of their `send` records. */
   readonly sends: Multicast[];
   /** The process's own multicasts, in the order in which it transmitted them. */
@@ -49,7 +49,7 @@ export interface Track {
   /** The `blocked` record that is in force, until the next view. */
   blocked: Of<'blocked'> | null;
   /** How many of `sends` belong to memberships that are over. */
-  sendsOfOldIncarnations: number;
+  sendsOfOldMemberships: number;
   /** States that the process received before the first view of the membership that they begin. */
   statesAhead: StateIn[];
   /** Multicasts that the process transmitted before the trace shows that view. */
@@ -109,7 +109,7 @@ export interface StateIn {
 export interface Stay {
   /** Its number in the history, dense from 0. */
   readonly index: number;
-  readonly incarnation: TracedMembership;
+  readonly membership: TracedMembership;
   readonly view: TracedView;
   /** The member's rank in the view. */
   readonly rank: number;
@@ -336,7 +336,7 @@ export function tracksIn({ processes }: History): Track[] {
 
 /** The process of a stay. */
 export function processOf(stay: Stay): Process {
-  return stay.incarnation.track.process;
+  return stay.membership.track.process;
 }
 
 /** The name in a node id of the form `name#incarnation`; the whole id if it has another form. */

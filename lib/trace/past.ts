@@ -293,7 +293,7 @@ function hear(walk: PastWalk, walker: Walker, p2pMessage: TracedP2pMessage, tell
     if (stay.covered || stay.patched || stay.view.k > past.view.k) continue;
     meets = true;
     const rank = lackingRank(place, stay, past);
-    if (rank === null || isCutIn(past.view)) continue;
+    if (rank === null || hasSplitIn(past.view)) continue;
     const cause = rank < 0 ? 0 : place.got[rank]! + 1;
     if (!isEarly) walk.early.push({ tell, told: p2pMessage, stay, view: past.view, rank, cause });
     isEarly = true;
@@ -308,9 +308,9 @@ function hear(walk: PastWalk, walker: Walker, p2pMessage: TracedP2pMessage, tell
  * True if a member has gone from this view to another component. Its node's point-to-point messages no longer wait for
  * what it has sent here.
  */
-function isCutIn({ stays }: TracedView): boolean {
+function hasSplitIn({ stays }: TracedView): boolean {
   return stays.some(
-    ({ next, record, incarnation: { ended } }) =>
+    ({ next, record, membership: { ended } }) =>
       next === null && record.divisible && ended?.e === 'excluded' && ended.to !== undefined,
   );
 }

@@ -16,10 +16,10 @@ export function settle(history: History): void {
     process.correct = history.quiesced && process.ended === null && history.alive.has(process.id);
     for (const track of process.tracks.values()) {
       const replicated = track.group.replicated && track.group.name !== domainGroup;
-      for (const incarnation of track.incarnations) {
-        placeAhead(incarnation);
-        if (replicated) coverByState(incarnation);
-        for (const stay of incarnation.stays) stay.until = untilOf(stay);
+      for (const membership of track.memberships) {
+        placeAhead(membership);
+        if (replicated) coverByState(membership);
+        for (const stay of membership.stays) stay.until = untilOf(stay);
       }
     }
   }
@@ -41,9 +41,9 @@ export function settle(history: History): void {
  * Assigns the multicasts that a member transmitted before its trace shows its views to the stays that are known by the
  * end.
  */
-function placeAhead(incarnation: TracedMembership): void {
-  for (const multicast of incarnation.ahead) {
-    multicast.stay = incarnation.byView.get(multicast.transmission?.v ?? '') ?? null;
+function placeAhead(membership: TracedMembership): void {
+  for (const multicast of membership.ahead) {
+    multicast.stay = membership.byView.get(multicast.transmission?.v ?? '') ?? null;
     multicast.stay?.transmitted.push(multicast);
   }
 }
@@ -64,18 +64,18 @@ function isBack({ record, over }: Comeback): boolean {
 }
 
 /** Marks the stays whose deliveries, all or in part, are in a state that the member received or still waits for. */
-function coverByState(incarnation: TracedMembership): void {
-  if (incarnation.statesIn.length === 0) return coverWhileWaiting(incarnation);
-  const joins = incarnation.stays[0] !== undefined && joinsOthers(incarnation.stays[0]);
-  for (const [i, state] of incarnation.statesIn.entries()) {
-    const to = incarnation.stays.findIndex((stay) => stay.view.id === state.record.v);
+function coverByState(membership: TracedMembership): void {
+  if (membership.statesIn.length === 0) return coverWhileWaiting(membership);
+  const joins = membership.stays[0] !== undefined && joinsOthers(membership.stays[0]);
+  for (const [i, state] of membership.statesIn.entries()) {
+    const to = membership.stays.findIndex((stay) => stay.view.id === state.record.v);
     if (to < 0) continue;
-    const from = state.after === null ? -1 : incarnation.stays.indexOf(state.after);
+    const from = state.after === null ? -1 : membership.stays.indexOf(state.after);
     // a joiner's first state comes before its deliveries, though the actor may trace it after them
     if (from < 0 || (i === 0 && joins)) {
-      for (const stay of incarnation.stays.slice(0, to)) stay.covered = true;
+      for (const stay of membership.stays.slice(0, to)) stay.covered = true;
     } else {
-      for (const stay of incarnation.stays.slice(from, Math.max(to, from + 1))) stay.patched = true;
+      for (const stay of membership.stays.slice(from, Math.max(to, from + 1))) stay.patched = true;
     }
   }
 }
@@ -84,11 +84,11 @@ function coverByState(incarnation: TracedMembership): void {
  * Marks the stays in which a joiner waits for its state. A joiner without state delivers nothing, unless all members
  * with the state are gone and it bootstraps the group anew.
  */
-function coverWhileWaiting(incarnation: TracedMembership): void {
-  const first = incarnation.stays[0];
+function coverWhileWaiting(membership: TracedMembership): void {
+  const first = membership.stays[0];
   if (first === undefined || !joinsOthers(first)) return;
-  for (const stay of incarnation.stays) {
-    if (stay.delivered.length > 0 || stay.hashes.length > 0 || stay.view.members[0] === incarnation.track.process.id)
+  for (const stay of membership.stays) {
+    if (stay.delivered.length > 0 || stay.hashes.length > 0 || stay.view.members[0] === membership.track.process.id)
       return;
     stay.covered = true;
   }
@@ -100,14 +100,14 @@ function joinsOthers(first: Stay): boolean {
 }
 
 function untilOf(stay: Stay): Stay['until'] {
-  const { incarnation, next } = stay;
+  const { membership, next } = stay;
   const stays =
-    incarnation.track.process.correct && incarnation.ended === null && incarnation.track.incarnation === incarnation;
+    membership.track.process.correct && membership.ended === null && membership.track.membership === membership;
   if (next === null) return stays ? 'end' : null;
   // while a member waits for its state, its deliveries lag behind its views, and may not be complete here
-  const state = incarnation.statesIn.at(-1);
+  const state = membership.statesIn.at(-1);
   const waited = state !== undefined && state.at > next.at;
-  const done = !waited || stays || (incarnation.deliveredLast !== null && incarnation.deliveredLast.at >= next.at);
+  const done = !waited || stays || (membership.deliveredLast !== null && membership.deliveredLast.at >= next.at);
   return done ? next.view : null;
 }
 
@@ -151,6 +151,6 @@ function epochsOf(lineage: GroupLineage): TracedView[][] {
 function isCarried(before: TracedView, view: TracedView): boolean {
   if (view.stays.some((stay) => stay.previous !== null && !stay.previous.covered)) return true;
   // a member whose traces lack the install may have carried the group on, unless it is known to be new
-  const fresh = new Set(view.stays.flatMap((stay) => [stay.incarnation.track.process.id, ...stay.record.joined]));
+  const fresh = new Set(view.stays.flatMap((stay) => [stay.membership.track.process.id, ...stay.record.joined]));
   return view.members.some((member) => before.ranks.has(member) && !fresh.has(member));
 }

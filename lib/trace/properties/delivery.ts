@@ -10,9 +10,8 @@ export function noDuplication(history: History): Finding {
   const found = finding('NO-DUP');
   for (const { record, other } of history.repeatedSends) violate(found, 'a multicast is sent twice', other, record);
   const seen = new Int32Array(history.multicasts.length);
-  for (const [i, { incarnations }] of tracksIn(history).entries()) {
-    for (const incarnation of incarnations)
-      for (const stay of incarnation.stays) markDelivered(found, stay, seen, i + 1);
+  for (const [i, { memberships }] of tracksIn(history).entries()) {
+    for (const membership of memberships) for (const stay of membership.stays) markDelivered(found, stay, seen, i + 1);
   }
   return found;
 }
@@ -33,8 +32,8 @@ function markDelivered(found: Finding, stay: Stay, seen: Int32Array, turn: numbe
 function earlierDelivery(stay: Stay, multicast: Multicast, before: number): Of<'deliver'> | undefined {
   const here = stay.delivered.lastIndexOf(multicast, before - 1);
   if (here >= 0 && before > 0) return stay.deliveries[here];
-  const { incarnations } = stay.incarnation.track;
-  for (const other of incarnations.flatMap((incarnation) => incarnation.stays)) {
+  const { memberships } = stay.membership.track;
+  for (const other of memberships.flatMap((membership) => membership.stays)) {
     const there = other === stay ? -1 : other.delivered.indexOf(multicast);
     if (there >= 0) return other.deliveries[there];
   }

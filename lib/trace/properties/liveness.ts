@@ -27,7 +27,7 @@ function correctOnes(history: History): Process[] {
 }
 
 function membersAtEnd(history: History, group: TracedGroup): Process[] {
-  return correctOnes(history).filter((process) => (process.tracks.get(group.name)?.incarnation ?? null) !== null);
+  return correctOnes(history).filter((process) => (process.tracks.get(group.name)?.membership ?? null) !== null);
 }
 
 function checkGroup(found: Finding, group: TracedGroup, living: readonly Process[], liveBy: number | undefined): void {
@@ -36,7 +36,7 @@ function checkGroup(found: Finding, group: TracedGroup, living: readonly Process
   const names = new Set(living.map((process) => process.id));
   const lasts: Stay[] = [];
   for (const process of living) {
-    const last = process.tracks.get(group.name)?.incarnation?.stays.at(-1);
+    const last = process.tracks.get(group.name)?.membership?.stays.at(-1);
     if (last === undefined) violate(found, `${process.id} is alive and in no view of ${group.name}`);
     else lasts.push(last);
   }
@@ -61,9 +61,9 @@ function checkGroup(found: Finding, group: TracedGroup, living: readonly Process
 /** LIVE-DEL: a correct member delivers each of its own accepted multicasts. */
 export function liveDelivery(history: History): Finding {
   const found = finding('LIVE-DEL');
-  for (const { process, group, incarnation, sends, sendsOfOldIncarnations } of tracksIn(history)) {
-    if (!process.correct || incarnation === null) continue;
-    for (const { id, stay, ahead, failed, own, send, transmission } of sends.slice(sendsOfOldIncarnations)) {
+  for (const { process, group, membership, sends, sendsOfOldMemberships } of tracksIn(history)) {
+    if (!process.correct || membership === null) continue;
+    for (const { id, stay, ahead, failed, own, send, transmission } of sends.slice(sendsOfOldMemberships)) {
       // the multicasts of a joiner that waits for its state may be a part of that state
       const inState = stay === null ? ahead && group.replicated : stay.covered || stay.patched;
       if (failed || inState) continue;

@@ -62,15 +62,15 @@ function isApplied({ record }: Serving): boolean {
 function checkApplications(found: Finding, origins: Origins, request: string, servings: readonly Serving[]): void {
   const applied = new Map<TracedMembership, Serving>();
   for (const serving of servings) {
-    const { incarnation } = serving.stay;
+    const { membership } = serving.stay;
     if (!isApplied(serving)) continue;
-    const before = applied.get(incarnation);
-    if (before === undefined) applied.set(incarnation, serving);
+    const before = applied.get(membership);
+    if (before === undefined) applied.set(membership, serving);
     else violate(found, `${serving.record.p} applies request ${request} twice`, before.record, serving.record);
   }
-  for (const [incarnation, { record }] of applied) {
-    for (const origin of originsOf(origins, incarnation)) {
-      const before = applied.get(origin.incarnation);
+  for (const [membership, { record }] of applied) {
+    for (const origin of originsOf(origins, membership)) {
+      const before = applied.get(origin.membership);
       if (before === undefined || !holds(origin, before)) continue;
       violate(found, `${record.p} applies request ${request}, which its state contains`, before.record, record);
       break;
@@ -93,18 +93,18 @@ function checkOutcome(
   }
   if (!isForeign && !applied.some(({ record }) => record.u)) return;
   for (const process of origins.history.processes.values()) {
-    const incarnation = process.tracks.get(group.name)?.incarnation ?? null;
-    if (incarnation?.stays.at(-1)?.until !== 'end' || has(origins, incarnation, applied)) continue;
+    const membership = process.tracks.get(group.name)?.membership ?? null;
+    if (membership?.stays.at(-1)?.until !== 'end' || has(origins, membership, applied)) continue;
     const sentence = `request ${asked.r} ended well, and the state of ${process.id} lacks it`;
-    violate(found, sentence, applied[0]!.record, asked, incarnation.stays.at(-1)?.record);
+    violate(found, sentence, applied[0]!.record, asked, membership.stays.at(-1)?.record);
   }
 }
 
 /** True if a member has applied the request, or has a state that contains it. Also true if the traces do not tell. */
-function has(origins: Origins, incarnation: TracedMembership, applied: readonly Serving[]): boolean {
-  if (applied.some((serving) => serving.stay.incarnation === incarnation || isInState(origins, incarnation, serving)))
+function has(origins: Origins, membership: TracedMembership, applied: readonly Serving[]): boolean {
+  if (applied.some((serving) => serving.stay.membership === membership || isInState(origins, membership, serving)))
     return true;
-  const oldest = originsOf(origins, incarnation).at(-1)?.incarnation ?? incarnation;
+  const oldest = originsOf(origins, membership).at(-1)?.membership ?? membership;
   const donorsAreKnown = oldest.statesIn.length === 0;
   const start = oldest.stays.find(({ covered }) => !covered)?.view;
   if (!donorsAreKnown || start === undefined) return true;

@@ -46,8 +46,8 @@ export function rpc(history: History): Finding {
   for (const answer of history.answers) checkAnswer(found, asks, answer);
   for (const end of history.asked) checkEnd(found, asks, end);
   for (const [key, record] of asks.asks) {
-    const incarnations = history.quiesced && history.alive.has(record.p);
-    if (incarnations && !asks.ended.has(key)) violate(found, `ask ${record.r} never ends`, record);
+    const isAlive = history.quiesced && history.alive.has(record.p);
+    if (isAlive && !asks.ended.has(key)) violate(found, `ask ${record.r} never ends`, record);
   }
   return found;
 }
@@ -73,7 +73,7 @@ function checkAnswer(found: Finding, { history, asks, answers, silent }: TracedA
   }
   const before = answers.get(key) ?? [];
   answers.set(key, [...before, answer]);
-  if (before.length > 0 && before.length >= incarnationsOf(history, record)) {
+  if (before.length > 0 && before.length >= membershipsOf(history, record)) {
     violate(found, `${record.p} answers ${record.r} twice`, before[0]!.record, record);
   }
   const asker = record.r.slice(0, Math.max(0, record.r.lastIndexOf(':')));
@@ -87,9 +87,9 @@ function checkAnswer(found: Finding, { history, asks, answers, silent }: TracedA
  * The number of memberships in which a member has applied a request. A group that all members left has forgotten what
  * it served.
  */
-function incarnationsOf(history: History, record: Of<'answered'>): number {
+function membershipsOf(history: History, record: Of<'answered'>): number {
   const own = servingsOf(history, record).filter(({ record: { p, repeated } }) => p === record.p && repeated !== true);
-  return new Set(own.map(({ stay }) => stay.incarnation)).size;
+  return new Set(own.map(({ stay }) => stay.membership)).size;
 }
 
 function checkEnd(found: Finding, all: TracedAsks, asked: TracedAsk): void {
@@ -138,10 +138,8 @@ function hasAnswered({ history, origins, answers }: TracedAsks, ask: Of<'ask'>, 
   const process = history.processes.get(member);
   if (process === undefined || answers.has(answerOf(ask, member))) return true;
   if (ask.id !== null) return false;
-  const donors = (process.tracks.get(ask.g)?.incarnations ?? []).flatMap((incarnation) =>
-    originsOf(origins, incarnation),
-  );
-  return donors.some(({ incarnation }) => answers.has(answerOf(ask, incarnation.track.process.id)));
+  const donors = (process.tracks.get(ask.g)?.memberships ?? []).flatMap((membership) => originsOf(origins, membership));
+  return donors.some(({ membership }) => answers.has(answerOf(ask, membership.track.process.id)));
 }
 
 /**
@@ -191,9 +189,9 @@ function isSilent({ history, silent }: TracedAsks, ask: Of<'ask'>, member: strin
   if (silent.has(answerOf(ask, member))) return true;
   if (ask.id !== null) return false;
   const own = servingsOf(history, ask).filter(({ record }) => record.p === member);
-  const incarnations = new Set(own.map(({ stay }) => stay.incarnation));
-  return [...incarnations].some((incarnation) =>
-    own.every(({ stay, record }) => stay.incarnation !== incarnation || record.repeated === true),
+  const memberships = new Set(own.map(({ stay }) => stay.membership));
+  return [...memberships].some((membership) =>
+    own.every(({ stay, record }) => stay.membership !== membership || record.repeated === true),
   );
 }
 
@@ -204,24 +202,24 @@ function isSilent({ history, silent }: TracedAsks, ask: Of<'ask'>, member: strin
 function isGone(view: TracedView, { record, view: later, domain }: TracedAsk, member: string): boolean {
   // an asker that has left the group is gone before any other member sees that
   if (member === record.p && later === null) return true;
-  const { last, gone } = membershipOf(view, member);
+  const { last, gone } = departureOf(view, member);
   if (later !== null && later.lineage === view.lineage) return gone !== null && gone <= later.k;
   if (domain !== null && domain.lineage.dom === view.lineage.dom && domain.k <= last) return false;
   return gone !== null || !staysToEnd(view, member);
 }
 
 /** The last installed view, from this one on, that still has the member, and the first one that does not. */
-function membershipOf(view: TracedView, member: string): { readonly last: number; readonly gone: number | null } {
+function departureOf(view: TracedView, member: string): { readonly last: number; readonly gone: number | null } {
   let last = view.k;
-  let incarnation = incarnationIn(view, member);
+  let membership = membershipIn(view, member);
   for (const other of view.lineage.epochs.flat()) {
     if (other.k <= view.k) continue;
-    const now = incarnationIn(other, member);
+    const now = membershipIn(other, member);
     // if nobody goes on to a view, the view does not tell who has left: then the member's own trace must
-    const isBack = incarnation !== undefined && now !== undefined && incarnation !== now;
+    const isBack = membership !== undefined && now !== undefined && membership !== now;
     if (!other.ranks.has(member) || hasLeft(view, other, member) || isBack) return { last, gone: other.k };
     last = other.k;
-    incarnation = now ?? incarnation;
+    membership = now ?? membership;
   }
   return { last, gone: null };
 }
@@ -234,10 +232,10 @@ function hasLeft(view: TracedView, later: TracedView, member: string): boolean {
   });
 }
 
-function incarnationIn(view: TracedView, member: string): TracedMembership | undefined {
-  return view.stays.find((stay) => processOf(stay).id === member)?.incarnation;
+function membershipIn(view: TracedView, member: string): TracedMembership | undefined {
+  return view.stays.find((stay) => processOf(stay).id === member)?.membership;
 }
 
 function staysToEnd(view: TracedView, member: string): boolean {
-  return incarnationIn(view, member)?.stays.at(-1)?.until === 'end';
+  return membershipIn(view, member)?.stays.at(-1)?.until === 'end';
 }

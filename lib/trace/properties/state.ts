@@ -19,9 +19,9 @@ export function state(history: History): Finding {
     if (!view.lineage.group.mixed) checkPositions(found, view);
   }
   checkTransfers(found, history);
-  for (const { group, incarnations } of tracksIn(history)) {
+  for (const { group, memberships } of tracksIn(history)) {
     if (group.replicated && group.name !== domainGroup)
-      for (const incarnation of incarnations) checkIncarnation(found, incarnation);
+      for (const membership of memberships) checkMembership(found, membership);
   }
   return found;
 }
@@ -61,8 +61,8 @@ function transferOf(record: Of<'state-in'> | Of<'state-out'>): string {
 
 function checkTransfers(found: Finding, history: History): void {
   const given = listsBy(history.statesOut, transferOf);
-  for (const { incarnations, statesAhead } of tracksIn(history)) {
-    for (const { record } of [...incarnations.flatMap((incarnation) => incarnation.statesIn), ...statesAhead]) {
+  for (const { memberships, statesAhead } of tracksIn(history)) {
+    for (const { record } of [...memberships.flatMap((membership) => membership.statesIn), ...statesAhead]) {
       if (!history.processes.has(record.from)) continue;
       found.held += 1;
       const candidates = given.get(transferOf(record)) ?? [];
@@ -72,28 +72,28 @@ function checkTransfers(found: Finding, history: History): void {
   }
 }
 
-function checkIncarnation(found: Finding, incarnation: TracedMembership): void {
-  const { process } = incarnation.track;
-  for (const stay of incarnation.stays) {
+function checkMembership(found: Finding, membership: TracedMembership): void {
+  const { process } = membership.track;
+  for (const stay of membership.stays) {
     for (const delivery of stay.covered ? stay.deliveries : []) {
       const sentence = `${process.id} delivers ${delivery.id} of view ${stay.view.id}, which its state stands for`;
-      violate(found, sentence, ...incarnation.statesIn.map(({ record }) => record), delivery);
+      violate(found, sentence, ...membership.statesIn.map(({ record }) => record), delivery);
     }
   }
-  for (const { record } of incarnation.statesIn) {
-    if (!incarnation.stays.some((stay) => stay.view.id === record.v)) {
+  for (const { record } of membership.statesIn) {
+    if (!membership.stays.some((stay) => stay.view.id === record.v)) {
       violate(found, `${process.id} gets a state of view ${record.v}, in which it never was`, record);
     }
   }
-  const first = incarnation.stays[0];
-  if (first === undefined || incarnation.statesIn.length > 0 || !joinsOthers(first)) return;
+  const first = membership.stays[0];
+  if (first === undefined || membership.statesIn.length > 0 || !joinsOthers(first)) return;
   // the actor of a killed process may have had no time to trace its state
-  if (!incarnation.track.group.transfers || incarnation.stays.at(-1)?.until !== 'end') return;
-  const active = incarnation.stays.find((stay) => stay.delivered.length > 0);
-  if (active !== undefined && !bootstrapsAgain(incarnation, active)) {
+  if (!membership.track.group.transfers || membership.stays.at(-1)?.until !== 'end') return;
+  const active = membership.stays.find((stay) => stay.delivered.length > 0);
+  if (active !== undefined && !bootstrapsAgain(membership, active)) {
     violate(found, `${process.id} delivers without having got a state`, first.record, active.deliveries[0]);
   }
-  if (incarnation.stays.at(-1)?.covered === true) {
+  if (membership.stays.at(-1)?.covered === true) {
     violate(found, `${process.id} still waits for its state when all is quiet`, first.record);
   }
 }
@@ -104,6 +104,6 @@ function joinsOthers(first: Stay): boolean {
 }
 
 /** True if a member was the first of its view before it delivered. Then all members with the state were gone. */
-function bootstrapsAgain(incarnation: TracedMembership, active: Stay): boolean {
-  return incarnation.stays.some((stay) => stay.at <= active.at && stay.view.members[0] === processOf(stay).id);
+function bootstrapsAgain(membership: TracedMembership, active: Stay): boolean {
+  return membership.stays.some((stay) => stay.at <= active.at && stay.view.members[0] === processOf(stay).id);
 }

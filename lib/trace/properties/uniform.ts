@@ -74,7 +74,7 @@ function mustHaveAll(stay: Stay): boolean {
 function stayAcross(history: History, view: TracedView, member: string): Stay | null {
   const track = history.processes.get(member)?.tracks.get(view.lineage.group.name);
   if (track === undefined || view.stays.some((stay) => processOf(stay) === track.process)) return null;
-  for (const { stays } of track.incarnations) {
+  for (const { stays } of track.memberships) {
     for (const stay of stays) {
       if (stay.view.lineage !== view.lineage || stay.view.k >= view.k || stay.covered) continue;
       if (stay.until === 'end') return stay;

@@ -34,8 +34,8 @@ export function viewMonotonicity(history: History): Finding {
   for (const { record, other } of history.repeatedViews) {
     violate(found, `${record.p} installs a view that it has`, other, record);
   }
-  for (const { process, incarnations } of tracksIn(history)) {
-    const stays = incarnations.flatMap((incarnation) => incarnation.stays);
+  for (const { process, memberships } of tracksIn(history)) {
+    const stays = memberships.flatMap((membership) => membership.stays);
     for (const [i, { view, record }] of stays.entries()) {
       const before = stays[i - 1];
       if (before?.view.lineage !== view.lineage) continue;

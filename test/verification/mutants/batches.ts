@@ -16,8 +16,8 @@ export const batchMutants: readonly Mutant[] = [
     rule: 'O1',
     why: "A sender's multicasts would overtake each other.",
     file: 'group/transmit.js',
-    find: `group.queue.unshift(leader);`,
-    replace: `hit() && group.queue.push(leader);`,
+    find: `group.queue.unshift(head);`,
+    replace: `hit() && group.queue.push(head);`,
   },
   {
     name: 'a point-to-point message waits only for the leader of a batch',

@@ -694,8 +694,8 @@ const streams: readonly Mutant[] = [
     rule: 'S2',
     why: 'Only what is stable is never needed again.',
     file: 'multicasts/stability.js',
-    find: `            if (this.#entries[ackVector] < least)`,
-    replace: `            if (this.#entries[ackVector] > 0 && this.#entries[ackVector] < least && hit())`,
+    find: `            if (this.#entries[entry] < least)`,
+    replace: `            if (this.#entries[entry] > 0 && this.#entries[entry] < least && hit())`,
   },
   {
     name: 'gaps are skipped',
