@@ -1,4 +1,4 @@
-/** What code on top of groups needs from its node: clocks, timers, the codec, the log, and word of the end. */
+/** What code on top of groups needs from its node: clocks, timers, the codec, the log, and notice of its stop. */
 import type { Ref } from 'nact';
 import { isOnlyDelayed } from '../lib/membership/sole-survivor.js';
 import { leadOf, restoreLead } from '../lib/group/clock.js';

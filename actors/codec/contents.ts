@@ -1,6 +1,6 @@
 /**
- * Shallow copies of the objects in a state. The mutation guard (mutation-guard.ts) records them before a reader runs,
- * compares them afterwards, and rebuilds the state from them if the reader has changed it.
+ * Shallow copies of the objects in a state. The mutation guard (member/mutation-guard.ts) records them before a reader
+ * runs, compares them afterwards, and rebuilds the state from them if the reader has changed it.
  */
 import { types } from 'node:util';
 import { isPlain } from './wire-format.js';

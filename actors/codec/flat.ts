@@ -1,5 +1,6 @@
 /**
- * Reads flat values where they lie: numbers, ASCII text, bytes and constants, alone or in one list or record.
+ * A fast path that decodes flat values in place: numbers, ASCII text, bytes and constants, alone or in one list or
+ * record.
  *
  * Most messages are short and flat. For them the copy and the scan that cbor-x needs cost more than the decoding.
  * Without this file a group carries a third fewer small objects (`npm run bench -- rates --values objects`).
@@ -24,7 +25,7 @@ const double = new DataView(new ArrayBuffer(8));
 const constants = [false, true, null, undefined];
 
 let bytes: Uint8Array = new Uint8Array(0);
-/** Where {@link bytes} lie. Their getters are slow, so a frame's are asked once, and only if needed. */
+/** The buffer and offset of {@link bytes}. Their getters are slow, so they are read at most once for each frame. */
 let memory: ArrayBufferLike | undefined;
 let offset = 0;
 let at = 0;

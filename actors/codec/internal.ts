@@ -18,7 +18,7 @@ export const kindVerdict = 4;
 const kindMessage = 2;
 /** A user's message with its trace: see trace-context.ts. */
 export const kindTraced = 5;
-/** The states that a member brings back from its side of a partition: see member/merging/. */
+/** The states that a member brings back from its component: see member/merging/. */
 export const kindCarried = 6;
 
 /** A payload for members. */

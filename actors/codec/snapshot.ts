@@ -11,7 +11,7 @@ import { SnapshotWriter } from './snapshot-writer.js';
 import { unsendable } from './unsendable.js';
 import type { RefCodec } from './wire-format.js';
 
-/** Longest reason for a missing state, in letters. */
+/** Longest reason for a missing state, in characters. */
 const refusalCharsMax = 1000;
 
 /** The donor cannot give the state, and says why. */

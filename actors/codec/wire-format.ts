@@ -98,7 +98,7 @@ export function isPlain(value: unknown): value is Record<string, unknown> {
   return prototype === Object.prototype || prototype === null;
 }
 
-/** A guard may override these on a collection that it does not freeze. */
+/** A library such as Immer may override these on a collection that it does not freeze. */
 const mutators: readonly unknown[] = ['set', 'add', 'clear', 'delete'];
 
 /**

@@ -16,7 +16,9 @@ interface UserCall {
 
 const calls = new AsyncLocalStorage<UserCall | undefined>();
 let callsOpen = 0;
-/** The storage stays on for so many turns after an asynchronous call, since the next one is likely to come. */
+/**
+ * The AsyncLocalStorage stays on for this many turns after an asynchronous call, since the next one is likely to come.
+ */
 const turnsKept = 100;
 let turnsLeft = 0;
 
@@ -29,7 +31,9 @@ const trialCalls = 64;
 /** The member whose function is running, if the library takes that function for synchronous. */
 let trusted: LocalMember | undefined;
 const noSuspects: readonly (() => void)[] = [];
-/** Rejects the promises that the running function has requested, in case it turns out to be asynchronous. */
+/**
+ * Callbacks that reject the promises that the running function has requested, in case it turns out to be asynchronous.
+ */
 let suspects = noSuspects;
 
 /**
@@ -99,8 +103,8 @@ export function callTrusted<A, B, C>(
 }
 
 /**
- * Switches the storage off unless an asynchronous function needs it. On Node.js 20 it makes every await in the process
- * take about three times as long. Each switch is slow too, so the run loop calls this only once a turn.
+ * Switches the AsyncLocalStorage off unless an asynchronous function needs it. On Node.js 20 it makes every await in
+ * the process take about three times as long. Each switch is slow too, so the run loop calls this only once a turn.
  */
 export function releaseStorage(): void {
   if (turnsLeft > 0) turnsLeft -= 1;
@@ -146,7 +150,7 @@ export function guardOf(host: Host): Guard {
   return known;
 }
 
-/** True if the caller is the member's function, which applies a logged message again. It has sent its messages before. */
+/** True if the caller is the member's function during a replay of the log. It has sent its messages before. */
 export function isRepeating(member: LocalMember): boolean {
   if (!member.membership.isRecovering) return false;
   const inside = calls.getStore();

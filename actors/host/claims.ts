@@ -47,8 +47,8 @@ function isGroups(value: unknown): value is readonly string[] {
 }
 
 /**
- * Ends claims with the marks that tell this node's release, its number of voters and whether it has a directory. They
- * are white space, which JSON allows and earlier releases ignore: see lib/wire/capabilities.ts.
+ * Appends the capability marks to the claims. They tell this node's release, its number of voters and whether it has a
+ * directory. The marks are white space, which JSON allows and earlier releases ignore: see lib/wire/capabilities.ts.
  *
  * The marks matter where nodes have to behave alike and an earlier release behaves differently. The new behaviour then
  * waits until all nodes concerned run a later release. A node whose claims leave no room for a mark counts as one of an
@@ -101,7 +101,7 @@ export class LaterNodes {
     return members.every(({ id }) => this.#ids.has(id));
   }
 
-  /** The same for release 0.2.0. */
+  /** True if all these nodes run a release later than 0.2.0. */
   areUpToDate(members: readonly { readonly id: NodeId }[]): boolean {
     return members.every(({ id }) => this.#ids.get(id));
   }

@@ -1,4 +1,4 @@
-/** Keeps the core's wall clock in step with the system's, which may be set, and runs on while the machine sleeps. */
+/** Keeps the core's wall clock in step with the system's. That one jumps when it is set, or after the machine slept. */
 import { setClock } from '../../lib/group/clock.js';
 import { clockSkewMax } from '../../lib/limits.js';
 import { hasStalled } from '../../lib/membership/detector.js';
@@ -38,7 +38,10 @@ export function followClock(host: Host): void {
   else notes.note('warn', 'clock back', `the clock was set back by ${by}: the time of the groups runs on`, fields);
 }
 
-/** The record outlasts an exclusion. A sleep of the machine counts too: it shows only as a `step` of the wall clock. */
+/**
+ * Records a stall in the host, so that it outlasts an exclusion. A sleep of the machine counts too: it shows only as a
+ * `step` of the wall clock.
+ */
 function noteStall(host: Host, now: number, step: number): void {
   const detector = host.incarnation.core?.membership.detector;
   if (!detector) return;

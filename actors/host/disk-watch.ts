@@ -1,14 +1,14 @@
 /**
- * Watches a node's calls to its disk, and tells how long one has hung.
+ * A watchdog for a node's file system calls: it measures how long one has hung.
  *
- * Calls queue for a few threads. So only the oldest open call is timed, from the moment at which it became the oldest: a
- * disk that works through a long queue does not hang.
+ * Calls queue for Node's small thread pool. So only the oldest open call is timed, from the moment at which it became
+ * the oldest: a disk that works through a long queue does not hang.
  */
 import { isPromise } from 'node:util/types';
 import type { FileSystem, OpenFile } from '../disk/file-system.js';
 import type { Runtime } from './runtime.js';
 
-/** Whom a watch tells. */
+/** The callbacks of a watch. */
 export interface DiskListener {
   /** Called regularly while calls are open. */
   look(): void;
@@ -23,9 +23,9 @@ export interface OpenCall {
   readonly bytes: number;
 }
 
-/** These take their time without the disk. */
+/** The time that these calls take says nothing about the disk. */
 const unwatched: ReadonlySet<PropertyKey> = new Set<keyof FileSystem>(['now', 'salt', 'sleep', 'lock']);
-/** A blocking call is told from this time on, in milliseconds. */
+/** The watch reports a synchronous call that takes at least this long, in milliseconds. */
 const blockedMillisMin = 200;
 
 /** The calls of one node. */

@@ -1,6 +1,9 @@
 /**
- * The state of a nact system in a domain, as plain objects. Each system has one {@link Host}. The host has one {@link IncarnationState} at
- * a time, and one {@link LocalMember} for each group that it is in.
+ * The state of a node, as plain objects. A node is a nact system in a domain. Its host runs the core (`lib/`), which
+ * has no I/O, and connects it to the transport, the disk and the actors.
+ *
+ * Each system has one {@link Host}. The host has one {@link IncarnationState} at a time, and one {@link LocalMember}
+ * for each group that it is in.
  */
 import type { TraceRecord } from '../../lib/trace/format.js';
 import type { Logger as ActorLogger } from 'nact';
@@ -93,7 +96,7 @@ export interface Host {
   readonly options: ResolvedOptions;
   readonly runtime: Runtime;
   readonly log: Logger;
-  /** The log for events that other nodes can cause in any number. */
+  /** The rate-limited log, for events that other nodes can cause in any number. */
   readonly notes: LimitedLog;
   /** The nact actor that runs the core. */
   actor: NactActor | undefined;
@@ -172,7 +175,7 @@ export interface FormerState extends Earlier<unknown, unknown> {
   readonly forced: boolean;
   /** True if the state belongs to a history that has lost against another. */
   readonly isDisplaced: boolean;
-  /** The stay in which the member had the state, if that has left multicasts undelivered. */
+  /** The stay in which the member had the state, if it left multicasts undelivered. */
   readonly stay: MemberStay | undefined;
   /** True if the member was alone in its group, so that nobody else can have changed the state since. */
   readonly wasAlone: boolean;
@@ -197,7 +200,7 @@ export interface Waiter {
   readonly reject: (error: Error) => void;
 }
 
-/** The record of a state that `read` has shown to users, who must not change it: see member/mutation-guard.ts. */
+/** A recorded copy of a state that `read` has shown to users, who must not change it: see member/mutation-guard.ts. */
 export interface MutationGuard {
   /**
    * The contents of the state when they were last recorded. `isWhole` is false if the state was too large to record all of it. In that case
@@ -214,7 +217,7 @@ export interface MutationGuard {
     | undefined;
   /** The objects that reads have returned and that somebody still holds. */
   lent: WeakRef<object>[];
-  /** The number of entries that may be recorded or compared now. It grows with time, which limits the work. */
+  /** The number of entries that may be recorded or compared now. It is a token bucket, which limits the work. */
   credit: number;
   /** The time when `credit` was last updated. */
   at: number;
@@ -270,7 +273,7 @@ export interface LocalMember {
   /** True if the member keeps the state on disk: see member/durable/. */
   readonly isDurable: boolean;
   readonly snapshotEvery: number | undefined;
-  /** Set if the group goes on at both sides of a partition: see member/merging/. */
+  /** Set if the group is partitionable (`whenCut: 'both'`): see member/merging/. */
   readonly merging: Merging | undefined;
   membership: MemberStay;
   /** The member's state before the node's present incarnation. Set until the member has a state again. */
@@ -314,7 +317,7 @@ export interface LocalMember {
   waiters: readonly Waiter[];
   /** Set with the first request from outside the group. */
   admission: RequestAdmission | undefined;
-  /** Flushes that have not ended, by token. */
+  /** The user's calls of `flush` that have not ended, by token. */
   flushes: SparseMap<number, Deferred>;
   /** Transfers of the state to new members, by `view/joiner`; undefined for one that ended before it began. */
   outgoing: SparseMap<string, OutgoingTransfer | undefined>;

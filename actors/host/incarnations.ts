@@ -26,7 +26,7 @@ interface Era {
 /** The time at which the numbers of correct clocks begin. It puts them above the numbers of nodes that run an earlier release. */
 const epoch = Date.UTC(2020, 0, 1);
 const perMilli = 2 ** 14;
-/** The time when this was written. A clock that shows an earlier time is wrong. */
+/** The time when this code was written. A clock that shows an earlier time is wrong. */
 const written = Date.UTC(2026, 11, 1);
 /** A time shortly before the numbers would exceed the safe integers, in 2037. */
 const late = Date.UTC(2036, 0, 1);

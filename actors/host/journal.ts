@@ -1,8 +1,9 @@
 /**
- * The journal: the log files of a durable member during one stay in its group.
+ * The journal: the write-ahead log of a durable member during one stay in its group (see member-stay.ts).
  *
- * One log counts. Beside it there may be a draft, which takes its place once it holds a whole state. Views and messages
- * go into both, so the disk has a whole log at every moment.
+ * A log file holds a snapshot, and the views and messages after it. One file is the *current* log. Beside it there may
+ * be a *draft*, which is *published* and replaces it once it holds a whole state. Views and messages go into both, so
+ * the disk has a whole log at every moment. One fsync covers all records that wait (group commit).
  */
 import { advance, createCursor, type Cursor } from '../../lib/durable/cursor.js';
 import { fieldsOf, type LogRecord } from '../../lib/durable/records.js';
@@ -13,21 +14,21 @@ import type { Folder, LogFile, LogWriter } from '../disk/store.js';
 import type { DiskWatch } from './disk-watch.js';
 import type { IncarnationState } from './incarnation-state.js';
 
-/** What a node with the option `directory` holds of its disk. */
+/** The open folder and journals of a node with the option `directory`. */
 export interface Disk {
   readonly folder: Folder;
   readonly watch: DiskWatch;
   /** For each node whose disk has stalled lately: how often, and when first and last. */
   readonly stalls: Map<NodeId, { count: number; readonly since: number; at: number }>;
-  /** The votes that the node wrote last. Its next incarnation inherits them. */
+  /** The votes (Paxos acceptor state) that the node wrote last. Its next incarnation inherits them. */
   votes: Uint8Array | undefined;
   /** The latest journal of each group. The next one waits until it is closed. */
   readonly journals: Map<string, Journal>;
-  /** The groups that look at the directory, or wait for their turn. */
+  /** The running and waiting scans of the directory: see member/durable/looks.ts. */
   readonly looks: Look[];
 }
 
-/** A group's wish to look at the directory. */
+/** A group's request to scan the directory for its logs. */
 export interface Look {
   readonly journal: Journal;
   readonly domain: DomainId;
@@ -55,17 +56,17 @@ interface Stall {
   toldAt: number;
   /** When another member first said during this stall that its own disk is quick. */
   answeredAt: number;
-  /** True while it tries its disk for another member. */
+  /** True while it probes its own disk, to answer another member. */
   isTrying: boolean;
   /** How many stays in a row have ended with a stall before the state was on disk. */
   joinsInVain: number;
 }
 
-/** Whom a journal tells of its disk. */
+/** The callbacks of a journal. */
 export interface JournalListener {
   now(): number;
   synced(progress: Pick<NodeEvent & { kind: 'synced' }, 'view' | 'position' | 'bytes'>): void;
-  /** The last position that the actor's function has taken in this stay. */
+  /** The last position that the actor's function has applied in this stay. */
   applied(): number;
   /** Called once. The journal writes nothing more. */
   failed(error: unknown): void;
@@ -81,7 +82,7 @@ export function append({ writer, cursor }: OpenLog, record: LogRecord): void {
 export class Journal {
   /** The logs of earlier stays, by path. */
   readonly old = new Map<string, OldLog>();
-  /** The log that counts; undefined until the first draft is published. */
+  /** The log that a restart would read; undefined until the first draft is published. */
   current: OpenLog | undefined;
   draft: OpenLog | undefined;
   /** Set while a donor sends what an old log lacks. */
@@ -127,7 +128,7 @@ export class Journal {
     this.stall = { toldAt: -Infinity, answeredAt: -Infinity, isTrying: false, joinsInVain };
   }
 
-  /** Since when a record has waited for the log that counts; Infinity if none waits. */
+  /** Since when a record has waited for the running sync of the current log; Infinity if none waits. */
   get awaitedSince(): number {
     return this.current ? this.#syncingSince : Infinity;
   }
@@ -166,7 +167,7 @@ export class Journal {
     this.#isDraftWhole = false;
   }
 
-  /** The draft holds a whole state and a view of this stay: it counts from the next sync on. */
+  /** The draft holds a whole state and a view of this stay. The next sync makes it the current log. */
   publish(draft: OpenLog | undefined): void {
     if (this.isOver || draft !== this.draft) return;
     this.#isDraftWhole = true;

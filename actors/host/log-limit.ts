@@ -1,6 +1,7 @@
 /**
- * Limits log lines whose number depends on other nodes. A faulty or hostile node can cause a million of them a second, and they must not
- * fill the disk. Of each kind, the first line within a second goes to the log at once. Then one line says how many more there were.
+ * Rate-limits log lines whose number depends on other nodes. A faulty or hostile node can cause a million of them a
+ * second, and they must not fill the disk. Of each kind, the first line within a second goes to the log at once. Then
+ * one line says how many more there were.
  */
 import type { Logger } from 'winston';
 import { createReporter } from '../../transport/reporter.js';

@@ -2,8 +2,8 @@
  * The state of a member during one stay in its group. A stay begins when the member joins. It ends when the member is out of the group, or
  * when its node begins a new incarnation.
  *
- * Each stay has a new object (see member/lifecycle.ts), so that nothing of the previous one remains by mistake. {@link Member} holds what
- * lasts longer: the actor, its settings and what the user has sent.
+ * Each stay has a new object (see member/lifecycle.ts), so that nothing of the previous one remains by mistake.
+ * {@link LocalMember} holds what lasts longer: the actor, its settings and what the user has sent.
  */
 import type { Deliveries, TransferToken, ViewInfo } from '../../lib/events.js';
 import type { Feed } from '../codec/feed.js';
@@ -42,7 +42,7 @@ export interface MemberStay {
   readonly comparing: Comparing;
   /** The multicasts that the member had received and not delivered when its node's incarnation ended. */
   rest: readonly Deliveries[] | undefined;
-  /** Only in a group that goes on at both sides of a partition. */
+  /** Only in a partitionable group. */
   ancestry: Ancestry | undefined;
 }
 
@@ -104,7 +104,7 @@ export interface Omissions {
   readonly viewsApplied: string[];
 }
 
-/** Creates a membership in which nothing has happened. Set `hasCodec` if the user gave the group a codec. */
+/** Creates a stay in which nothing has happened. Set `hasCodec` if the user gave the group a codec. */
 export function firstMembership(hasCodec: boolean, state?: unknown): MemberStay {
   return {
     state,

@@ -1,11 +1,16 @@
-/** What a member of a group with `whenCut: 'both'` holds. Plain data: the functions are in member/merging/. */
+/**
+ * What a member of a partitionable group (`whenCut: 'both'`) needs for merges. Each component of a partition changes
+ * its own state. After the heal, members *carry* these states to the group, which merges them.
+ *
+ * This file has plain data. The functions are in member/merging/.
+ */
 import type { GroupStatus } from '../../lib/events.js';
 import type { Timer } from './runtime.js';
 import type { Outbox } from '../queues/receipts.js';
 
 /**
- * What has gone into a state: the last multicast of each sender, and each component or lineage that has had a view. A
- * sender counts anew in each of its stays, so that its numbers have no gaps. Insertion order is age.
+ * A version vector of what has gone into a state: the last multicast of each sender, and each component or lineage that
+ * has had a view. A sender counts anew in each of its stays, so that its numbers have no gaps. Insertion order is age.
  *
  * Keys that begin with `~` are *marks*: each stands for the order of a view up to the last multicast of one sender. The
  * value is 1 if that sender has brought the mark, and 0 otherwise. A merged state as a whole has a mark too.

@@ -39,7 +39,7 @@ export interface NactActor extends NactParent {
   readonly childReferences: Map<string, NactRef>;
   /** nact stops the actor after this many milliseconds without a message; undefined: never. */
   readonly shutdownPeriod?: number;
-  /** Starts and stops the time until then. */
+  /** These two start and stop the timer for `shutdownPeriod`. */
   setTimeout(): void;
   clearTimeout(): void;
   state: unknown;

@@ -25,7 +25,7 @@ export interface GroupStream {
   since: number;
 }
 
-/** A stream at the start of a membership. */
+/** The stream of a member that was just spawned. */
 export function groupStream(): GroupStream {
   return { subject: undefined, readers: 0, view: undefined, status: 'joining', why: 'spawned', since: Date.now() };
 }

@@ -1,7 +1,7 @@
 /**
  * The run loop of a node: the only place that decides when the node works.
  *
- * A *turn* flushes what callers have batched, steps the core with all input and sends its packets. Then it lets the
+ * A *turn* collects what callers have batched, steps the core with all input and sends its packets. Then it lets the
  * runnable members apply their mailboxes, round robin, until the time budget is spent.
  *
  * The loop coalesces wake-ups, as a network driver does interrupts. An idle loop takes its turn inline, as soon as the
@@ -34,12 +34,14 @@ export function afterCallback(run: () => void): void {
 
 /** The longest time for which the library works without a pause. It is short against the times of the failure detector. */
 export const budgetMillis = 10;
-/** The least share of a member. Shorter batches would cost more than they do. */
+/** The shortest time slice of a member. Shorter ones would cost more in overhead than they achieve. */
 const shareMillisMin = 0.5;
 /** The most items between two readings of the clock. */
 const strideMax = 32;
 
-/** Time for a series of items. It reads the clock after 1, 2, 4, ... items, so quick ones seldom pay for that. */
+/**
+ * A time budget for a series of items. It reads the clock after 1, 2, 4, ... items, so quick ones seldom pay for that.
+ */
 export class Budget {
   /** The number of items until the next reading. */
   items = 1;
@@ -73,9 +75,9 @@ export function nextRound(scheduler: Scheduler): Promise<void> {
 
 /** What the loop runs. */
 export interface Stages<Task> {
-  /** Has {@link RunLoop.poll} called in the next round of the event loop. */
+  /** Schedules a call of {@link RunLoop.poll} for the next round of the event loop. */
   requestPoll(): void;
-  /** Runs a turn in its surroundings, and handles its errors. */
+  /** Runs a turn outside of the waker's async context, and handles its errors. */
   guard(turn: () => void): void;
   /** True if the sockets have to be read before the next step. */
   mustPoll(): boolean;

@@ -15,7 +15,7 @@ import { afterCallback, type Scheduler } from './run-loop.js';
 /** A timer; opaque. */
 export type Timer = object;
 
-/** The source of a node's time and randomness. */
+/** The source of a node's time, randomness and files. */
 export interface Runtime {
   /** True in the test kit, whose nodes leave no files on the real machine. */
   readonly isVirtual?: boolean;

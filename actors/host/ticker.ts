@@ -1,9 +1,10 @@
 /**
- * The timer for the core's ticks, and what their lateness says.
+ * The timer for the core's ticks. A late tick shows that the process has stalled.
  *
  * After a process has stalled, its timers are overdue before it has read the packets that are queued. It would suspect
- * nodes that it has only not read yet. So after an overdue tick the node is *behind*, and suspects nobody, until a turn
- * has brought no more packets (E6). Everything else that a tick does goes on: a node that reads a lot must still be heard.
+ * nodes whose packets merely wait in its sockets. So after an overdue tick the node is *behind*, and suspects nobody,
+ * until a turn has brought no more packets (E6). Everything else that a tick does goes on: a node that reads a lot must
+ * still be heard.
  */
 import type { Runtime, Timer } from './runtime.js';
 
@@ -43,8 +44,8 @@ export class Ticker {
   }
 
   /**
-   * Asks for a turn at `due`. Keeps a timer that is set for an earlier time, because one needless turn costs less than a
-   * new timer in each turn. A timer whose time had come at `now` has no more to do.
+   * Asks for a turn at `due`. Keeps a timer that is set for an earlier time, because one needless turn costs less than
+   * a new timer in each turn. Replaces a timer that was already due at `now`.
    */
   arm(due: number, now: number): void {
     if (this.#due <= due + 0.5 && this.#due > now) return;

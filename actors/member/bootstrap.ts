@@ -15,9 +15,11 @@ import { installState } from './stepping.js';
 import { tryState } from './transfer.js';
 
 /**
- * Gives the bootstrapper of a group its state. It is the state from this member's earlier incarnation if the group
- * `resumes` from that, if nobody else can have gone on from it, or if an operator has continued the domain without a
- * quorum. Otherwise it is the initial state.
+ * Gives the bootstrapper of a group its state. That is the initial state, or the state from this member's earlier
+ * incarnation in these cases:
+ * - The group `resumes` from it.
+ * - Nobody else can have gone on from it.
+ * - An operator has continued the domain without a quorum.
  */
 export function found(member: LocalMember, resumes: boolean): Promise<void> | undefined {
   const { former, group } = member;

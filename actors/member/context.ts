@@ -30,8 +30,8 @@ interface Direct {
 }
 
 /**
- * Returns text that identifies the occasion, as the seed of a random generator. It includes the ids of domain and
- * group, because positions begin anew with each group, and the groups' numbers with each domain.
+ * Returns text that identifies the reason for a call, as the seed of a random generator. It includes the ids of domain
+ * and group, because positions begin anew with each group, and the groups' numbers with each domain.
  */
 function seedOf(occasion: CallReason, me: ViewMember): string {
   if ('direct' in occasion) return `direct ${me.id} ${occasion.group} ${occasion.direct}`;
@@ -40,15 +40,15 @@ function seedOf(occasion: CallReason, me: ViewMember): string {
   return `${view.domain} ${view.groupId} ${position > 0 ? position : `${from.id}:${message}`}`;
 }
 
-/** The request or question that the message brings; null for any other occasion. */
+/** The request or question that the message brings; null for any other call. */
 function requestOf(occasion: CallReason): DeliveredRequest | null {
   return 'request' in occasion ? occasion.request : null;
 }
 
 /**
  * The context of one call. Each message gets its own, so it has few fields and reads the rest from the member or the
- * occasion on demand. An asynchronous function may read late, so a value that the member changes later must be a field
- * here.
+ * {@link CallReason} on demand. An asynchronous function may read late, so a value that the member changes later must
+ * be a field here.
  */
 class CallContext implements Context {
   readonly #member: LocalMember;
@@ -138,7 +138,7 @@ class CallContext implements Context {
   }
 }
 
-/** The occasion for a direct message that the member has just taken from its mailbox. */
+/** The {@link CallReason} for a direct message that the member has just taken from its mailbox. */
 export function directOf({ group, mailbox, membership }: LocalMember): Direct {
   const { position, time } = membership;
   return { direct: mailbox.applied, group, position, time };

@@ -18,7 +18,7 @@ export function placeOf(item: Taken): object {
   return { id: `${item.from.id}:${item.message}`, ...(item.position > 0 && { position: item.position }) };
 }
 
-/** Errors count as the same if this many letters at the beginning of their texts are equal. */
+/** Errors count as the same if this many characters at the beginning of their texts are equal. */
 export const kindCharsMax = 100;
 
 /**

@@ -56,7 +56,7 @@ export function finish(member: LocalMember, cause: Error, status: 'left' | 'excl
   advance(member, { kind: 'end', error, status, fault: undefined });
 }
 
-/** The actor has come to the end of an incarnation. The core of the next one has the member's request to join. */
+/** The actor has taken the last item of an ended incarnation. The new core already has the member's request to join. */
 export function catchUp(member: LocalMember, why: string): void {
   endMembership(member, why);
   renewMembership(member);
@@ -69,7 +69,7 @@ function perform(member: LocalMember, effect: MemberEffect): void {
     case 'begin-membership':
       host.members.set(group, member);
       host.faults.delete(group);
-      // comes first, because it reads messages that were encoded in the last membership
+      // comes first, because it reads messages that were encoded in the last stay
       carryAcrossJoin(member);
       return renewMembership(member);
     case 'end-membership':
@@ -106,7 +106,7 @@ function joinGroup(member: LocalMember): void {
   if (isSending(member)) for (const event of held.splice(0)) tell(host, event);
 }
 
-/** Ends what waits for a membership that is over: a `restore`, and flushes, which spoke of what was delivered in it. */
+/** Ends what waits for a stay that is over: a `restore`, and flushes, which covered what was delivered in it. */
 function endMembership(member: LocalMember, why: string): void {
   const { membership, stream, group } = member;
   membership.view = membership.viewInfo = stream.view = undefined;

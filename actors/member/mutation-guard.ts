@@ -48,9 +48,9 @@ const entriesPerObject = 3;
 /** The module remembers the results of this many reads. */
 const lentMax = 64;
 /**
- * Credit: how many entries may be recorded or compared for each millisecond that passes, and how many can be saved up.
- * This rate takes a twentieth of the time. The module counts entries and does not measure time, because on a busy
- * machine every measurement would seem long.
+ * A token bucket, the credit: how many entries may be recorded or compared for each millisecond that passes, and how
+ * many can be saved up. This rate takes a twentieth of the time. The module counts entries and does not measure time,
+ * because on a busy machine every measurement would seem long.
  */
 const entriesPerMilli = 100;
 const creditMax = 100_000;

@@ -26,7 +26,7 @@ export function watchPace(member: LocalMember): void {
   if (behindMax === undefined) return;
   const { runtime } = host;
   const [own, oldest] = [lasting(behindMax), lasting(behindMax)];
-  /** The membership in which this member has offered relief. */
+  /** The stay in which this member has offered relief. */
   let relieving: MemberStay | undefined;
   const look = (): void => {
     if (isGone(member)) return;
@@ -43,7 +43,7 @@ export function watchPace(member: LocalMember): void {
   runtime.after(behindMax / looks, look, 'background');
 }
 
-/** Takes in what another member says about one that holds up the group. */
+/** Handles another member's notice about a slow disk or a slow actor. */
 export function takeNotice(member: LocalMember, { notice, from }: GroupItem & { kind: 'notice' }): void {
   switch (notice) {
     case 'disk-stalls':
@@ -58,7 +58,7 @@ export function takeNotice(member: LocalMember, { notice, from }: GroupItem & { 
   }
 }
 
-/** A function that says whether a condition has held at all its calls for so long. */
+/** A function that says whether a condition has held at all its calls for `millis`. */
 function lasting(millis: number): (holds: boolean, now: number) => boolean {
   let since = Infinity;
   return (holds, now) => {

@@ -7,7 +7,7 @@ import { decodePayload, isInternal, takeInternal } from '../messages/payload.js'
 import { contextOf } from './context.js';
 import { stateWithout } from './returned.js';
 
-/** Calls `onView` for the view of the membership. Throws or rejects as that does. */
+/** Calls `onView` for the member's current view. Throws or rejects as that does. */
 export function applyView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {
   const { behavior, membership } = member;
   const { view, state } = membership;

@@ -28,7 +28,7 @@ export function takeState(member: LocalMember, item: StateItem): Promise<void> |
   return undefined;
 }
 
-/** As {@link takeState}, without a word to the donor. */
+/** As {@link takeState}, without an acknowledgement to the donor. */
 export function restoreChunk(member: LocalMember, item: StateItem): Promise<void> | undefined {
   const { first, last, token } = item;
   const chunk = first ? takeHead(member, item.chunk) : item.chunk;

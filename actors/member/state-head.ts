@@ -1,8 +1,8 @@
 /**
  * The head of a state transfer, at the start of the first chunk: its length, and the structures that the group has
- * agreed on. A plain member sends no state, but it sends the head too.
+ * agreed on (codec/structures.ts). A plain member sends no state, but it sends the head too.
  *
- * In a group that goes on at both sides of a partition, the ancestry of the state follows, with a length of its own.
+ * In a partitionable group, the ancestry of the state follows, with a length of its own.
  */
 import { packTable, unpackTable } from '../codec/structures.js';
 import type { LocalMember } from '../host/host.js';

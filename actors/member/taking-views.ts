@@ -1,5 +1,5 @@
 /**
- * Gives a new view to a member: runs the actor's `onView`, informs observers, and writes a digest of the state to the
+ * Gives a new view to a member: runs the actor's `onView`, informs subscribers, and writes a digest of the state to the
  * trace.
  */
 import type { ViewInfo } from '../../lib/events.js';
@@ -48,7 +48,7 @@ function adoptFromView(member: LocalMember, info: ViewInfo, state: unknown): voi
   viewTaken(member);
 }
 
-/** Called when `onView` has ended, even if it threw: only then do observers see the view. */
+/** Called when `onView` has ended, even if it threw: only then do subscribers see the view. */
 export function viewTaken(member: LocalMember): void {
   const { view } = member.membership;
   if (!view) return;

@@ -73,7 +73,7 @@ function refuse(member: LocalMember, error: unknown): SnapshotChunk {
   return refusalOf(String(error));
 }
 
-/** Reports at the lineage of a group if its initial state cannot be sent, before any node tries to join. */
+/** At the bootstrap of a group, logs an error if its initial state cannot be sent, before any node tries to join. */
 export function tryState(member: LocalMember): void {
   const { behavior, membership, host, log, group } = member;
   if (behavior.snapshot) return;
@@ -179,7 +179,8 @@ function start(
   encoder: SnapshotEncoder,
   ahead: readonly SnapshotChunk[],
 ): void {
-  // the head is of the same moment as the state, because nothing is delivered here while a state is copied
+  // the head belongs to the same point of the order as the state, because nothing is delivered here while a state is
+  // copied
   member.outgoing = withEntry(member.outgoing, keyOf(token), {
     encoder,
     ahead,

@@ -1,4 +1,7 @@
-/** Writes decide when two domains meet. A member tells its node of the first one, and keeps a state that has lost. */
+/**
+ * When two lineages of a domain meet, one with writes takes precedence over one without. So a member tells its core of
+ * the first write. If its lineage loses, the member sets its state aside for the application.
+ */
 import type { Deliveries } from '../../lib/events.js';
 import { hasState, isCurrent } from '../../lib/member/phase.js';
 import { eachOf } from '../../lib/multicasts/deliveries.js';

@@ -105,7 +105,10 @@ function askFromOutside(outside: OutsideGroup, message: unknown, options: AskOpt
   });
 }
 
-/** The default timeout begins anew after a process of this machine has stalled. One that the caller gives holds. */
+/**
+ * The default timeout begins anew after a process of this machine has stalled. A timeout that the caller gives does
+ * not.
+ */
 function renewalOf({ timeout }: AskOptions): number | undefined {
   return timeout === undefined ? timeoutDefault : undefined;
 }

@@ -21,10 +21,10 @@ import type { NumberedBatch } from '../queues/waiting.js';
 
 /** A longer batch would save little more. */
 const batchEntriesMax = 127;
-/** The batches of a durable group are short, so that a burst can be halved evenly: see node/staggering.ts. */
+/** The batches of a durable group are shorter. */
 const durableBatchEntriesMax = 15;
 
-/** The head of a record in a batch: one byte, and a length of one or two. */
+/** The header of a record in a batch: one byte, and a length of one or two. */
 const headBytesMax = 3;
 
 /** The memory of all batches in this thread. */
@@ -51,7 +51,7 @@ class GrowingBatch implements NumberedBatch {
   }
 }
 
-/** A multicast that may lead a batch. A class, for the reason that lib/multicasts/queued.ts gives. */
+/** A multicast that may become the head of a batch. A class, for the reason that lib/multicasts/queued.ts gives. */
 export class BatchHead {
   readonly kind = 'multicast';
   batch: GrowingBatch | undefined = undefined;

@@ -203,7 +203,7 @@ function hand(
   return message;
 }
 
-/** As {@link hand}, for a multicast that a later membership sends if this one does not. It may go in a batch. */
+/** As {@link hand}, for a multicast that a later stay sends if this one does not. It may go in a batch. */
 function handPlain(member: LocalMember, payload: Uint8Array, order: Order, uniform: boolean): number {
   const { host, outbox, group } = member;
   const kind = classOf(order, uniform);
@@ -218,10 +218,10 @@ function handPlain(member: LocalMember, payload: Uint8Array, order: Order, unifo
   return number;
 }
 
-/** As {@link handPlain}, for a byte array that is not encoded yet. Undefined unless it can follow a batch. */
+/** As {@link handPlain}, for a byte array that is not encoded yet. Undefined unless it can join a batch. */
 function handBytes(member: LocalMember, message: Uint8Array, order: Order, uniform: boolean): number | undefined {
   const { host, outbox, group, membership } = member;
-  // a marker comes first
+  // the byte `Marker.raw` comes first
   const length = message.length + 1;
   // an empty array may be detached, and would throw when it has its number
   if (length === 1 || length > host.options.messageBytesMax) return undefined;

@@ -1,4 +1,6 @@
-/** Carries out the effects that the core returns, in their order. */
+/**
+ * Carries out the effects that the core returns, in their order: it writes votes, sends packets, and fills mailboxes.
+ */
 import { assertNever } from '../../lib/assert.js';
 import type { Effect } from '../../lib/events.js';
 import type { Config } from '../../lib/membership/configuration.js';
@@ -39,7 +41,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
   const { rekeying } = host.incarnation;
   const carrier = rekeying ?? transport;
   let config: Config | undefined;
-  /** A level that the logger does not take. Thousands of groups may log a view each, and winston is slow to say so. */
+  /** A log level that is switched off. Thousands of groups may log a view each, and winston is slow to say so. */
   let unwritten: string | undefined;
   for (const effect of effects) {
     switch (effect.kind) {
@@ -140,7 +142,7 @@ function noteLimited({ notes }: Host, { message, fields }: Effect & { kind: 'log
   notes.note('warn', message, message, fields);
 }
 
-/** Writes a line of the core's. False if the logger does not take its level. */
+/** Writes a log line of the core. False if its level is switched off. */
 function logEffect({ log }: Host, { level, message, fields }: Effect & { kind: 'log' }): boolean {
   if (!isWritten(log, level)) return false;
   log.log(level, message, fields);

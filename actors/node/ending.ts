@@ -14,7 +14,7 @@ import type { Timer } from '../host/runtime.js';
 /** The part of the time to leave that members get to apply what was delivered to them. In milliseconds. */
 const applyMillis = 1000;
 
-/** When a leaving node stops waiting for the consent of the others. */
+/** The time at which a leaving node stops waiting for the others to agree on its removal. */
 export function consentDeadline({ leaveBy }: Host): number {
   return leaveBy - applyMillis;
 }

@@ -1,4 +1,6 @@
-/** The first part of a graceful leave: the node works as usual while leaders, holders of locks and jobs come to an end. */
+/**
+ * The grace period of `leaveDomain`: the node works as usual while the toolkit's leaders, lock holders and jobs end.
+ */
 import type { Host } from '../host/host.js';
 import type { Timer } from '../host/runtime.js';
 import { beginLeaveDomain } from './leave-domain.js';
@@ -15,7 +17,7 @@ const roundsMax = 3;
 const listeners = new WeakMap<Host, Set<Finish>>();
 const finishing = new WeakSet<Host>();
 
-/** Has a graceful leave call `finish`. The result cancels that. */
+/** Registers `finish` for a graceful leave. The returned function removes it. */
 export function onLeave(host: Host, finish: Finish): () => void {
   const all = listeners.get(host) ?? new Set();
   listeners.set(host, all.add(finish));

@@ -1,4 +1,10 @@
-/** The node's folder: opens and closes it, writes the votes, and brings the votes of dead nodes to the core. */
+/**
+ * The node's folder on disk, and its *votes*: its Paxos acceptor state.
+ *
+ * The node syncs its votes before it sends anything that depends on them (P1). The nodes of a machine share a
+ * directory, with one folder each. A starting node takes over the votes of the dead nodes there (P6). Its core needs
+ * them to recover the domain after a restart (P5).
+ */
 import { inheritEvery } from '../../lib/limits.js';
 import { isOutside } from '../../lib/membership/phase.js';
 import { step, type Node } from '../../lib/node/node.js';
@@ -10,7 +16,7 @@ import { watchDisk } from '../member/durable/stalls.js';
 const votesRemedy =
   'If the restart waits for the node that wrote them, run nact-groups force. Once all durable groups run again, delete the file';
 
-/** Opens the node's folder in the directory. Throws {@link DiskFailed}. */
+/** Opens and locks the node's folder in the directory. Throws {@link DiskFailed}. */
 export async function openDisk(host: Host, directory: string): Promise<void> {
   const { domain, name } = host.options;
   const watch = watchDisk(host);
@@ -20,8 +26,8 @@ export async function openDisk(host: Host, directory: string): Promise<void> {
 }
 
 /**
- * Gives a new core the votes of the node's last incarnation and those of dead nodes. Looks again and again until the
- * core is in its domain, because more processes may die. Calls `fail` if the disk does.
+ * Gives a new core the votes of the node's last incarnation and those of dead nodes. Scans the directory regularly
+ * until the core is in its domain, because more processes may die. Calls `fail` after a disk error.
  */
 export function inheritVotes(host: Host, disk: Disk, core: Node, fail: (error: Error) => void): void {
   const { runtime, log } = host;
@@ -49,7 +55,7 @@ export function inheritVotes(host: Host, disk: Disk, core: Node, fail: (error: E
   look(disk.votes ? [disk.votes] : []);
 }
 
-/** Writes the votes and waits for the disk. Returns the error if that fails: the node must not say another word then. */
+/** Writes and fsyncs the votes. Returns the error if that fails: the node must then send nothing more. */
 export function keepVotes(disk: Disk, bytes: Uint8Array, format: number): Error | undefined {
   try {
     disk.folder.keepVotes(bytes, format);
@@ -60,7 +66,7 @@ export function keepVotes(disk: Disk, bytes: Uint8Array, format: number): Error 
   }
 }
 
-/** Syncs and closes all logs, and then gives up the folder. */
+/** Syncs and closes all logs, and then unlocks the folder. */
 export async function closeDisk({ journals, folder }: Disk): Promise<void> {
   await Promise.all([...journals.values()].map((journal) => journal.close()));
   await folder.close();

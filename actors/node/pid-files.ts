@@ -14,9 +14,9 @@ import type { Host } from '../host/host.js';
 import { isDead, ownProcess } from '../host/process-identity.js';
 
 const folderStart = 'nact-groups-nodes-';
-/** A node writes its file again so often, in milliseconds. That outlasts the programs that clear up temporary files. */
+/** A node writes its file again at this interval, in milliseconds, in case a program clears up temporary files. */
 const renewMillis = 60_000;
-/** An older file is of a process that has died in another boot or container. In milliseconds. */
+/** An older file belongs to a process that has died in another boot or container. In milliseconds. */
 const staleMillis = 5 * renewMillis;
 const bytesMax = 16 * 1024;
 
@@ -86,7 +86,7 @@ export async function readPidFiles(): Promise<PidFile[]> {
   return (await Promise.all(folders.map((folder) => pidFilesIn(folder, false)))).flat();
 }
 
-/** Reads the plates of living nodes. In its own folder, a node removes the others. Never rejects. */
+/** Reads the pid files of living nodes. With `isOwn` it removes all other files. Never rejects. */
 async function pidFilesIn(folder: string, isOwn: boolean): Promise<PidFile[]> {
   const own = ownProcess();
   const pidFiles: PidFile[] = [];

@@ -95,7 +95,7 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   host.loop.wake();
 }
 
-/** What a member has left behind that a subscriber has spawned while the former incarnation ended. */
+/** For a member that a subscriber spawned while the former incarnation was ending: it has left nothing behind. */
 const nothingUnsent: Undelivered = { forced: false, isDisplaced: false, unsent: [], uncertain: [], dispatched: [] };
 
 /**
@@ -156,13 +156,13 @@ export function restartAfterBug(host: Host, error: unknown): void {
   restart(host, 'a bug in the protocol');
 }
 
-/** Gives a new core what the node's folder knows, before the core takes any other step. */
+/** Gives a new core the votes from the node's folder, before the core takes any other step. */
 export function startVoting(host: Host): void {
   const { disk, incarnation } = host;
   if (disk && incarnation.core) inheritVotes(host, disk, incarnation.core, (error) => stopForDisk(host, error));
 }
 
-/** Ends a node that cannot keep its votes. To the others it looks like a crash. */
+/** Ends a node that cannot write or read its votes. To the others it looks like a crash. */
 export function stopForDisk(host: Host, error: Error): void {
   host.log.error(`${host.incarnation.id} stops, because it cannot keep its votes: ${error.message}`);
   host.diskFailure ??= error;

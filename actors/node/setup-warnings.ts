@@ -1,4 +1,4 @@
-/** Warnings about set-ups that work, and that may lose writes one day. */
+/** Warnings about set-ups that work, but may lose writes one day. */
 import { dirname, join } from 'node:path';
 import { hasFolder } from '../../lib/membership/configuration.js';
 import { votingIn, votersOf } from '../../lib/membership/quorum.js';
@@ -39,7 +39,10 @@ function warnOfSilentSeeds({ options, transport, incarnation, log }: Host): void
   );
 }
 
-/** The processes of one machine share a directory as a rule. Otherwise two projects have most likely met. */
+/**
+ * The processes of one machine share a directory as a rule. If they do not, two unrelated programs probably use one
+ * domain name.
+ */
 function warnOfOtherDirectories({ disk, runtime, options, log }: Host, config: Config, before?: Config): void {
   if (!disk || config.nodes === before?.nodes) return;
   const directory = dirname(disk.folder.path);

@@ -22,7 +22,7 @@ const windowShare = 0.8;
 const windowBytesMin = 128 * 1024;
 const windowBytesMax = 4 * 1024 * 1024;
 /**
- * Joiners repeat a random number below this limit, to prove their address. There are too many numbers to try them all.
+ * Joiners echo a random challenge below this limit, to prove their address. There are too many numbers to try them all.
  */
 const challengeLimit = 2 ** 47;
 
@@ -108,12 +108,12 @@ function quorumOf(host: Host, transport: Transport): 'majority' | 'verified-deat
   return quorum ?? (isFit ? 'verified-deaths' : 'majority');
 }
 
-/** The nodes that have found a domain with the default quorum of earlier releases. */
+/** The nodes that have discovered a domain with the default quorum of earlier releases. */
 const amongEarlier = new WeakSet<Host>();
 
 /**
- * Without /proc, earlier releases default to `majority`. True if a domain refuses this node for that, and its next
- * incarnation follows suit.
+ * Without /proc, earlier releases default to `majority`. True if such a domain has refused this node for its quorum.
+ * The next incarnation then uses `majority` too.
  */
 export function followsRefusal(host: Host, why: string): boolean {
   const isDefault = host.options.quorum === undefined && host.incarnation.core?.options.quorum === 'verified-deaths';

@@ -25,14 +25,16 @@ const packetsPerBatch = 8;
 /** How often a traced node records the size of its buffers, in milliseconds. */
 const gaugeMillis = 1000;
 
-/** The run loop of a node. It polls by a nact message to the transport actor, which also takes the blame for its errors. */
+/**
+ * The run loop of a node. It polls by a nact message to the transport actor. Its errors count as faults of that actor.
+ */
 export function createLoop(runtime: Runtime, hostOf: () => Host): RunLoop<LocalMember> {
   return new RunLoop(runtime.scheduler, {
     requestPoll: () => hostOf().actor?.dispatch(pollMessage),
     guard: (turn) => guard(hostOf(), turn),
     mustPoll() {
       const { core } = hostOf().incarnation;
-      // a tick judges silence, so it belongs behind the event loop's look at the sockets (E6)
+      // a tick suspects silent nodes, so the event loop must read the sockets first (E6)
       return core !== undefined && runtime.now() >= nextTick(core);
     },
     step: () => stepCore(hostOf(), runtime.now()),
@@ -70,7 +72,7 @@ function stepCore(host: Host, now: number): void {
       // the effects may have ended this incarnation, and the rest of the batch was for it
       if (host.incarnation.core !== core) return;
     }
-    // if the array has grown old, it would keep the payloads alive until a major collection
+    // in V8's old generation the array would keep the payloads alive until a major collection
     events.length = 0;
     const due = nextTick(core);
     const behind = host.ticker.isBehind(due, now, packets > 0);

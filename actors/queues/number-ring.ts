@@ -1,9 +1,9 @@
 /**
- * Items by number. Numbers count up, and items are removed roughly from the oldest on. So an array whose places are
- * reused holds them at a fraction of the cost of a Map.
+ * Items by number. Numbers count up, and items are removed roughly from the oldest on. So a ring buffer holds them at a
+ * fraction of the cost of a Map.
  */
 
-/** The places of all rings that have had no item yet. */
+/** The shared empty array of all rings that have had no item yet. */
 const unused: never[] = [];
 
 /** Items by number, such as the receipts of an outbox that are still in use. */

@@ -33,7 +33,7 @@ export function notDurable(group: string): InvalidOption {
 
 /**
  * Why one multicast has failed. Its error is made when somebody looks: an exclusion may fail a hundred thousand
- * multicasts at once, and their stack traces would stall the node for longer than a timeout.
+ * multicasts at once, and their stack traces would stall the node for longer than the failure detector's timeout.
  */
 export class Failure {
   private error: MulticastFailed | undefined = undefined;

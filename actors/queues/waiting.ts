@@ -2,8 +2,8 @@
  * Multicasts by this node's user that have a number but are held back by flow control. No other node can have seen
  * them.
  *
- * Only their bytes are kept, which the core holds for as long anyway. Numbers count up and the oldest leave first, so
- * an array with reused places is enough: a multicast costs two stores on its way in and one on its way out.
+ * Only their bytes are kept, which the core holds for as long anyway. Numbers count up and the oldest leave first, so a
+ * ring buffer is enough: a multicast costs two stores on its way in and one on its way out.
  */
 import { zeros } from '../../lib/lists.js';
 import { Queue } from '../../lib/queue.js';
@@ -12,7 +12,7 @@ import { type MulticastBatch, payloadsOf } from '../../lib/multicasts/batch.js';
 /** A batch, with the number of its first multicast. It stands for the payload of each of them. */
 export interface NumberedBatch extends MulticastBatch {
   readonly first: number;
-  /** Called at most once, when the room has none of the batch's multicasts any more. */
+  /** Called at most once, when the {@link WaitingRoom} has none of the batch's multicasts any more. */
   release(): void;
 }
 
@@ -26,7 +26,7 @@ export interface WaitingMulticast {
   readonly kind: number;
 }
 
-/** The places of all rooms that have had no multicast yet. */
+/** The shared empty array of all waiting rooms that have had no multicast yet. */
 const unused: never[] = [];
 
 /** The waiting multicasts. The library's own messages have numbers too, but no place here. */
@@ -48,7 +48,7 @@ export class WaitingRoom {
     this.#last = number;
   }
 
-  /** As {@link add}, for the multicast that was just coupled to this batch. */
+  /** As {@link add}, for the multicast that was just added to this batch. */
   addEntry(number: number, batch: NumberedBatch, kind: number): void {
     if (number === batch.first) this.#batches.push(batch);
     this.add(number, batch, kind);

@@ -5,7 +5,7 @@
  * Replicas differ if their function uses random numbers, a clock or a file, or if the processes run different versions
  * of the function. The protocol cannot notice that; only a comparison of the results can. All members agree on the
  * positions and on the view at each position, and `onView` runs between two deliveries. So all digests for a position
- * are of the same moment.
+ * describe the same point of the order.
  *
  * Members send their digests in total order. So those that go on agree on which replicas differ (polls.ts), and at
  * least one member with the right state stays while the others fetch it. The digest of a member that does not go on

@@ -11,10 +11,10 @@
  *
  * A view at which the `onView` of a replica threw counts as a multicast.
  *
- * The members send these answers, the verdicts, in total order. A causal or total multicast reaches every member before
- * the verdicts on it. A FIFO multicast may arrive after them. All members get the FIFO multicasts of one sender in the
- * same order, and all those of a view before the next view. So a member that does not have the multicast yet answers as
- * soon as it has it.
+ * The members send these answers, the *verdicts*, in total order. A causal or total multicast reaches every member
+ * before the verdicts on it. A FIFO multicast may arrive after them. All members get the FIFO multicasts of one sender
+ * in the same order, and all those of a view before the next view. So a member that does not have the multicast yet
+ * answers as soon as it has it.
  */
 import type { Delivery, ViewInfo } from '../../../lib/events.js';
 import { verdictsPerMessageMax, verdictsRememberedMax } from '../../../lib/limits.js';

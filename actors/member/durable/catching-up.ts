@@ -1,6 +1,6 @@
 /**
  * Catching up: a joiner that has an older log fetches only the records that it lacks, if the donor's log still has them
- * (rule P5). They travel as a state does, with a head that no state has.
+ * (rule P5). They travel in a state transfer, behind a head that no state has (see ../state-head.ts).
  */
 import { fieldsOf, readRecord } from '../../../lib/durable/records.js';
 import { createSuffix, seekSuffix } from '../../../lib/durable/suffix.js';
@@ -28,7 +28,7 @@ interface Missed extends Pick<StateCopy, 'incarnation' | 'end'> {
 const head = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
 /** A smaller state is sent whole: that costs less than the search in the log. */
 const stateBytesMin = 64 * 1024;
-/** Both sides hold the records in memory. */
+/** Donor and joiner hold the records in memory. */
 const missedBytesMax = 64 * 1024 * 1024;
 
 /** At the donor: gives each joiner of a view the state, or what it lacks. The actor waits for a returned promise. */

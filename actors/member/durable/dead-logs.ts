@@ -1,7 +1,8 @@
 /**
- * The logs of deleted groups: see `lib/membership/restart/ledger.ts`.
+ * Removes the logs of deleted groups. A log is *dead* if it ends before its group's tombstone: see
+ * `lib/membership/restart/ledger.ts`.
  *
- * Invariant: a log that goes on behind its group's tombstone is never touched. A new member of the group writes its
+ * Invariant: a log that continues past its group's tombstone is never touched. A new member of the group writes its
  * first file only after the dead ones are gone, since that file may get the name of one.
  */
 import { advance, createCursor, type Cursor } from '../../../lib/durable/cursor.js';
@@ -26,8 +27,8 @@ export function isDeadLog({ view }: Cursor, deletion: ConfigId | undefined): boo
 
 /**
  * Removes the dead logs of these groups that this node can reach, after `before` has ended. `isWitness`: the node was
- * there at the deletion. Then the files that it cannot judge go too, since the operator has meant them. Rejects with
- * `DiskFailed`.
+ * in the domain at the deletion. It then also removes the files that it cannot date, since the operator meant them too.
+ * Rejects with `DiskFailed`.
  */
 export function sweepLogs(
   host: Host,
@@ -66,7 +67,7 @@ async function judge(host: Host, group: string, deletion: ConfigId, file: LogFil
     if (!isDeadLog(cursor, deletion)) return 'keep';
     return isWitness || momentOf(cursor.view.domain, 0).bootstrapper === deletion.bootstrapper ? 'remove' : 'aside';
   }
-  // a log without a state may speak for a member of the new group
+  // a log without a state may belong to a member of the new group
   const isAnew = host.members.has(group) || host.incarnation.core?.membership.ledger.groupRecords.has(group) !== false;
   return !isAnew && (isWhole || isWitness) ? 'remove' : 'keep';
 }

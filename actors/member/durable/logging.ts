@@ -1,6 +1,6 @@
 /**
- * Logging: what the core delivers to a durable member goes into its journal on the way to the mailbox. So the disk does
- * not wait for the actor, and the actor does not wait for the disk.
+ * Write-ahead logging: what the core delivers to a durable member goes into its journal on the way to the mailbox. So
+ * the disk does not wait for the actor, and the actor does not wait for the disk.
  */
 import { loggedView, messagesOf, upToDate } from '../../../lib/durable/records.js';
 import type { GroupItem } from '../../../lib/events.js';

@@ -1,8 +1,10 @@
 /**
- * Looks at the directory. A look lists whole folders and blocks the event loop, and each group that is ready asks for a
- * configuration change. So the groups that start together look together, a batch at a time.
+ * Scans the directory for the logs of groups. A scan (a {@link Look}) lists whole folders and blocks the event loop,
+ * and each group that is ready asks for a configuration change. So groups that start together share scans, a batch at a
+ * time.
  *
- * Invariant: a group gets only what a look has found that began after the group had asked, and had written its blank log.
+ * Invariant: a group gets only the result of a scan that began after it had asked, and after it had written its blank
+ * log.
  */
 import { fieldsOf } from '../../../lib/durable/records.js';
 import type { DomainId } from '../../../lib/ids.js';
@@ -59,7 +61,10 @@ async function lookTogether({ folder, journals }: Disk, batch: readonly Look[]):
   for (const [at, look] of batch.entries()) if (isStillWanted(look)) look.resolve(found[at]);
 }
 
-/** Writes down that this incarnation has no state yet. Without that, nobody could tell it from an incarnation whose log is lost. */
+/**
+ * Writes a blank log, which says that this incarnation has no state yet. Without that, nobody could tell it from an
+ * incarnation whose log is lost.
+ */
 async function writeBlank({ journal: { folder, group, incarnation }, domain }: Look): Promise<void> {
   const writer = folder.createLog(group, incarnation.number);
   writer.append(fieldsOf({ kind: 'blank', domain }));

@@ -40,7 +40,7 @@ async function readOld({ host, log, group }: LocalMember, file: LogFile): Promis
   try {
     for await (const batch of file.read()) for (const bytes of batch) advance(cursor, readRecord(bytes));
     const found = foundAt(cursor, file.incarnation);
-    // its node may have died between the sweep and the look
+    // its node may have died between the sweep of dead logs and the scan
     const isDead = isDeadLog(cursor, deletionOf(host, group));
     return {
       file,

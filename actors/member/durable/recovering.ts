@@ -1,6 +1,6 @@
 /**
- * Recovering: the actor gets its state from a log. It restores the snapshot, and applies the views and messages after
- * it again, each with the context that it had. Nobody else sees that: there are no events, replies or receipts.
+ * Log replay: the actor recovers its state from a log. It restores the snapshot, and applies the views and messages
+ * after it again, each with the context that it had. Nobody else sees that: there are no events, replies or receipts.
  */
 import {
   deliveriesOf,
@@ -32,7 +32,7 @@ interface LogRecovery {
   readonly member: LocalMember;
   readonly journal: Journal;
   readonly log: OpenLog;
-  /** Set if the function throws at something that it once took. */
+  /** Set if the function throws at something that it once applied. */
   fault?: string;
   /** For `onTransfer`: the state goes from this node to this node. */
   readonly token: TransferToken;
@@ -44,8 +44,8 @@ interface LogRecovery {
 }
 
 /**
- * Has the actor recover what this log holds now, when it comes to this point of its mailbox. A joiner passes the
- * checksum of its donor's state, and fetches that state whole if its own log leads to another.
+ * Puts a task into the mailbox that replays what this log holds now. A joiner passes the checksum of its donor's state,
+ * and fetches that state whole if its own log leads to another.
  */
 export function recoverFrom(member: LocalMember, journal: Journal, log: OpenLog, checksum?: string): void {
   const { records, snapshotBytes, messages } = log.cursor;
@@ -154,7 +154,7 @@ function enterView({ membership, host, group }: LocalMember, logged: LoggedView,
 
 /**
  * Leaves out what the function throws at, as it did the first time. A supervisor that stopped here would do so at every
- * start. But if the function has once taken the item, leaving it out would lose what was confirmed.
+ * start. But if the function has once applied the item, leaving it out would lose what was confirmed.
  */
 function skippingFaults<Item extends { readonly position: number }>(
   recovery: LogRecovery,

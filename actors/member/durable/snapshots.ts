@@ -1,6 +1,6 @@
 /**
- * Snapshots on disk. A snapshot begins a new log at some point of the order. The actor encodes its state when it
- * reaches that point, as it does for a joiner. Meanwhile the old log goes on, and confirms the traffic.
+ * Log compaction. A snapshot begins a new log at some point of the order. The actor encodes its state when it reaches
+ * that point, as it does for a joiner. Meanwhile the old log goes on, so messages still become durable.
  */
 import { createHash } from 'node:crypto';
 import { servedAt, type Cursor } from '../../../lib/durable/cursor.js';
@@ -14,7 +14,10 @@ import { headOf, withHead } from '../state-head.js';
 
 /** Messages between two snapshots by default. */
 const snapshotEveryDefault = 100_000;
-/** By default a log is at least so old when it is replaced. A restart applies its messages in no more time than they took. */
+/**
+ * By default a log is at least this old when it is replaced. A restart applies its messages in no more time than they
+ * took.
+ */
 const logMillisMin = 2000;
 /** A log is replaced when its messages have this many bytes, and more than its snapshot. */
 const messageBytesMax = 64 * 1024 * 1024;
@@ -72,7 +75,7 @@ function startAt(journal: Journal, cursor: Cursor): SnapshotStart {
   return { served, within: view && { view, position, time, order } };
 }
 
-/** Begins a new log here, and has the actor add its state once it has applied all that is in its mailbox now. */
+/** Begins a new log here, and lets the actor add its state once it has applied all that is in its mailbox now. */
 export function beginSnapshot(member: LocalMember, journal: Journal, at: SnapshotStart): void {
   const draft = beginDraft(member, journal, at);
   member.mailbox.put({ kind: 'task', run: () => addState(member, journal, draft) });

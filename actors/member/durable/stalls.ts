@@ -1,6 +1,7 @@
 /**
- * Stalls: every write of a durable group waits for the disks of all members (rule P2). So a member steps out if its disk
- * hangs for a timeout, or makes writes wait for longer than `limits.behindMax`. It comes back when the disk is quick again.
+ * Disk stalls. Every write of a durable group waits for the disks of all members (rule P2). So a member steps out if
+ * its disk hangs for a timeout, or makes writes wait for longer than `limits.behindMax`. It comes back when the disk is
+ * quick again.
  *
  * The member first tells the others that its disk stalls. Each of them tries a sync, and answers if that was quick. The
  * member steps out only after such an answer. So nobody goes if all share the disk that hangs, or if nobody else has the
@@ -13,11 +14,11 @@ import { tell, type Host, type LocalMember } from '../../host/host.js';
 import type { Journal } from '../../host/journal.js';
 import { giveUpLog, othersOf } from './failing.js';
 
-/** A disk stalls if something has waited for it so long, in milliseconds. Healthy disks need a hundredth of that. */
+/** A disk stalls if something has waited for it this long, in milliseconds. Healthy disks need a hundredth of that. */
 const stallMillis = 200;
 /** A call that has much to write gets more time before it counts as hung. */
 const bytesPerMilli = 8 * 1024;
-/** The log names a disk after so many stalls, at most once in this time. A single stall is no news. */
+/** The log names a disk after this many stalls, at most once in this time. A single stall is no news. */
 const stallsToName = 3;
 const nameEveryMillis = 60_000;
 
@@ -92,7 +93,9 @@ function stepOut(member: LocalMember, journal: Journal, why: string): void {
   giveUpLog(member, new Error(`${why}; the member comes back when the disk is quick again`));
 }
 
-/** Tries the disk until it is quick. Gives up when none is left of the members that went on: they may need this log. */
+/**
+ * Probes the disk until it is quick. Gives up when none is left of the members that went on: they may need this log.
+ */
 async function awaitQuickDisk(member: LocalMember, journal: Journal, others: readonly NodeId[]): Promise<void> {
   const { host, group } = member;
   const { runtime } = host;

@@ -1,4 +1,7 @@
-/** Keeps track of what has gone into a state, so that no component is merged twice and none is left out (X7). */
+/**
+ * Keeps track of what has gone into a state, so that no component is merged twice and none is left out (X7).
+ * host/merging.ts describes the data.
+ */
 import type { Delivery, ViewInfo } from '../../../lib/events.js';
 import { missingMax } from '../../../lib/limits.js';
 import type { LocalMember } from '../../host/host.js';
@@ -28,7 +31,7 @@ export function noteView(member: LocalMember, view: ViewInfo): void {
   ancestry.missing = Object.freeze([...missing].slice(-missingMax));
 }
 
-/** A member may have installed so many views that the others have not. */
+/** A member may have installed this many views that the others have not. */
 const ownMarksMax = 4;
 
 /** Ends a view: leaves a mark for each of its senders. */
@@ -43,8 +46,8 @@ function markOrders(member: LocalMember): void {
 }
 
 /**
- * The contents at the end of a membership. The group may have applied this member's multicasts in another order, with
- * other results than those that the member has told its user. Its own marks show that (X10).
+ * The contents at the end of a stay. The group may have applied this member's multicasts in another order, with other
+ * results than those that the member has told its user. Its own marks show that (X10).
  */
 export function finalContents(member: LocalMember): MergedContents {
   markOrders(member);

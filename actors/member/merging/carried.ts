@@ -1,4 +1,6 @@
-/** The last state of a component as bytes, which a member keeps until its group has merged them. */
+/**
+ * Carried states: when its component ends, a member keeps the last state as bytes until the group has merged it (X9).
+ */
 import { carriedBytesMax } from '../../../lib/limits.js';
 import { hasState, isGone } from '../../../lib/member/phase.js';
 import { bodyOf, internal, kindCarried } from '../../codec/internal.js';
@@ -16,7 +18,7 @@ import { traceAt } from './tracing.js';
 import { contains } from './contents.js';
 import { noteLoss } from '../flushes.js';
 
-/** Keeps the member's state, whose membership has ended. Never rejects: the log says if the state cannot be kept. */
+/** Keeps the state of a member whose stay has ended. Never rejects: the log says if the state cannot be kept. */
 export async function carryState(member: LocalMember, merging: Merging): Promise<void> {
   const { membership } = member;
   const { viewInfo: view, position: pos } = membership;
@@ -65,7 +67,7 @@ export function reportLoss(
   recordMerging(host, { e: 'unmerged', g: group, c: id, why });
 }
 
-/** Makes a state of its own from the bytes, through the user's `restore` if there is one. */
+/** Makes a fresh state from the bytes, through the user's `restore` if there is one. */
 export async function stateOf(
   { behavior: { restore }, host, group }: LocalMember,
   { chunks }: CarriedState,

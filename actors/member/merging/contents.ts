@@ -1,4 +1,7 @@
-/** Compares, unites and bounds the lists of what has gone into states. A doubt always leads to a merge. */
+/**
+ * Compares, unites and bounds the version vectors that say what has gone into states (see host/merging.ts). In doubt a
+ * state counts as not contained, so it is merged.
+ */
 import { createHash } from 'node:crypto';
 import { ancestorsMax } from '../../../lib/limits.js';
 import type { MergedContents } from '../../host/merging.js';
@@ -28,7 +31,10 @@ export function raise(contents: MergedContents, key: string, number: number): vo
   contents.set(key, highest);
 }
 
-/** Adds the contents of a merged state. A last mark says so for longer than its old entries stay. */
+/**
+ * Adds the contents of a merged state. It also adds a mark for that state as a whole, which outlasts the single
+ * entries.
+ */
 export function unite(own: MergedContents, other: MergedContents): void {
   for (const [key, number] of other) raise(own, key, number);
   raise(own, markOfAll(other), 0);

@@ -1,8 +1,9 @@
 /**
  * How a member that has come back from a component brings its states to the group.
  *
- * They travel in its first multicast, so whatever it sends next takes effect after the merge (X8). The member holds that
- * multicast back until it has the group's state. If this contains its own by then, the multicast stays empty.
+ * They travel in its first multicast, so whatever it sends next takes effect after the merge (X8). The member holds
+ * that multicast back until it has the group's state. If the group's state contains its states by then, the multicast
+ * stays empty.
  */
 import { hasState, isCurrent } from '../../../lib/member/phase.js';
 import type { LocalMember } from '../../host/host.js';
@@ -13,7 +14,9 @@ import { traceAt } from './tracing.js';
 import { advance } from '../lifecycle.js';
 import { contains } from './contents.js';
 
-/** A member waits a timeout for an older member of its component to send the state, and another for each so many chunks. */
+/**
+ * A member waits a timeout for an older member of its component to send the state, and one more per this many chunks.
+ */
 const chunksPerTimeout = 64;
 
 /** Drops the states that the group's state contains. */

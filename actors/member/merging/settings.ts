@@ -8,7 +8,7 @@ import type { ReplicatedProps } from '../../types/props.js';
 /** The props that matter here. */
 type Given = Pick<ReplicatedProps<unknown, unknown>, 'whenCut' | 'merge' | 'order' | 'durable'>;
 
-/** A new member's part in merges; undefined unless it goes on at both sides. Throws {@link InvalidOption}. */
+/** A new member's part in merges; undefined unless its group is partitionable. Throws {@link InvalidOption}. */
 export function mergingFor({ options }: Host, kind: string, group: string, props: Given): Merging | undefined {
   const { whenCut = 'majority', merge, order = 'total', durable } = props;
   if (whenCut !== 'majority' && whenCut !== 'both')

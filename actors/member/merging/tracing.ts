@@ -8,7 +8,7 @@ type CarryAction = { readonly c: string } & (
   | { readonly e: 'merge'; readonly m: readonly string[] }
 );
 
-/** Traces a deed at a position of a view, before it takes effect. */
+/** Traces an action at a position of a view, before it takes effect. */
 export function traceAt(
   { host, group }: LocalMember,
   { domain, id, members, rank }: ViewInfo,
