@@ -33,16 +33,16 @@ interface Direct {
  * Returns text that identifies the reason for a call, as the seed of a random generator. It includes the ids of domain
  * and group, because positions begin anew with each group, and the groups' numbers with each domain.
  */
-function seedOf(occasion: CallReason, me: ViewMember): string {
-  if ('direct' in occasion) return `direct ${me.id} ${occasion.group} ${occasion.direct}`;
-  if (!('view' in occasion)) return `${occasion.domain} ${occasion.groupId} view ${occasion.id}`;
-  const { view, position, from, message } = occasion;
+function seedOf(reason: CallReason, me: ViewMember): string {
+  if ('direct' in reason) return `direct ${me.id} ${reason.group} ${reason.direct}`;
+  if (!('view' in reason)) return `${reason.domain} ${reason.groupId} view ${reason.id}`;
+  const { view, position, from, message } = reason;
   return `${view.domain} ${view.groupId} ${position > 0 ? position : `${from.id}:${message}`}`;
 }
 
 /** The request or question that the message brings; null for any other call. */
-function requestOf(occasion: CallReason): DeliveredRequest | null {
-  return 'request' in occasion ? occasion.request : null;
+function requestOf(reason: CallReason): DeliveredRequest | null {
+  return 'request' in reason ? reason.request : null;
 }
 
 /**
@@ -52,20 +52,20 @@ function requestOf(occasion: CallReason): DeliveredRequest | null {
  */
 class CallContext implements Context {
   readonly #member: LocalMember;
-  readonly #occasion: CallReason;
+  readonly #reason: CallReason;
   #random: (() => number) | undefined;
   #replied = false;
 
   constructor(
     member: LocalMember,
-    occasion: CallReason,
+    reason: CallReason,
     readonly view: View,
     readonly from: ViewMember,
     readonly mine: boolean,
     readonly sender: Ref<unknown>,
   ) {
     this.#member = member;
-    this.#occasion = occasion;
+    this.#reason = reason;
   }
 
   get parent(): Ref<unknown> {
@@ -102,11 +102,11 @@ class CallContext implements Context {
   }
 
   get position(): number {
-    return this.#occasion.position;
+    return this.#reason.position;
   }
 
   get time(): number {
-    return this.#occasion.time;
+    return this.#reason.time;
   }
 
   get children(): Map<string, Ref<unknown>> {
@@ -114,12 +114,12 @@ class CallContext implements Context {
   }
 
   get client(): Client | null {
-    const request = requestOf(this.#occasion);
+    const request = requestOf(this.#reason);
     return request && { name: nameOf(request.client), id: request.client };
   }
 
   reply(value: unknown): void {
-    const request = requestOf(this.#occasion);
+    const request = requestOf(this.#reason);
     const asked = request?.wantsReply === true;
     if (!asked && this.sender === nobody) return;
     if (this.#replied) {
@@ -133,7 +133,7 @@ class CallContext implements Context {
   }
 
   random(): number {
-    this.#random ??= createRandom(seedOf(this.#occasion, this.me));
+    this.#random ??= createRandom(seedOf(this.#reason, this.me));
     return this.#random();
   }
 }
@@ -147,14 +147,14 @@ export function directOf({ group, mailbox, membership }: LocalMember): Direct {
 /** Makes the context for one call of a function. */
 export function contextOf(
   member: LocalMember,
-  occasion: CallReason,
+  reason: CallReason,
   from: ViewMember,
   mine: boolean,
   sender: unknown,
 ): Context {
   return new CallContext(
     member,
-    occasion,
+    reason,
     member.membership.view as View,
     from,
     mine,

@@ -161,7 +161,7 @@ function checkReady(member: LocalMember, order: Order, isDispatch = false): void
   if (phase.kind === 'leaving')
     throw new NotAMember(group, phase.fault ?? host.diskFailure?.message ?? 'it is leaving');
   refuseWedged(member, isDispatch);
-  if (order !== member.order && member.settings.kind === 'replicated') checkFloor(member, order);
+  if (order !== member.order && member.settings.kind === 'replicated') refuseWeakerOrder(member, order);
   if (outbox.last - outbox.accepted >= member.queueLengthMax) throw full(member);
 }
 
@@ -208,9 +208,9 @@ function handPlain(member: LocalMember, payload: Uint8Array, order: Order, unifo
   const { host, outbox, group } = member;
   const kind = classOf(order, uniform);
   const number = takeNumber(member, payload.length, kind);
-  const leader = isSending(member) ? leaderIn(host.inbox, group, order, uniform) : undefined;
-  if (leader && mayFollow(leader, number, payload.length)) {
-    outbox.waiting.addEntry(number, couple(leader, payload), kind);
+  const head = isSending(member) ? leaderIn(host.inbox, group, order, uniform) : undefined;
+  if (head && mayFollow(head, number, payload.length)) {
+    outbox.waiting.addEntry(number, couple(head, payload), kind);
   } else {
     post(member, new BatchHead(group, number, payload, order, uniform, member.isDurable));
     outbox.waiting.add(number, payload, kind);
@@ -226,11 +226,11 @@ function handBytes(member: LocalMember, message: Uint8Array, order: Order, unifo
   // an empty array may be detached, and would throw when it has its number
   if (length === 1 || length > host.options.messageBytesMax) return undefined;
   if (!membership.structures || !isSending(member)) return undefined;
-  const leader = leaderIn(host.inbox, group, order, uniform);
-  if (!leader || !mayFollow(leader, outbox.last + 1, length)) return undefined;
+  const head = leaderIn(host.inbox, group, order, uniform);
+  if (!head || !mayFollow(head, outbox.last + 1, length)) return undefined;
   const kind = classOf(order, uniform);
   const number = takeNumber(member, length, kind);
-  outbox.waiting.addEntry(number, coupleBytes(leader, message), kind);
+  outbox.waiting.addEntry(number, coupleBytes(head, message), kind);
   return number;
 }
 
@@ -254,7 +254,7 @@ function full({ outbox, group }: LocalMember): GroupFull {
   return new GroupFull(group, outbox.last - outbox.accepted, queuedBytes(outbox));
 }
 
-function checkFloor(member: LocalMember, order: Order): void {
+function refuseWeakerOrder(member: LocalMember, order: Order): void {
   if (orders.indexOf(order) < orders.indexOf(member.order)) throw new OrderTooWeak(member.group, order, member.order);
 }
 

@@ -50,7 +50,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
   return (system) => {
     const nactSystem = system as unknown as NactSystem;
     refuseForeignNact(nactSystem);
-    refuseAddressConflict(nactSystem);
+    refuseTakenName(nactSystem);
     const log = withFields(options.logger, {
       domain: options.domain,
       get node() {
@@ -129,9 +129,9 @@ function logActors({ system, log }: Host): void {
  * Throws {@link SystemNameTaken} if a system with the same name lives in this process. nact has already registered the
  * new system by then, and refs to the old one would lead to it, so the new system passes them on to the old one.
  */
-function refuseAddressConflict(system: NactSystem): void {
-  const addressConflict = hosts.get(system.name)?.system;
-  if (!addressConflict) return;
-  system.find = (ref) => addressConflict.find(ref);
+function refuseTakenName(system: NactSystem): void {
+  const earlier = hosts.get(system.name)?.system;
+  if (!earlier) return;
+  system.find = (ref) => earlier.find(ref);
   throw new SystemNameTaken(system.name);
 }

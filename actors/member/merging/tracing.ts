@@ -13,8 +13,8 @@ export function traceAt(
   { host, group }: LocalMember,
   { domain, id, members, rank }: ViewInfo,
   pos: number,
-  deed: CarryAction,
+  action: CarryAction,
 ): void {
-  recordMerging(host, { ...deed, g: group, by: members[rank]?.id ?? '', dom: domain, v: String(id), pos });
+  recordMerging(host, { ...action, g: group, by: members[rank]?.id ?? '', dom: domain, v: String(id), pos });
   host.incarnation.trace?.flush();
 }
