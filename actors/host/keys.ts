@@ -7,6 +7,7 @@
  * file.
  */
 import { open, stat } from 'node:fs/promises';
+import { messageOf } from '../../transport/errors.js';
 import { domainKey, keyBytes, Keyring, keysMax, type DomainKey } from '../../transport/keyring.js';
 import { readAsciiText } from '../../lib/user-text.js';
 import { InvalidOption } from '../types/errors.js';
@@ -186,8 +187,4 @@ export function keyFrom(what: string, given: unknown): DomainKey {
 function bytesOf(text: string): Buffer | undefined {
   if (/^[0-9a-f]{64}$/i.test(text)) return Buffer.from(text, 'hex');
   return /^[A-Za-z0-9+/_-]{43}=?$/.test(text) ? Buffer.from(text, 'base64') : undefined;
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -9,6 +9,7 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import path from 'node:path';
 import type { Traced, TraceRecord } from '../../lib/trace/format.js';
+import { messageOf } from '../../transport/errors.js';
 import type { ResolvedOptions } from './options.js';
 import type { Runtime } from './runtime.js';
 
@@ -45,7 +46,7 @@ export function openTrace(
     return trace;
   } catch (error) {
     if (isFirst) throw error;
-    ended(textOf(error));
+    ended(messageOf(error));
     return undefined;
   }
 }
@@ -62,13 +63,9 @@ function untilFailure<Value>(act: (value: Value) => void, failed: (why: string) 
       act(value);
     } catch (error) {
       isOver = true;
-      failed(textOf(error));
+      failed(messageOf(error));
     }
   };
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 function fileTrace(target: string, traced: StampRecord, ended: (why: string) => void): TraceWriter & { file: string } {

@@ -11,6 +11,7 @@ import type { GroupItem } from '../../lib/events.js';
 import { nameOf } from '../../lib/ids.js';
 import { isJoined } from '../../lib/member/phase.js';
 import { Queue } from '../../lib/queue.js';
+import { messageOf } from '../../transport/errors.js';
 import { objectionTo } from '../host/authorizing.js';
 import { apart, isPromise } from '../host/calls.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember } from '../types/errors.js';
@@ -93,7 +94,7 @@ function judge(member: LocalMember, { previous, request, payload, incarnation }:
   try {
     message = decodeRequest(member, payload);
   } catch (error) {
-    return `it cannot be decoded: ${error instanceof Error ? error.message : String(error)}`;
+    return `it cannot be decoded: ${messageOf(error)}`;
   }
   try {
     return apart(() => accept({ message, from: { name: nameOf(client), id: client } }));

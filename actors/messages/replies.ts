@@ -7,6 +7,7 @@
 import type { RequestId } from '../../lib/events.js';
 import { replyBytesMax, replyReasonLengthMax } from '../../lib/limits.js';
 import { isGone } from '../../lib/member/phase.js';
+import { messageOf } from '../../transport/errors.js';
 import { MessageTooLarge, NotEncodable } from '../types/errors.js';
 import { tell, type LocalMember } from '../host/host.js';
 import { withFirst } from '../codec/pool.js';
@@ -27,7 +28,7 @@ export function sendReply(member: LocalMember, me: string, request: RequestId, v
   try {
     payload = encoded(member, value);
   } catch (error) {
-    sendFailure(member, me, request, `its reply cannot be sent: ${textOf(error)}`);
+    sendFailure(member, me, request, `its reply cannot be sent: ${messageOf(error)}`);
     throw error;
   }
   send(member, me, request, payload);
@@ -64,10 +65,6 @@ export function readReply(codec: Codec, payload: Uint8Array): { readonly value: 
   try {
     return { value: codec.decode(rest) };
   } catch (error) {
-    return { why: `its reply cannot be decoded: ${textOf(error)}` };
+    return { why: `its reply cannot be decoded: ${messageOf(error)}` };
   }
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

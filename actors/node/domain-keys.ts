@@ -1,4 +1,5 @@
 /** Reads and changes a node's keys while it runs. */
+import { messageOf } from '../../transport/errors.js';
 import type { DomainKey } from '../../transport/keyring.js';
 import { InvalidOption } from '../types/errors.js';
 import type { Host } from '../host/host.js';
@@ -40,7 +41,7 @@ export function domainKeys(host: Host): DomainKeys {
     try {
       ring.replace(keys);
     } catch (error) {
-      throw new InvalidOption(`${error instanceof Error ? error.message : String(error)}: remove one first`, {
+      throw new InvalidOption(`${messageOf(error)}: remove one first`, {
         cause: error,
       });
     }

@@ -1,6 +1,7 @@
 /** Opens a node's transport when it starts, and again when the node's address has changed. */
 import { isLater } from '../../lib/inspection/inspect.js';
 import { turnAway } from '../../lib/partitions/node.js';
+import { messageOf } from '../../transport/errors.js';
 import type { Transport, TransportHandlers } from '../../transport/transport.js';
 import { type Host, tell } from '../host/host.js';
 import { holdKeys } from '../host/keys.js';
@@ -125,7 +126,7 @@ async function move(host: Host, why: string): Promise<void> {
     if (hasEnded(host)) giveUp(host);
     else takeIf(host.incarnation.domain === undefined);
   } catch (error) {
-    const failure = error instanceof Error ? error.message : String(error);
+    const failure = messageOf(error);
     host.log.warn(`${why}; the transport cannot be opened at the new address: ${failure}; this node tries again`);
     host.isMoving = false;
   }
