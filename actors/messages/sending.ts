@@ -161,7 +161,7 @@ function checkReady(member: LocalMember, order: Order, isDispatch = false): void
   if (phase.kind === 'leaving')
     throw new NotAMember(group, phase.fault ?? host.diskFailure?.message ?? 'it is leaving');
   refuseWedged(member, isDispatch);
-  if (order !== member.order && member.settings.kind === 'replicated') checkFloor(member, order);
+  if (order !== member.order && member.settings.kind === 'replicated') refuseWeakerOrder(member, order);
   if (outbox.last - outbox.accepted >= member.queueLengthMax) throw full(member);
 }
 
@@ -203,14 +203,14 @@ function hand(
   return message;
 }
 
-/** As {@link hand}, for a multicast that a later membership sends if this one does not. It may go in a batch. */
+/** As {@link hand}, for a multicast that a later stay sends if this one does not. It may go in a batch. */
 function handPlain(member: LocalMember, payload: Uint8Array, order: Order, uniform: boolean): number {
   const { host, outbox, group } = member;
   const kind = classOf(order, uniform);
   const number = takeNumber(member, payload.length, kind);
-  const leader = isSending(member) ? leaderIn(host.inbox, group, order, uniform) : undefined;
-  if (leader && mayFollow(leader, number, payload.length)) {
-    outbox.waiting.addEntry(number, couple(leader, payload), kind);
+  const head = isSending(member) ? leaderIn(host.inbox, group, order, uniform) : undefined;
+  if (head && mayFollow(head, number, payload.length)) {
+    outbox.waiting.addEntry(number, couple(head, payload), kind);
   } else {
     post(member, new BatchHead(group, number, payload, order, uniform, member.isDurable));
     outbox.waiting.add(number, payload, kind);
@@ -218,19 +218,19 @@ function handPlain(member: LocalMember, payload: Uint8Array, order: Order, unifo
   return number;
 }
 
-/** As {@link handPlain}, for a byte array that is not encoded yet. Undefined unless it can follow a batch. */
+/** As {@link handPlain}, for a byte array that is not encoded yet. Undefined unless it can join a batch. */
 function handBytes(member: LocalMember, message: Uint8Array, order: Order, uniform: boolean): number | undefined {
   const { host, outbox, group, membership } = member;
-  // a marker comes first
+  // the byte `Marker.raw` comes first
   const length = message.length + 1;
   // an empty array may be detached, and would throw when it has its number
   if (length === 1 || length > host.options.messageBytesMax) return undefined;
   if (!membership.structures || !isSending(member)) return undefined;
-  const leader = leaderIn(host.inbox, group, order, uniform);
-  if (!leader || !mayFollow(leader, outbox.last + 1, length)) return undefined;
+  const head = leaderIn(host.inbox, group, order, uniform);
+  if (!head || !mayFollow(head, outbox.last + 1, length)) return undefined;
   const kind = classOf(order, uniform);
   const number = takeNumber(member, length, kind);
-  outbox.waiting.addEntry(number, coupleBytes(leader, message), kind);
+  outbox.waiting.addEntry(number, coupleBytes(head, message), kind);
   return number;
 }
 
@@ -254,7 +254,7 @@ function full({ outbox, group }: LocalMember): GroupFull {
   return new GroupFull(group, outbox.last - outbox.accepted, queuedBytes(outbox));
 }
 
-function checkFloor(member: LocalMember, order: Order): void {
+function refuseWeakerOrder(member: LocalMember, order: Order): void {
   if (orders.indexOf(order) < orders.indexOf(member.order)) throw new OrderTooWeak(member.group, order, member.order);
 }
 

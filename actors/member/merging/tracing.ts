@@ -8,13 +8,13 @@ type CarryAction = { readonly c: string } & (
   | { readonly e: 'merge'; readonly m: readonly string[] }
 );
 
-/** Traces a deed at a position of a view, before it takes effect. */
+/** Traces an action at a position of a view, before it takes effect. */
 export function traceAt(
   { host, group }: LocalMember,
   { domain, id, members, rank }: ViewInfo,
   pos: number,
-  deed: CarryAction,
+  action: CarryAction,
 ): void {
-  recordMerging(host, { ...deed, g: group, by: members[rank]?.id ?? '', dom: domain, v: String(id), pos });
+  recordMerging(host, { ...action, g: group, by: members[rank]?.id ?? '', dom: domain, v: String(id), pos });
   host.incarnation.trace?.flush();
 }
