@@ -1,6 +1,6 @@
 /**
- * Addresses. A node is reached at "host:port". A domain is reached at a multicast address and port that follow from its name, so
- * that nodes which agree on nothing but the name find each other.
+ * Parses and formats addresses, and lists this machine's interfaces. A node has an address "host:port". A domain has a
+ * multicast address and port that are derived from its name, so nodes that share only the name find each other.
  */
 import { createHash } from 'node:crypto';
 import { isIP, isIPv4, SocketAddress } from 'node:net';
@@ -20,11 +20,11 @@ export interface Interface {
   readonly address: string;
   readonly family: 4 | 6;
   readonly loopback: boolean;
-  /** What names the interface to the system when a socket joins a multicast group or sends to it. */
+  /** The interface argument of `addMembership` and `setMulticastInterface`. */
   readonly forMulticast: string;
 }
 
-/** A domain's multicasts are on one of these ports: below those that systems hand out by themselves (from 32768), above the usual services. */
+/** A domain multicasts on one of these ports: above the usual services, and below the ephemeral ports (from 32768). */
 const multicastPortFirst = 20_000;
 const multicastPorts = 10_000;
 
@@ -60,7 +60,7 @@ export function parseAddress(text: string, portMin = 1): HostPort {
   return { host: family === 6 ? shortIPv6(host) : host, port, family };
 }
 
-/** The one way in which we write an IPv6 address, of the many that there are. */
+/** The canonical form of an IPv6 address. */
 function shortIPv6(host: string): string {
   return new SocketAddress({ address: host, family: 'ipv6' }).address;
 }
@@ -92,7 +92,7 @@ export function endpointAt(address: Uint8Array, port: number): HostPort {
   return { host: shortIPv6(groups.join(':')), port, family: 6 };
 }
 
-/** The one text of a numeric address. A peer is known by this text. */
+/** The canonical text of a numeric address. It identifies a peer. */
 export function canonicalAddress({ host, port, family }: HostPort): string {
   return formatAddress(family === 6 ? shortIPv6(host) : host, port);
 }
@@ -107,7 +107,7 @@ export function addressFault(address: string): string | null {
   return `'${address}' is not how an address is written`;
 }
 
-/** True if a numeric host leads to this machine, from processes on it only. */
+/** True for a numeric loopback address. */
 export function isLoopback(host: string): boolean {
   return host === '::1' || (isIPv4(host) && host.startsWith('127.'));
 }
@@ -138,7 +138,10 @@ export function domainMulticast(
   return { address, port };
 }
 
-/** Eight bytes that tell domains apart where connections begin. They are no secret: they keep mistakes out, not attackers. */
+/**
+ * Eight bytes that identify a domain in handshakes and frames. They are no secret: they keep out mistakes, not
+ * attackers.
+ */
 export function domainTag(domain: string): Uint8Array {
   return new Uint8Array(domainHash(domain).subarray(16, 24));
 }
@@ -185,7 +188,7 @@ export function usableInterfaces(): readonly Interface[] {
   return found;
 }
 
-/** True if a numeric host is known on one link only: 169.254.0.0/16, fe80::/10. */
+/** True for a numeric link-local address: 169.254.0.0/16, fe80::/10. */
 export function isLinkLocal(host: string): boolean {
   return isIPv4(host) ? host.startsWith('169.254.') : (parseInt(host, 16) & 0xffc0) === 0xfe80;
 }

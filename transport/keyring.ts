@@ -1,10 +1,11 @@
 /**
- * The keys of a domain. Whoever has one of them is in: it can read everything, and speak as any node. A node encrypts what it sends with one key,
- * and accepts the others too. So a domain can change its key without a pause: install the new key everywhere, use it everywhere, remove the old
- * key everywhere.
+ * The keys of a domain. Whoever has one of them is trusted: it can read everything, and speak as any node. A node
+ * encrypts what it sends with one key, and accepts the others too. So a domain can rotate its key without a pause:
+ * install the new key everywhere, use it everywhere, remove the old key everywhere.
  *
- * These keys encrypt nothing themselves. For each purpose and context another key is derived (RFC 5869, HKDF-Expand with SHA-256; the
- * domain's key is random, so it needs no extraction first), so that what was encrypted for one use is never taken for another.
+ * These keys encrypt nothing themselves. Each purpose and context gets a derived key, so that what was encrypted for
+ * one use never passes for another. The derivation is HKDF-Expand with SHA-256 (RFC 5869). A domain's key is random, so
+ * it needs no extraction first.
  */
 import { createHmac, createSecretKey, type KeyObject } from 'node:crypto';
 import { encryptedBlocksMax } from '../lib/limits.js';
@@ -20,8 +21,8 @@ export const keysMax = 8;
  *
  * @example
  * ```ts
- * // A transport of one's own seals with what it derives, never with the key itself.
- * const sealing = (used: DomainKey) => used.derive('my transport', Buffer.from('a to b'));
+ * // A transport of one's own encrypts with what it derives, never with the key itself.
+ * const encrypting = (used: DomainKey) => used.derive('my transport', Buffer.from('a to b'));
  * ```
  */
 export interface DomainKey {
@@ -54,8 +55,8 @@ function expand(secret: KeyObject, purpose: string, context: Uint8Array): Buffer
  *
  * @example
  * ```ts
- * const opening = (ring: Keyring, id: number) => ring.find(id)?.derive('my transport', Buffer.from('a to b'));
- * const sealing = (ring: Keyring) => ring.used.derive('my transport', Buffer.from('a to b'));
+ * const decrypting = (ring: Keyring, id: number) => ring.find(id)?.derive('my transport', Buffer.from('a to b'));
+ * const encrypting = (ring: Keyring) => ring.used.derive('my transport', Buffer.from('a to b'));
  * ```
  */
 export class Keyring {

@@ -128,7 +128,7 @@ interface Endpoint {
   readonly streams: Map<string, StreamState>;
   /** Addresses to which it keeps streams although it writes nothing. */
   livenessConnections: readonly string[];
-  /** Addresses whose stream messages have arrived since it was last told of a break. */
+  /** Addresses from which it has received stream messages since their last reported break. */
   readonly heard: Set<string>;
   closed: boolean;
 }

@@ -1,6 +1,6 @@
 /**
- * The seam between the protocol and the network: best-effort datagrams, to all nodes or to one, and streams that are
- * reliable and in order while they last. The core takes care of everything else: loss, order, liveness.
+ * The interface between the protocol and the network: best-effort datagrams, to all nodes or to one, and streams that
+ * are reliable and in order while they last. The core takes care of everything else: loss, order, liveness.
  */
 import type { Found } from '../lib/events.js';
 import type { Keyring } from './keyring.js';
@@ -83,9 +83,9 @@ export interface Transport {
   /** Sends a message of up to 1 MiB on the stream to this address, which is opened when needed. */
   stream(to: string, bytes: Uint8Array): void;
   /**
-   * Keeps a stream to each of these addresses open, so that `streamDown` tells of a crash there. Replaces the addresses of the last
-   * call. A stream that breaks or cannot be opened is tried again, later and later. If it could not be opened and nothing was written to it,
-   * `streamDown` is not called.
+   * Keeps a liveness connection to each of these addresses: an open stream, so that `streamDown` tells of a crash
+   * there. Replaces the addresses of the last call. A stream that breaks or cannot be opened is tried again, with
+   * back-off. If it could not be opened and nothing was written to it, `streamDown` is not called.
    */
   tether(to: readonly string[]): void;
   /**
@@ -94,8 +94,8 @@ export interface Transport {
    */
   probe(to: string, isKnown?: boolean): Promise<Found>;
   /**
-   * Tells at once whether there are nodes that have not read what was sent to all so far. `somebody`: there are, so they stall; `nobody`:
-   * there are none; `silence`: the transport cannot tell, as one without this method never can.
+   * Tells at once whether any node has left multicasts unread. `somebody`: one has, so it stalls. `nobody`: none has.
+   * `silence`: the transport cannot tell, which is also assumed if it lacks this method.
    */
   look?(): Found;
   /** Bytes that were given to `stream` for this address and that the system has not taken yet. */

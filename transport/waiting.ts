@@ -13,7 +13,7 @@ export interface CancellableWait {
   clear(): void;
 }
 
-/** Calls `run` after this time. A stretch without a turn of the event loop counts as 50 ms at most. */
+/** Calls `run` after this time. A stall of the event loop counts as 50 ms at most. */
 export function afterAwake(millis: number, run: () => void): CancellableWait {
   let left = Math.ceil(millis / partMillis);
   const timer = setInterval(() => {
@@ -33,7 +33,7 @@ export function within<T>(millis: number, promise: Promise<T>, otherwise: T): Pr
   });
 }
 
-/** How long to wait before something that failed is tried again: twice as long each time, up to a limit. */
+/** Exponential back-off: each wait is twice as long as the one before, up to a limit. */
 export class Backoff {
   #millis: number;
 

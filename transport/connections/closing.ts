@@ -10,8 +10,8 @@ import type { Listener } from './listener.js';
 const closeMillisMax = 5000;
 
 /**
- * Closes the listener, and all connections once `written` has resolved or taken too long. `sockets` are those that this node has
- * made. Resolves when nothing is open any more.
+ * Closes the listener, and all connections once `written` has resolved or taken too long. `sockets` are those that this
+ * node has dialled. Resolves when nothing is open any more.
  */
 export async function closeAll(
   listener: Listener,

@@ -12,15 +12,21 @@ import { afterAwake, type CancellableWait } from '../waiting.js';
 import type { Handshake, RecordChannel } from './handshake.js';
 import { MessageKind, messageKindMax, MessageReader, writeMessages } from './messages.js';
 
-/** What a connection tells, always from the event loop, except for what {@link Connection.take} is given. */
+/**
+ * The callbacks of a connection. They run from the event loop, except for the messages in a call of
+ * {@link Connection.take}.
+ */
 export interface ConnectionEvents {
-  /** Asked before whoever answered hears more: why it is not wanted, or null. */
+  /** Checks the address in the peer's handshake before more is sent. Returns why it is refused, or null. */
   objection?(address: string): string | null;
   /** The other end has said who it is. */
   identified?(address: string): void;
   /** A message came; its bytes are the receiver's. Without this method nothing may come after the handshakes: it ends the connection. */
   message?(kind: number, bytes: Uint8Array): void;
-  /** It is over, once. `code`: the system's name for the reason, such as ECONNRESET; see {@link brokenProtocol} and {@link noAnswer}. */
+  /**
+   * The connection has ended. Called once. `code`: the system's name for the reason, such as ECONNRESET; see
+   * {@link brokenProtocol} and {@link noAnswer}.
+   */
   ended(why: string, code?: string): void;
 }
 
@@ -36,7 +42,7 @@ export const brokenProtocol = 'EPROTO';
 /** Why a connection ends whose key has reached its usage limit, if the other end is too old to renew it. */
 export const wornOut = 'its key has sealed all that it may; the next connection has another';
 
-/** How often a connection is looked at. */
+/** How often a connection checks for silence, and sends a keep-alive if it is idle. */
 const tickMillis = 1000;
 
 /** So many ticks without a byte end it. */
@@ -61,7 +67,10 @@ export class Connection {
   #silentTicks = 0;
   #isWornOut = false;
 
-  /** `beginning`: this end of the handshake, or what came of it; undefined: there is none. `kindMax`: the last kind of message that may come. */
+  /**
+   * `beginning`: this end of the handshake, or the record channel of a finished one; undefined: neither. `kindMax`: the
+   * highest kind of message that is allowed.
+   */
   constructor(
     socket: Socket,
     beginning: Handshake | RecordChannel | undefined,
@@ -83,7 +92,7 @@ export class Connection {
     socket.on('close', closed);
   }
 
-  /** Whether it is over. */
+  /** Whether it has ended. */
   get hasEnded(): boolean {
     return this.#hasEnded;
   }
@@ -128,7 +137,7 @@ export class Connection {
     if (!this.#hasEnded) writeMessages([bytes], (piece) => this.write(piece), kind);
   }
 
-  /** Writes a part of messages; `taken` is called when the system has it. */
+  /** Writes bytes of framed messages. Calls `taken` when the kernel has them. */
   write(piece: Uint8Array, taken?: () => void): void {
     if (this.#records === undefined) return void this.socket.write(piece, taken);
     const { writer } = this.#records;
@@ -144,8 +153,8 @@ export class Connection {
   }
 
   /**
-   * Gives the other end two seconds for each step, as each takes a round trip: to accept the connection, to send a
-   * handshake, and to bring about the call of {@link keep}. Otherwise the connection ends.
+   * Starts the handshake's timeout. The other end has two seconds for each step, as each takes a round trip: to accept
+   * the connection, to send a handshake, and to bring about the call of {@link keep}. Otherwise the connection ends.
    */
   hurry(): void {
     this.#awaitStep();
@@ -162,7 +171,7 @@ export class Connection {
   #awaitStep(): void {
     this.#patience = afterAwake(answerMillisMax, () => {
       this.fail(`no answer within ${answerMillisMax} ms`, noAnswer);
-      // if it was finished before it stood, it is cut now
+      // `fail` does nothing if `finish` was called before the connection was established
       this.socket.destroy();
     });
   }
@@ -212,7 +221,7 @@ export class Connection {
     clearInterval(this.#timer);
   }
 
-  /** A stall of this process counts as one tick, so that nobody is given up for what this process has not read. */
+  /** A stall of this process counts as one tick, so that unread bytes do not make a peer look silent. */
   #tick(): void {
     const { bytesRead, bytesWritten } = this.socket;
     this.#silentTicks = bytesRead === this.#bytesRead ? this.#silentTicks + 1 : 0;

@@ -4,10 +4,10 @@ import type { HostPort } from '../addresses.js';
 import { Connection, type ConnectionEvents } from './connection.js';
 import type { Opening } from './handshaker.js';
 
-/** An idle connection is probed by the system after this time, so that one to a machine that is gone does not stay for ever. */
+/** TCP keep-alive probes an idle connection after this time, so that one to a dead machine does not stay for ever. */
 const keepAliveMillis = 5000;
 
-/** Where the connections that a node makes come from. */
+/** The local end of a node's outgoing connections. */
 export interface DialOrigin {
   /** A local address; undefined: the system chooses. */
   readonly localAddress: string | undefined;
@@ -15,9 +15,9 @@ export interface DialOrigin {
   readonly sockets: Set<Socket>;
 }
 
-/** What a connection that this node makes tells. */
+/** The callbacks of an outgoing connection. */
 export interface DialEvents extends ConnectionEvents {
-  /** Somebody has taken the connection, and has not said anything yet. */
+  /** TCP has connected. The peer has sent nothing yet. */
   connected?(): void;
 }
 

@@ -38,7 +38,7 @@ export interface EncryptedHandshakeOptions {
   readonly keyring: Keyring;
   /** Of the domain. */
   readonly tag: Uint8Array;
-  /** What this node says it is. */
+  /** The address that this node advertises. */
   readonly address: string;
   readonly magic: Magic;
 }
@@ -48,7 +48,7 @@ type Role = RecordsOptions['writer'];
 
 const none = Buffer.alloc(0);
 
-/** A handshake of this end. `before`: what its proof covers besides. */
+/** The hello of this end. `before`: the earlier bytes that its proof covers too. */
 function handshakeOf(
   own: EncryptedHandshakeOptions,
   key: DomainKey,
@@ -215,7 +215,7 @@ export class AcceptingHandshake implements Handshake {
   }
 }
 
-/** What a handshake ends with. `chunk`: records that have come already. */
+/** The result of a finished handshake. `chunk`: records that have come already. */
 function hello(address: string, records: RecordChannel, chunk: Uint8Array, answer?: Uint8Array): HandshakeMessage {
   const rest: Uint8Array[] = [];
   const reason = records.reader.push(chunk, (bytes) => rest.push(bytes));

@@ -30,7 +30,10 @@ export function encodeHandshake(tag: Uint8Array, address: string, magic = stream
   return new Uint8Array(Buffer.concat([Buffer.from([...magic, version]), tag, Buffer.from([text.length]), text]));
 }
 
-/** What a handshake has found in the bytes so far. `isStranger`: the other end does not even speak this protocol. */
+/**
+ * The result of reading the other end's handshake so far. `isStranger`: the other end does not even speak this
+ * protocol.
+ */
 export type HandshakeMessage =
   | { readonly kind: 'more'; readonly answer?: Uint8Array }
   | { readonly kind: 'bad'; readonly reason: string; readonly isStranger: boolean }
@@ -51,11 +54,11 @@ export interface RecordChannel {
   readonly reader: RecordReader;
 }
 
-/** One end of the beginning of a connection. */
+/** One end of a handshake. */
 export interface Handshake {
   /** What it may mean if the other end hangs up during the handshake. */
   readonly hint?: string;
-  /** Takes in what has arrived; `answer` in what it returns is to be written. */
+  /** Takes in what has arrived. The caller must write the result's `answer`. */
   push(chunk: Uint8Array): HandshakeMessage;
 }
 

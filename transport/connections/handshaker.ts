@@ -11,7 +11,7 @@ import { AcceptingHandshake, ConnectingHandshake } from './encrypted-handshake.j
 /** What the handshakes of a node depend on. */
 export interface HandshakerOptions {
   readonly domain: string;
-  /** The address that this node tells others. */
+  /** The address that this node advertises. */
   readonly address: string;
   /** The keys of the domain; undefined: none. */
   readonly keyring: Keyring | undefined;
@@ -28,9 +28,9 @@ export interface Opening {
   readonly handshake: Handshake | undefined;
 }
 
-/** Sends a handshake for one node. */
+/** Begins the handshakes of one node, on outgoing and on incoming connections. */
 export class Handshaker {
-  /** The handshake of a node without a key; undefined under a key, where each handshake is another. */
+  /** The handshake of a node without a key; undefined under a key, where each handshake differs. */
   readonly plain: Uint8Array | undefined;
   readonly #tag: Uint8Array;
   readonly #budget = new HandshakeBudget();
@@ -40,7 +40,7 @@ export class Handshaker {
     if (options.keyring === undefined) this.plain = encodeHandshake(this.#tag, options.address, options.magic);
   }
 
-  /** Begins a connection to another node. `address`: what to tell in place of this node's own. */
+  /** Begins a connection to another node. `address`: what to advertise in place of this node's own. */
   open(address = this.options.address): Opening {
     const { keyring, magic, isAnswered } = this.options;
     if (keyring === undefined) {

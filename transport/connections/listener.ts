@@ -14,7 +14,7 @@ import type { Reporter } from '../reporter.js';
 
 /** What a listener needs to know. */
 export interface ListenerOptions {
-  /** Listens; the listener takes its connections and closes it. */
+  /** A listening server. The listener accepts its connections, and closes it. */
   readonly server: Server;
   /** This node's address, for the log. */
   readonly address: string;
@@ -33,11 +33,11 @@ export interface ListenerOptions {
 export interface Listener {
   /** All connections that came in and are open. */
   readonly sockets: ReadonlySet<Socket>;
-  /** How many connections were closed for what they said first: of another domain, under another key or none, or noise. */
+  /** How many connections were refused for their handshake: another domain, another key or none, or noise. */
   readonly refused: number;
   /** Closes a connection and reports why. */
   hangUp(socket: Socket, kind: string, why: string): void;
-  /** Lets nobody in any more. Resolves when all connections that came in are closed; the caller has to close them. */
+  /** Stops accepting. Resolves when all connections that came in are closed; the caller has to close them. */
   close(): Promise<void>;
 }
 
@@ -46,7 +46,7 @@ export async function listen(server: Server, host: string, port: number): Promis
   await once(server.listen({ host, port, exclusive: true }), 'listening');
 }
 
-/** Takes the connections of a server that listens. */
+/** Accepts the connections of a listening server. */
 export function openListener(options: ListenerOptions): Listener {
   const { server, reporter } = options;
   /** The oldest first. */
@@ -76,7 +76,7 @@ export function openListener(options: ListenerOptions): Listener {
   }
 
   function accept(socket: Socket): void {
-    // an error that no listener takes would end the process
+    // an unhandled 'error' event would end the process
     socket.on('error', () => socket.destroy());
     if (closing) return void socket.destroy();
     const [oldest] = strangers.keys();

@@ -4,8 +4,8 @@
  * message = kind (1) · length (3, big-endian) · bytes
  *
  * With a key they travel in encrypted records (`records.ts`). Without one they have no checksum, unlike datagrams
- * (`checksum.ts`): TCP has sequence numbers and checksums, and what the protocol decides by travels in datagrams
- * wherever it fits. A damaged header ends the connection.
+ * (`checksum.ts`): TCP has sequence numbers and checksums, and the protocol's control messages travel in datagrams
+ * whenever they fit. A damaged header ends the connection.
  */
 import { streamMessageBytesMax } from '../../lib/limits.js';
 
@@ -16,7 +16,7 @@ export const messageHeaderBytes = 4;
 export const MessageKind = {
   stream: 0,
   datagram: 1,
-  /** Empty: the sender lives. */
+  /** An empty keep-alive. */
   alive: 2,
   /** The answer to a handshake: one byte, 1 if the sender believes that the two nodes are connected already. */
   reply: 3,
@@ -43,7 +43,7 @@ export class MessageReader {
   #bodyFilled = 0;
   #kind = 0;
 
-  /** `kindMax`: the last kind of message that may come. */
+  /** `kindMax`: the highest kind of message that is allowed. */
   constructor(private readonly kindMax = 0) {}
 
   /** True if a message has begun and not ended. */

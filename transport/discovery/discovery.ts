@@ -24,18 +24,18 @@ export interface PeerDiscoveryOptions {
   /** How often names and records are looked up, in milliseconds. */
   readonly refreshMillis: number;
   readonly reporter: Reporter;
-  /** Told at the beginning and when something has changed. */
+  /** Called with the first addresses, and whenever they change. */
   readonly found: (endpoints: readonly HostPort[]) => void;
 }
 
-/** Keeps looking. */
+/** A running discovery. */
 export interface PeerDiscovery {
   /** Resolves when everything was read or tried once. */
   readonly first: Promise<void>;
   stop(): void;
 }
 
-/** Begins to look. */
+/** Starts to poll the sources. */
 export function startFinding(options: PeerDiscoveryOptions): PeerDiscovery {
   const { reporter } = options;
   const results = new Map<AddressSource, readonly HostPort[]>();

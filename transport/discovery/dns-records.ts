@@ -28,8 +28,8 @@ export interface DnsOptions {
 }
 
 /**
- * Reads DNS records. Each question (the A or AAAA records of one host) stands alone: one that has no answer just now keeps its last
- * answer, and holds up none of the others. Each fault is told once.
+ * Reads DNS records. Each query (the A or AAAA records of one host) is independent: one that fails keeps its last
+ * answer, and delays no other. Each fault is logged once.
  */
 export function dnsSource(dns: DnsOptions, millis: number, reporter: Reporter): AddressSource {
   const { name, port } = dns;
@@ -74,7 +74,7 @@ export function dnsSource(dns: DnsOptions, millis: number, reporter: Reporter): 
   };
 }
 
-/** The records of one family. Sorted, since servers answer in turns and another order is no change. */
+/** The records of one family. Sorted, since servers rotate the records, and another order is no change. */
 async function hosts(resolver: Resolver, name: string, port: number, family: 4 | 6): Promise<HostPort[]> {
   const found = await orNone(family === 4 ? resolver.resolve4(name) : resolver.resolve6(name));
   return found.sort().map((host) => ({ host, port, family }));

@@ -60,12 +60,12 @@ export async function addressesOf(name: string): Promise<readonly Address[]> {
   return askSystem(name);
 }
 
-/** The addresses that DNS alone has for a name, whatever the file of hosts says; none if there are none or DNS fails. */
+/** The addresses that DNS has for a name, ignoring the hosts file. Empty if there are none or DNS fails. */
 export async function publicAddressesOf(name: string): Promise<readonly Address[]> {
   return fromServers(name).catch(() => []);
 }
 
-// --- the file of hosts ---
+// --- the hosts file ---
 
 let known: { readonly version: string; readonly hosts: ReadonlyMap<string, readonly Address[]> } | undefined;
 
@@ -145,8 +145,9 @@ export function fullNames(name: string, config: string, own: string): readonly s
 }
 
 /**
- * A and AAAA records of a full name. Each reading makes a resolver of its own. One that is kept goes on asking the name servers that the system had
- * when it was made, and remembers answers for up to an hour in some versions of Node.js (20.19.0 to 20.19.4, 22 before 22.17, 24.0 and 24.1).
+ * A and AAAA records of a full name. Each look-up creates its own resolver. A resolver that is kept goes on using the
+ * name servers that the system had at its creation. It also caches answers for up to an hour in some versions of
+ * Node.js (20.19.0 to 20.19.4, 22 before 22.17, 24.0 and 24.1).
  */
 async function recordsOf(name: string): Promise<readonly Address[]> {
   const resolver = new Resolver(questionOptions);
@@ -172,10 +173,10 @@ export function saysNone(error: unknown): boolean {
 
 // --- the system ---
 
-/** The last question to the system, answered or not. */
+/** The last call of `getaddrinfo`, finished or not. */
 let asked: Promise<unknown> = Promise.resolve();
 
-/** Asks the system, once it has answered the question before: others need its threads too. */
+/** Calls `getaddrinfo` once the previous call has finished: others need the thread pool too. */
 function askSystem(name: string): Promise<readonly Address[]> {
   const answer = asked.then(async () => {
     const found = await lookup(name, { all: true });

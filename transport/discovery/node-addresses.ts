@@ -12,7 +12,7 @@ import { endpointsOf, publicAddressesOf, type Address } from './names.js';
 import { elsewhere, isOnlyHere, reachedAt } from './own-address.js';
 import { within } from '../waiting.js';
 
-/** The place of a node. Port 0: the system chooses one. */
+/** Where a node listens, and what it advertises. Port 0: the system chooses one. */
 export interface NodeAddresses {
   readonly listens: HostPort;
   readonly advertised: HostPort;
@@ -22,7 +22,7 @@ export interface NodeAddresses {
   readonly note: string;
 }
 
-/** What the user has said, 'host:port' each. */
+/** The user's options, 'host:port' each. */
 export interface AddressOptions {
   readonly listen: string;
   readonly advertise: string | undefined;
@@ -31,10 +31,13 @@ export interface AddressOptions {
 /** Finds the seeds, as many as answer soon. `listens`: what this node would bind to, as far as that is known by then. */
 export type Seeds = (listens: HostPort) => Promise<readonly HostPort[]>;
 
-/** DNS has so long to say more about a name than the file of hosts, in milliseconds. */
+/** How long to wait for DNS to give a better address than the hosts file, in milliseconds. */
 const publicMillisMax = 1000;
 
-/** Finds a node's place. Looks for seeds only where the place depends on them. Throws a {@link TransportError} that says what to do. */
+/**
+ * Chooses a node's addresses. Discovers seeds only if the choice depends on them. Throws a {@link TransportError} that
+ * says what to do.
+ */
 export async function placeOf(options: AddressOptions, seeds: Seeds): Promise<NodeAddresses> {
   const listens = await listensAt(options.listen, seeds);
   if (options.advertise !== undefined) return advertisedAs(options.advertise, listens, seeds);
@@ -51,8 +54,8 @@ export async function placeOf(options: AddressOptions, seeds: Seeds): Promise<No
 }
 
 /**
- * Says what was wrong with a guessed address, once other machines are known that this one reaches from another address; empty if nothing was. The
- * guess stays all the same: others know the node by it, and a node has one address for its incarnation.
+ * Checks a guessed address once other machines are known. Returns a warning if this machine reaches them from another
+ * address, otherwise ''. The guess stays in any case: others know the node by it, and an incarnation has one address.
  */
 export async function doubtOf(place: NodeAddresses, address: string, found: readonly HostPort[]): Promise<string> {
   const { listens, advertised } = place;

@@ -1,7 +1,7 @@
 /**
- * Where others reach this node. All others, on whatever machine they are, get the address that a node *advertises*, so that address must lead to this
- * node from there. A loopback address leads each machine to itself (and a machine's own name stands for one on Debian). An address that many
- * machines have, as behind address translation, leads to any of them.
+ * Finds an address of this machine that a node can advertise. Nodes on all machines get that address, so it must lead
+ * to this node from each of them. A loopback address leads each machine to itself (and on Debian a machine's own name
+ * resolves to one). An address that many machines share, as behind NAT, leads to any of them.
  *
  * A node that listens on all interfaces has the choice. It takes the first of these that there is:
  *
@@ -29,7 +29,7 @@ const farAway: readonly HostPort[] = [
 
 /** An address of this machine that may lead here from others. */
 interface Own extends Address {
-  /** Its network is this address alone: it may be one that moves from machine to machine. */
+  /** True for a /32 address, which may be a floating one that moves between machines. */
   readonly isAlone: boolean;
 }
 

@@ -12,12 +12,13 @@ import { soonMillis, type AddressSource } from './source.js';
 /** How often the file is read, in milliseconds. */
 const fileMillis = 500;
 
-/** So many of the longest names with their ports, twice over: a larger file is no list of addresses. */
+/** Twice the size of a full list of the longest names with their ports. A larger file is no list of addresses. */
 const fileBytesMax = 2 * endpointsMax * 264;
 
 /**
- * Reads a file. It is read each time, for that costs less than to know for sure whether it has changed; the same text is not parsed
- * again. Names in it are looked up every `refreshMillis`. A name that cannot be looked up just now keeps its last addresses.
+ * Polls a file. Reading it each time costs less than reliably detecting a change. An unchanged text is not parsed
+ * again. Names in it are looked up every `refreshMillis`. A name that cannot be looked up just now keeps its last
+ * addresses.
  */
 export function fileSource(file: string, refreshMillis: number, reporter: Reporter): AddressSource {
   let known: string | undefined;

@@ -10,9 +10,6 @@ export interface AddressSource {
   readonly what: string;
   /** How often it is read, in milliseconds; Infinity: once. */
   readonly millis: number;
-  /**
-   * Reads it. Rejects if that fails now; then what was found before still counts. `soFar` takes what is found while the rest is
-   * waited for.
-   */
+  /** Reads it. Rejects if that fails now; then what was found before still counts. `soFar` takes partial results. */
   readonly read: (soFar: (found: readonly HostPort[]) => void) => Promise<readonly HostPort[]>;
 }

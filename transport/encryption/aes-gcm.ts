@@ -10,7 +10,7 @@ import { createCipheriv, createDecipheriv, type DecipherGCM } from 'node:crypto'
 
 const algorithm = 'aes-256-gcm';
 
-/** Bytes of the tag, which proves that what was encrypted is whole. */
+/** Bytes of the authentication tag. */
 export const tagBytes = 16;
 
 const nonceBytes = 12;
@@ -22,7 +22,7 @@ export function blocksOf(bytes: number, authenticated: number): number {
   return 1 + Math.ceil(bytes / blockBytes) + Math.ceil(authenticated / blockBytes);
 }
 
-/** One for all: the cipher reads it before anything else can write to it. */
+/** One buffer for all calls: the cipher reads it before anything else can write to it. */
 const nonce = Buffer.alloc(nonceBytes);
 
 function setNonce(counter: number): void {
@@ -33,8 +33,8 @@ function setNonce(counter: number): void {
 export const counterMax = 2 ** 48 - 1;
 
 /**
- * Encrypts bytes under a counter that was never used with this key. Returns the ciphertext, which is as long, and puts the tag into
- * `head` at `tagAt`. `authenticated` is protected against change as well.
+ * Encrypts bytes under a counter that was never used with this key. Returns the ciphertext, which is as long, and puts
+ * the tag into `head` at `tagAt`. `authenticated` is the associated data (AAD).
  */
 export function encrypt(
   key: Uint8Array,

@@ -16,7 +16,7 @@ export function checksumOf(bytes: Uint8Array): Uint8Array {
   return checksum;
 }
 
-/** The bytes in front of the checksum, as a part of the same memory; null if the checksum does not fit them. */
+/** Verifies the checksum. Returns the bytes in front of it, without a copy; null if it does not match. */
 export function decrypt(checksummed: Uint8Array): Uint8Array | null {
   const length = checksummed.length - checksumBytes;
   if (length < 0) return null;

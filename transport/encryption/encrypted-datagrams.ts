@@ -44,25 +44,26 @@ const none = Buffer.alloc(numberBytes);
 const everybody = Buffer.alloc(incarnationBytes);
 
 /**
- * If something comes of a sender that was challenged, the challenge is repeated after 20 ms, some round trips of a busy network; then after twice as
- * long each time, up to 160 ms. That is short of any time in which a node that has come back is given up.
+ * While a challenged sender keeps sending, the challenge is repeated: after 20 ms, some round trips of a busy network,
+ * and then with exponential back-off up to 160 ms. That is less than any timeout after which a returning node is given
+ * up.
  */
 const challengeMillis = 20;
 const challengeMillisMax = 160;
 
-/** After so many challenges in vain every other one goes to all: a path may carry no unicasts. */
+/** After so many unanswered challenges every second one is multicast: a path may carry no unicasts. */
 const challengesInVain = 3;
 
 /** A datagram that was under way for so much longer than others of its sender, in milliseconds, was withheld. */
 const lateMillisMax = 10_000;
 
-/** The number with which a node sends a handshake to everybody counts for so long after it was opened, in milliseconds. */
+/** How long the nonce of a node's opening challenge to everybody is valid, in milliseconds. */
 export const handshakeMillis = 1000;
 
 /** What becomes of a frame. */
 export type DecryptedFrame =
   | { readonly kind: 'datagram'; readonly bytes: Uint8Array; readonly from: string }
-  /** It was part of proving who is there. */
+  /** It was a challenge, or the answer to one. */
   | { readonly kind: 'challenge' }
   | { readonly kind: 'refused'; readonly why: FrameRefusal };
 
@@ -115,12 +116,12 @@ export class EncryptedDatagrams {
     this.#incarnations = new Incarnations({ frames: this.#frames, keyring, own, now, sendHandshake });
   }
 
-  /** How many incarnations of other nodes are believed. */
+  /** How many sender incarnations of other nodes have answered a challenge. */
   get provenCount(): number {
     return this.#senders.provenCount;
   }
 
-  /** Sends a handshake to everybody, so that the nodes have proven themselves to each other before anything is to be said. */
+  /** Challenges everybody, so that the nodes have authenticated each other before the first datagram. */
   sendHandshake(): void {
     this.#handshakeAs(this.#incarnations.current);
   }
@@ -129,17 +130,17 @@ export class EncryptedDatagrams {
     this.#send(Buffer.concat([everybody, this.#handshake, none]), null, incarnation);
   }
 
-  /** Encrypts what goes to all, into pieces to be sent behind one another. */
+  /** Encrypts a multicast. Returns the pieces of one frame. */
   encryptMulticast(bytes: Uint8Array): readonly Uint8Array[] {
     return this.#incarnations.encrypt(Kind.multicast, bytes);
   }
 
-  /** Encrypts what goes to one node. */
+  /** Encrypts a unicast. */
   encryptUnicast(bytes: Uint8Array): readonly Uint8Array[] {
     return this.#incarnations.encrypt(Kind.unicast, bytes);
   }
 
-  /** Opens a frame that has come. */
+  /** Decrypts a received frame, and checks it for replay. */
   open(frame: Buffer): DecryptedFrame {
     const keyId = this.#frames.keyIdOf(frame);
     const domainKey = keyId === undefined ? undefined : this.options.keyring.find(keyId);
@@ -195,7 +196,7 @@ export class EncryptedDatagrams {
 
   // --- challenges ---
 
-  /** Asks a sender to prove itself, unless it was asked just now, or the frame that came of it is smaller than the challenge. */
+  /** Challenges a sender, unless the back-off forbids it or the sender's frame is smaller than the challenge. */
   #challenge(sender: KnownSender, frameLength: number): void {
     const millis = Math.min(challengeMillis * 2 ** Math.max(0, sender.challenges - 1), challengeMillisMax);
     if (this.#now() < sender.challengedAt + millis || frameLength < encryptedBytes + challengeBytes) return;
@@ -245,15 +246,15 @@ export class EncryptedDatagrams {
     this.#ask(sender, theirs, sender.challenges > challengesInVain, budget, own);
   }
 
-  /** True if a number was drawn here, for this sender or for everybody just now. */
+  /** True if this node drew the nonce: for this sender, or for its recent challenge to everybody. */
   #isOwn(number: Buffer, sender: KnownSender): boolean {
     if (number.equals(sender.number)) return true;
     return number.equals(this.#handshake) && this.#now() < this.#openedAt + handshakeMillis;
   }
 
   /**
-   * A sender is there: nothing that it sent before is taken any more. But if it had proven itself already and its clock goes on as before, the
-   * clock tells what was withheld, and all else is taken.
+   * A sender has answered a challenge. From now on its earlier frames are refused. The exception is a sender that was
+   * proven before and whose clock has not jumped: its timestamps show which frames were withheld, so all others pass.
    */
   #prove(sender: KnownSender, counter: number, lag: number): void {
     const isAsBefore = sender.state === 'late' && lag <= sender.lag + lateMillisMax;
@@ -264,7 +265,7 @@ export class EncryptedDatagrams {
   }
 }
 
-/** One object for each: under a flood none is made. */
+/** Shared objects, so that a flood of bad frames allocates none. */
 const refusals: Readonly<Record<FrameRefusal, DecryptedFrame>> = {
   'not authentic': { kind: 'refused', why: 'not authentic' },
   'seen before': { kind: 'refused', why: 'seen before' },

@@ -1,5 +1,5 @@
 /**
- * The format of datagrams under a key.
+ * The format of encrypted datagrams.
  *
  * frame = magic (4) · version (1) · kind (1) · length of the frame (2) · key id (4) · domain tag (8) · incarnation (12) ·
  *         counter (6) · the sender's address (16, IPv4 mapped) and port (2) · milliseconds since it was opened (6) · tag (16) ·
@@ -15,7 +15,7 @@ import { tagBytes } from './aes-gcm.js';
 const magic = 0x8b4e4744;
 const version = 1;
 
-/** What a frame is for. Multicasts and unicasts take different ways, so each kind has a replay window of its own. */
+/** What a frame is for. Multicasts and unicasts take different routes, so each kind has a replay window of its own. */
 export const Kind = { multicast: 0, unicast: 1, challenge: 2 } as const;
 export type Kind = (typeof Kind)[keyof typeof Kind];
 export const kinds = 3;
@@ -40,7 +40,7 @@ export const incarnationBytes = 12;
 /** Bytes by which a datagram grows. */
 export const encryptedBytes = authenticatedBytes + tagBytes;
 
-/** True if a datagram is under a key, whatever the key. */
+/** True if a datagram is an encrypted frame, under any key. */
 export function isUnderKey(bytes: Buffer): boolean {
   return bytes.length >= encryptedBytes && bytes.readUInt32BE(0) === magic;
 }

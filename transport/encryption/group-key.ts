@@ -7,7 +7,7 @@ import { blocksOf, decrypt, encrypt } from './aes-gcm.js';
 import { knowsRenewal, type KeyPair } from './key-agreement.js';
 import { domainKey, type DomainKey } from '../keyring.js';
 
-/** What the node with this pair of keys can do. */
+/** The cryptographic operations of the node with this key pair. */
 export function cipherOf(keyPair: KeyPair): Cipher {
   const roots = new WeakMap<Uint8Array, DomainKey>();
   const rootOf = (groupKey: Uint8Array): DomainKey => {

@@ -12,7 +12,7 @@ import type { DomainKey, Keyring } from '../keyring.js';
 import { blocksOf, encrypt } from './aes-gcm.js';
 import { authenticatedBytes, complete, incarnationBytes, isOf, type Frames, type Kind } from './frame.js';
 
-/** An incarnation of this node. */
+/** A sender incarnation of this node: one id, with its key and counter. A node's own incarnation may use several. */
 export interface SenderIncarnation {
   readonly id: Buffer;
   key: Buffer;
@@ -22,7 +22,7 @@ export interface SenderIncarnation {
   blocks: number;
 }
 
-/** When a key has encrypted this share of what it may, the next incarnation sends a handshake. */
+/** When a key has reached this share of its usage limit, the next incarnation announces itself. */
 const successionShare = 3 / 4;
 
 /** What incarnations need. */
@@ -33,7 +33,7 @@ export interface IncarnationsOptions {
   readonly own: HostPort;
   /** A clock, in milliseconds. */
   readonly now: () => number;
-  /** An incarnation is about to follow: it is to send a handshake to the others. */
+  /** Announces the next incarnation to the other nodes, by a challenge to everybody. */
   readonly sendHandshake: (next: SenderIncarnation) => void;
 }
 
@@ -42,9 +42,9 @@ export class Incarnations {
   readonly #openedAt: number;
   #used: DomainKey;
   #current: SenderIncarnation;
-  /** It has sent a handshake, and follows. */
+  /** The successor, which has announced itself. */
   #next: SenderIncarnation | null = null;
-  /** What it has sent may still come back. */
+  /** The predecessor, whose frames may still come back. */
   #former: SenderIncarnation | null = null;
 
   constructor(private readonly options: IncarnationsOptions) {
@@ -53,12 +53,12 @@ export class Incarnations {
     this.#current = this.#begin();
   }
 
-  /** The incarnation that speaks. */
+  /** The incarnation that sends. */
   get current(): SenderIncarnation {
     return this.#current;
   }
 
-  /** True if this node has sent a frame itself. */
+  /** True if this node has sent the frame itself. */
   hasSent(frame: Buffer): boolean {
     return (
       isOf(this.#current.id, frame) ||
@@ -67,13 +67,13 @@ export class Incarnations {
     );
   }
 
-  /** The incarnation with this id, if it speaks or is about to. */
+  /** The incarnation with this id, if it is the current or the next one. */
   find(id: Uint8Array): SenderIncarnation | undefined {
     if (this.#current.id.equals(id)) return this.#current;
     return this.#next?.id.equals(id) === true ? this.#next : undefined;
   }
 
-  /** Encrypts a datagram, into pieces to be sent behind one another. `as`: the incarnation that speaks, if it is the next one. */
+  /** Encrypts a datagram. Returns the pieces of one frame. `as`: the sender, if that is the next incarnation. */
   encrypt(kind: Kind, bytes: Uint8Array, as?: SenderIncarnation): readonly Uint8Array[] {
     const { used } = this.options.keyring;
     if (used !== this.#used) this.#use(used);
@@ -90,7 +90,7 @@ export class Incarnations {
     return [header, encrypt(by.key, counter, bytes, authenticated, header, authenticatedBytes)];
   }
 
-  /** Has the next incarnation send a handshake, or follow, before the key of this one has encrypted all that it may. */
+  /** Announces the next incarnation, or switches to it, before the current key reaches its usage limit. */
   #succeed(blocks: number): void {
     const { keyring, sendHandshake } = this.options;
     if (this.#current.blocks + blocks > keyring.blocksMax) {

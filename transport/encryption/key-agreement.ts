@@ -16,11 +16,11 @@ import { givenBytes } from '../../lib/keying/cipher.js';
 import { decrypt, encrypt, tagBytes } from './aes-gcm.js';
 import { domainKey, keyBytes, type DomainKey } from '../keyring.js';
 
-/** One end's part in a common secret that serves one connection only. */
+/** One end's ephemeral key share, for one connection. */
 export interface Share {
-  /** What the other end is told. */
+  /** The public key, which the other end gets. */
   readonly bytes: Buffer;
-  /** The secret, given the other end's share; null if that is none. */
+  /** The shared secret, given the other end's public key; null if that is not valid. */
   secretWith(other: Uint8Array): Buffer | null;
 }
 
@@ -31,8 +31,8 @@ const encodings = {
 } as const;
 
 /**
- * Draws a share. The keys come as bytes at once. If this function exported them afterwards, a garbage collection in the middle could wait for
- * ever for a lock that its own thread holds (Node.js 20.20).
+ * Generates a share. The keys are encoded at once: if this function exported them afterwards, a garbage collection in
+ * between could deadlock on a lock that its own thread holds (Node.js 20.20).
  */
 export function drawShare(): Share {
   // the types know no encodings for this curve
@@ -61,22 +61,22 @@ function agree(privateKey: KeyObject, other: Uint8Array): Buffer | null {
 const none = new Uint8Array(0);
 
 /**
- * The highest bit of a public key has no influence on the common secret (RFC 7748, 5), and a fresh key has 0 there. A node sets it to say that it
- * can open what is encrypted under a renewed key.
+ * The highest bit of a public key has no influence on the common secret (RFC 7748, 5), and a fresh key has 0 there. A
+ * node sets it to say that it can decrypt what is encrypted under a renewed key.
  */
 const renewalBit = 0x80;
 
-/** True if the node with this public key can open what is encrypted under a renewed key. */
+/** True if the node with this public key can decrypt what is encrypted under a renewed key. */
 export function knowsRenewal(publicKey: string): boolean {
   return ((Buffer.from(publicKey, 'base64url')[keyBytes - 1] ?? 0) & renewalBit) !== 0;
 }
 
-/** One incarnation's pair of keys. The secret half never leaves it. */
+/** One incarnation's key pair. The private key never leaves it. */
 export class KeyPair {
   /** 32 bytes in base64url, see {@link knowsRenewal}. */
   readonly publicKey: string;
   readonly #own: Share;
-  /** By the other's public key; null if that is none. */
+  /** The shared keys, by the peer's public key; null if that is not valid. */
   readonly #shared = new Map<string, DomainKey | null>();
 
   constructor() {
@@ -95,7 +95,10 @@ export class KeyPair {
     return given;
   }
 
-  /** Opens what {@link give} has encrypted. Null if another node encrypted it, or if it was encrypted for another context. */
+  /**
+   * Decrypts what {@link give} has encrypted. Null if another node encrypted it, or if it was encrypted for another
+   * context.
+   */
   take(from: string, context: string, given: Uint8Array): Uint8Array | null {
     const shared = this.#sharedWith(from);
     if (shared === null || given.length !== givenBytes) return null;

@@ -21,12 +21,12 @@ const Kind = { bytes: 0, rekey: 1, renew: 2 } as const;
 const headerBytes = 4;
 const headBytes = headerBytes + tagBytes;
 
-/** What the keys of one direction of a connection follow from. */
+/** The inputs from which the keys of one direction of a connection are derived. */
 export interface RecordsOptions {
   readonly keyring: Keyring;
   /** The key that the connection began with. */
   readonly key: DomainKey;
-  /** A digest of how it began, and of what only its ends know. */
+  /** A hash of both hellos and of the ephemeral secret. */
   readonly transcript: Uint8Array;
   /** The end that writes in this direction. */
   readonly writer: 'connecting' | 'accepting';
@@ -59,8 +59,8 @@ export class RecordWriter {
   }
 
   /**
-   * True if the key has encrypted nearly all that it may and cannot be renewed. Then the connection must end, with
-   * everything that waits for it.
+   * True if the key is near its usage limit and cannot be renewed. Then the connection must end, with everything that
+   * waits for it.
    */
   get isWorn(): boolean {
     return this.options.canRenew !== true && this.#blocks >= this.options.keyring.blocksMax * (1 - wornShare);

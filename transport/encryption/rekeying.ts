@@ -45,7 +45,7 @@ export interface RekeyingOptions {
   /** Carries the packets. */
   readonly transport: Pick<Transport, 'multicast' | 'unicast' | 'stream'>;
   readonly clock: RekeyingClock;
-  /** Takes packets that came, in the clear. */
+  /** Takes received packets, decrypted. */
   readonly take: (by: 'datagram' | 'stream', bytes: Uint8Array, from: string) => void;
   /** Hears that a stream is down: what it was to carry is lost. */
   readonly streamDown: (to: string, why: string) => void;
@@ -67,12 +67,12 @@ export class Rekeying {
     this.#keying = createKeying({ domain, self, cipher: cipherOf(keyPair), blocksMax });
   }
 
-  /** This incarnation's pair of keys. The node tells the domain the public half. */
+  /** This incarnation's key pair. The node tells the domain the public key. */
   get keyPair(): KeyPair {
     return this.options.keyPair;
   }
 
-  /** Why this node holds back what users say, in words; null if it does not. */
+  /** Why this node holds back users' messages, in words; null if it does not. */
   get obstacle(): string | null {
     return obstacleOf(this.#keying);
   }
@@ -90,8 +90,8 @@ export class Rekeying {
   }
 
   /**
-   * The domain has a new state, which this incarnation is in. The caller tells of each state before it sends anything
-   * that follows from it.
+   * Takes a new configuration that contains this incarnation. The caller passes each configuration before it sends
+   * anything that follows from it.
    */
   follow(config: Config): void {
     this.#step({ kind: 'state', config, key: randomBytes(groupKeyBytes) });
@@ -117,7 +117,7 @@ export class Rekeying {
     this.#step({ kind: 'receive', by, bytes, from });
   }
 
-  /** Steps the protocol and does what comes of it. False if the transport still needs the memory of `given`. */
+  /** Steps the protocol and carries out its effects. False if the transport still needs the memory of `given`. */
   #step(event: KeyingEvent, given?: Uint8Array): boolean {
     step(this.#keying, event, this.options.clock.now());
     let isDone = true;

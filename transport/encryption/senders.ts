@@ -13,28 +13,28 @@ import type { DomainKey, Keyring } from '../keyring.js';
 import { incarnationOf, isOf, kinds, senderOf, type Frames } from './frame.js';
 import { ReplayWindow } from './replay-window.js';
 
-/** Bytes of the numbers by which nodes prove themselves. */
+/** Bytes of a challenge's nonce. */
 export const numberBytes = 8;
 
 /** An incarnation of another node. */
 export interface KnownSender {
   readonly incarnation: Buffer;
-  /** Where it is, as others write it. */
+  /** Its address, in canonical form. */
   readonly address: string;
   readonly endpoint: HostPort;
   /** Its keys, one for each domain key that it has used, the latest last. */
   keys: { readonly id: number; readonly key: Buffer }[];
   /** By kind of frame. */
   windows: readonly ReplayWindow[];
-  /** 'late': it was proven, and then something came that is too late: it was withheld, or the sender's clock stalled. */
+  /** 'late': it was proven, and then a frame came too late. That frame was withheld, or the sender's clock stalled. */
   state: 'unproven' | 'proven' | 'late';
-  /** Drawn for it by this node. To prove itself it must repeat the number. */
+  /** This node's nonce for it, which it must echo to prove itself. */
   number: Buffer;
-  /** How far its clock is behind this node's, including the way of a datagram: the least that was seen. */
+  /** How far its clock is behind this node's, including the network's delay: the least that was seen. */
   lag: number;
   challengedAt: number;
   challenges: number;
-  /** How many frames had been opened here when its last one came. */
+  /** The count of decrypted frames when its last one came. The proven sender with the lowest is evicted first. */
   heardAt: number;
 }
 
@@ -69,7 +69,7 @@ export class Senders {
     return key;
   }
 
-  /** Keeps a sender that has not proven itself. If there are too many, one of them is forgotten, whichever it is. */
+  /** Keeps a sender that has not proven itself. If there are too many, a random one is evicted. */
   remember(sender: KnownSender): void {
     const index = indexOf(sender.incarnation);
     if (this.#unproven.size >= unprovenMax && !this.#unproven.has(index)) {
@@ -107,7 +107,7 @@ export class Senders {
   }
 }
 
-/** The sender of a frame that is authentic, of whom nothing is known yet. */
+/** The record for the unknown sender of an authentic frame. */
 export function newSender(frame: Buffer, id: number, key: Buffer): KnownSender {
   const endpoint = senderOf(frame);
   return {
@@ -129,7 +129,10 @@ function windowsAfter(counter: number): readonly ReplayWindow[] {
   return Array.from({ length: kinds }, () => new ReplayWindow(counter));
 }
 
-/** Half of an incarnation, as a number: a map takes it as a key without making a string. Of two senders that share it one is forgotten. */
+/**
+ * Half of an incarnation's id, as a number: a map takes it as a key without making a string. Of two senders that share
+ * it one is forgotten.
+ */
 function indexOf(incarnation: Buffer): number {
   return incarnation.readUIntBE(0, 6);
 }

@@ -38,7 +38,7 @@ function refuse(mesh: Mesh, target: DialTarget): void {
   if (peer !== undefined) mesh.peers.doom(peer, 'no loopback address');
 }
 
-/** The handshake has told the other end's address. */
+/** The other end has given its address in the handshake. */
 function identified(mesh: Mesh, attempt: ConnectAttempt, address: string): void {
   const { self, targets, peers } = mesh;
   const { target, connection, peer: expected } = attempt;

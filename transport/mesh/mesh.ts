@@ -30,16 +30,16 @@ import { flush, multicast, stream, unicast } from './sending.js';
 import type { Mesh } from './state.js';
 import { Targets } from './targets.js';
 
-/** As with UDP. The core packs so much together, and a peer's heartbeat may have to wait for so much. */
+/** As with UDP. The core packs up to so many bytes together, and a heartbeat may have to wait behind as many. */
 export const datagramBytesMax = 60_000;
 /** How often a node looks whether there are peers to connect to. */
 const lookMillis = 100;
 
 /** What a mesh needs from its transport. */
 export interface MeshOptions {
-  /** Listens. The mesh takes its connections and closes it. */
+  /** A listening server. The mesh accepts its connections, and closes it. */
   readonly server: Server;
-  /** The address that this node tells others. */
+  /** The address that this node advertises. */
   readonly address: string;
   readonly domain: string;
   /** The keys of the domain; undefined: none. */

@@ -25,19 +25,19 @@ import type { TransportHandlers } from '../transport.js';
 import { WriteQueue } from './write-queue.js';
 import type { DialTarget, Targets } from './targets.js';
 
-/** Another node, by its own address. */
+/** Another node, known by the address that it advertises. */
 export interface MeshPeer {
   readonly address: string;
   readonly flow: WriteQueue;
   /** The connection in use. */
   link: Connection | null;
-  /** Connections that it has opened and not decided about. */
+  /** Connections that the peer has dialled, and that wait for its `go`. */
   readonly arriving: Set<Connection>;
-  /** Connections that this node has opened and not decided about, and that lead to the peer or may. */
+  /** Connections that this node has dialled and not yet chosen or dropped. They lead to the peer, or may. */
   readonly attempts: Set<ConnectAttempt>;
   /** A send has found the connection broken. The handler hears of it in the next turn; until then sends are dropped. */
   isDoomed: boolean;
-  /** Stream messages may be lost with it. */
+  /** Stream messages were queued, so a break may lose some. */
   hasMessages: boolean;
   /** True once a datagram of it has come. */
   hasSpoken: boolean;
@@ -51,7 +51,7 @@ export interface ConnectAttempt {
   readonly connection: Connection;
   /** Who answered; until somebody has, the node of the target's address. */
   peer: MeshPeer;
-  /** It waits for what becomes of the peer's own connection. */
+  /** It waits for the outcome of the connection that the peer has dialled. */
   isHeld: boolean;
   /** The peer believes that it has a connection already. */
   peerHas: boolean;
@@ -59,7 +59,7 @@ export interface ConnectAttempt {
 
 /** All peers of a node. */
 export class Peers {
-  /** Datagrams that no peer has got. */
+  /** The number of dropped datagrams. */
   droppedCount = 0;
   /** The node is closing: no handler is called any more. */
   isClosing = false;
@@ -107,7 +107,7 @@ export class Peers {
     return peer;
   }
 
-  /** Forgets a peer to which nothing leads. */
+  /** Forgets a peer that has no connection and no attempt under way. */
   prune(peer: MeshPeer): void {
     if (!isReachable(peer) && !peer.isDoomed && this.#peers.get(peer.address) === peer) {
       this.#peers.delete(peer.address);
@@ -155,24 +155,24 @@ export class Peers {
     this.#use(peer, connection);
   }
 
-  /** An attempt is over, one way or the other. */
+  /** Removes an attempt that has succeeded or failed. */
   forget(attempt: ConnectAttempt): void {
     attempt.peer.attempts.delete(attempt);
     this.targets.noteEnd(attempt.target);
   }
 
-  /** An attempt is not needed. */
+  /** Closes and removes an attempt that is not needed. */
   abandon(attempt: ConnectAttempt): void {
     attempt.connection.drop();
     this.forget(attempt);
   }
 
-  /** Something that might have led to a connection has ended. If nothing else may, what waits for it is lost. */
+  /** Call it when a connection or an attempt has ended. If the peer has no other, its write queue is dropped. */
   settle(peer: MeshPeer, why: string): void {
     if (peer.link !== null) return;
     if (peer.arriving.size === 0) for (const attempt of peer.attempts) if (attempt.isHeld) this.decide(attempt);
     if (isReachable(peer)) return;
-    // before anything is told: a handler may begin anew
+    // before any handler is called: it may send to this peer again
     this.prune(peer);
     if (!peer.isDoomed) this.#lose(peer, why, false);
   }
@@ -187,7 +187,7 @@ export class Peers {
     if (former !== null) {
       former.drop();
       const why = 'the peer has lost it and made a new one';
-      // two nodes that tell one address would take the connection from each other again and again
+      // two nodes that advertise one address would take the connection from each other again and again
       reporter.report(
         'replaced',
         `connection to ${peer.address} replaced: ${why}, or two nodes advertise this address`,
@@ -231,7 +231,7 @@ export class Peers {
     this.settle(peer, why);
   }
 
-  /** For breaks found inside a call: handlers are called from the event loop only. */
+  /** Breaks a connection from inside a call. Reports that in the next turn: handlers run from the event loop only. */
   doom(peer: MeshPeer, why: string): void {
     peer.isDoomed = true;
     const { link } = peer;
@@ -246,7 +246,7 @@ export class Peers {
     });
   }
 
-  /** Drops what waits for a peer, and tells of it if there was a connection or if more than datagrams waited. */
+  /** Drops a peer's write queue. Reports a break if there was a connection, or if stream messages were queued. */
   #lose(peer: MeshPeer, why: string, wasUp: boolean, mustTell = wasUp): void {
     const isNews = mustTell || peer.hasMessages;
     this.droppedCount += peer.flow.clear();
@@ -258,7 +258,7 @@ export class Peers {
   /** Counts datagrams that a peer does not get. */
   drop(peer: MeshPeer, count: number): void {
     this.droppedCount += count;
-    // that a peer is not connected the core knows, or will be told
+    // no log: the core knows that this peer is not connected, or will be told
     if (peer.link === null) return;
     const what = `${count} datagrams to ${peer.address} dropped: it takes less than it is sent`;
     this.reporter.report('dropped', `${what}; ${this.droppedCount} in all`);

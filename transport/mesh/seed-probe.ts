@@ -8,9 +8,12 @@ import type { Mesh } from './state.js';
 
 /** A living node answers a handshake in less than this, in milliseconds, and then speaks: it looks for a domain, or is in one. */
 const answerMillis = 150;
-/** A node that has nothing to say says at least this often, in milliseconds, that it lives. */
+/** An idle node sends a keep-alive at least this often, in milliseconds. */
 const aliveMillis = 1500;
-/** Somebody who takes connections for this long, in milliseconds, and never sends a handshake is most likely no node of the domain. */
+/**
+ * A process that accepts connections for this long, in milliseconds, and never sends a handshake is most likely no node
+ * of the domain.
+ */
 const muteMillisMax = 10_000;
 /** The first packet of a far node comes two round trips after its handshake. With losses that takes up to this long, in milliseconds. */
 const firstWordMillisMax = 5000;

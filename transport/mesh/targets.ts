@@ -22,17 +22,17 @@ const aliasMillisMax = 5000;
 /** An address to connect to. */
 export interface DialTarget {
   readonly endpoint: HostPort;
-  /** The endpoint as an address is written. */
+  /** The endpoint's canonical address. */
   readonly key: string;
   /** Who answered there last, maybe this node itself; until somebody has answered, the node of this address. */
   peer: string;
   /** An attempt is under way. */
   isDialled: boolean;
-  /** It is not tried before; Infinity: never. */
+  /** The earliest time of the next attempt; Infinity: never. */
   retryAt: number;
   readonly retry: Backoff;
   readonly aliasRetry: Backoff;
-  /** What was reported of it last. */
+  /** Its last fault that was logged. */
   fault: string;
   /** It was reported that this node's own address answers there. */
   isOwnTold: boolean;
@@ -40,7 +40,7 @@ export interface DialTarget {
   muteSince: number | null;
   /** When another node first sent a handshake from there; null: none has, or it has gone. */
   handshakeAt: number | null;
-  /** When it was last tried, nobody listened there, or nobody else of this domain. */
+  /** The last attempt found nobody there, or no other node of this domain. */
   isFree: boolean;
 }
 
@@ -90,7 +90,7 @@ export class Targets {
     this.#want(addresses);
   }
 
-  /** Replaces those to whom connections are to be kept besides. */
+  /** Replaces the addresses of the liveness connections. */
   tether(addresses: readonly string[]): void {
     this.#livenessConnections = new Set(addresses);
     this.#want(addresses);
@@ -120,7 +120,7 @@ export class Targets {
     }
   }
 
-  /** Those to connect to now. `isLinked` tells whether there is a connection to a node. */
+  /** The targets to dial now. `isLinked` tells whether there is a connection to a node. */
   due(now: number, isLinked: (peer: string) => boolean): readonly DialTarget[] {
     const due: DialTarget[] = [];
     let seedDials = 0;
@@ -129,7 +129,7 @@ export class Targets {
       const { key, peer, retryAt } = target;
       if (target.isDialled) continue;
       if (!this.#isWanted(key)) {
-        // one that was connected to by the way is remembered until it may be tried again
+        // a target that was dialled only for a send is kept until its back-off has ended
         if (now >= retryAt || retryAt === Infinity) this.#targets.delete(key);
       } else if (now >= retryAt && (peer !== key || !isLinked(peer))) {
         if (this.#isOnlySeed(key)) {
@@ -190,7 +190,10 @@ export class Targets {
     target.fault = '';
   }
 
-  /** The connection to a node broke. It is not tried at once: one that hangs up on everybody would be connected to in a loop. */
+  /**
+   * The connection to a node broke. It is not redialled at once, or a node that hangs up on everybody would be dialled
+   * in a loop.
+   */
   noteBreak(peer: string, now: number): void {
     for (const target of this.#leadingTo(peer)) target.retryAt = now + retryMillisMin / 2;
   }

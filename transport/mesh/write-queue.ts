@@ -11,20 +11,20 @@ import { Queue } from '../../lib/queue.js';
 import type { Connection } from '../connections/connection.js';
 import { messageHeaderBytes, MessageKind, writeMessages } from '../connections/messages.js';
 
-/** Bytes that a socket gets beyond what the system takes at once: two or three of its turns at full speed. */
+/** Bytes that a socket may buffer beyond what the kernel takes at once: two or three turns at full speed. */
 const aheadBytesMax = 256 * 1024;
 
 /** Messages are written, and datagrams dropped, in portions of about this size. */
 const unitBytes = 64 * 1024;
 
-/** Messages in the form in which they are written. All peers get the same bytes. */
+/** Framed messages, ready to be written. All peers can share the same bytes. */
 export interface Unit {
   readonly pieces: readonly Uint8Array[];
   readonly bytes: number;
   readonly count: number;
 }
 
-/** Puts messages of one kind into the form in which they are written. */
+/** Frames messages of one kind, in units of about `unitBytes`. */
 export function unitsOf(messages: readonly Uint8Array[], kind: number): Unit[] {
   const units: Unit[] = [];
   for (let from = 0; from < messages.length;) {

@@ -1,5 +1,5 @@
 /**
- * Who gets a node's multicasts.
+ * Decides who gets a node's multicasts, so that a slow consumer does not block the domain.
  *
  * A server keeps what a subscriber does not read. From 32 MiB on it holds up everybody who publishes to that subscriber,
  * for seconds. So one frozen process would stop its domain, even after its exclusion. Therefore each node counts the
@@ -10,7 +10,7 @@
  */
 import { knownAddressesMax } from '../../lib/limits.js';
 
-/** After so many bytes without a word, a node is probed. One that only listens answers then. */
+/** After so many unanswered bytes, a node is probed. One that only listens answers then. */
 export const probeBytes = 1024 * 1024;
 /** After so many it is clogged. The rest of the server's room is for streams. */
 export const cloggedBytes = 16 * 1024 * 1024;
@@ -101,7 +101,7 @@ export class Audience {
     this.#look(id, listener);
   }
 
-  /** Repeats the probes that have had no answer, and the word about clogged nodes. */
+  /** Repeats the unanswered probes, and the announcements of clogged nodes. */
   tick(): void {
     for (const [id, listener] of this.#listeners) {
       if (listener.probe !== undefined) listener.probe = this.actions.probe(id);

@@ -27,11 +27,11 @@ export interface CarrierOptions {
   readonly reporter: Reporter;
 }
 
-/** What a carrier tells, never from inside a call. */
+/** The callbacks of a carrier. They never run from inside a call. */
 export interface CarrierEvents {
   /** A packet came; its bytes are the receiver's. */
   packet(bytes: Uint8Array, from: string): void;
-  /** The server knew no subscriber for the signal with this number. No key protects this word. */
+  /** The server knew no subscriber for the signal with this number. This notice is not authenticated. */
   bounced(number: number): void;
   /** This node has lost its server. */
   lost(why: string): void;
@@ -65,7 +65,7 @@ export class Carrier implements Signalling {
     this.#encrypted = keyring && new EncryptedDatagrams({ keyring, domain, own: parseAddress(this.address), send });
   }
 
-  /** Connects, and sends a handshake to the other nodes. Rejects if no server serves this node. */
+  /** Connects. With a key it then challenges the other nodes. Rejects if no server serves this node. */
   async open(events: CarrierEvents): Promise<NatsSession> {
     const session = await this.#uplink.open((why) => events.lost(why));
     this.#events = events;

@@ -68,8 +68,8 @@ function tried(authenticator: Nats.Authenticator, fault: string): Nats.Authentic
 }
 
 /**
- * Gives each socket of an attempt its time, and closes it if it fails. The client's own timeout also counts the time in
- * which this process was busy, and leaves the socket open, which would keep the process alive.
+ * Gives each socket of an attempt a timeout, and closes the socket if the attempt fails. The client's own timeout also
+ * counts the time in which this process was busy, and leaves the socket open, which would keep the process alive.
  */
 async function leavingNoSocket<T>(connect: () => Promise<T>, signal: AbortSignal): Promise<T> {
   const attempt = new AsyncLocalStorage<true>();

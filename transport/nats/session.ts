@@ -7,7 +7,7 @@ import { loginMillisMax } from './client.js';
 import { payloadBytesMin, type NatsServer } from './nats-options.js';
 import { startTicks, tickMillis } from './ticks.js';
 
-/** What a node hears and says on every connection. */
+/** The subjects that a node subscribes and publishes to, on every connection. */
 export interface Interest {
   /** Subjects, each with the function that takes its messages. The bytes stay the client's. */
   readonly subscriptions: Readonly<Record<string, (bytes: Uint8Array, subject: string) => void>>;
@@ -55,7 +55,7 @@ export class NatsSession {
     return this.#published - this.#confirmed;
   }
 
-  /** The servers of this one's cluster, as it announces them. They get the same credentials, so TLS stays a demand. */
+  /** The servers of this one's cluster, as it announces them. They get the same credentials, so TLS stays required. */
   get cluster(): NatsServer[] {
     const info = this.#info;
     const tls = this.server.tls ?? (info?.tls_required === true ? {} : undefined);

@@ -31,7 +31,7 @@ export const PacketKind = {
   clogged: 9,
 } as const;
 
-/** A word about a stream or a probe. */
+/** A control message of a stream or a probe. */
 export interface Signal {
   readonly kind: number;
   /** Of the stream or probe. Each node counts its own upwards. */
@@ -74,7 +74,7 @@ export function readSignal(packet: Uint8Array, id: string): Required<Signal> | n
   };
 }
 
-/** Pauses between the repetitions of a question. Under a key a node ignores the first words of a stranger. */
+/** Pauses between the repetitions of a question. With a key a node drops the first packets of an unknown sender. */
 const repeatMillis = 100;
 
 /** Asks now, and again until the timer is cleared. */

@@ -1,6 +1,6 @@
 /**
- * How much of a stream may be under way. A node has one connection, so its heartbeats to all others wait behind these
- * bytes. The window therefore grows only while they form no long queue.
+ * The send window of a stream over NATS: how many bytes may be in flight. A node has one connection, so its heartbeats
+ * to all others wait behind these bytes. The window therefore grows only while they form no long queue.
  */
 import { Queue } from '../../lib/queue.js';
 

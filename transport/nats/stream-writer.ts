@@ -1,4 +1,6 @@
-/** The writing end of one stream over NATS. It sends nothing twice: a loss ends the stream, and the core repeats. */
+/**
+ * The writing end of one stream over NATS. It sends nothing twice: a loss ends the stream, and the core retransmits.
+ */
 import { silentMillisMax } from '../../lib/limits.js';
 import { Queue } from '../../lib/queue.js';
 import { messageHeaderBytes, writeMessages } from '../connections/messages.js';
@@ -6,7 +8,7 @@ import { keepAsking, PacketKind, type Signalling } from './signals.js';
 import { StreamWindow } from './stream-window.js';
 import { tickMillis } from './ticks.js';
 
-/** So many ticks without a word of the other end break a stream. */
+/** A stream breaks if the other end is silent for so many ticks. */
 export const silentTicksMax = silentMillisMax / tickMillis;
 
 /** Bytes of a stream in one packet. */
@@ -18,7 +20,7 @@ export class StreamWriter {
   readonly number: number;
   /** True once the reader has answered. */
   isUp = false;
-  /** Ticks since the reader's last word, and since the last message. */
+  /** Ticks since the reader's last signal, and since the last message. */
   silentTicks = 0;
   idleTicks = 0;
   readonly #opening: NodeJS.Timeout;

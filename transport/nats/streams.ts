@@ -1,11 +1,11 @@
 /**
- * Streams over NATS. NATS loses messages without a word whenever a connection or a route breaks, even while both nodes keep
+ * Streams over NATS. NATS silently loses messages whenever a connection or a route breaks, even while both nodes keep
  * their servers. So the two ends count the bytes themselves.
  *
  * Invariants:
- * - A reader hands on a beginning of the stream: nothing after a gap, and nothing of a stream that a newer one replaced.
+ * - A reader delivers a prefix of the stream: nothing after a gap, and nothing of a stream that a newer one replaced.
  * - The writer learns of each loss: the reader says so, the server knows no reader, or the reader stays silent.
- * - A break of both directions is told once.
+ * - A break of both directions is reported once.
  * - A liveness connection is a stream without messages. Its break says that the peer is out of reach, not that it is
  *   dead.
  */
@@ -26,7 +26,7 @@ interface NatsStreamReader {
   readonly messages: MessageReader;
   offset: number;
   silentTicks: number;
-  /** True if a break of the other direction was told, and the writer has said nothing since. */
+  /** True if a break of the other direction was reported, and the writer has sent nothing since. */
   isTold: boolean;
 }
 

@@ -9,7 +9,7 @@ interface ScheduledEvent {
   readonly run: () => void;
 }
 
-/** Things to do. */
+/** The events that are scheduled. */
 export interface EventQueue {
   readonly heap: ScheduledEvent[];
   inserted: number;
@@ -23,7 +23,7 @@ function before(a: ScheduledEvent, b: ScheduledEvent): boolean {
   return a.at < b.at || (a.at === b.at && a.order < b.order);
 }
 
-/** Adds something to do at this time. */
+/** Schedules an event for this time. */
 export function schedule(agenda: EventQueue, at: number, run: () => void): void {
   const { heap } = agenda;
   const entry = { at, order: agenda.inserted, run };
@@ -40,12 +40,12 @@ export function schedule(agenda: EventQueue, at: number, run: () => void): void 
   heap[index] = entry;
 }
 
-/** When the next thing is due; infinity if there is nothing to do. */
+/** When the next event is due; infinity if the queue is empty. */
 export function nextTime(agenda: EventQueue): number {
   return agenda.heap[0]?.at ?? Infinity;
 }
 
-/** Takes the next thing to do off the agenda. */
+/** Removes the next event from the queue, and returns it. */
 export function takeNext(agenda: EventQueue): ScheduledEvent | undefined {
   const { heap } = agenda;
   const first = heap[0];

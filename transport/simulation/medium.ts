@@ -203,7 +203,7 @@ function notifyStreamDown<S extends Station>(medium: Medium<S>, address: string,
   });
 }
 
-/** Tells a process whether another process of its machine has not read what came. */
+/** The local probe: tells a process whether a paused process that it can reach has unread packets. */
 export function look<S extends Station>(medium: Medium<S>, process: S): Found {
   const isBehind = (other: S): boolean =>
     other !== process &&

@@ -83,7 +83,7 @@ function delayOf(network: Network): number {
   return between(network.random, network.delayMin, network.delayMax);
 }
 
-/** Checksums a datagram, damages it, and opens it. Returns true if it is still what was sent. */
+/** Checksums a datagram, damages it, and verifies the checksum. Returns true if it is still what was sent. */
 function survives(bytes: Uint8Array, damage: (encrypted: Uint8Array) => Uint8Array): boolean {
   const encrypted = new Uint8Array(bytes.length + checksumBytes);
   encrypted.set(bytes);

@@ -1,5 +1,6 @@
 /**
- * Chance from a seed: the same seed gives the same draws on every machine, so that a failed run can be run again.
+ * A seeded random number generator. The same seed gives the same draws on every machine, so that a failed run can be
+ * run again.
  *
  * The generator is sfc32 (small fast counter, 128 bits of state), from Chris Doty-Humphrey's PractRand. Its quality is far beyond
  * what a simulation needs, and it takes no 64-bit arithmetic.

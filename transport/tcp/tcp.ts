@@ -25,9 +25,9 @@ const openMillisMax = 1000;
 /**
  * A mesh of TCP connections.
  *
- * The factory rejects with a `TransportError` if it cannot listen there, if an address is none, or if it cannot tell
- * which address to advertise. It rejects with an `ExposedError`, before it listens, if it would carry in the clear what leaves this machine.
- * Seeds that are not there are no error: they are tried again and again, and logged once.
+ * The factory rejects with a `TransportError` if it cannot listen there, if an address is not valid, or if it cannot
+ * tell which address to advertise. It rejects with an `ExposedError`, before it listens, if traffic would leave this
+ * machine unencrypted. Seeds that are not there are no error: they are tried again and again, and logged once.
  *
  * @example
  * ```ts
@@ -98,7 +98,7 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
   };
 }
 
-/** Looks for other nodes. */
+/** Peer discovery that starts on demand. */
 interface TcpDiscovery {
   /** Where they are, as far as that is known within a second. */
   soon(): Promise<readonly HostPort[]>;

@@ -18,7 +18,7 @@ export interface DatagramsInOptions {
   readonly own: HostPort;
   /** Whether all nodes are on this machine. */
   readonly isLocal: boolean;
-  /** Opens datagrams under a key; null: there is none. */
+  /** Decrypts datagrams; null without a key. */
   readonly encrypted: EncryptedDatagrams | null;
   readonly reporter: Reporter;
   readonly received: (bytes: Uint8Array, from: string) => void;
@@ -38,7 +38,7 @@ export interface DatagramsIn {
   close(): void;
 }
 
-/** Opens what arrives, and hands it on. */
+/** Decrypts or verifies what arrives, and hands it on. */
 export function receive(options: DatagramsInOptions): DatagramsIn {
   const { own, isLocal, encrypted, reporter, received } = options;
   const counts = { damaged: 0, foreign: 0, 'not authentic': 0, 'seen before': 0, 'not proven yet': 0 };

@@ -12,13 +12,13 @@ import type { Reporter } from '../reporter.js';
 import { withSendQueue } from './send-queue.js';
 
 /**
- * When the system has no buffers, sending rests for 2 ms, then for twice as long each time that there still are none, up to 64 ms: a heartbeat must not
- * wait for as long as failure detectors do.
+ * When the kernel has no buffers, sending pauses for 2 ms, with exponential back-off up to 64 ms. The limit keeps a
+ * heartbeat's delay below the failure detector's timeout.
  */
 const restMillisMin = 2;
 const restMillisMax = 64;
 
-/** After a rest so many datagrams go at a time, a millisecond apart. */
+/** After a pause so many datagrams go at a time, a millisecond apart. */
 const afterRest = 32;
 const afterRestMillis = 1;
 

@@ -20,7 +20,7 @@ import { closeSocket, openGroup, setBuffer } from './udp-sockets.js';
  */
 const lookMillis = 200;
 
-/** What membership needs. */
+/** What keeping the IP multicast membership needs. */
 export interface GroupMembershipOptions {
   readonly multicast: HostPort;
   readonly on: Interface;
@@ -33,7 +33,7 @@ export interface GroupMembershipOptions {
   readonly moved: (from: Interface, to: Interface) => void;
 }
 
-/** A membership that is kept. */
+/** A socket's membership in the IP multicast group. It has nothing to do with a process group's. */
 export interface GroupMembership {
   /** The size of the socket's buffer that the system granted, in bytes. */
   readonly receiveBufferBytes: number;

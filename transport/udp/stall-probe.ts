@@ -11,8 +11,8 @@ import type { Found } from '../../lib/events.js';
 import type { HostPort } from '../addresses.js';
 
 /**
- * Looks at the sockets at this multicast address. `somebody`: one process has not read what came; `nobody`: all have; `silence`: the system does not
- * tell. This process' own socket counts too, since it reads before it looks.
+ * Checks the sockets at this multicast address. `somebody`: one has unread datagrams. `nobody`: none has. `silence`:
+ * the system does not tell. This process's own socket counts too, since the process reads before it checks.
  */
 export function lookForUnread({ host, port, family }: HostPort): Found {
   try {

@@ -40,9 +40,9 @@ const livenessConnectionMillisMax = 5000;
 
 /** What streams need from their transport. */
 export interface StreamsOptions {
-  /** Listens on `address`. The streams take its connections and close it. */
+  /** A server that listens on `address`. The streams accept its connections, and close it. */
   readonly server: Server;
-  /** The address that this node tells others. */
+  /** The address that this node advertises. */
   readonly address: string;
   readonly domain: string;
   /** The keys of the domain; undefined: none. */
@@ -60,7 +60,7 @@ interface OutgoingStream {
   /** Messages written in this turn of the event loop and not yet given to the socket. */
   queue: Uint8Array[];
   queuedBytes: number;
-  /** Whether the connection was ever established; under a key, with somebody who has one. */
+  /** Whether the connection was ever established; with a key, whether it was authenticated. */
   isUp: boolean;
   /** Whether messages may be lost with it. */
   hasMessages: boolean;
@@ -226,7 +226,7 @@ export class TcpStreams {
     if (peer !== undefined) peer.told = null;
   }
 
-  /** Without a key the system keeps what is written until the connection stands. */
+  /** Without a key, writes need not wait: the socket buffers them until it has connected. */
   #mayWrite(isUp: boolean): boolean {
     return isUp || this.#options.keyring === undefined;
   }
@@ -292,7 +292,7 @@ export class TcpStreams {
     }, livenessConnection.backoff.next());
   }
 
-  /** For breaks found inside a call: handlers are called from the event loop only. */
+  /** Breaks a stream from inside a call. Reports that in the next turn: handlers run from the event loop only. */
   #doom(out: OutgoingStream, why: string): void {
     out.isDoomed = true;
     out.queue = [];

@@ -5,10 +5,10 @@
  * for unicast datagrams and for streams, which is its address. Multicasts are sent from the unicast socket, so that
  * the source of any datagram is its sender's address.
  *
- * Datagrams may be lost, doubled and reordered, and whoever can send on the network can forge the source of one.
- * Under a key each is encrypted and authenticated. Without a key those that leave the machine get a checksum, so that a datagram that was
- * damaged on its way is lost too. On the loopback interface they never leave the machine's memory, and a checksum would cost about as much
- * as half of the rest (60 KB: 16 microseconds at each end).
+ * Datagrams may be lost, duplicated and reordered, and whoever can send on the network can forge their source. With a
+ * key each is encrypted and authenticated. Without a key those that leave the machine get a checksum, so that a damaged
+ * one counts as lost. On the loopback interface they never leave the machine's memory, and a checksum would add about
+ * half to their cost (60 KB: 16 microseconds at each end).
  */
 import type { Socket } from 'node:dgram';
 import type { Server } from 'node:net';
@@ -191,7 +191,7 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
       checkSize(bytes);
       if (isClosing) return;
       if (encrypted !== null && to === address) {
-        // a node does not open what it has encrypted itself: it could be a reflection
+        // a node does not decrypt what it has encrypted itself: it could be a reflection
         setImmediate(() => {
           if (!isClosing) handlers.datagram(bytes.slice(), address);
         });

@@ -22,7 +22,7 @@ const bufferBytesDefault = 104 * 1024;
 const portTriesMax = 32;
 
 /**
- * The ports that nobody is assigned (RFC 6335). After a failure the next try takes one of them at random. Windows would hand out the
+ * The dynamic ports (RFC 6335). After a failure the next try takes one of them at random. Windows would hand out the
  * following port, and reserves hundreds in a row for Hyper-V, WSL and Docker.
  */
 const dynamicPorts = [49_152, 65_536] as const;
