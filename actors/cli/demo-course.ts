@@ -7,7 +7,7 @@ import type { DemoNotice, Range } from './demo-protocol.js';
 import { type Demo, type DemoProcess, type Doubt, send, living } from './demo-state.js';
 import { number } from './demo-screen.js';
 
-/** Ranges that a process has at a time. With so many it never waits for the next. */
+/** Ranges of events that a process has at a time. With so many it never waits for the next. */
 const rangesMax = 4;
 
 export function addChild(demo: Demo, name: string): void {

@@ -64,7 +64,7 @@ const flights = spawnReplicated(
       board = state;
       if (!transferred) return;
       transferred = false;
-      // a bootstrapper gets an empty board
+      // a member that bootstraps the group gets an empty board
       if (state.applied > 0)
         notify({ kind: 'transferred', bytes: receivedBytes, ms: performance.now() - started, applied: state.applied });
     },

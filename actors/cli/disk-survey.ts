@@ -21,7 +21,7 @@ import { readVotes } from '../disk/votes.js';
 import { DiskFailed } from '../types/disk-failed.js';
 import { openProgress } from './progress.js';
 
-/** How often the survey begins because running nodes moved files meanwhile. */
+/** Most attempts of a survey. It starts again if running nodes have moved files meanwhile. */
 const triesMax = 3;
 const asideEnd = /\.\d+\.aside$/;
 

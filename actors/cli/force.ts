@@ -20,7 +20,7 @@ export interface ForceCommand extends NodeFlags {
   readonly wait: number;
 }
 
-/** After the first node, the others get this long to answer, in milliseconds: three rounds of questions. */
+/** After the first node, the others get this long to answer, in milliseconds: three rounds of polls. */
 const gatherMillis = 3 * lookEvery;
 /** Time between two looks at the answers, in milliseconds. */
 const lookMillis = 25;

@@ -1,15 +1,15 @@
-/** `nact-groups lock`: shows who holds locks and leads, and takes one from its holders. */
+/** `nact-groups lock`: shows who holds locks and leaderships, and takes one from its holders. */
 import type { LockRow } from '../operating/requests.js';
 import { type CommandContext, printTable } from './operating.js';
 
-/** All locks and leaders share it. */
+/** The group that all locks and leader elections share. */
 const group = 'tools.locks';
 
 async function locksOf({ config, ask }: CommandContext): Promise<readonly LockRow[]> {
   return config.groups.has(group) ? (await ask(group, 'locks.list', null)).locks : [];
 }
 
-/** Prints the locks and leads that somebody holds. */
+/** Prints the locks and leaderships that are held. */
 export async function listLocks(hands: CommandContext): Promise<void> {
   await printTable(
     hands.flags,
@@ -25,7 +25,7 @@ export async function listLocks(hands: CommandContext): Promise<void> {
   );
 }
 
-/** Takes a lock or the lead from its holders. Throws if it has none. */
+/** Takes a lock or a leadership from its holders. Throws if it has none. */
 export async function releaseLock(hands: CommandContext, name: string, isLeader = false): Promise<void> {
   const title = `${isLeader ? 'leader' : 'lock'} '${name}'`;
   const holders = hands.config.groups.has(group) ? await hands.ask(group, 'locks.release', { title }) : [];

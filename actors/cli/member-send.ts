@@ -36,7 +36,7 @@ export interface SendResult {
 /** Messages between two waits for flow control when no rate is given. */
 const burst = 64;
 const sizeDefault = 100;
-/** A slow sending notices `stop` within this time. */
+/** A `send` at a low rate notices `stop` within this time. */
 const pauseMillisMax = 250;
 
 /** Reads `N [--size B] [--order O] [--uniform] [--rate R [--batch K]]`. Throws if it is something else. */

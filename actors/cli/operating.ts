@@ -19,7 +19,7 @@ export interface OperatorFlags extends NodeFlags {
 /** A command's connection to its domain. */
 export interface CommandContext {
   readonly operator: Operator;
-  /** The domain as the command has first seen it. */
+  /** The first configuration that the command has seen. */
   readonly config: Config;
   readonly flags: OperatorFlags;
   readonly ask: <A extends Action>(
@@ -31,7 +31,7 @@ export interface CommandContext {
   readonly say: (text: string, object: object) => Promise<void>;
 }
 
-/** Runs a command with a way to the domain, and closes that afterwards. */
+/** Connects to the domain as an observer, runs a command, and disconnects. */
 export async function withHands(flags: OperatorFlags, run: (hands: CommandContext) => Promise<void>): Promise<void> {
   const { name = ownName(), json = false } = flags;
   const wait = flags.wait * 1000;

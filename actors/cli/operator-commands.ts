@@ -1,4 +1,7 @@
-/** The arguments and the help of the commands with which an operator reads and changes data. They load their code late. */
+/**
+ * The arguments and the help of the commands with which an operator reads and changes data. They import their code
+ * lazily.
+ */
 import { type Command, Option } from 'commander';
 import { type JobStage, jobStates, RequestFailed } from '../operating/requests.js';
 import { metadataOption, wholeNumber } from './arguments.js';

@@ -66,7 +66,7 @@ export class LineReader {
   *#split(text: string, isCut = false): Generator<readonly [number, string]> {
     const lines = text.split('\n').slice(0, -1);
     if (isCut) throw this.#fault('it is cut off within a character, or is not UTF-8', Math.max(1, lines.length));
-    // files that were joined have a mark at each beginning
+    // concatenated files have a byte order mark at each beginning
     for (const line of lines) yield [++this.#lines, line.startsWith('\ufeff') ? line.slice(1) : line];
   }
 
@@ -82,7 +82,7 @@ export class LineReader {
   /** Half a surrogate pair in UTF-16 stays as it is, and the reader of the line refuses it. */
   #decode(bytes: Buffer): string {
     if (this.#encoding === 'utf-8') {
-      // the mark keeps later bytes from passing for one of UTF-16
+      // this byte order mark keeps the first bytes of a later line from passing for that of UTF-16
       const read = readUserText(Buffer.concat([Buffer.from('\ufeff'), bytes]), TextDecoder);
       if (read.ok) return read.text;
       throw this.#fault(read.fault.why, read.fault.line, read.fault.before);

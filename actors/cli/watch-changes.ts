@@ -59,7 +59,7 @@ function groupChanges(before: DomainSnapshot | null, after: DomainSnapshot): Wat
   for (const { name, view, members, views } of after.groups) {
     const was = old.get(name);
     old.delete(name);
-    // after a refounding of the domain another view may have the same id
+    // in a new lineage another view may have the same id
     if (was?.view === view && was.members.join() === members.join()) continue;
     // several views may lie between two snapshots; report the oldest first
     const missed = views.filter(({ id }) => was !== undefined && Number(id) > Number(was.view)).reverse();

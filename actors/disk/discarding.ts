@@ -38,7 +38,10 @@ export async function discardLogs(
   return setAside;
 }
 
-/** Moves a log here, under the lock of the folder that has it. Undefined if another node has taken it meanwhile. */
+/**
+ * Moves a log into this node's folder, under the lock of the folder that has it. Undefined if another node has taken it
+ * meanwhile.
+ */
 function bringHome(home: Home, successor: Successor, folder: string, name: string): string | undefined {
   let path = folder === home.path ? join(folder, name) : undefined;
   if (path !== undefined) return path;

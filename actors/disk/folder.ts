@@ -89,7 +89,7 @@ async function lockFolder(files: FileSystem, path: string): Promise<FileLock> {
 class OpenFolder implements Folder, Home {
   readonly writers = new Set<LogWriter>();
   readonly #successor: Successor;
-  /** The file that takes this node's votes. */
+  /** The file to which this node writes its votes. */
   #own: VotesFile | undefined;
   /** The paths of the votes in this folder that the node knows. */
   readonly #known = new Set<string>();

@@ -24,7 +24,9 @@ const syncedOffsetBytes = frameBytes + 24;
 
 /** A file's header. */
 export interface FileHead {
-  /** The oldest format that can say what the file holds. So an earlier release opens all files that it understands. */
+  /**
+   * The oldest format that can express the file's contents. So an earlier release opens all files that it understands.
+   */
   readonly format: number;
   readonly kind: 'votes' | 'log';
   /** A random number that enters the checksum of each record. */
@@ -113,7 +115,7 @@ export function isEncrypted(bytes: Buffer, at: number, seed: number): boolean {
 /** The offset up to which a log was fsynced, and the incarnations that own it. */
 export interface SyncedOffset {
   readonly synced: number;
-  /** The incarnation in the file's name, and the incarnation that writes. They differ while a log passes to a new incarnation. */
+  /** The incarnation in the file's name, and the one that writes. They differ while a log passes to a new one. */
   readonly incarnations: readonly [number, number];
 }
 
@@ -122,7 +124,7 @@ function writeLong(bytes: Buffer, value: number, at: number): void {
   bytes.writeUInt32LE(Math.floor(value / 2 ** 32), at + 4);
 }
 
-/** The bytes of the synced offset at this offset. */
+/** Encodes a synced offset for the slot at `offset`. */
 export function encodeSyncedOffset({ synced, incarnations }: SyncedOffset, salt: number, offset: number): Buffer {
   const bytes = Buffer.allocUnsafe(syncedOffsetBytes);
   writeLong(bytes, synced, frameBytes);
@@ -132,7 +134,7 @@ export function encodeSyncedOffset({ synced, incarnations }: SyncedOffset, salt:
   return bytes;
 }
 
-/** The synced offset at this offset of a log's first bytes; undefined if it is damaged. */
+/** Decodes the slot at `offset` of a log's first bytes; undefined if it is damaged. */
 export function decodeSyncedOffset(bytes: Buffer, salt: number, offset: number): SyncedOffset | undefined {
   if (lengthAt(bytes, offset) !== syncedOffsetBytes || !isEncrypted(bytes, offset, seedOf(salt, offset)))
     return undefined;

@@ -22,14 +22,14 @@ const batchBytes = 1024 * 1024;
 /** Beyond the synced offset a log is mostly preallocated zeros. So reads there begin with this length, and double. */
 const tailBytes = 8 * 1024;
 
-/** Whose log a file is. */
+/** The owner of a log. */
 export interface LogIdentity {
   readonly domain: string;
   readonly group: string;
   readonly incarnation: number;
 }
 
-/** What the bytes before a log's records say. */
+/** A log's head and synced offset, which come before its records. */
 export interface LogStart extends FileHead {
   /** The file was fsynced up to this offset. */
   readonly synced: number;

@@ -28,19 +28,19 @@ export interface Home {
   checkHeld(): void;
 }
 
-/** The log of an earlier incarnation that a writer goes on with. */
+/** The log of an earlier incarnation that a writer continues. */
 export interface FormerLog extends LogExtent {
   readonly path: string;
   readonly incarnation: number;
 }
 
-/** A new log, or one that goes on behind the records of a former one. */
+/** Writes a new log, or appends to that of an earlier incarnation. */
 export class LogFileWriter implements LogWriter {
   path: string;
   readonly #salt: number;
   readonly #tail: LogTail;
   #file: OpenFile | undefined;
-  /** This writer and its readers. The last of them closes the file. */
+  /** A reference count of this writer and its readers. The last of them closes the file. */
   #users = 1;
   #isDraft = false;
   #incarnationInName: number;

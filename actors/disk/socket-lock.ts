@@ -12,7 +12,7 @@ import { codeOf, ifPossible } from './failures.js';
 import { standInOf } from './names.js';
 import { hasWriter } from './writers.js';
 
-/** A lock's file, while the kernel keeps others away from it. */
+/** A lock file that is open and locked. */
 export interface LockedFile {
   readonly fd: number;
   /** Closes the file, and lets others in. */

@@ -36,11 +36,11 @@ export interface Discarding {
   readonly groups: readonly string[];
   /** True to remove the groups' files that were set aside too. */
   readonly withAside: boolean;
-  /** Judges a log. It may only read the file. */
+  /** Decides a log's fate. It may only read the file. */
   fateOf(group: string, file: LogFile): Promise<Fate>;
 }
 
-/** The votes that a look at the directory has found. */
+/** The votes that a scan of the directory has found. */
 export interface InheritedVotes {
   /** The votes that no earlier call has returned. The first call also returns those that were in this folder. */
   readonly taken: readonly Uint8Array[];
@@ -60,7 +60,9 @@ export interface LogFile {
    * records. Damage to anything that was synced throws, with its offset. Changes nothing.
    */
   read(): AsyncIterable<readonly Uint8Array[]>;
-  /** Goes on behind the last record that a complete `read` has found. `publish` makes it the log of this incarnation. */
+  /**
+   * Appends behind the last record that a complete `read` has found. `publish` makes it the log of this incarnation.
+   */
   continueAs(incarnation: number): LogWriter;
   remove(): Promise<void>;
   /** Moves the file to where no node reads or removes it, and returns its new path. */

@@ -42,7 +42,7 @@ export interface FoundVotes extends VotesFile {
   readonly flaw: number | undefined;
 }
 
-/** Reads the newer of the whole halves. Throws if there is none. */
+/** Reads the newer of the intact halves. Throws if there is none. */
 export function readVotes(files: FileSystem, path: string): FoundVotes {
   return guarded(path, () =>
     withFile(files, path, 'read', (file) => {
@@ -100,7 +100,9 @@ export function secureVotes(files: FileSystem, votes: FoundVotes): VotesFile {
   return writeHalves(files, votes, votes.offset);
 }
 
-/** Replaces votes that are on disk twice. Each half has a head of its own, which says the format of that half's votes. */
+/**
+ * Replaces votes that both halves hold. Each half has a head of its own, which says the format of that half's votes.
+ */
 export function replaceVotes(files: FileSystem, old: VotesFile, bytes: Uint8Array, format: number): VotesFile {
   const votes = { ...old, head: { ...old.head, format }, serial: old.serial + 1, bytes };
   return roomFor(bytes) <= old.halfBytes ? writeHalves(files, votes, 0) : writeFile(files, votes);
