@@ -110,8 +110,8 @@ export interface MatrixSeen {
   /** Node ids, by rank. */
   readonly members: readonly string[];
   /**
-   * Rows are observers, columns are senders. An entry is the last record of the sender's stream up to which the
-   * observer has received everything.
+   * Each row is one member's ack vector; columns are senders. An entry is the last record of the sender's stream up to
+   * which that member has received everything.
    */
   readonly received: readonly (readonly number[])[];
   /** True for members whose actors are behind. */
@@ -122,7 +122,7 @@ export interface MatrixSeen {
   readonly source: 'own' | 'heard';
 }
 
-/** The configuration, as one node knows it. */
+/** All that a page shows of a domain at one moment, as one node knows it. */
 export interface DomainSnapshot {
   readonly domain: string;
   /** The id of the observing node; from outside the domain, a name that is no node's. */
@@ -130,7 +130,7 @@ export interface DomainSnapshot {
   readonly isOutside: boolean;
   /** The nodes of this process from which a page can look at the domain. */
   readonly lookers: readonly string[];
-  /** The number of the domain's view; 0 before this node has joined. */
+  /** The number of the configuration; 0 before this node has joined. */
   readonly number: number;
   readonly phase: 'opening' | 'running' | 'leaving' | 'left' | 'refused';
   /** What is missing for a quorum; null if there is one. */

@@ -103,8 +103,7 @@ export function inspector(options: InspectorOptions = {}): Inspector {
 /** A running inspector. */
 export interface OpenInspector extends Pick<Inspector, 'url' | 'privateUrl' | 'close'> {
   /**
-   * Adds a place to observe from. Throws {@link InvalidOption} if another inspector observes there or if this one is
-   * closed.
+   * Adds a vantage point. Throws {@link InvalidOption} if another inspector observes there or if this one is closed.
    */
   readonly show: (from: Vantage) => void;
 }

@@ -35,7 +35,7 @@ export function noCounts(): TrafficCounts {
   return { deliveries: 0, views: 0, latencies: [] };
 }
 
-/** A domain that is observed from one place. */
+/** The state of monitoring a domain from one vantage point. */
 export interface Monitor {
   readonly from: Vantage;
   /** Null while no page is open. */

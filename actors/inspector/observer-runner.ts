@@ -18,7 +18,7 @@ import { RequestFailed } from '../operating/requests.js';
 import type { GroupsOptions } from '../types/options.js';
 import type { Vantage } from './vantage.js';
 
-/** Time between two checks whether a question is due, in milliseconds. */
+/** Time between two checks whether a poll is due, in milliseconds. */
 const tickMillis = 50;
 
 /** An observer that runs. */
@@ -34,7 +34,7 @@ export interface ObserverRunner {
   readonly close: () => Promise<void>;
 }
 
-/** Who looks, and what it wants to be told. */
+/** The observer's role, and the callbacks for packets and configurations. */
 export interface ObserverRunnerUser {
   readonly isOperator?: boolean;
   readonly packet?: (bytes: Uint8Array) => void;

@@ -22,7 +22,10 @@ const matrixMembersMax = 64;
 export interface HeardView {
   readonly id: ViewId;
   readonly members: readonly NodeId[];
-  /** Rows are observers, columns are senders, entries are sequence numbers. Empty if the view is too large. */
+  /**
+   * Rows are the members' ack vectors, columns are senders, entries are sequence numbers. Empty if the view is too
+   * large.
+   */
   readonly received: Float64Array;
   /** By sender: the last record that was heard. */
   readonly heard: Float64Array;
@@ -58,7 +61,7 @@ export interface PacketTap {
   self: NodeId;
   readonly sampling: Sampling;
   readonly groups: Map<GroupId, HeardGroup>;
-  /** The state that it follows: that of the domain, or of this node's component. */
+  /** The configuration that it follows: that of the domain, or of this node's component. */
   config: Config | undefined;
   sources: Map<number, NodeId>;
   /** Keys are those of {@link multicastKey}. */
@@ -221,7 +224,7 @@ export function multicastKey(group: string, id: string): string {
   return `${group}\n${id}`;
 }
 
-/** Notes that `observer` has received the stream of `sender` up to `seqno`. */
+/** Notes that the member `receiver` has received the stream of `sender` up to `seqno`. */
 function note({ packetTap, t, tell }: Tapped, group: HeardGroup, observer: Rank, sender: Rank, seqno: Seqno): void {
   const { view } = group;
   const at = observer * view.members.length + sender;

@@ -1,4 +1,4 @@
-/** Snapshots: the present configuration of a domain, as a monitor knows it. */
+/** Builds snapshots for pages and terminals: a domain's nodes, groups and waits, as a monitor knows them now. */
 import type { GroupState } from '../../lib/membership/configuration.js';
 import { claimsFrom } from '../host/claims.js';
 import type { ShownTable } from '../types/summary.js';
@@ -6,7 +6,7 @@ import { heardView } from './packet-tap.js';
 import type { GroupSeen, MatrixSeen, NodeSeen, DomainSnapshot } from './format.js';
 import { groupsMax, type Monitor } from './monitor.js';
 
-/** The present state. `group` is the group whose matrix to show; if it does not exist, the first one is taken. */
+/** The present snapshot. `group` is the group whose matrix to show; if it does not exist, the first one is taken. */
 export function snapshotOf(monitor: Monitor, monitors: readonly Monitor[], group: string | null): DomainSnapshot {
   const { from, domain } = monitor;
   const groups = [...new Map([...(domain?.groups ?? []), ...(from.component?.groups ?? [])]).values()];

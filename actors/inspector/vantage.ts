@@ -1,5 +1,6 @@
 /**
- * A place from which a domain can be observed: a node of this process, or a point outside the domain (`outside.ts`).
+ * A vantage point is a place from which a domain is observed: a node of this process, or a point outside the domain
+ * (`outside.ts`).
  */
 import { explain } from '../../lib/inspection/explain.js';
 import type { ViewInfo } from '../../lib/events.js';
@@ -15,7 +16,7 @@ import { operatorWithin } from '../operating/admin-endpoint.js';
 import type { ShownTable } from '../types/summary.js';
 import type { MemberWaits, OwnMember, DomainSnapshot } from './format.js';
 
-/** Callbacks for events at that place. */
+/** Callbacks for the events at a vantage point. */
 export interface Told extends Watcher {
   readonly state: (config: Config) => void;
   /** Nothing more can be seen from this place. */
@@ -37,7 +38,7 @@ export interface Vantage {
   readonly unstableBytes: number;
   /** What is missing for a quorum; null if nothing is known to be missing. */
   readonly lack: string | null;
-  /** The state of this node's component, if it is in one. */
+  /** The configuration of this node's component, if it is in one. */
   readonly component?: Config | undefined;
   /** The views of the local members. */
   readonly installed: readonly ViewInfo[];
@@ -61,7 +62,7 @@ export interface Vantage {
   look(told: Told): () => void;
 }
 
-/** The place of a node of this process. */
+/** The vantage point of a node of this process. */
 export function vantageOf(host: Host): Vantage {
   const inCore = <T>(see: (core: NonNullable<Host['incarnation']['core']>) => T, otherwise: T): T =>
     host.incarnation.core ? see(host.incarnation.core) : otherwise;

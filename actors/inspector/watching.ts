@@ -51,7 +51,7 @@ export class Watching {
   /** `ended` is called after the last node has left its domain. */
   constructor(readonly ended: () => void = () => undefined) {}
 
-  /** Adds a place to observe from. Throws {@link InvalidOption} if another monitor is active there. */
+  /** Adds a vantage point. Throws {@link InvalidOption} if another monitor is active there. */
   add(from: Vantage): void {
     const monitor = observe(from, this.#take.bind(this), () => this.#remove(from));
     this.#watched.set(from, monitor);
@@ -63,7 +63,7 @@ export class Watching {
     const seat: SpectatorSlot = { spectator, told: '', lost: 0 };
     this.#seats.add(seat);
     if (this.#seats.size === 1) this.#begin();
-    // begin with the present state; changes follow
+    // begin with the present views; changes follow
     const now = clock();
     const records = this.#monitors().flatMap((each) => currentViews(each, now));
     spectator.records({ records, every: 1, lost: 0, clock: now });
@@ -73,7 +73,7 @@ export class Watching {
     };
   }
 
-  /** The place with this id, else the first. */
+  /** The vantage point with this id, else the first. */
   vantage(node: string | null): Vantage | undefined {
     return this.#monitorOf({ node })?.from;
   }

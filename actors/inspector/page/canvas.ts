@@ -1,4 +1,4 @@
-/** The surface on which the diagram is painted. */
+/** The SVG surface of the diagram. It maps a point (`u` along time, `v` across the processes) to pixels. */
 import type { DiagramPoint } from './layout.js';
 
 /** The dimensions of the drawing. */

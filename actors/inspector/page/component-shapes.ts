@@ -7,7 +7,7 @@ import { along, type Canvas, line, round } from './canvas.js';
 import { svg } from './dom.js';
 import type { Junction, Lane, DiagramPoint } from './layout.js';
 
-/** Most letters of the names in a label. */
+/** Most characters of the names in a label. */
 const charsMax = 20;
 
 /** The bands of one process. */

@@ -5,13 +5,13 @@
 import { type PageHistory, type Merge, nameOf } from './history.js';
 import { endFor, installedAt, type DrawnView } from './views.js';
 
-/** A time in which a process was at another side than the majority. */
+/** A time that a process spent in a component without a quorum. */
 export interface ComponentStay {
   readonly process: string;
   readonly from: number;
   /** Infinity while it lasts. */
   readonly to: number;
-  /** The names at its side. */
+  /** The names of the members in its component. */
   readonly names: readonly string[];
   /** False if only the merge tells of it. */
   readonly isSeen: boolean;
@@ -38,7 +38,7 @@ export function sidesOf(
   return { stays: [...seen, ...meetings.flatMap(({ stays }) => stays.filter(({ isSeen }) => !isSeen))], meetings };
 }
 
-/** A member that comes back late sees no merge, but finds the state of its side in the group's. */
+/** A member that comes back late sees no merge, but finds its component's state contained in the group's. */
 function missedMerge({ group, members, ended, contained }: DrawnView, merges: readonly Merge[]): Merge[] {
   if (contained.size === 0) return [];
   const names = members.map(nameOf);
@@ -57,7 +57,7 @@ function staysIn(view: DrawnView, views: readonly DrawnView[]): ComponentStay[] 
   }));
 }
 
-/** A node of the majority sees no view of the other side. It knows only when it lost that side's members. */
+/** A node of the majority sees no view of a component. It knows only when it lost that component's members. */
 function staysBefore({ names, at }: Merge, views: readonly DrawnView[]): ComponentStay[] {
   const to = Math.min(...at.values());
   const last = views.findLast(({ ended, members }) => ended <= to && members.map(nameOf).join() === names.join());

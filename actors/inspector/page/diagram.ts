@@ -28,13 +28,13 @@ const margins = {
   across: { start: 140, end: 18, before: 34, after: 26 },
   down: { start: 66, end: 12, before: 34, after: 14 },
 } as const;
-/** Most letters of a name. */
+/** Most characters of a name. */
 const charsMax = 12;
 /** Length of the time axis if time runs down, in pixels. */
 const downLength = 560;
 /** Least distance between two multicasts, in pixels: closer arrows could not be told apart. */
 const multicastGap = 24;
-/** Room for one letter of a lane's name, and for a slanted name beside the next one, in pixels. */
+/** Room for one character of a lane's name, and for a slanted name beside the next one, in pixels. */
 const nameSize = { letter: 8, slanted: 18 } as const;
 
 /** The contents of the diagram. */
@@ -83,7 +83,7 @@ export class DiagramView {
   }
 
   /**
-   * Handles `pointerdown`, not `click`: a running domain is drawn again before the button is released, and the browser
+   * Handles `mousedown`, not `click`: a running domain is drawn again before the button is released, and the browser
    * then sends no click.
    */
   #press(event: MouseEvent): void {

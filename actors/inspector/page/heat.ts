@@ -1,11 +1,11 @@
-/** The stability matrix as a heat map: how far each observer is behind each sender. */
+/** The stability matrix as a heat map: how far each member is behind each sender. */
 import type { MatrixSeen } from '../format.js';
 
 /** One entry of the matrix. */
 export interface Cell {
-  /** The last record of the sender up to which the observer has everything. */
+  /** The last record of the sender up to which this member has everything. */
   readonly received: number;
-  /** Number of records that some member has and this observer lacks. */
+  /** Number of records that some member has and this one lacks. */
   readonly behind: number;
   /** From 0, nothing is missing, to 3, far behind. */
   readonly level: 0 | 1 | 2 | 3;
@@ -17,7 +17,7 @@ export interface Cell {
 const warm = 16;
 const hot = 256;
 
-/** The cells by observer, then by sender. */
+/** The cells by receiver, then by sender. */
 export function heat({ members, received }: Pick<MatrixSeen, 'members' | 'received'>): Cell[][] {
   const most = members.map((_, sender) => Math.max(...received.map((row) => row[sender] ?? 0)));
   return received.map((row, observer) =>

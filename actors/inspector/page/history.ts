@@ -53,10 +53,10 @@ export interface DrawnDelivery {
   readonly position: number | null;
 }
 
-/** The members of a view take in the state of another side. */
+/** The members of a view take in the state of a component. */
 export interface Merge {
   readonly group: string;
-  /** The names of the members at that side. */
+  /** The names of that component's members. */
   readonly names: readonly string[];
   /** By process: the time of its call of `merge`. */
   readonly at: Map<string, number>;
@@ -78,7 +78,10 @@ export interface PageHistory {
   readonly processes: Map<string, DrawnProcess>;
   /** In the order in which they were first seen. */
   readonly multicasts: Map<string, DrawnMulticast>;
-  /** By group, in the order in which they were first seen, then by id. If another lineage has taken the id, the lineage follows it. */
+  /**
+   * By group, then by view id, in the order in which they were first seen. If another lineage has used the id already,
+   * the key is the id and the lineage.
+   */
   readonly views: Map<string, Map<string, DrawnView>>;
   readonly merges: Map<string, Merge>;
   marks: ProcessEvent[];
@@ -108,7 +111,7 @@ export function take(history: PageHistory, record: Seen, every = 1): void {
   history.to = Math.max(history.to, record.t);
   // the observer from outside is not a process of the domain
   if (record.p !== '') touch(history, record.p, record.t);
-  // a side is a domain of its own, but a node that is out of it lives on
+  // a component has configurations of its own, but a node that they exclude lives on
   if ('side' in record && !('g' in record && record.g !== domainGroup)) return;
   switch (record.e) {
     case 'view':
@@ -230,7 +233,7 @@ function findView(
   return [v, `${v} ${dom}`].map((key) => views.get(g)?.get(key)).find((view) => view?.lineage === dom);
 }
 
-/** A view of the majority goes on without the member that takes a state away. */
+/** A member keeps its state for a merge. That ends a component's view; the majority's goes on without the member. */
 function takeCarry(history: PageHistory, record: Extract<Seen, { e: 'carry' }>): void {
   const view = findView(history, record);
   if (view?.isPrimary !== false) return;
@@ -362,7 +365,7 @@ export function isSettled(history: PageHistory, multicast: DrawnMulticast): bool
   return own !== undefined && endOf(viewsOf(history, own.group), own) < Infinity;
 }
 
-/** The view in which a multicast was sent. Other sides may have views with the same id. */
+/** The view in which a multicast was sent. Other components may have views with the same id. */
 export function viewOfMulticast(history: PageHistory, multicast: DrawnMulticast): DrawnView | undefined {
   const { group, view, sender } = multicast;
   const same = viewsOf(history, group).filter(({ id, members }) => id === view && members.includes(sender));

@@ -50,7 +50,7 @@ export interface Lane {
   readonly to: number;
   /** The parts where it is a member. */
   readonly member: readonly { readonly from: number; readonly to: number }[];
-  /** The parts where it is at a side without a quorum, in pixels. */
+  /** The parts where it is in a component without a quorum, in pixels. */
   readonly apart: readonly ComponentStay[];
   /** Its end within the picture, and the kind of end. */
   readonly end: { readonly u: number; readonly how: string } | null;
@@ -90,7 +90,7 @@ export interface Transfer {
   readonly to: DiagramPoint;
 }
 
-/** A merge: from the members of a side to those that take in its state. */
+/** A merge: from the members of a component to those that take in its state. */
 export interface Junction {
   readonly names: readonly string[];
   readonly from: readonly DiagramPoint[];
@@ -196,7 +196,7 @@ export function processesIn(
   return [...ids].filter(incarnations).slice(0, lanesMax);
 }
 
-/** The end of a process. One that the majority takes for failed may go on at its side. */
+/** The end of a process. One that the majority takes for failed may go on in a component. */
 function endOfProcess(
   history: PageHistory,
   id: string,
@@ -204,7 +204,7 @@ function endOfProcess(
   isLive: boolean,
 ): DrawnProcess['end'] {
   const end = history.processes.get(id)?.end ?? null;
-  // a trace whose side has no end is that of a process that has crashed there
+  // in a trace, a stay without an end means that the process crashed in that component
   const own = stays.filter(({ process, to }) => process === id && (isLive || to < Infinity));
   return end && { ...end, t: Math.max(end.t, ...own.map(({ to }) => to)) };
 }

@@ -1,4 +1,4 @@
-/** The locks and leads that somebody holds. */
+/** The view of the locks and leaderships that are held. */
 import type { LockRow } from '../../operating/requests.js';
 import {
   Browser,

@@ -1,4 +1,4 @@
-/** Tables and lists with the present configuration of a domain. */
+/** The page's tables and lists: nodes, groups, views, waits and the stability matrix. */
 import { shortened } from '../../../lib/ids.js';
 import type { GroupSeen, MatrixSeen, NodeSeen, OwnMember, Rates, DomainSnapshot } from '../format.js';
 import { button, byId, el, fill, setText } from './dom.js';
@@ -11,7 +11,7 @@ import type { DrawnView } from './views.js';
 
 /** Number of groups from which the table has a filter. */
 const groupsToFilter = 9;
-/** Letters of a name in the matrix. More would make its columns too wide. */
+/** Characters of a name in the matrix. More would make its columns too wide. */
 const charsMax = 14;
 /** Most views of a trace in the list. */
 const viewsMax = 500;

@@ -18,7 +18,7 @@ export interface DrawCandidate {
  */
 const slack = 0.7;
 
-/** The room for multicasts, and those with precedence. */
+/** The room for multicasts, and those that are drawn first. */
 export interface Room {
   /** Least distance between two multicasts, in pixels. */
   readonly gap: number;

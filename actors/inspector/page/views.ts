@@ -7,9 +7,9 @@ export interface DrawnView {
   readonly number: number;
   readonly members: readonly string[];
   readonly left: readonly string[];
-  /** The lineage of the domain, or the side of a partition. Each counts its views by itself. */
+  /** The id of the domain's lineage, or of a component. Each numbers its views independently. */
   readonly lineage: string;
-  /** False at a side without a quorum. */
+  /** False in a component without a quorum. */
   readonly isPrimary: boolean;
   /** The time at which a member took its state away for a merge; otherwise Infinity. */
   ended: number;
@@ -34,7 +34,7 @@ export function endFor(views: readonly DrawnView[], view: DrawnView, id: string)
   const after = views[views.indexOf(view) + 1];
   const next = after?.lineage === view.lineage ? after : undefined;
   if (next?.members.includes(id)) return installedAt(next, id);
-  // the member may have gone on at another side, or in a new incarnation
+  // the member may have gone on in another component, or in a new incarnation
   const name = id.slice(0, id.lastIndexOf('#') + 1);
   const elsewhere = views
     .filter(({ lineage }) => lineage !== view.lineage)
