@@ -299,10 +299,10 @@ function obstacle(from: Endpoint, to: Endpoint | undefined, stream: StreamState,
 }
 
 /** Ends the streams between an endpoint and an address. Tells the endpoint once, if there were any. */
-function breakStreams(endpoint: Endpoint, to: string, why: string, wasUp: boolean, livenessAddresses = false): void {
+function breakStreams(endpoint: Endpoint, to: string, why: string, wasUp: boolean, wasWatched = false): void {
   const wrote = endpoint.streams.delete(to);
   const heard = endpoint.heard.delete(to);
-  if ((wrote || heard || livenessAddresses) && !endpoint.closed) endpoint.handlers.streamDown(to, why, wasUp);
+  if ((wrote || heard || wasWatched) && !endpoint.closed) endpoint.handlers.streamDown(to, why, wasUp);
 }
 
 /** Delivers what was written before, then tells the others. */
@@ -319,12 +319,12 @@ async function close(hub: MemoryHub, own: Endpoint): Promise<void> {
     step();
   });
   hub.endpoints.delete(own.address);
-  const livenessAddresses = [...hub.endpoints.values()].filter(
+  const watchers = [...hub.endpoints.values()].filter(
     (other) => own.livenessConnections.includes(other.address) || other.livenessConnections.includes(own.address),
   );
   hub.later(() => {
     for (const other of hub.endpoints.values()) {
-      breakStreams(other, own.address, 'closed by the peer', true, livenessAddresses.includes(other));
+      breakStreams(other, own.address, 'closed by the peer', true, watchers.includes(other));
     }
   });
 }

@@ -26,14 +26,14 @@ function namesText({ nodes }: { readonly nodes: readonly string[] }): string {
 const byGroup = (one: { group: string }, other: { group: string }): number => (one.group < other.group ? -1 : 1);
 
 /** Prints the tools that processes hold. */
-export async function listTools(hands: CommandContext): Promise<void> {
+export async function listTools(context: CommandContext): Promise<void> {
   const rows = [];
-  for (const group of hands.config.groups.values()) {
+  for (const group of context.config.groups.values()) {
     const tool = toolOfGroup(group.name);
-    if (tool) rows.push({ ...tool, ...rowOf(group), ...(await contentsOf(hands, tool.kind, group.name)) });
+    if (tool) rows.push({ ...tool, ...rowOf(group), ...(await contentsOf(context, tool.kind, group.name)) });
   }
   await printTable(
-    hands.flags,
+    context.flags,
     rows.sort(byGroup),
     {
       kind: ({ kind }) => kind,
@@ -43,7 +43,7 @@ export async function listTools(hands: CommandContext): Promise<void> {
       group: ({ group }) => group,
       nodes: namesText,
     },
-    `No process of domain '${hands.flags.domain}' holds a tool.`,
+    `No process of domain '${context.flags.domain}' holds a tool.`,
   );
 }
 
@@ -74,19 +74,19 @@ async function groupsOf({ config, ask }: CommandContext): Promise<ReturnType<typ
 }
 
 /** Prints all groups. */
-export async function listGroups(hands: CommandContext): Promise<void> {
+export async function listGroups(context: CommandContext): Promise<void> {
   await printTable(
-    hands.flags,
-    await groupsOf(hands),
+    context.flags,
+    await groupsOf(context),
     { group: ({ group }) => group, durable: ({ durable }) => (durable ? 'yes' : 'no'), members: namesText },
-    `Domain '${hands.flags.domain}' has no groups.`,
+    `Domain '${context.flags.domain}' has no groups.`,
   );
 }
 
 /** Deletes a group with its files, after a confirmation. */
-export async function deleteGroup(hands: CommandContext, group: string, yes = false): Promise<void> {
-  const { domain } = hands.flags;
-  const found = (await groupsOf(hands)).find((each) => each.group === group);
+export async function deleteGroup(context: CommandContext, group: string, yes = false): Promise<void> {
+  const { domain } = context.flags;
+  const found = (await groupsOf(context)).find((each) => each.group === group);
   if (!found) throw new Error(`domain '${domain}' has no group '${group}': nact-groups group list shows its groups`);
   if (!yes) {
     const members = found.nodes.length === 0 ? '' : ` Its members at ${namesText(found)} end.`;
@@ -94,10 +94,10 @@ export async function deleteGroup(hands: CommandContext, group: string, yes = fa
     const why = await whyUnconfirmed(`${printable(what)}\nTo go on, type the name of the group`, printable(group));
     if (why !== null) throw new Error(`'${group}' is not deleted: ${why}`);
   }
-  const ended = await hands.ask(group, 'group.delete', null);
-  if (found.durable) await awaitDisks(hands, group);
+  const ended = await context.ask(group, 'group.delete', null);
+  if (found.durable) await awaitDisks(context, group);
   const members = ended.length === 0 ? '' : ` Its members at ${ended.join(', ')} have ended.`;
-  await hands.say(`Deleted '${group}'.${members}`, { event: 'deleted', domain, group, ended });
+  await context.say(`Deleted '${group}'.${members}`, { event: 'deleted', domain, group, ended });
 }
 
 /** Waits until each node with a directory has removed the files. Throws if one has not said so. */
@@ -113,9 +113,9 @@ async function awaitDisks({ operator, flags }: CommandContext, group: string): P
 }
 
 /** Asks for an action that a program offers, and prints its result as JSON. */
-export async function runAction(hands: CommandContext, group: string, action: string, args?: string): Promise<void> {
+export async function runAction(context: CommandContext, group: string, action: string, args?: string): Promise<void> {
   if (action === 'group.delete') throw new Error('use nact-groups group delete, which asks first');
   const request = { group, action, args: args === undefined ? undefined : valueIn(args) };
-  const result = await hands.operator.send(request, { wait: hands.flags.wait * 1000 });
+  const result = await context.operator.send(request, { wait: context.flags.wait * 1000 });
   if (result !== undefined) await print(`${jsonOf(result)}\n`);
 }

@@ -48,9 +48,9 @@ async function shown({ ask, flags }: CommandContext, group: string, row: JobRow)
   return { ...rest, ...Object.fromEntries(values.filter(([, value]) => value !== undefined)) };
 }
 
-async function printJob(hands: CommandContext, group: string, row: JobRow, width: number): Promise<void> {
-  const job = await shown(hands, group, row);
-  if (hands.flags.json) return print(`${jsonOf(job)}\n`);
+async function printJob(context: CommandContext, group: string, row: JobRow, width: number): Promise<void> {
+  const job = await shown(context, group, row);
+  if (context.flags.json) return print(`${jsonOf(job)}\n`);
   const { id, state, attempt, addedAt, dueAt, error, stack } = job;
   const due = state === 'delayed' ? `, due ${timeText(dueAt)}` : '';
   const value = (name: string): string[] =>
@@ -68,27 +68,27 @@ function timeText(time: number): string {
 
 /** Prints jobs with their reasons and stacks. */
 export async function listJobs(
-  hands: CommandContext,
+  context: CommandContext,
   queue: string,
   { state, limit, offset }: ListFlags,
 ): Promise<void> {
-  const group = openGroup(hands, 'jobs', queue);
-  const { counts, isPaused } = await hands.ask(group, 'jobs.describe', null);
+  const group = openGroup(context, 'jobs', queue);
+  const { counts, isPaused } = await context.ask(group, 'jobs.describe', null);
   const figures = jobStates.map((each) => `${counts[each]} ${each}`).join(', ');
-  if (!hands.flags.json) await print(`${printable(`Queue '${queue}'${isPaused ? ' is paused' : ''}: ${figures}`)}\n`);
+  if (!context.flags.json) await print(`${printable(`Queue '${queue}'${isPaused ? ' is paused' : ''}: ${figures}`)}\n`);
   for (const each of state ? [state] : jobStates.filter((other) => other !== 'done')) {
-    for await (const row of jobsIn(hands, group, each, offset, limit)) await printJob(hands, group, row, charsMax);
+    for await (const row of jobsIn(context, group, each, offset, limit)) await printJob(context, group, row, charsMax);
     if (counts[each] > offset + limit)
       process.stderr.write(`more jobs are ${each}: add --state ${each} --offset ${offset + limit}\n`);
   }
 }
 
 /** Prints one job whole. Throws if there is none. */
-export async function getJob(hands: CommandContext, queue: string, id: string): Promise<void> {
-  const group = openGroup(hands, 'jobs', queue);
-  const { job } = await hands.ask(group, 'jobs.get', { id });
+export async function getJob(context: CommandContext, queue: string, id: string): Promise<void> {
+  const group = openGroup(context, 'jobs', queue);
+  const { job } = await context.ask(group, 'jobs.get', { id });
   if (job === null) throw new Error(`queue '${queue}' has no job '${id}'`);
-  await printJob(hands, group, job, Infinity);
+  await printJob(context, group, job, Infinity);
 }
 
 const steps = {
@@ -99,20 +99,20 @@ const steps = {
 
 /** Retries, removes or cancels jobs. Throws at the end if that had no effect on a job that was named. */
 export async function changeJobs(
-  hands: CommandContext,
+  context: CommandContext,
   queue: string,
   step: keyof typeof steps,
   chosen: JobFilter,
   force = false,
 ): Promise<void> {
-  const group = openGroup(hands, 'jobs', queue);
+  const group = openGroup(context, 'jobs', queue);
   const all = new Set(typeof chosen === 'string' ? [] : chosen);
-  if (typeof chosen === 'string') for await (const { id } of jobsIn(hands, group, chosen, 0, Infinity)) all.add(id);
+  if (typeof chosen === 'string') for await (const { id } of jobsIn(context, group, chosen, 0, Infinity)) all.add(id);
   const changed: string[] = [];
   for (const rest = [...all]; rest.length > 0;)
-    changed.push(...(await hands.ask(group, `jobs.${step}`, { ids: rest.splice(0, batchMax), force })));
+    changed.push(...(await context.ask(group, `jobs.${step}`, { ids: rest.splice(0, batchMax), force })));
   const { done, hint } = steps[step];
-  await hands.say(`Queue '${queue}' has ${done} ${counted(changed.length, 'job')}.`, {
+  await context.say(`Queue '${queue}' has ${done} ${counted(changed.length, 'job')}.`, {
     event: done,
     queue,
     ids: changed,
@@ -120,14 +120,14 @@ export async function changeJobs(
   for (const id of changed) all.delete(id);
   const [id] = all;
   if (id === undefined || typeof chosen === 'string') return;
-  const { job } = await hands.ask(group, 'jobs.get', { id });
+  const { job } = await context.ask(group, 'jobs.get', { id });
   const why = job === null ? `queue '${queue}' has no job '${id}'` : `the job '${id}' is ${job.state}; ${hint}`;
   throw new Error(all.size === 1 ? why : `${all.size} jobs were not ${done}. For example, ${why}`);
 }
 
 /** Pauses or resumes a queue. */
-export async function pauseQueue(hands: CommandContext, queue: string, isPaused: boolean): Promise<void> {
-  await hands.ask(openGroup(hands, 'jobs', queue), isPaused ? 'jobs.pause' : 'jobs.resume', null);
+export async function pauseQueue(context: CommandContext, queue: string, isPaused: boolean): Promise<void> {
+  await context.ask(openGroup(context, 'jobs', queue), isPaused ? 'jobs.pause' : 'jobs.resume', null);
   const text = isPaused ? 'is paused. Jobs that run go on' : 'runs again';
-  await hands.say(`Queue '${queue}' ${text}.`, { event: isPaused ? 'paused' : 'resumed', queue });
+  await context.say(`Queue '${queue}' ${text}.`, { event: isPaused ? 'paused' : 'resumed', queue });
 }

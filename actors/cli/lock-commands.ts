@@ -10,10 +10,10 @@ async function locksOf({ config, ask }: CommandContext): Promise<readonly LockRo
 }
 
 /** Prints the locks and leaderships that are held. */
-export async function listLocks(hands: CommandContext): Promise<void> {
+export async function listLocks(context: CommandContext): Promise<void> {
   await printTable(
-    hands.flags,
-    await locksOf(hands),
+    context.flags,
+    await locksOf(context),
     {
       name: ({ title }) => title,
       'held by': ({ holders }) => holders.map(({ node }) => node).join(', '),
@@ -21,14 +21,14 @@ export async function listLocks(hands: CommandContext): Promise<void> {
       since: ({ holders }) => new Date(holders[0]?.since ?? 0).toJSON(),
       waiting: ({ waiting }) => waiting.join(', '),
     },
-    `Nobody in domain '${hands.flags.domain}' holds a lock or leads.`,
+    `Nobody in domain '${context.flags.domain}' holds a lock or leads.`,
   );
 }
 
 /** Takes a lock or a leadership from its holders. Throws if it has none. */
-export async function releaseLock(hands: CommandContext, name: string, isLeader = false): Promise<void> {
+export async function releaseLock(context: CommandContext, name: string, isLeader = false): Promise<void> {
   const title = `${isLeader ? 'leader' : 'lock'} '${name}'`;
-  const holders = hands.config.groups.has(group) ? await hands.ask(group, 'locks.release', { title }) : [];
+  const holders = context.config.groups.has(group) ? await context.ask(group, 'locks.release', { title }) : [];
   if (holders.length === 0) throw new Error(`nobody holds ${title}: nact-groups lock list shows what is held`);
-  await hands.say(`Took ${title} from ${holders.join(', ')}.`, { event: 'released', title, holders });
+  await context.say(`Took ${title} from ${holders.join(', ')}.`, { event: 'released', title, holders });
 }

@@ -18,13 +18,13 @@ export interface KeysFlags {
 }
 
 /** Prints keys in their order. */
-export async function listKeys(hands: CommandContext, map: string, flags: KeysFlags): Promise<void> {
-  const group = openGroup(hands, 'map', map);
+export async function listKeys(context: CommandContext, map: string, flags: KeysFlags): Promise<void> {
+  const group = openGroup(context, 'map', map);
   const { prefix = '' } = flags;
-  const lineOf = (key: string): string => `${hands.flags.json ? jsonOf({ key }) : printable(key)}\n`;
+  const lineOf = (key: string): string => `${context.flags.json ? jsonOf({ key }) : printable(key)}\n`;
   let { after = null, limit = Infinity } = flags;
   for (;;) {
-    const { keys, hasMore } = await hands.ask(group, 'map.keys', { prefix, after, limit });
+    const { keys, hasMore } = await context.ask(group, 'map.keys', { prefix, after, limit });
     await print(keys.map(lineOf).join(''));
     if (!hasMore) return;
     after = keys.at(-1) ?? after;
@@ -34,11 +34,11 @@ export async function listKeys(hands: CommandContext, map: string, flags: KeysFl
 }
 
 /** Prints a value as JSON. Throws if there is none. */
-export async function getKey(hands: CommandContext, map: string, key: string): Promise<void> {
-  const { entry } = await hands.ask(openGroup(hands, 'map', map), 'map.get', { key });
+export async function getKey(context: CommandContext, map: string, key: string): Promise<void> {
+  const { entry } = await context.ask(openGroup(context, 'map', map), 'map.get', { key });
   if (entry === null) throw new Error(`map '${map}' has no key '${key}'`);
   const value = decodeShown(entry.value);
-  await print(`${jsonOf(hands.flags.json ? { key, ...entry, value } : value)}\n`);
+  await print(`${jsonOf(context.flags.json ? { key, ...entry, value } : value)}\n`);
 }
 
 /** Encodes the value of `map set`, which comes from the standard input unless it is given. Throws {@link NoValue}. */
@@ -67,37 +67,37 @@ function textIn(bytes: Buffer, isText: boolean): string {
 
 /** Sets a key. `ttl` is in milliseconds. */
 export async function setKey(
-  hands: CommandContext,
+  context: CommandContext,
   map: string,
   key: string,
   value: Uint8Array,
   ttl?: number,
 ): Promise<void> {
-  await hands.ask(openGroup(hands, 'map', map), 'map.set', { key, value, ttl: ttl ?? null });
-  await hands.say(`Set '${key}' in map '${map}'.`, { event: 'set', map, key });
+  await context.ask(openGroup(context, 'map', map), 'map.set', { key, value, ttl: ttl ?? null });
+  await context.say(`Set '${key}' in map '${map}'.`, { event: 'set', map, key });
 }
 
 /** Deletes keys. Throws at the end if one was not there. */
-export async function deleteKeys(hands: CommandContext, map: string, keys: readonly string[]): Promise<void> {
-  const group = openGroup(hands, 'map', map);
+export async function deleteKeys(context: CommandContext, map: string, keys: readonly string[]): Promise<void> {
+  const group = openGroup(context, 'map', map);
   const absent: string[] = [];
   for (const key of new Set(keys)) {
-    if (await hands.ask(group, 'map.delete', { key }))
-      await hands.say(`Deleted '${key}' from map '${map}'.`, { event: 'deleted', map, key });
+    if (await context.ask(group, 'map.delete', { key }))
+      await context.say(`Deleted '${key}' from map '${map}'.`, { event: 'deleted', map, key });
     else absent.push(`'${key}'`);
   }
   if (absent.length > 0) throw new Error(`map '${map}' has no key ${absent.join(', ')}`);
 }
 
 /** Deletes all entries, after a confirmation. */
-export async function clearMap(hands: CommandContext, map: string, yes = false): Promise<void> {
-  const group = openGroup(hands, 'map', map);
+export async function clearMap(context: CommandContext, map: string, yes = false): Promise<void> {
+  const group = openGroup(context, 'map', map);
   if (!yes) {
-    const { entries } = await hands.ask(group, 'map.describe', null);
+    const { entries } = await context.ask(group, 'map.describe', null);
     const prompt = `To delete ${counted(entries, 'entry', 'entries')}, type the name of the map`;
     const why = await whyUnconfirmed(prompt, printable(map));
     if (why !== null) throw new Error(`map '${map}' is not cleared: ${why}`);
   }
-  await hands.ask(group, 'map.clear', null);
-  await hands.say(`Cleared map '${map}'.`, { event: 'cleared', map });
+  await context.ask(group, 'map.clear', null);
+  await context.say(`Cleared map '${map}'.`, { event: 'cleared', map });
 }

@@ -16,13 +16,13 @@ const batchMax = { rows: 5000, bytes: 1024 * 1024 };
 const entries = (count: number): string => counted(count, 'entry', 'entries');
 
 /** Writes the entries as of one moment to a file, or to the standard output. */
-export async function exportMap(hands: CommandContext, map: string, file = '-', prefix = ''): Promise<void> {
-  const group = openGroup(hands, 'map', map);
+export async function exportMap(context: CommandContext, map: string, file = '-', prefix = ''): Promise<void> {
+  const group = openGroup(context, 'map', map);
   let count = 0;
   const writeAll = async (write: (text: string) => Promise<void>): Promise<void> => {
     let cursor: string | null = null;
     do {
-      const page: AdminActions['map.export']['answer'] = await hands.ask(group, 'map.export', { prefix, cursor });
+      const page: AdminActions['map.export']['answer'] = await context.ask(group, 'map.export', { prefix, cursor });
       await write(page.rows.map((row) => `${lineOf(row)}\n`).join(''));
       count += page.rows.length;
       cursor = page.cursor;
@@ -30,7 +30,7 @@ export async function exportMap(hands: CommandContext, map: string, file = '-', 
   };
   if (file === '-') return writeAll(print);
   await writeWhole(file, writeAll);
-  await hands.say(`Exported ${entries(count)} of map '${map}' to ${file}.`, {
+  await context.say(`Exported ${entries(count)} of map '${map}' to ${file}.`, {
     event: 'exported',
     map,
     file,
@@ -60,9 +60,9 @@ async function writeWhole(
 }
 
 /** Checks a whole file, and then writes its entries. */
-export async function importMap(hands: CommandContext, map: string, file: string, isDry = false): Promise<void> {
-  const group = openGroup(hands, 'map', map);
-  const limits = await hands.ask(group, 'map.describe', null);
+export async function importMap(context: CommandContext, map: string, file: string, isDry = false): Promise<void> {
+  const group = openGroup(context, 'map', map);
+  const limits = await context.ask(group, 'map.describe', null);
   const spool = new Spool();
   try {
     const count = await check(file, limits, spool).catch((error: unknown) => {
@@ -72,14 +72,14 @@ export async function importMap(hands: CommandContext, map: string, file: string
       );
     });
     if (isDry)
-      return await hands.say(`The file is in order, and has ${entries(count)}.`, {
+      return await context.say(`The file is in order, and has ${entries(count)}.`, {
         event: 'checked',
         map,
         entries: count,
       });
-    const { written, expired } = await writeRows(hands, group, spool, count);
+    const { written, expired } = await writeRows(context, group, spool, count);
     const left = expired === 0 ? '' : ` Left out ${expired} whose time is up.`;
-    await hands.say(`Imported ${entries(written)} into map '${map}'.${left}`, {
+    await context.say(`Imported ${entries(written)} into map '${map}'.${left}`, {
       event: 'imported',
       map,
       entries: written,
@@ -133,11 +133,11 @@ function entryAt(file: string, number: number, text: string): EntryRow {
   }
 }
 
-async function writeRows(hands: CommandContext, group: string, spool: Spool, count: number) {
+async function writeRows(context: CommandContext, group: string, spool: Spool, count: number) {
   let [written, expired] = [0, 0];
   try {
     for await (const batch of spool) {
-      const answer = await hands.ask(group, 'map.import', { rows: decodeShown(batch) as EntryRow[] });
+      const answer = await context.ask(group, 'map.import', { rows: decodeShown(batch) as EntryRow[] });
       written += answer.written;
       expired += answer.expired;
       if (answer.refusal !== null) throw new RequestFailed('failed', `the map is full ${answer.refusal}`);

@@ -32,7 +32,10 @@ export interface CommandContext {
 }
 
 /** Connects to the domain as an observer, runs a command, and disconnects. */
-export async function withHands(flags: OperatorFlags, run: (hands: CommandContext) => Promise<void>): Promise<void> {
+export async function withContext(
+  flags: OperatorFlags,
+  run: (context: CommandContext) => Promise<void>,
+): Promise<void> {
   const { name = ownName(), json = false } = flags;
   const wait = flags.wait * 1000;
   const { operator, opened, close } = openObserverRunner(outsideOptions({ ...flags, name }), {});

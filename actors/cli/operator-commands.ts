@@ -25,7 +25,7 @@ interface Flags extends OperatorFlags, KeysFlags {
 }
 
 /** Does a command's work. `args` are its arguments, of which commander has checked the number. */
-type CommandWork = (hands: CommandContext, args: [string, string, string?], flags: Flags) => Promise<void>;
+type CommandWork = (context: CommandContext, args: [string, string, string?], flags: Flags) => Promise<void>;
 /** Checks a command's arguments before the domain is looked for, and gives its work. */
 type Prepare = (command: Command, flags: Flags) => CommandWork | Promise<CommandWork>;
 
@@ -65,7 +65,7 @@ export function addOperatorCommands(cli: Command): void {
     )
     .action(async (flags: Pick<Flags, 'json'>) => (await import('./domains.js')).listDomains(flags));
   const tools = cli.command('tools').description("list a domain's maps, queues and other tools, and what they hold");
-  act(tools, async (hands) => (await groups()).listTools(hands));
+  act(tools, async (context) => (await groups()).listTools(context));
   addMap(cli.command('map').description('read, change, export and import the entries of a shared map'));
   addJobs(cli.command('jobs').description('list, retry and remove the jobs of a queue, or pause it'));
   addLock(cli.command('lock').description('list locks and leaders, or release one'));
@@ -88,8 +88,8 @@ function prepared(command: Command, prepare: Prepare): void {
       const flags = command.opts<Flags>();
       const work = await prepare(command, flags);
       try {
-        const { withHands } = await import('./operating.js');
-        await withHands(flags, (hands) => work(hands, command.args as Parameters<CommandWork>[1], flags));
+        const { withContext } = await import('./operating.js');
+        await withContext(flags, (context) => work(context, command.args as Parameters<CommandWork>[1], flags));
       } catch (error) {
         process.stderr.write(`error: ${printable(errorText(error))}\n`);
         process.exitCode = error instanceof RequestFailed && error.code === 'uncertain' ? 3 : 1;
@@ -105,11 +105,11 @@ function addMap(parent: Command): void {
       .option('--prefix <TEXT>', 'only keys that begin with this')
       .option('--after <KEY>', 'begin behind this key')
       .option('--limit <N>', 'at most so many keys (default: all)', count(1)),
-    async (hands, [map], flags) => (await maps()).listKeys(hands, map, flags),
+    async (context, [map], flags) => (await maps()).listKeys(context, map, flags),
   );
   act(
     command('get', 'print the value of a key as JSON').argument('<key>').addHelpText('after', valueHelp),
-    async (hands, [map, key]) => (await maps()).getKey(hands, map, key),
+    async (context, [map, key]) => (await maps()).getKey(context, map, key),
   );
   prepared(
     command('set', 'set a key')
@@ -123,28 +123,29 @@ function addMap(parent: Command): void {
       const value = await valueToSet(set.args[2], text).catch((error: unknown) =>
         set.error(`error: the value is refused: ${printable(errorText(error))}`),
       );
-      return (hands, [map, key]) => setKey(hands, map, key, value, ttl);
+      return (context, [map, key]) => setKey(context, map, key, value, ttl);
     },
   );
-  act(command('delete', 'delete keys').argument('<key...>'), async (hands, [map, ...keys]) =>
-    (await maps()).deleteKeys(hands, map, keys as string[]),
+  act(command('delete', 'delete keys').argument('<key...>'), async (context, [map, ...keys]) =>
+    (await maps()).deleteKeys(context, map, keys as string[]),
   );
-  act(command('clear', 'delete all entries; asks first').option('--yes', 'do not ask'), async (hands, [map], { yes }) =>
-    (await maps()).clearMap(hands, map, yes),
+  act(
+    command('clear', 'delete all entries; asks first').option('--yes', 'do not ask'),
+    async (context, [map], { yes }) => (await maps()).clearMap(context, map, yes),
   );
   act(
     command('export', 'write all entries as of one moment, as JSON Lines')
       .argument('[file]', 'where to write them (default: the standard output)')
       .option('--prefix <TEXT>', 'only keys that begin with this')
       .addHelpText('after', fileHelp),
-    async (hands, [map, file], { prefix }) => (await mapFiles()).exportMap(hands, map, file, prefix),
+    async (context, [map, file], { prefix }) => (await mapFiles()).exportMap(context, map, file, prefix),
   );
   act(
     command('import', 'check a file of JSON Lines, and then set its entries')
       .argument('<file>', 'the file, or - for the standard input')
       .option('--dry-run', 'only check the file')
       .addHelpText('after', fileHelp),
-    async (hands, [map, file], { dryRun }) => (await mapFiles()).importMap(hands, map, file, dryRun),
+    async (context, [map, file], { dryRun }) => (await mapFiles()).importMap(context, map, file, dryRun),
   );
 }
 
@@ -157,33 +158,33 @@ function addJobs(parent: Command): void {
       const [ids, all] = [made.args.slice(1), flags.all ? 'failed' : flags.state];
       if (ids.length > 0 === (all !== undefined)) made.error(`error: give either ids of jobs or ${instead}`);
       const chosen: JobFilter = all ?? ids;
-      return async (hands, [queue]) => (await jobs()).changeJobs(hands, queue, step, chosen, flags.force);
+      return async (context, [queue]) => (await jobs()).changeJobs(context, queue, step, chosen, flags.force);
     });
   act(
     command('list', 'list jobs, with the reasons and stacks of their failures')
       .addOption(state('only jobs in this state (default: all that are not done)'))
       .option('--limit <N>', 'at most so many jobs of each state', count(1), 100)
       .option('--offset <N>', 'leave out the first so many', count(0), 0),
-    async (hands, [queue], flags) => (await jobs()).listJobs(hands, queue, flags as Flags & ListFlags),
+    async (context, [queue], flags) => (await jobs()).listJobs(context, queue, flags as Flags & ListFlags),
   );
-  act(command('get', 'print one job with all its data').argument('<id>'), async (hands, [queue, id]) =>
-    (await jobs()).getJob(hands, queue, id),
+  act(command('get', 'print one job with all its data').argument('<id>'), async (context, [queue, id]) =>
+    (await jobs()).getJob(context, queue, id),
   );
   change('retry', command('retry', 'give failed jobs their attempts anew').option('--all', 'all failed jobs'), '--all');
   const remove = command('remove', 'remove jobs').option('--force', 'also jobs that run: their signals abort');
   change('remove', remove.addOption(state('all jobs in this state')), '--state');
   change('cancel', command('cancel', 'let unfinished jobs fail').addOption(state('all jobs in this state')), '--state');
-  act(command('pause', 'let no more jobs begin'), async (hands, [queue]) =>
-    (await jobs()).pauseQueue(hands, queue, true),
+  act(command('pause', 'let no more jobs begin'), async (context, [queue]) =>
+    (await jobs()).pauseQueue(context, queue, true),
   );
-  act(command('resume', 'let jobs begin again'), async (hands, [queue]) =>
-    (await jobs()).pauseQueue(hands, queue, false),
+  act(command('resume', 'let jobs begin again'), async (context, [queue]) =>
+    (await jobs()).pauseQueue(context, queue, false),
   );
 }
 
 function addLock(parent: Command): void {
-  act(parent.command('list').description('list who holds locks and leads, and who waits'), async (hands) =>
-    (await locks()).listLocks(hands),
+  act(parent.command('list').description('list who holds locks and leads, and who waits'), async (context) =>
+    (await locks()).listLocks(context),
   );
   act(
     parent
@@ -191,13 +192,13 @@ function addLock(parent: Command): void {
       .description('take a lock from its holders: their signals abort, and the next in line gets it')
       .argument('<name>', 'name of the lock')
       .option('--leader', 'take the lead of this name instead'),
-    async (hands, [name], { leader }) => (await locks()).releaseLock(hands, name, leader),
+    async (context, [name], { leader }) => (await locks()).releaseLock(context, name, leader),
   );
 }
 
 function addGroup(parent: Command): void {
-  act(parent.command('list').description('list the groups, also those that are only on disk'), async (hands) =>
-    (await groups()).listGroups(hands),
+  act(parent.command('list').description('list the groups, also those that are only on disk'), async (context) =>
+    (await groups()).listGroups(context),
   );
   act(
     parent
@@ -206,7 +207,7 @@ function addGroup(parent: Command): void {
       .argument('<group>', 'name of the group, such as tools.map.carts')
       .option('--yes', 'do not ask')
       .addHelpText('after', deleteHelp),
-    async (hands, [group], { yes }) => (await groups()).deleteGroup(hands, group, yes),
+    async (context, [group], { yes }) => (await groups()).deleteGroup(context, group, yes),
   );
   act(
     parent
@@ -215,6 +216,6 @@ function addGroup(parent: Command): void {
       .argument('<group>')
       .argument('<action>')
       .argument('[json]', 'what the action gets'),
-    async (hands, [group, action, args]) => (await groups()).runAction(hands, group, action, args),
+    async (context, [group, action, args]) => (await groups()).runAction(context, group, action, args),
   );
 }

@@ -95,7 +95,7 @@ function checksumOf(bytes: Buffer, at: number, length: number, seed: number): nu
 }
 
 /** Writes the length and CRC of the record at `at`. `length` includes the frame, so zeros are never a record. */
-export function encrypt(bytes: Buffer, at: number, length: number, seed: number): void {
+export function writeFrame(bytes: Buffer, at: number, length: number, seed: number): void {
   bytes.writeUInt32LE(length, at + 4);
   bytes.writeUInt32LE(checksumOf(bytes, at, length, seed), at);
 }
@@ -130,7 +130,7 @@ export function encodeSyncedOffset({ synced, incarnations }: SyncedOffset, salt:
   writeLong(bytes, synced, frameBytes);
   writeLong(bytes, incarnations[0], frameBytes + 8);
   writeLong(bytes, incarnations[1], frameBytes + 16);
-  encrypt(bytes, 0, syncedOffsetBytes, seedOf(salt, offset));
+  writeFrame(bytes, 0, syncedOffsetBytes, seedOf(salt, offset));
   return bytes;
 }
 

@@ -3,7 +3,7 @@
  */
 import { ifPossible } from './failures.js';
 import type { OpenFile } from './file-system.js';
-import { frameBytes, encrypt, seedOf } from './format.js';
+import { frameBytes, writeFrame, seedOf } from './format.js';
 
 const chunkBytes = 256 * 1024;
 /** Up to this size, a blocking write into the page cache costs less than a trip to the thread pool. */
@@ -46,7 +46,7 @@ export class LogTail {
     }
     this.#chunk.set(head, this.#to + frameBytes);
     if (body) this.#chunk.set(body, this.#to + frameBytes + head.length);
-    encrypt(this.#chunk, this.#to, length, seedOf(this.salt, this.end));
+    writeFrame(this.#chunk, this.#to, length, seedOf(this.salt, this.end));
     this.#to += length;
     this.end += length;
   }

@@ -108,7 +108,7 @@ export class LogFileWriter implements LogWriter {
       for await (const { bytes, offset } of readBatches(file, this.path, range)) await file.write(bytes, offset);
       file.resize(end);
       await file.sync();
-      this.#syncedOffset(file);
+      this.#writeSyncedOffset(file);
     });
   }
 
@@ -140,7 +140,7 @@ export class LogFileWriter implements LogWriter {
     );
   }
 
-  #syncedOffset(file: OpenFile, syncedOffset = this.#nextSyncedOffset(this.#synced)): void {
+  #writeSyncedOffset(file: OpenFile, syncedOffset = this.#nextSyncedOffset(this.#synced)): void {
     file.writeNow(syncedOffset, syncedOffsetSlots[this.#slot]);
     this.#slot = this.#slot === 0 ? 1 : 0;
   }
@@ -194,7 +194,7 @@ export class LogFileWriter implements LogWriter {
     }
     if (this.home.files.now() - from >= takeoverMillis) this.#checkInPlace();
     this.#synced = this.#tail.written;
-    this.#syncedOffset(file, syncedOffset);
+    this.#writeSyncedOffset(file, syncedOffset);
   }
 
   /** fsync succeeds on a deleted file, so check the path. */
@@ -207,7 +207,7 @@ export class LogFileWriter implements LogWriter {
     return this.#enqueue(async (file) => {
       await this.#flush(file);
       // fsync both copies of the synced offset before the rename, so that a corrupt snapshot never passes for a torn tail
-      if (this.#isDraft) this.#syncedOffset(file);
+      if (this.#isDraft) this.#writeSyncedOffset(file);
       await this.#flush(file);
       const path = this.#publicPath();
       if (path !== this.path) this.home.files.rename(this.path, path, () => this.#sparePath());

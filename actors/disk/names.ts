@@ -20,7 +20,7 @@ const unsafe = /[^a-z0-9_.-]|^[.-]|\.$|^(?=(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|
 
 /** A file name for any text. Different texts get different names, also where the file system ignores case. */
 export function escapeName(text: string): string {
-  const name = text.replace(unsafe, (p2pMessage) => Buffer.from(p2pMessage).toString('hex').replace(/../g, '%$&'));
+  const name = text.replace(unsafe, (char) => Buffer.from(char).toString('hex').replace(/../g, '%$&'));
   if (name.length > 0 && name.length <= lengthMax && !/\p{Surrogate}/u.test(text)) return name;
   const hash = createHash('sha256').update(text, 'utf16le').digest('hex').slice(0, hashLength);
   return `${name.slice(0, lengthMax - hashLength - 1)}~${hash}`;

@@ -28,31 +28,31 @@ export class Successor {
   ) {}
 
   /** Moves the wanted files of all dead nodes here, durably, and removes the folders that are then empty. */
-  take(wish: FileSelection): void {
+  take(selection: FileSelection): void {
     const { files, home } = this;
     const isFree = (path: string): boolean => path !== home && !files.seemsLocked(join(path, folderLock));
     const candidates = nodeFolders(files, dirname(home), isFree).filter(
-      ({ path, names }) => !names.some(isData) || names.some((name) => wish.wants(path, name)),
+      ({ path, names }) => !names.some(isData) || names.some((name) => selection.wants(path, name)),
     );
     if (candidates.length === 0) return;
     const turn = ifPossible(() => files.lock(join(dirname(home), directoryLock), this.#patience));
     this.#patience = turn ? patienceMillis : 0;
     try {
-      for (const { path } of candidates) guarded(path, () => this.#takeFrom(path, wish));
+      for (const { path } of candidates) guarded(path, () => this.#takeFrom(path, selection));
     } finally {
       turn?.release('remove');
     }
   }
 
-  #takeFrom(folder: string, wish: FileSelection): void {
+  #takeFrom(folder: string, selection: FileSelection): void {
     const { files, home } = this;
     const lock = unlessGone(folder, () => files.lock(join(folder, folderLock)));
     if (!lock) return;
     try {
       removeDrafts(files, folder);
       const taken = new Set(files.list(home));
-      for (const name of files.list(folder).filter((each) => wish.wants(folder, each))) {
-        const to = freeName(taken, (n) => wish.rename(name, n));
+      for (const name of files.list(folder).filter((each) => selection.wants(folder, each))) {
+        const to = freeName(taken, (n) => selection.rename(name, n));
         files.rename(join(folder, name), join(home, to));
         taken.add(to);
       }

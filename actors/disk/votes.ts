@@ -13,7 +13,7 @@ import {
   headBytesMax,
   isEncrypted,
   lengthAt,
-  encrypt,
+  writeFrame,
   seedOf,
   type FileHead,
 } from './format.js';
@@ -75,7 +75,7 @@ function encodeHalf({ head, serial, halfBytes, bytes }: VotesFile, offset: numbe
   const half = Buffer.concat([start, Buffer.alloc(field.votes), bytes]);
   half.writeBigUInt64LE(BigInt(serial), start.length + field.serial);
   half.writeUInt32LE(halfBytes, start.length + field.halfBytes);
-  encrypt(half, start.length, half.length - start.length, seedOf(head.salt, offset + start.length));
+  writeFrame(half, start.length, half.length - start.length, seedOf(head.salt, offset + start.length));
   return half;
 }
 

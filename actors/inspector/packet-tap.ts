@@ -153,14 +153,14 @@ export function hear(packetTap: PacketTap, packet: Uint8Array, now: number, t: n
 function hearSection(tapped: Tapped, group: HeardGroup, source: NodeId, heard: Overheard): void {
   const { records, received, isWatermark, paused } = heard;
   const { view } = group;
-  const observer = view.members.indexOf(source);
-  if (observer < 0) return;
-  view.paused[observer] = paused ? 1 : 0;
+  const receiver = view.members.indexOf(source);
+  if (receiver < 0) return;
+  view.paused[receiver] = paused ? 1 : 0;
   if (records !== null && records.rank < view.members.length) {
     hearRecords(tapped, group, records);
-    if (records.rank === observer) note(tapped, group, observer, records.rank, records.first + records.count - 1);
+    if (records.rank === receiver) note(tapped, group, receiver, records.rank, records.first + records.count - 1);
   }
-  for (const each of isWatermark && view.received.length > 0 ? view.members.keys() : [observer]) {
+  for (const each of isWatermark && view.received.length > 0 ? view.members.keys() : [receiver]) {
     for (const { rank, count } of received) if (rank < view.members.length) note(tapped, group, each, rank, count);
   }
   settle(tapped);
@@ -225,16 +225,16 @@ export function multicastKey(group: string, id: string): string {
 }
 
 /** Notes that the member `receiver` has received the stream of `sender` up to `seqno`. */
-function note({ packetTap, t, tell }: Tapped, group: HeardGroup, observer: Rank, sender: Rank, seqno: Seqno): void {
+function note({ packetTap, t, tell }: Tapped, group: HeardGroup, receiver: Rank, sender: Rank, seqno: Seqno): void {
   const { view } = group;
-  const at = observer * view.members.length + sender;
+  const at = receiver * view.members.length + sender;
   if (view.received.length === 0 || seqno <= (view.received[at] as number)) return;
   view.received[at] = seqno;
   for (const each of packetTap.followed.values()) {
     if (each.group !== group.name || each.view !== view.id || each.sender !== sender) continue;
-    if (each.seqno > seqno || each.has[observer] === 1) continue;
-    each.has[observer] = 1;
-    tell({ t, p: view.members[observer] as NodeId, e: 'received', g: group.name, id: each.id });
+    if (each.seqno > seqno || each.has[receiver] === 1) continue;
+    each.has[receiver] = 1;
+    tell({ t, p: view.members[receiver] as NodeId, e: 'received', g: group.name, id: each.id });
   }
 }
 

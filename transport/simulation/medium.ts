@@ -185,9 +185,9 @@ export function dropStreams<S extends Station>(
   for (const peer of medium.processes) {
     if (peer.address === address) continue;
     const { lastArrival, stalled } = connectionOf(medium.network, address, peer.address);
-    const livenessAddresses =
+    const isWatched =
       peer.node !== null && (livenessConnections.includes(peer.address) || peer.livenessConnections.includes(address));
-    if (!livenessAddresses && lastArrival.size === 0 && stalled.length === 0) continue;
+    if (!isWatched && lastArrival.size === 0 && stalled.length === 0) continue;
     breakStream(medium.network, address, peer.address);
     if (!silent && !isStreamCut(medium.network, address, peer.address))
       notifyStreamDown(medium, peer.address, address, true);

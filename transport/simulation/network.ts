@@ -26,7 +26,7 @@ export type PacketFate =
   /** The packet comes once more, so many milliseconds after the first time. Datagrams only. */
   | { readonly kind: 'duplicate'; readonly millis: number }
   /** The packet's bytes change on the way, checksum and all. Datagrams only. */
-  | { readonly kind: 'damage'; readonly damage: (encrypted: Uint8Array) => Uint8Array }
+  | { readonly kind: 'damage'; readonly damage: (checksummed: Uint8Array) => Uint8Array }
   /** The rule keeps the packet. Whoever made the rule gives it back to the network. */
   | { readonly kind: 'hold' };
 
@@ -84,11 +84,11 @@ function delayOf(network: Network): number {
 }
 
 /** Checksums a datagram, damages it, and verifies the checksum. Returns true if it is still what was sent. */
-function survives(bytes: Uint8Array, damage: (encrypted: Uint8Array) => Uint8Array): boolean {
-  const encrypted = new Uint8Array(bytes.length + checksumBytes);
-  encrypted.set(bytes);
-  encrypted.set(checksumOf(bytes), bytes.length);
-  const opened = decrypt(damage(encrypted));
+function survives(bytes: Uint8Array, damage: (checksummed: Uint8Array) => Uint8Array): boolean {
+  const checksummed = new Uint8Array(bytes.length + checksumBytes);
+  checksummed.set(bytes);
+  checksummed.set(checksumOf(bytes), bytes.length);
+  const opened = decrypt(damage(checksummed));
   return opened !== null && Buffer.compare(opened, bytes) === 0;
 }
 

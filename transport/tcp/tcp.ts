@@ -39,16 +39,16 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
   return async (domain, handlers, keyring, insecure = false): Promise<Transport> => {
     const checked = checkTcpOptions(options);
     const reporter = createReporter((error) => handlers.error(error));
-    const discovering = seek(checked, reporter);
+    const discovery = seek(checked, reporter);
     const refuse = (listens: HostPort, reached: string): void => {
       const what = `TCP mesh, listening on ${canonicalAddress(listens)}, advertised as ${reached},`;
       refuseExposure({ what, isLocal: isLoopback(listens.host) && isLoopback(reached), keyring, insecure });
     };
     const stop = (): void => {
-      discovering.stop();
+      discovery.stop();
       reporter.close();
     };
-    const { server, place, bound } = await openAt(checked, discovering, refuse).catch((error: unknown) => {
+    const { server, place, bound } = await openAt(checked, discovery, refuse).catch((error: unknown) => {
       stop();
       throw error;
     });
@@ -60,7 +60,7 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
     const mesh = openMesh({ server, address, domain, keyring, handlers, reporter, localAddress });
     let doubt = '';
     let isOnlySeed = false;
-    discovering.follow((endpoints) => {
+    discovery.follow((endpoints) => {
       mesh.setSeeds(endpoints);
       isOnlySeed = endpoints.length === 1 && endpoints.every((seed) => canonicalAddress(seed) === address);
       void doubtOf(place, address, endpoints).then((found) => {
@@ -68,7 +68,7 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
         doubt ||= found;
       });
     });
-    await discovering.soon();
+    await discovery.soon();
     await within(openMillisMax, mesh.settled(), undefined);
 
     const isAlone = checked.seeds.length === 0 && checked.dns === undefined && checked.file === undefined;
@@ -134,13 +134,13 @@ function seek(checked: CheckedTcpOptions, reporter: Reporter): TcpDiscovery {
 /** Chooses the node's addresses and listens. `bound` has the port that it got. Refuses an exposed address first. */
 async function openAt(
   options: CheckedTcpOptions,
-  discovering: TcpDiscovery,
+  discovery: TcpDiscovery,
   refuse: (listens: HostPort, reached: string) => void,
 ): Promise<{ server: Server; place: NodeAddresses; bound: HostPort }> {
   const place = await placeOf(options, (listens) => {
     // before the node looks for anybody
     refuse(listens, listens.host);
-    return discovering.soon();
+    return discovery.soon();
   });
   refuse(place.listens, place.advertised.host);
   const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: 5000 });

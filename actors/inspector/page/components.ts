@@ -24,7 +24,7 @@ export interface Meeting {
 }
 
 /** All stays and merges of a group that has these views. */
-export function sidesOf(
+export function componentsOf(
   history: PageHistory,
   group: string,
   views: readonly DrawnView[],

@@ -20,11 +20,11 @@ const hot = 256;
 /** The cells by receiver, then by sender. */
 export function heat({ members, received }: Pick<MatrixSeen, 'members' | 'received'>): Cell[][] {
   const most = members.map((_, sender) => Math.max(...received.map((row) => row[sender] ?? 0)));
-  return received.map((row, observer) =>
+  return received.map((row, receiver) =>
     row.map((value, sender) => {
       const behind = (most[sender] ?? value) - value;
       const level = behind === 0 ? 0 : behind < warm ? 1 : behind < hot ? 2 : 3;
-      return { received: value, behind, level, isOwn: observer === sender };
+      return { received: value, behind, level, isOwn: receiver === sender };
     }),
   );
 }

@@ -13,7 +13,7 @@ import {
   type DrawnProcess,
   viewsOf,
 } from './history.js';
-import { type Meeting, sidesOf, type ComponentStay } from './components.js';
+import { type Meeting, componentsOf, type ComponentStay } from './components.js';
 import { type DrawCandidate, type Room, thinOut } from './thinning.js';
 import { endFor, endOf, installedAt, type DrawnView } from './views.js';
 
@@ -156,7 +156,7 @@ export function layOut(
 ): Diagram {
   const scale = (t: number): number => ((t - frame.from) / (frame.to - frame.from)) * frame.length;
   const views = viewsOf(history, frame.group);
-  const { stays, meetings } = sidesOf(history, frame.group, views);
+  const { stays, meetings } = componentsOf(history, frame.group, views);
   const scene = { history, frame, views, scale };
   const lanes = layLanes(scene, stays, colours);
   const places = new Map(lanes.map((lane) => [lane.process, lane]));
@@ -188,12 +188,12 @@ export function processesIn(
   const views = viewsOf(history, frame.group);
   const ids = new Set(views.filter((view) => reaches(views, view, frame)).flatMap(({ members }) => members));
   for (const { group, sender } of history.multicasts.values()) if (group === frame.group) ids.add(sender);
-  const { stays } = sidesOf(history, frame.group, views);
+  const { stays } = componentsOf(history, frame.group, views);
   for (const { process, from, to } of stays) if (from <= frame.to && to >= frame.from) ids.add(process);
-  const incarnations = (id: string): boolean =>
+  const runsInFrame = (id: string): boolean =>
     (history.processes.get(id)?.first ?? -Infinity) <= frame.to &&
     (endOfProcess(history, id, stays, frame.origin === null)?.t ?? Infinity) >= frame.from;
-  return [...ids].filter(incarnations).slice(0, lanesMax);
+  return [...ids].filter(runsInFrame).slice(0, lanesMax);
 }
 
 /** The end of a process. One that the majority takes for failed may go on in a component. */

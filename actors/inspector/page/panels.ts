@@ -208,9 +208,9 @@ function showMatrix(matrix: MatrixSeen | null): void {
     el('th', { scope: 'col' }, 'member ↓ sender →'),
     ...names.map((name) => el('th', { scope: 'col', title: name }, shortened(name, charsMax))),
   );
-  const rows = cells.map((row, observer) => {
-    const isPaused = matrix.paused[observer] === true;
-    const title = names[observer] ?? '';
+  const rows = cells.map((row, receiver) => {
+    const isPaused = matrix.paused[receiver] === true;
+    const title = names[receiver] ?? '';
     const text = `${shortened(title, charsMax)}${isPaused ? ' (behind)' : ''}`;
     return el('tr', {}, el('th', { scope: 'row', class: isPaused ? 'warn' : '', title }, text), ...row.map(matrixCell));
   });
