@@ -10,7 +10,7 @@ import type { RemoteInfo } from 'node:dgram';
 import { networkInterfaces } from 'node:os';
 import { formatAddress, usableInterfaces } from '../addresses.js';
 import type { HostPort, Interface } from '../addresses.js';
-import { codeOf } from '../errors.js';
+import { codeOf, messageOf } from '../errors.js';
 import type { Reporter } from '../reporter.js';
 import { closeSocket, openGroup, setBuffer } from './udp-sockets.js';
 
@@ -89,7 +89,7 @@ export function keepMembership(first: Socket, options: GroupMembershipOptions): 
         );
     } catch (error) {
       isSuspect = true;
-      const why = error instanceof Error ? error.message : String(error);
+      const why = messageOf(error);
       if (why !== fault) reporter.report('link', `${why}; it is tried again and again`);
       fault = why;
     }

@@ -8,7 +8,7 @@
 import { readFileSync } from 'node:fs';
 import { endianness } from 'node:os';
 import type { Found } from '../../lib/events.js';
-import type { HostPort } from '../addresses.js';
+import { addressBytes, type HostPort } from '../addresses.js';
 
 /**
  * Checks the sockets at this multicast address. `somebody`: one has unread datagrams. `nobody`: none has. `silence`:
@@ -37,14 +37,7 @@ function wordOf(bytes: readonly number[]): string {
 
 /** An IPv6 address as four such words. */
 function wordsOf(host: string): string {
-  const [head = '', tail] = host.split('::');
-  const groupsOf = (text: string | undefined): string[] => (text === undefined || text === '' ? [] : text.split(':'));
-  const [before, after] = [groupsOf(head), groupsOf(tail)];
-  const missing = Array<string>(8 - before.length - after.length).fill('0');
-  const bytes = [...before, ...(tail === undefined ? [] : missing), ...after].flatMap((group) => {
-    const value = Number.parseInt(group, 16);
-    return [value >>> 8, value & 0xff];
-  });
+  const bytes = [...addressBytes(host)];
   return [0, 4, 8, 12].map((at) => wordOf(bytes.slice(at, at + 4))).join('');
 }
 

@@ -28,6 +28,7 @@ import { type RecordChannel, streamsMagic } from '../connections/handshake.js';
 import { messageHeaderBytes, MessageKind, writeMessages } from '../connections/messages.js';
 import { Handshaker } from '../connections/handshaker.js';
 import { probeAt } from '../connections/probe.js';
+import { checkSize } from '../errors.js';
 import type { Keyring } from '../keyring.js';
 import { Backoff } from '../waiting.js';
 import type { Reporter } from '../reporter.js';
@@ -115,9 +116,7 @@ export class TcpStreams {
 
   /** Sends a message on the stream to this address. Throws if the message is over 1 MiB. */
   write(to: string, bytes: Uint8Array): void {
-    if (bytes.length > streamMessageBytesMax) {
-      throw new RangeError(`a stream message has ${bytes.length} bytes; the limit is ${streamMessageBytesMax}`);
-    }
+    checkSize('stream message', bytes, streamMessageBytesMax);
     if (this.#isClosing) return;
     const out = this.#outgoing.get(to) ?? this.#open(to);
     out.hasMessages = true;

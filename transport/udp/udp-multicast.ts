@@ -14,7 +14,7 @@ import type { Socket } from 'node:dgram';
 import type { Server } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatAddress, parseAddress, type HostPort } from '../addresses.js';
-import { codeOf, failedTo } from '../errors.js';
+import { checkSize, codeOf, failedTo } from '../errors.js';
 import type { Keyring } from '../keyring.js';
 import { createReporter } from '../reporter.js';
 import { refuseExposure } from '../encryption/exposure.js';
@@ -158,12 +158,6 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
   unicast.on('message', incoming.unicast);
   unicast.on('error', (error) => reporter.report(`unicast-${codeOf(error)}`, `unicast socket: ${error.message}`));
 
-  function checkSize(bytes: Uint8Array): void {
-    if (bytes.length > datagramBytesMax) {
-      throw new RangeError(`a datagram has ${bytes.length} bytes; the limit is ${datagramBytesMax}`);
-    }
-  }
-
   async function close(): Promise<void> {
     isClosing = true;
     incoming.close();
@@ -184,11 +178,11 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
       `unicast and streams ${address}, ${keyring === undefined ? '' : 'encrypted '}datagrams up to ${datagramBytesMax} B, buffers asked ${bufferBytesWanted} B, ` +
       `granted: multicast receive ${receiveBytes[0]} B, unicast receive ${receiveBytes[1]} B, send ${sendBytes} B`,
     multicast(bytes) {
-      checkSize(bytes);
+      checkSize('datagram', bytes, datagramBytesMax);
       return isClosing || out.send(bytes, multicast);
     },
     unicast(to, bytes) {
-      checkSize(bytes);
+      checkSize('datagram', bytes, datagramBytesMax);
       if (isClosing) return;
       if (encrypted !== null && to === address) {
         // a node does not decrypt what it has encrypted itself: it could be a reflection
