@@ -1,19 +1,19 @@
-/** `nact-groups lock`: shows who holds locks and leads, and takes one from its holders. */
+/** `nact-groups lock`: shows who holds locks and leaderships, and takes one from its holders. */
 import type { LockRow } from '../operating/requests.js';
 import { type CommandContext, printTable } from './operating.js';
 
-/** All locks and leaders share it. */
+/** The group that all locks and leader elections share. */
 const group = 'tools.locks';
 
 async function locksOf({ config, ask }: CommandContext): Promise<readonly LockRow[]> {
   return config.groups.has(group) ? (await ask(group, 'locks.list', null)).locks : [];
 }
 
-/** Prints the locks and leads that somebody holds. */
-export async function listLocks(hands: CommandContext): Promise<void> {
+/** Prints the locks and leaderships that are held. */
+export async function listLocks(context: CommandContext): Promise<void> {
   await printTable(
-    hands.flags,
-    await locksOf(hands),
+    context.flags,
+    await locksOf(context),
     {
       name: ({ title }) => title,
       'held by': ({ holders }) => holders.map(({ node }) => node).join(', '),
@@ -21,14 +21,14 @@ export async function listLocks(hands: CommandContext): Promise<void> {
       since: ({ holders }) => new Date(holders[0]?.since ?? 0).toJSON(),
       waiting: ({ waiting }) => waiting.join(', '),
     },
-    `Nobody in domain '${hands.flags.domain}' holds a lock or leads.`,
+    `Nobody in domain '${context.flags.domain}' holds a lock or leads.`,
   );
 }
 
-/** Takes a lock or the lead from its holders. Throws if it has none. */
-export async function releaseLock(hands: CommandContext, name: string, isLeader = false): Promise<void> {
+/** Takes a lock or a leadership from its holders. Throws if it has none. */
+export async function releaseLock(context: CommandContext, name: string, isLeader = false): Promise<void> {
   const title = `${isLeader ? 'leader' : 'lock'} '${name}'`;
-  const holders = hands.config.groups.has(group) ? await hands.ask(group, 'locks.release', { title }) : [];
+  const holders = context.config.groups.has(group) ? await context.ask(group, 'locks.release', { title }) : [];
   if (holders.length === 0) throw new Error(`nobody holds ${title}: nact-groups lock list shows what is held`);
-  await hands.say(`Took ${title} from ${holders.join(', ')}.`, { event: 'released', title, holders });
+  await context.say(`Took ${title} from ${holders.join(', ')}.`, { event: 'released', title, holders });
 }

@@ -10,7 +10,7 @@ import type { RemoteInfo } from 'node:dgram';
 import { networkInterfaces } from 'node:os';
 import { formatAddress, usableInterfaces } from '../addresses.js';
 import type { HostPort, Interface } from '../addresses.js';
-import { codeOf } from '../errors.js';
+import { codeOf, messageOf } from '../errors.js';
 import type { Reporter } from '../reporter.js';
 import { closeSocket, openGroup, setBuffer } from './udp-sockets.js';
 
@@ -20,7 +20,7 @@ import { closeSocket, openGroup, setBuffer } from './udp-sockets.js';
  */
 const lookMillis = 200;
 
-/** What membership needs. */
+/** What keeping the IP multicast membership needs. */
 export interface GroupMembershipOptions {
   readonly multicast: HostPort;
   readonly on: Interface;
@@ -33,7 +33,7 @@ export interface GroupMembershipOptions {
   readonly moved: (from: Interface, to: Interface) => void;
 }
 
-/** A membership that is kept. */
+/** A socket's membership in the IP multicast group. It has nothing to do with a process group's. */
 export interface GroupMembership {
   /** The size of the socket's buffer that the system granted, in bytes. */
   readonly receiveBufferBytes: number;
@@ -89,7 +89,7 @@ export function keepMembership(first: Socket, options: GroupMembershipOptions): 
         );
     } catch (error) {
       isSuspect = true;
-      const why = error instanceof Error ? error.message : String(error);
+      const why = messageOf(error);
       if (why !== fault) reporter.report('link', `${why}; it is tried again and again`);
       fault = why;
     }

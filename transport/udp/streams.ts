@@ -28,6 +28,7 @@ import { type RecordChannel, streamsMagic } from '../connections/handshake.js';
 import { messageHeaderBytes, MessageKind, writeMessages } from '../connections/messages.js';
 import { Handshaker } from '../connections/handshaker.js';
 import { probeAt } from '../connections/probe.js';
+import { checkSize } from '../errors.js';
 import type { Keyring } from '../keyring.js';
 import { Backoff } from '../waiting.js';
 import type { Reporter } from '../reporter.js';
@@ -40,9 +41,9 @@ const livenessConnectionMillisMax = 5000;
 
 /** What streams need from their transport. */
 export interface StreamsOptions {
-  /** Listens on `address`. The streams take its connections and close it. */
+  /** A server that listens on `address`. The streams accept its connections, and close it. */
   readonly server: Server;
-  /** The address that this node tells others. */
+  /** The address that this node advertises. */
   readonly address: string;
   readonly domain: string;
   /** The keys of the domain; undefined: none. */
@@ -60,7 +61,7 @@ interface OutgoingStream {
   /** Messages written in this turn of the event loop and not yet given to the socket. */
   queue: Uint8Array[];
   queuedBytes: number;
-  /** Whether the connection was ever established; under a key, with somebody who has one. */
+  /** Whether the connection was ever established; with a key, whether it was authenticated. */
   isUp: boolean;
   /** Whether messages may be lost with it. */
   hasMessages: boolean;
@@ -115,9 +116,7 @@ export class TcpStreams {
 
   /** Sends a message on the stream to this address. Throws if the message is over 1 MiB. */
   write(to: string, bytes: Uint8Array): void {
-    if (bytes.length > streamMessageBytesMax) {
-      throw new RangeError(`a stream message has ${bytes.length} bytes; the limit is ${streamMessageBytesMax}`);
-    }
+    checkSize('stream message', bytes, streamMessageBytesMax);
     if (this.#isClosing) return;
     const out = this.#outgoing.get(to) ?? this.#open(to);
     out.hasMessages = true;
@@ -226,7 +225,7 @@ export class TcpStreams {
     if (peer !== undefined) peer.told = null;
   }
 
-  /** Without a key the system keeps what is written until the connection stands. */
+  /** Without a key, writes need not wait: the socket buffers them until it has connected. */
   #mayWrite(isUp: boolean): boolean {
     return isUp || this.#options.keyring === undefined;
   }
@@ -292,7 +291,7 @@ export class TcpStreams {
     }, livenessConnection.backoff.next());
   }
 
-  /** For breaks found inside a call: handlers are called from the event loop only. */
+  /** Breaks a stream from inside a call. Reports that in the next turn: handlers run from the event loop only. */
   #doom(out: OutgoingStream, why: string): void {
     out.isDoomed = true;
     out.queue = [];

@@ -5,16 +5,16 @@
  * for unicast datagrams and for streams, which is its address. Multicasts are sent from the unicast socket, so that
  * the source of any datagram is its sender's address.
  *
- * Datagrams may be lost, doubled and reordered, and whoever can send on the network can forge the source of one.
- * Under a key each is encrypted and authenticated. Without a key those that leave the machine get a checksum, so that a datagram that was
- * damaged on its way is lost too. On the loopback interface they never leave the machine's memory, and a checksum would cost about as much
- * as half of the rest (60 KB: 16 microseconds at each end).
+ * Datagrams may be lost, duplicated and reordered, and whoever can send on the network can forge their source. With a
+ * key each is encrypted and authenticated. Without a key those that leave the machine get a checksum, so that a damaged
+ * one counts as lost. On the loopback interface they never leave the machine's memory, and a checksum would add about
+ * half to their cost (60 KB: 16 microseconds at each end).
  */
 import type { Socket } from 'node:dgram';
 import type { Server } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatAddress, parseAddress, type HostPort } from '../addresses.js';
-import { codeOf, failedTo } from '../errors.js';
+import { checkSize, codeOf, failedTo } from '../errors.js';
 import type { Keyring } from '../keyring.js';
 import { createReporter } from '../reporter.js';
 import { refuseExposure } from '../encryption/exposure.js';
@@ -158,12 +158,6 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
   unicast.on('message', incoming.unicast);
   unicast.on('error', (error) => reporter.report(`unicast-${codeOf(error)}`, `unicast socket: ${error.message}`));
 
-  function checkSize(bytes: Uint8Array): void {
-    if (bytes.length > datagramBytesMax) {
-      throw new RangeError(`a datagram has ${bytes.length} bytes; the limit is ${datagramBytesMax}`);
-    }
-  }
-
   async function close(): Promise<void> {
     isClosing = true;
     incoming.close();
@@ -184,14 +178,14 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
       `unicast and streams ${address}, ${keyring === undefined ? '' : 'encrypted '}datagrams up to ${datagramBytesMax} B, buffers asked ${bufferBytesWanted} B, ` +
       `granted: multicast receive ${receiveBytes[0]} B, unicast receive ${receiveBytes[1]} B, send ${sendBytes} B`,
     multicast(bytes) {
-      checkSize(bytes);
+      checkSize('datagram', bytes, datagramBytesMax);
       return isClosing || out.send(bytes, multicast);
     },
     unicast(to, bytes) {
-      checkSize(bytes);
+      checkSize('datagram', bytes, datagramBytesMax);
       if (isClosing) return;
       if (encrypted !== null && to === address) {
-        // a node does not open what it has encrypted itself: it could be a reflection
+        // a node does not decrypt what it has encrypted itself: it could be a reflection
         setImmediate(() => {
           if (!isClosing) handlers.datagram(bytes.slice(), address);
         });

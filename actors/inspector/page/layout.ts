@@ -13,7 +13,7 @@ import {
   type DrawnProcess,
   viewsOf,
 } from './history.js';
-import { type Meeting, sidesOf, type ComponentStay } from './components.js';
+import { type Meeting, componentsOf, type ComponentStay } from './components.js';
 import { type DrawCandidate, type Room, thinOut } from './thinning.js';
 import { endFor, endOf, installedAt, type DrawnView } from './views.js';
 
@@ -50,7 +50,7 @@ export interface Lane {
   readonly to: number;
   /** The parts where it is a member. */
   readonly member: readonly { readonly from: number; readonly to: number }[];
-  /** The parts where it is at a side without a quorum, in pixels. */
+  /** The parts where it is in a component without a quorum, in pixels. */
   readonly apart: readonly ComponentStay[];
   /** Its end within the picture, and the kind of end. */
   readonly end: { readonly u: number; readonly how: string } | null;
@@ -90,7 +90,7 @@ export interface Transfer {
   readonly to: DiagramPoint;
 }
 
-/** A merge: from the members of a side to those that take in its state. */
+/** A merge: from the members of a component to those that take in its state. */
 export interface Junction {
   readonly names: readonly string[];
   readonly from: readonly DiagramPoint[];
@@ -156,7 +156,7 @@ export function layOut(
 ): Diagram {
   const scale = (t: number): number => ((t - frame.from) / (frame.to - frame.from)) * frame.length;
   const views = viewsOf(history, frame.group);
-  const { stays, meetings } = sidesOf(history, frame.group, views);
+  const { stays, meetings } = componentsOf(history, frame.group, views);
   const scene = { history, frame, views, scale };
   const lanes = layLanes(scene, stays, colours);
   const places = new Map(lanes.map((lane) => [lane.process, lane]));
@@ -188,15 +188,15 @@ export function processesIn(
   const views = viewsOf(history, frame.group);
   const ids = new Set(views.filter((view) => reaches(views, view, frame)).flatMap(({ members }) => members));
   for (const { group, sender } of history.multicasts.values()) if (group === frame.group) ids.add(sender);
-  const { stays } = sidesOf(history, frame.group, views);
+  const { stays } = componentsOf(history, frame.group, views);
   for (const { process, from, to } of stays) if (from <= frame.to && to >= frame.from) ids.add(process);
-  const incarnations = (id: string): boolean =>
+  const runsInFrame = (id: string): boolean =>
     (history.processes.get(id)?.first ?? -Infinity) <= frame.to &&
     (endOfProcess(history, id, stays, frame.origin === null)?.t ?? Infinity) >= frame.from;
-  return [...ids].filter(incarnations).slice(0, lanesMax);
+  return [...ids].filter(runsInFrame).slice(0, lanesMax);
 }
 
-/** The end of a process. One that the majority takes for failed may go on at its side. */
+/** The end of a process. One that the majority takes for failed may go on in a component. */
 function endOfProcess(
   history: PageHistory,
   id: string,
@@ -204,7 +204,7 @@ function endOfProcess(
   isLive: boolean,
 ): DrawnProcess['end'] {
   const end = history.processes.get(id)?.end ?? null;
-  // a trace whose side has no end is that of a process that has crashed there
+  // in a trace, a stay without an end means that the process crashed in that component
   const own = stays.filter(({ process, to }) => process === id && (isLive || to < Infinity));
   return end && { ...end, t: Math.max(end.t, ...own.map(({ to }) => to)) };
 }

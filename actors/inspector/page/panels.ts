@@ -1,4 +1,4 @@
-/** Tables and lists with the present configuration of a domain. */
+/** The page's tables and lists: nodes, groups, views, waits and the stability matrix. */
 import { shortened } from '../../../lib/ids.js';
 import type { GroupSeen, MatrixSeen, NodeSeen, OwnMember, Rates, DomainSnapshot } from '../format.js';
 import { button, byId, el, fill, setText } from './dom.js';
@@ -11,7 +11,7 @@ import type { DrawnView } from './views.js';
 
 /** Number of groups from which the table has a filter. */
 const groupsToFilter = 9;
-/** Letters of a name in the matrix. More would make its columns too wide. */
+/** Characters of a name in the matrix. More would make its columns too wide. */
 const charsMax = 14;
 /** Most views of a trace in the list. */
 const viewsMax = 500;
@@ -208,9 +208,9 @@ function showMatrix(matrix: MatrixSeen | null): void {
     el('th', { scope: 'col' }, 'member ↓ sender →'),
     ...names.map((name) => el('th', { scope: 'col', title: name }, shortened(name, charsMax))),
   );
-  const rows = cells.map((row, observer) => {
-    const isPaused = matrix.paused[observer] === true;
-    const title = names[observer] ?? '';
+  const rows = cells.map((row, receiver) => {
+    const isPaused = matrix.paused[receiver] === true;
+    const title = names[receiver] ?? '';
     const text = `${shortened(title, charsMax)}${isPaused ? ' (behind)' : ''}`;
     return el('tr', {}, el('th', { scope: 'row', class: isPaused ? 'warn' : '', title }, text), ...row.map(matrixCell));
   });
