@@ -63,7 +63,7 @@ function ourWay(bytes: Uint8Array): () => void {
     return { said, datagrams };
   });
   const [sender, ...others] = all as [(typeof all)[number], ...typeof all];
-  sender.datagrams.sendHandshake();
+  sender.datagrams.challengeAll();
   for (let left = true; left;) {
     left = false;
     for (const each of all) {

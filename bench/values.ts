@@ -7,7 +7,7 @@
  * Times are processor time, the minimum over several rounds, because other programs use the machine too.
  */
 import { Encoder } from 'cbor-x';
-import { createTable, define, definition, foundTable, openTable, takeWanted } from '../actors/codec/structures.js';
+import { createTable, define, definition, bootstrapTable, openTable, takeWanted } from '../actors/codec/structures.js';
 import { decodeValue, decodeWith, encodeValue, encodeWith } from '../actors/codec/values.js';
 import { noRefs } from '../actors/codec/wire-format.js';
 import { lookAtMachine } from './machine.js';
@@ -31,7 +31,7 @@ const messages: Readonly<Record<string, unknown>> = {
 };
 
 const table = createTable();
-foundTable(table);
+bootstrapTable(table);
 openTable(table, 17);
 for (const message of Object.values(messages)) for (let i = 0; i < 8; i++) encodeWith(table, message, noRefs);
 for (const keys of takeWanted(table)) define(table, definition(table, keys));

@@ -237,9 +237,9 @@ export const clockSkewMax = 1000;
 /** Groups of a domain. */
 export const groupsMax = 65_536;
 /** Bytes of a configuration that a joiner can get: one stream message, less room for the changes that come with it. */
-export const stateBytesMax = 960 * 1024;
+export const configBytesMax = 960 * 1024;
 /** Of these bytes, groups leave so many to the entries of nodes that join. */
-export const stateSpareBytes = 16 * 1024;
+export const configSpareBytes = 16 * 1024;
 /** A new group must leave room in that configuration for so many members of every group. */
 export const groupMembersPlanned = 5;
 /** Groups that a node has left, and of which it still remembers something. */

@@ -18,7 +18,7 @@ import { noRefs } from '../codec/wire-format.js';
 import { readLog } from '../disk/log-reader.js';
 import { systemFiles } from '../disk/system-files.js';
 import type { LocalMember } from '../host/host.js';
-import { firstMembership } from '../host/member-stay.js';
+import { newStay } from '../host/member-stay.js';
 import { contextOf } from '../member/context.js';
 import { restoreChunk } from '../member/restore.js';
 import { viewOf, withRelease } from '../member/views.js';
@@ -53,7 +53,7 @@ function memberWithoutNode({ group, cursor }: WholeLog, { restore, codec }: Func
     settings: { kind: 'replicated' },
     behavior: { restore },
     codec: codec ?? { decode: (bytes: Uint8Array) => bytes },
-    membership: { ...firstMembership(cursor.codec !== codecName), isRecovering: true, isLater: true },
+    membership: { ...newStay(cursor.codec !== codecName), isRecovering: true, isLater: true },
     host: { refs: { ...noRefs, unpack: (packed: unknown) => new ShownRef(packed) }, beingSent: new Set() },
     ref: nobody,
     actor: { name: group, path: { parts: [group] }, parent: { reference: nobody }, childReferences: [] },

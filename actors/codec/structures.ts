@@ -138,7 +138,7 @@ function append(table: StructureTable, keys: readonly string[]): void {
 }
 
 /** Notes that the group is bootstrapped: its table begins with the next view. */
-export function foundTable(table: StructureTable): void {
+export function bootstrapTable(table: StructureTable): void {
   clearTable(table);
   table.isBootstrapping = true;
 }

@@ -106,7 +106,7 @@ export function lengthAt(bytes: Buffer, at: number): number {
 }
 
 /** True if a whole record with the right checksum begins at `at`. */
-export function isEncrypted(bytes: Buffer, at: number, seed: number): boolean {
+export function isIntact(bytes: Buffer, at: number, seed: number): boolean {
   const length = lengthAt(bytes, at);
   if (length < frameBytes || at + length > bytes.length) return false;
   return checksumOf(bytes, at, length, seed) === bytes.readUInt32LE(at);
@@ -136,8 +136,7 @@ export function encodeSyncedOffset({ synced, incarnations }: SyncedOffset, salt:
 
 /** Decodes the slot at `offset` of a log's first bytes; undefined if it is damaged. */
 export function decodeSyncedOffset(bytes: Buffer, salt: number, offset: number): SyncedOffset | undefined {
-  if (lengthAt(bytes, offset) !== syncedOffsetBytes || !isEncrypted(bytes, offset, seedOf(salt, offset)))
-    return undefined;
+  if (lengthAt(bytes, offset) !== syncedOffsetBytes || !isIntact(bytes, offset, seedOf(salt, offset))) return undefined;
   const number = (i: number): number => Number(bytes.readBigUInt64LE(offset + frameBytes + 8 * i));
   return { synced: number(0), incarnations: [number(1), number(2)] };
 }

@@ -10,7 +10,7 @@ import {
   decodeSyncedOffset,
   frameBytes,
   isSameName,
-  isEncrypted,
+  isIntact,
   lengthAt,
   syncedOffsetSlots,
   recordsOffset,
@@ -114,7 +114,7 @@ export function wholeRecords(bytes: Buffer, salt: number, offset: number): Recor
   const records: Uint8Array[] = [];
   const { buffer, byteOffset } = bytes;
   let at = 0;
-  while (isEncrypted(bytes, at, seedOf(salt, offset + at))) {
+  while (isIntact(bytes, at, seedOf(salt, offset + at))) {
     const length = lengthAt(bytes, at);
     records.push(new Uint8Array(buffer, byteOffset + at + frameBytes, length - frameBytes));
     at += length;

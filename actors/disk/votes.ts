@@ -11,7 +11,7 @@ import {
   encodeHead,
   frameBytes,
   headBytesMax,
-  isEncrypted,
+  isIntact,
   lengthAt,
   writeFrame,
   seedOf,
@@ -64,7 +64,7 @@ function readHalf(file: OpenFile, path: string, offset: number): VotesFile | und
   const [at, length] = [offset + head.length, lengthAt(start, head.length)];
   if (length < field.votes || at + length > file.size()) return undefined;
   const record = bytesAt(file, at, length);
-  if (lengthAt(record, 0) !== length || !isEncrypted(record, 0, seedOf(head.salt, at))) return undefined;
+  if (lengthAt(record, 0) !== length || !isIntact(record, 0, seedOf(head.salt, at))) return undefined;
   const serial = Number(record.readBigUInt64LE(field.serial));
   const bytes = new Uint8Array(record.subarray(field.votes));
   return { path, head, serial, halfBytes: record.readUInt32LE(field.halfBytes), bytes };

@@ -105,7 +105,7 @@ export interface Omissions {
 }
 
 /** Creates a stay in which nothing has happened. Set `hasCodec` if the user gave the group a codec. */
-export function firstMembership(hasCodec: boolean, state?: unknown): MemberStay {
+export function newStay(hasCodec: boolean, state?: unknown): MemberStay {
   return {
     state,
     bootstrapper: false,

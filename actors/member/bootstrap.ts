@@ -21,7 +21,7 @@ import { tryState } from './transfer.js';
  * - Nobody else can have gone on from it.
  * - An operator has continued the domain without a quorum.
  */
-export function found(member: LocalMember, resumes: boolean): Promise<void> | undefined {
+export function bootstrapState(member: LocalMember, resumes: boolean): Promise<void> | undefined {
   const { former, group } = member;
   member.former = undefined;
   if (former?.hadState && (resumes || former.forced || former.wasAlone)) {

@@ -6,7 +6,7 @@ import { assertNever } from '../../lib/assert.js';
 import type { Delivery } from '../../lib/events.js';
 import { hasState, isCurrent, isDiscarding, isJoined } from '../../lib/member/phase.js';
 import { kindDigest, kindOf, kindVerdict, kindCarried } from '../codec/internal.js';
-import { foundTable, openTable } from '../codec/structures.js';
+import { bootstrapTable, openTable } from '../codec/structures.js';
 import { isPromise } from '../host/calls.js';
 import type { LocalMember } from '../host/host.js';
 import { clearOmissions } from '../host/member-stay.js';
@@ -22,7 +22,7 @@ import { endVerdictsOf, noteLeftOut, noteViewThrown, takeVerdicts, tellVerdicts 
 import { account, deliver, direct } from './deliveries.js';
 import { textOf } from './fault-log.js';
 import { noteAway, noteBack, noteUnsettled, settleFlush } from './flushes.js';
-import { found, rememberFormer } from './bootstrap.js';
+import { bootstrapState, rememberFormer } from './bootstrap.js';
 import { advance, beginLeave, catchUp, finish } from './lifecycle.js';
 import { takeState } from './restore.js';
 import { installState } from './stepping.js';
@@ -171,7 +171,7 @@ export function apply(
       return takeView(member, item.view);
     case 'found':
       clearOmissions(comparing, 0);
-      if (structures) foundTable(structures);
+      if (structures) bootstrapTable(structures);
       if (member.settings.kind === 'plain') return undefined;
       member.membership.bootstrapper = true;
       // a transfer that broke off may have brought the ancestry of another state
@@ -183,7 +183,7 @@ export function apply(
           `no member with the state of '${member.group}' is left, if there ever was one; it starts from the initial state`,
         );
       }
-      return found(member, item.resumes === true);
+      return bootstrapState(member, item.resumes === true);
     case 'rest':
       member.membership.rest = item.deliveries;
       return undefined;

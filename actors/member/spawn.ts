@@ -8,7 +8,7 @@ import type { Behavior } from '../host/behavior.js';
 import { isPromise } from '../host/calls.js';
 import type { Host, LocalMember } from '../host/host.js';
 import { actorLogger } from '../host/logging.js';
-import { firstMembership } from '../host/member-stay.js';
+import { newStay } from '../host/member-stay.js';
 import { inside, type NactActor, type NactParent, type NactRef, outside } from '../host/nact-internals.js';
 import { groupStream } from '../host/observables.js';
 import { checkKeys } from '../host/options.js';
@@ -275,7 +275,7 @@ function createMember(
     order,
     codec,
     digests: props.digests ? { every: props.digests, digest: props.digest, warned: false } : undefined,
-    membership: firstMembership(props.codec !== undefined, state),
+    membership: newStay(props.codec !== undefined, state),
     isDurable,
     snapshotEvery: props.snapshotEvery,
     merging,

@@ -67,7 +67,7 @@ export class BatchHead {
 }
 
 /** The last event of an inbox, if a multicast of this kind can follow it. */
-export function leaderIn(
+export function headIn(
   inbox: readonly NodeEvent[],
   group: string,
   order: Order,
@@ -87,14 +87,14 @@ export function mayFollow({ message, batch, isDurable }: BatchHead, number: numb
 }
 
 /** Adds a copy of a payload for which {@link mayFollow} holds to a head's batch, and returns the batch. */
-export function couple(head: BatchHead, payload: Uint8Array): NumberedBatch {
+export function appendEntry(head: BatchHead, payload: Uint8Array): NumberedBatch {
   const batch = extended(head, payload.length);
   batch.bytes.set(payload, batch.end - payload.length);
   return batch;
 }
 
 /** As {@link couple}, for a byte array that is not encoded yet. It saves an array for the payload. */
-export function coupleBytes(head: BatchHead, message: Uint8Array): NumberedBatch {
+export function appendBytes(head: BatchHead, message: Uint8Array): NumberedBatch {
   const batch = extended(head, message.length + 1);
   const at = batch.end - message.length;
   batch.bytes[at - 1] = Marker.raw;

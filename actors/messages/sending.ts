@@ -12,7 +12,7 @@ import { guardOf } from '../host/calls.js';
 import { type Host, type LocalMember, tell } from '../host/host.js';
 import { internal, kindStructure } from '../codec/internal.js';
 import { encodePayload } from './payload.js';
-import { BatchHead, couple, coupleBytes, leaderIn, mayFollow } from './batching.js';
+import { BatchHead, appendEntry, appendBytes, headIn, mayFollow } from './batching.js';
 import { classOf, closeAll, createOutbox, nextNumber, queuedBytes, type Outbox } from '../queues/receipts.js';
 import { contextIfFits } from '../codec/trace-context.js';
 import { definition, takeWanted, type StructureTable } from '../codec/structures.js';
@@ -208,9 +208,9 @@ function handPlain(member: LocalMember, payload: Uint8Array, order: Order, unifo
   const { host, outbox, group } = member;
   const kind = classOf(order, uniform);
   const number = takeNumber(member, payload.length, kind);
-  const head = isSending(member) ? leaderIn(host.inbox, group, order, uniform) : undefined;
+  const head = isSending(member) ? headIn(host.inbox, group, order, uniform) : undefined;
   if (head && mayFollow(head, number, payload.length)) {
-    outbox.waiting.addEntry(number, couple(head, payload), kind);
+    outbox.waiting.addEntry(number, appendEntry(head, payload), kind);
   } else {
     post(member, new BatchHead(group, number, payload, order, uniform, member.isDurable));
     outbox.waiting.add(number, payload, kind);
@@ -226,11 +226,11 @@ function handBytes(member: LocalMember, message: Uint8Array, order: Order, unifo
   // an empty array may be detached, and would throw when it has its number
   if (length === 1 || length > host.options.messageBytesMax) return undefined;
   if (!membership.structures || !isSending(member)) return undefined;
-  const head = leaderIn(host.inbox, group, order, uniform);
+  const head = headIn(host.inbox, group, order, uniform);
   if (!head || !mayFollow(head, outbox.last + 1, length)) return undefined;
   const kind = classOf(order, uniform);
   const number = takeNumber(member, length, kind);
-  outbox.waiting.addEntry(number, coupleBytes(head, message), kind);
+  outbox.waiting.addEntry(number, appendBytes(head, message), kind);
   return number;
 }
 

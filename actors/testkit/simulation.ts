@@ -6,7 +6,7 @@
  * the actors are idle. The virtual clock does not move meanwhile. All nodes are in one process, and turns come in the
  * order in which they were requested, so a seed determines the run.
  */
-import { nextTime, takeNext, createAgenda, type EventQueue } from '../../transport/simulation/event-queue.js';
+import { nextTime, takeNext, createEventQueue, type EventQueue } from '../../transport/simulation/event-queue.js';
 import { resumeStreams, type Medium } from '../../transport/simulation/medium.js';
 import { cut, createNetwork, mend, type Network, type NetworkRule } from '../../transport/simulation/network.js';
 import { chance, createRandom, fork, type SimulationRandom } from '../../transport/simulation/random.js';
@@ -46,7 +46,7 @@ export type ActorActivity = 'none' | 'busy' | 'backlog';
 
 /** The simulation: its clock, its network and its processes. */
 export class Simulation implements Medium<SimulatedProcess> {
-  readonly agenda: EventQueue = createAgenda();
+  readonly agenda: EventQueue = createEventQueue();
   readonly random: SimulationRandom;
   readonly network: Network;
   readonly processes: SimulatedProcess[] = [];

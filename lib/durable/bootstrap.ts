@@ -9,7 +9,12 @@ import type { StateCopy } from '../wire/durable-messages.js';
 import type { InstallRecord } from '../wire/flush-messages.js';
 
 /** The item that gives the bootstrapper's actor its state. On resuming, it also restores the log's served requests. */
-export function lineage(node: Node, group: Group, target: AgreedView, { durable, loud }: InstallRecord): GroupItem {
+export function bootstrapItem(
+  node: Node,
+  group: Group,
+  target: AgreedView,
+  { durable, loud }: InstallRecord,
+): GroupItem {
   if (durable === undefined) return { kind: 'found', loud, ...(node.copies.has(group.name) && { resumes: true }) };
   const { resumed: copy, history } = durable;
   trace(node, {

@@ -24,7 +24,7 @@ import { pass, updateStatus } from './replica.js';
 import { forgetGone, forgetServed, servedMessages, servedNow, takeServed, servedNumbers } from '../requests/serving.js';
 import type { DonorTransfer, Group, HeldItem } from '../state/group.js';
 import type { AgreedView } from '../state/view.js';
-import { lineage } from '../durable/bootstrap.js';
+import { bootstrapItem } from '../durable/bootstrap.js';
 import { isPartitionable } from '../wire/capabilities.js';
 import { grown, none } from '../lists.js';
 import { withEntry } from '../lazy-map.js';
@@ -83,7 +83,7 @@ export function beginTransfers(
   else if (group.replica.kind !== 'present') {
     group.replica = present;
     forgetServed(group);
-    if (record.bootstrapper === rank) pass(node, group, lineage(node, group, target, record));
+    if (record.bootstrapper === rank) pass(node, group, bootstrapItem(node, group, target, record));
   }
   for (const { token } of [...group.giving.values()]) {
     if (tokens.some(({ joiner, view }) => joiner === token.joiner && view === token.view)) continue;

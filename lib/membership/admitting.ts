@@ -12,7 +12,7 @@ import {
   joinsCountedFor,
   joinsPerSecondMax,
   nodesMax,
-  stateBytesMax,
+  configBytesMax,
 } from '../limits.js';
 import { reasonOf } from './authorizing.js';
 import { isMember, wake, type Control } from './control.js';
@@ -223,8 +223,8 @@ const configSizes = new WeakMap<Config, number>();
 function whyFull({ ledger }: Control, config: Config): string | null {
   const bytes = configSizes.get(config) ?? messageBytes({ kind: 'config-snapshot', config, configChanges: [], ledger });
   configSizes.set(config, bytes);
-  if (bytes <= stateBytesMax) return null;
-  return `the list of the domain's ${config.groups.size} groups has ${bytes} bytes, and a joiner can get ${stateBytesMax}: use fewer groups or shorter names`;
+  if (bytes <= configBytesMax) return null;
+  return `the list of the domain's ${config.groups.size} groups has ${bytes} bytes, and a joiner can get ${configBytesMax}: use fewer groups or shorter names`;
 }
 
 /**

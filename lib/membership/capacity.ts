@@ -6,7 +6,7 @@
  * will add to it, and to all other groups.
  */
 import { nameOf } from '../ids.js';
-import { groupMembersPlanned, stateBytesMax, stateSpareBytes } from '../limits.js';
+import { groupMembersPlanned, configBytesMax, configSpareBytes } from '../limits.js';
 import { varintBytes } from '../wire/bytes.js';
 import { isDurable } from '../wire/capabilities.js';
 import { utf8Length } from '../wire/utf8.js';
@@ -28,7 +28,7 @@ const viewBytes = 3;
 const memberBytes = 1 + viewBytes;
 /** A former member in the ledger, without the name of its node: an incarnation and two views. */
 const formerBytes = 8 + 2 * viewBytes;
-const bytesMax = stateBytesMax - stateSpareBytes;
+const bytesMax = configBytesMax - configSpareBytes;
 
 const sizes = new WeakMap<Config, Size>();
 
@@ -37,7 +37,7 @@ export function whyNoRoom(m: Control, config: Config, group: string, settings: G
   const size = sizeOf(m, config);
   if (grown(size, m, config, group, settings) !== null) return null;
   return (
-    `the list of the domain's ${config.groups.size} groups is full: a joiner can get ${stateBytesMax} bytes of it, ` +
+    `the list of the domain's ${config.groups.size} groups is full: a joiner can get ${configBytesMax} bytes of it, ` +
     'and more would lock new nodes out; leave other groups, or use fewer groups or shorter names'
   );
 }

@@ -11,7 +11,7 @@ import { followConfigChange } from '../group/reconfiguration.js';
 import { endGroup } from '../group/leaving.js';
 import { updateStatus } from '../group/replica.js';
 import { incarnationOf } from '../ids.js';
-import { safeDatagramBytes, messageBytesMax, stateBytesMax } from '../limits.js';
+import { safeDatagramBytes, messageBytesMax, configBytesMax } from '../limits.js';
 import { followPasts } from '../p2p/past.js';
 import {
   type Destination,
@@ -110,7 +110,7 @@ function carryOutOne(node: Node, output: ControlOutput): void {
 function sendControl(node: Node, to: Destination, body: Uint8Array): void {
   const { out } = node;
   // the configuration may have outgrown its limit since a joiner was let in
-  if (body.length > stateBytesMax + 2 * messageBytesMax) {
+  if (body.length > configBytesMax + 2 * messageBytesMax) {
     return log(node, 'error', 'the list of groups is too long to be sent: use fewer groups or shorter names', {
       bytes: body.length,
     });

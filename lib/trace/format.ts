@@ -134,7 +134,7 @@ export type TraceRecord = {
       readonly got: readonly string[];
       readonly missing: readonly string[];
     }
-  /** The node goes on in a new component, from state `k` of the lineage or component `from`. */
+  /** The node goes on in a new component, from configuration `k` of the lineage or component `from`. */
   | { readonly e: 'part'; readonly from: string; readonly k: number }
   /** A delivery at the end of a membership in a partitionable group, to which no other member has agreed. */
   | {

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { decodeValue, encodeValue } from '../../actors/codec/values.js';
 import { memberOf } from '../../actors/host/registry.js';
 import { flush, multicast, read, spawnReplicated } from '../../actors/index.js';
-import { couple, BatchHead, leaderIn, mayFollow } from '../../actors/messages/batching.js';
+import { appendEntry, BatchHead, headIn, mayFollow } from '../../actors/messages/batching.js';
 import { WaitingRoom } from '../../actors/queues/waiting.js';
 import { testDomain } from '../../actors/testkit/index.js';
 import { must } from '../../lib/assert.js';
@@ -17,7 +17,7 @@ function follow(leader: BatchHead, room: WaitingRoom, payloads: readonly Uint8Ar
   return payloads.filter((payload, i) => {
     const number = leader.message + 1 + i;
     if (!mayFollow(leader, number, payload.length)) return false;
-    room.addEntry(number, couple(leader, payload), 0);
+    room.addEntry(number, appendEntry(leader, payload), 0);
     return true;
   });
 }
@@ -106,7 +106,7 @@ test('a slab is used again only after the last of its batches', (t) => {
 test('a record begins a new slab unless its head fits too', (t) => {
   const { batch } = loneBatch(0);
   const payload = new Uint8Array(batch.bytes.length - batch.end - 2).fill(1);
-  t.deepEqual(payloadsOf(couple(leading(), payload)), [payload]);
+  t.deepEqual(payloadsOf(appendEntry(leading(), payload)), [payload]);
 });
 
 test('a room forgets a batch whose multicasts were dropped, and leaves its memory alone', (t) => {
@@ -142,9 +142,9 @@ test('no multicast follows after a gap in the numbers, or behind another batch, 
   t.false(mayFollow(leading(), 2, 4096));
   const [leader, other] = [leading(), leading()];
   loneBatch(0);
-  couple(leader, new Uint8Array(4000));
+  appendEntry(leader, new Uint8Array(4000));
   t.true(mayFollow(leader, 3, 10));
-  couple(other, encodeValue('between them'));
+  appendEntry(other, encodeValue('between them'));
   t.false(mayFollow(leader, 3, 10));
 });
 
@@ -177,7 +177,7 @@ test.serial('bursts of values use the same memory again and again', async (t) =>
   for (let burst = 0; burst < 30; burst++) {
     for (let i = 0; i < 200; i++) {
       multicast(ref, 'x'.repeat(1000));
-      const leader = leaderIn(memberOf(ref).host.inbox, 'g', 'total', false);
+      const leader = headIn(memberOf(ref).host.inbox, 'g', 'total', false);
       ofBatches.add(leader?.batch?.bytes);
     }
     await all.until(flush(ref));
@@ -188,12 +188,12 @@ test.serial('bursts of values use the same memory again and again', async (t) =>
 
 test('only the last event of the inbox leads, and only multicasts of its own kind', (t) => {
   const leader = leading();
-  t.is(leaderIn([leader], 'g', 'total', false), leader);
-  t.is(leaderIn([leader, { kind: 'flush', group: 'g', token: 1 }], 'g', 'total', false), undefined);
-  t.is(leaderIn([leader], 'h', 'total', false), undefined);
-  t.is(leaderIn([leader], 'g', 'causal', false), undefined);
-  t.is(leaderIn([leader], 'g', 'total', true), undefined);
-  t.is(leaderIn([new BatchHead('g', 1, leader.payload, 'barrier', true)], 'g', 'barrier', true), undefined);
+  t.is(headIn([leader], 'g', 'total', false), leader);
+  t.is(headIn([leader, { kind: 'flush', group: 'g', token: 1 }], 'g', 'total', false), undefined);
+  t.is(headIn([leader], 'h', 'total', false), undefined);
+  t.is(headIn([leader], 'g', 'causal', false), undefined);
+  t.is(headIn([leader], 'g', 'total', true), undefined);
+  t.is(headIn([new BatchHead('g', 1, leader.payload, 'barrier', true)], 'g', 'barrier', true), undefined);
 });
 
 test('random bursts to two groups reach every replica, and each receipt has its position', async (t) => {

@@ -3,7 +3,7 @@ import test from 'ava';
 import type { Ref } from 'nact';
 import { Registry } from 'prom-client';
 import { messageBytes } from '../../lib/membership/messages.js';
-import { stateBytesMax } from '../../lib/limits.js';
+import { configBytesMax } from '../../lib/limits.js';
 import { hostOf } from '../../actors/host/registry.js';
 import { defaultCodec } from '../../actors/codec/codec.js';
 import { noRefs } from '../../actors/codec/wire-format.js';
@@ -58,7 +58,9 @@ test.serial(
     t.deepEqual(await now(spawnAll(d, [9999])), []);
     const { config, ledger } = hostOf(d).incarnation.core?.membership ?? {};
     t.true(
-      config && ledger && messageBytes({ kind: 'config-snapshot', config, ledger, configChanges: [] }) <= stateBytesMax,
+      config &&
+        ledger &&
+        messageBytes({ kind: 'config-snapshot', config, ledger, configChanges: [] }) <= configBytesMax,
     );
 
     await shop.leave('c');

@@ -23,7 +23,7 @@ import {
   createTable,
   define,
   definition,
-  foundTable,
+  bootstrapTable,
   openTable,
   packTable,
   takeWanted,
@@ -37,7 +37,7 @@ import { eventually } from '../harness/waiting.js';
 
 function opened(epoch = 300): StructureTable {
   const table = createTable();
-  foundTable(table);
+  bootstrapTable(table);
   openTable(table, epoch);
   return table;
 }

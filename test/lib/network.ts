@@ -20,7 +20,13 @@ import type { GroupSettings, Order } from '../../lib/membership/configuration.js
 import { type Node, createNode, defaults } from '../../lib/node/node.js';
 import { nextTick, ready, step } from '../../lib/partitions/node.js';
 import type { NodeOptions } from '../../lib/state/options.js';
-import { type EventQueue, createAgenda, nextTime, schedule, takeNext } from '../../transport/simulation/event-queue.js';
+import {
+  type EventQueue,
+  createEventQueue,
+  nextTime,
+  schedule,
+  takeNext,
+} from '../../transport/simulation/event-queue.js';
 import * as simulated from '../../transport/simulation/network.js';
 import { createRandom } from '../../transport/simulation/random.js';
 
@@ -102,7 +108,7 @@ export function createNetwork(options: Partial<NodeOptions> = {}): Network {
     members: new Map(),
     rule: () => 'pass',
     network: simulated.createNetwork(createRandom(0), 1, 1),
-    agenda: createAgenda(),
+    agenda: createEventQueue(),
     held: [],
     sent: 0,
     incarnations: 100,

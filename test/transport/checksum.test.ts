@@ -1,7 +1,7 @@
 /** A checksum detects damage: it lets through exactly what was checksummed. */
 import fc from 'fast-check';
 import test from 'ava';
-import { checksumBytes, checksumOf, decrypt } from '../../transport/encryption/checksum.js';
+import { checksumBytes, checksumOf, verifyChecksum } from '../../transport/encryption/checksum.js';
 
 function checksummed(bytes: Uint8Array): Uint8Array {
   const all = new Uint8Array(bytes.length + checksumBytes);
@@ -13,7 +13,7 @@ function checksummed(bytes: Uint8Array): Uint8Array {
 const anything = fc.uint8Array({ minLength: 1, maxLength: 1500 });
 
 test('a checksummed datagram comes out as it was', (t) => {
-  fc.assert(fc.property(anything, (bytes) => t.deepEqual(decrypt(checksummed(bytes)), bytes) ?? true));
+  fc.assert(fc.property(anything, (bytes) => t.deepEqual(verifyChecksum(checksummed(bytes)), bytes) ?? true));
 });
 
 test('a checksum detects every burst of up to 32 damaged bits', (t) => {
@@ -23,7 +23,7 @@ test('a checksum detects every burst of up to 32 damaged bits', (t) => {
       const view = new DataView(damaged.buffer);
       const at = where % (damaged.length - 3);
       view.setUint32(at, view.getUint32(at) ^ flips);
-      return decrypt(damaged) === null;
+      return verifyChecksum(damaged) === null;
     }),
   );
   t.pass();
@@ -31,7 +31,7 @@ test('a checksum detects every burst of up to 32 damaged bits', (t) => {
 
 test('a checksum detects a datagram that lacks its end or is too short', (t) => {
   const whole = checksummed(Uint8Array.from({ length: 100 }, (_, i) => i * i));
-  for (let length = 0; length < whole.length; length += 1) t.is(decrypt(whole.subarray(0, length)), null);
+  for (let length = 0; length < whole.length; length += 1) t.is(verifyChecksum(whole.subarray(0, length)), null);
 });
 
 test('the checksum is the common CRC-32', (t) => {

@@ -4,7 +4,7 @@
  */
 import test from 'ava';
 import { challengesPerSecondMax, unprovenMax } from '../../lib/limits.js';
-import { handshakeMillis, EncryptedDatagrams } from '../../transport/encryption/encrypted-datagrams.js';
+import { challengeAllMillis, EncryptedDatagrams } from '../../transport/encryption/encrypted-datagrams.js';
 import { ringOf } from './keyed.js';
 
 const keyring = ringOf('a');
@@ -48,7 +48,7 @@ function handshakesOfTheDead(count: number): Buffer[] {
       domain: 'd',
       own: { host: '10.9.9.9', port: 5, family: 4 },
       send: (pieces) => recorded.push(Buffer.concat(pieces)),
-    }).sendHandshake();
+    }).challengeAll();
   }
   return recorded;
 }
@@ -62,8 +62,8 @@ test('a node hears a joiner, and a member whose clock stalled, while packets of 
   let stoodStill = 0;
   const member = open(1, () => stoodStill);
   const hearer = open(2);
-  member.sendHandshake();
-  hearer.sendHandshake();
+  member.challengeAll();
+  hearer.challengeAll();
   carry();
   clock.now += 30_000;
   hearer.open(say(member));
@@ -79,7 +79,7 @@ test('a node hears a joiner, and a member whose clock stalled, while packets of 
     if (millis === 1500) stoodStill = 20_000;
     if (millis === 2500) {
       joiner = open(3);
-      joiner.sendHandshake();
+      joiner.challengeAll();
     }
     carry();
     if (millis % 50 !== 0) continue;
@@ -94,8 +94,8 @@ test('a node hears a joiner, and a member whose clock stalled, while packets of 
 test("a node takes a member's new packets though older ones were held back and come later", (t) => {
   const { clock, under, open, carry } = world();
   const [member, hearer] = [open(1), open(2)];
-  member.sendHandshake();
-  hearer.sendHandshake();
+  member.challengeAll();
+  hearer.challengeAll();
   carry();
   const [withheld, more] = [say(member), say(member)];
   clock.now += 11_000;
@@ -124,12 +124,12 @@ test('a node limits the challenges that it sends in a second and the nodes that 
 
 test('an answer to a handshake proves its sender for a limited time only', (t) => {
   for (const [millis, count] of [
-    [handshakeMillis - 1, 1],
-    [handshakeMillis, 0],
+    [challengeAllMillis - 1, 1],
+    [challengeAllMillis, 0],
   ] as const) {
     const { clock, under, open } = world();
     const [joiner, member] = [open(1), open(2)];
-    joiner.sendHandshake();
+    joiner.challengeAll();
     member.open(under.shift()?.frame as Buffer);
     clock.now += millis;
     joiner.open(under.shift()?.frame as Buffer);

@@ -165,7 +165,7 @@ test('datagrams go on under a new incarnation before a key reaches its limit, an
       }
     }
   };
-  for (const { end } of ends) end.sendHandshake();
+  for (const { end } of ends) end.challengeAll();
   settle();
   const rounds = 400;
   for (let i = 0; i < rounds; i++) {

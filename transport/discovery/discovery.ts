@@ -36,7 +36,7 @@ export interface PeerDiscovery {
 }
 
 /** Starts to poll the sources. */
-export function startFinding(options: PeerDiscoveryOptions): PeerDiscovery {
+export function startDiscovery(options: PeerDiscoveryOptions): PeerDiscovery {
   const { reporter } = options;
   const results = new Map<AddressSource, readonly HostPort[]>();
   const stopping = new AbortController();

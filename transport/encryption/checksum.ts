@@ -17,7 +17,7 @@ export function checksumOf(bytes: Uint8Array): Uint8Array {
 }
 
 /** Verifies the checksum. Returns the bytes in front of it, without a copy; null if it does not match. */
-export function decrypt(checksummed: Uint8Array): Uint8Array | null {
+export function verifyChecksum(checksummed: Uint8Array): Uint8Array | null {
   const length = checksummed.length - checksumBytes;
   if (length < 0) return null;
   const bytes = checksummed.subarray(0, length);

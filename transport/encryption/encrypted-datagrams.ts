@@ -58,7 +58,7 @@ const challengesInVain = 3;
 const lateMillisMax = 10_000;
 
 /** How long the nonce of a node's opening challenge to everybody is valid, in milliseconds. */
-export const handshakeMillis = 1000;
+export const challengeAllMillis = 1000;
 
 /** What becomes of a frame. */
 export type DecryptedFrame =
@@ -112,8 +112,8 @@ export class EncryptedDatagrams {
     this.#openedAt = now();
     this.#frames = new Frames(domain);
     this.#senders = new Senders(this.#frames, keyring);
-    const sendHandshake = (next: SenderIncarnation): void => this.#handshakeAs(next);
-    this.#incarnations = new Incarnations({ frames: this.#frames, keyring, own, now, sendHandshake });
+    const challengeAll = (next: SenderIncarnation): void => this.#handshakeAs(next);
+    this.#incarnations = new Incarnations({ frames: this.#frames, keyring, own, now, challengeAll });
   }
 
   /** How many sender incarnations of other nodes have answered a challenge. */
@@ -122,7 +122,7 @@ export class EncryptedDatagrams {
   }
 
   /** Challenges everybody, so that the nodes have authenticated each other before the first datagram. */
-  sendHandshake(): void {
+  challengeAll(): void {
     this.#handshakeAs(this.#incarnations.current);
   }
 
@@ -249,7 +249,7 @@ export class EncryptedDatagrams {
   /** True if this node drew the nonce: for this sender, or for its recent challenge to everybody. */
   #isOwn(number: Buffer, sender: KnownSender): boolean {
     if (number.equals(sender.number)) return true;
-    return number.equals(this.#handshake) && this.#now() < this.#openedAt + handshakeMillis;
+    return number.equals(this.#handshake) && this.#now() < this.#openedAt + challengeAllMillis;
   }
 
   /**

@@ -34,7 +34,7 @@ export interface IncarnationsOptions {
   /** A clock, in milliseconds. */
   readonly now: () => number;
   /** Announces the next incarnation to the other nodes, by a challenge to everybody. */
-  readonly sendHandshake: (next: SenderIncarnation) => void;
+  readonly challengeAll: (next: SenderIncarnation) => void;
 }
 
 /** The incarnations of one node. */
@@ -92,14 +92,14 @@ export class Incarnations {
 
   /** Announces the next incarnation, or switches to it, before the current key reaches its usage limit. */
   #succeed(blocks: number): void {
-    const { keyring, sendHandshake } = this.options;
+    const { keyring, challengeAll } = this.options;
     if (this.#current.blocks + blocks > keyring.blocksMax) {
       this.#former = this.#current;
       this.#current = this.#next ?? this.#begin();
       this.#next = null;
     } else if (this.#next === null && this.#current.blocks > keyring.blocksMax * successionShare) {
       this.#next = this.#begin();
-      sendHandshake(this.#next);
+      challengeAll(this.#next);
     }
   }
 

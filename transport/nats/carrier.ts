@@ -70,7 +70,7 @@ export class Carrier implements Signalling {
     const session = await this.#uplink.open((why) => events.lost(why));
     this.#events = events;
     this.#timer = startTicks(() => this.#audience.tick());
-    this.#encrypted?.sendHandshake();
+    this.#encrypted?.challengeAll();
     return session;
   }
 

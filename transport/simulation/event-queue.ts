@@ -15,7 +15,7 @@ export interface EventQueue {
   inserted: number;
 }
 
-export function createAgenda(): EventQueue {
+export function createEventQueue(): EventQueue {
   return { heap: [], inserted: 0 };
 }
 

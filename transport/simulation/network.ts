@@ -7,7 +7,7 @@
  *
  * A rule may damage a datagram. It is then checked with the transport's own CRC, so it arrives intact or not at all.
  */
-import { checksumBytes, checksumOf, decrypt } from '../encryption/checksum.js';
+import { checksumBytes, checksumOf, verifyChecksum } from '../encryption/checksum.js';
 import { type SimulationRandom, between } from './random.js';
 
 /** A packet on its way from one address to one other. */
@@ -88,7 +88,7 @@ function survives(bytes: Uint8Array, damage: (checksummed: Uint8Array) => Uint8A
   const checksummed = new Uint8Array(bytes.length + checksumBytes);
   checksummed.set(bytes);
   checksummed.set(checksumOf(bytes), bytes.length);
-  const opened = decrypt(damage(checksummed));
+  const opened = verifyChecksum(damage(checksummed));
   return opened !== null && Buffer.compare(opened, bytes) === 0;
 }
 

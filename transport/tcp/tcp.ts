@@ -10,7 +10,7 @@ import { datagramBacklogBytesMax, streamMessageBytesMax } from '../../lib/limits
 import { canonicalAddress, isLoopback, type HostPort } from '../addresses.js';
 import { listen } from '../connections/listener.js';
 import { codeOf, failedTo } from '../errors.js';
-import { startFinding, type PeerDiscovery } from '../discovery/discovery.js';
+import { startDiscovery, type PeerDiscovery } from '../discovery/discovery.js';
 import { doubtOf, placeOf, type NodeAddresses } from '../discovery/node-addresses.js';
 import { datagramBytesMax, openMesh } from '../mesh/mesh.js';
 import { within } from '../waiting.js';
@@ -119,7 +119,7 @@ function seek(checked: CheckedTcpOptions, reporter: Reporter): TcpDiscovery {
   };
   return {
     async soon() {
-      finding ??= startFinding({ ...checked, reporter, found });
+      finding ??= startDiscovery({ ...checked, reporter, found });
       await (soon ??= within(openMillisMax, finding.first, undefined));
       return known;
     },

@@ -9,7 +9,7 @@ import type { RemoteInfo } from 'node:dgram';
 import { formatAddress, isLoopback, type HostPort } from '../addresses.js';
 import type { Reporter } from '../reporter.js';
 import { isUnderKey } from '../encryption/frame.js';
-import { decrypt } from '../encryption/checksum.js';
+import { verifyChecksum } from '../encryption/checksum.js';
 import type { FrameRefusal, EncryptedDatagrams } from '../encryption/encrypted-datagrams.js';
 
 /** What receiving needs. */
@@ -66,7 +66,7 @@ export function receive(options: DatagramsInOptions): DatagramsIn {
     // Node allocates each datagram's memory anew: it is the receiver's. As a plain Uint8Array, because on a Buffer
     // `slice` means something else.
     const all = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    const plain = isLocal ? all : decrypt(all);
+    const plain = isLocal ? all : verifyChecksum(all);
     const source = formatAddress(from.address, from.port);
     if (plain !== null) {
       received(plain, source);

@@ -154,7 +154,7 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
     reporter,
     localAddress: own.host,
   });
-  encrypted?.sendHandshake();
+  encrypted?.challengeAll();
   unicast.on('message', incoming.unicast);
   unicast.on('error', (error) => reporter.report(`unicast-${codeOf(error)}`, `unicast socket: ${error.message}`));
 

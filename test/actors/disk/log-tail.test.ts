@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { frameBytes, isEncrypted, lengthAt, seedOf } from '../../../actors/disk/format.js';
+import { frameBytes, isIntact, lengthAt, seedOf } from '../../../actors/disk/format.js';
 import { LogTail } from '../../../actors/disk/log-tail.js';
 import { systemFiles } from '../../../actors/disk/system-files.js';
 
@@ -33,7 +33,7 @@ for (const meanwhile of [0, 1, 100]) {
 
     const bytes = readFileSync(path.join(folder, 'log'));
     const found: number[] = [];
-    for (let at = 0; isEncrypted(bytes, at, seedOf(salt, at)); at += lengthAt(bytes, at))
+    for (let at = 0; isIntact(bytes, at, seedOf(salt, at)); at += lengthAt(bytes, at))
       found.push(bytes.readUInt8(at + frameBytes));
     t.deepEqual(found, appended);
   });

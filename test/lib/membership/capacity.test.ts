@@ -1,7 +1,7 @@
 /** However a domain's list of groups is filled, a joiner can get it. */
 import test from 'ava';
 import { type DomainId, type NodeId, nodeId } from '../../../lib/ids.js';
-import { stateBytesMax } from '../../../lib/limits.js';
+import { configBytesMax } from '../../../lib/limits.js';
 import type { Control } from '../../../lib/membership/control.js';
 import { applyConfigChange } from '../../../lib/membership/config-change.js';
 import { messageBytes } from '../../../lib/membership/messages.js';
@@ -63,7 +63,7 @@ test('a full list has room for five members of each group, and refuses the membe
   t.is(domain.fewestMembers(), 5);
   for (let rank = 5; rank < 10; rank++) domain.move('group-join', rank, groups);
   t.regex(domain.whyNot(groups[0] ?? '') ?? '', /is full/);
-  t.true(domain.bytes() <= stateBytesMax && domain.bytes() > 0.95 * stateBytesMax, `${domain.bytes()} bytes`);
+  t.true(domain.bytes() <= configBytesMax && domain.bytes() > 0.95 * configBytesMax, `${domain.bytes()} bytes`);
 });
 
 test('the durable groups of a full list resume after all their members have gone', (t) => {
@@ -74,5 +74,5 @@ test('the durable groups of a full list resume after all their members have gone
   // one configuration change cannot create them all
   for (const rank of [5, 5, 6, 7, 8, 9]) domain.move('group-join', rank, groups);
   t.is(domain.fewestMembers(), 5);
-  t.true(domain.bytes() <= stateBytesMax, `${domain.bytes()} bytes`);
+  t.true(domain.bytes() <= configBytesMax, `${domain.bytes()} bytes`);
 });

@@ -37,7 +37,7 @@ import { versions } from '../../../lib/membership/protocol.js';
 import { keepsQuorum } from '../../../lib/membership/quorum.js';
 import type { Config, GroupSettings } from '../../../lib/membership/configuration.js';
 import { Reader, Writer } from '../../../lib/wire/bytes.js';
-import { createAgenda, nextTime, schedule, takeNext } from '../../../transport/simulation/event-queue.js';
+import { createEventQueue, nextTime, schedule, takeNext } from '../../../transport/simulation/event-queue.js';
 import { type Network, createNetwork, datagramDelays } from '../../../transport/simulation/network.js';
 import { type SimulationRandom, between, chance, createRandom } from '../../../transport/simulation/random.js';
 
@@ -103,7 +103,7 @@ export class World {
   readonly processes = new Map<string, Process>();
   readonly chains = new Map<DomainId, Map<number, Config>>();
   packets = 0;
-  private readonly agenda = createAgenda();
+  private readonly agenda = createEventQueue();
   private readonly network: Network;
   private readonly chance: SimulationRandom;
   private incarnations = 1000;

@@ -9,7 +9,7 @@ import {
   createTable,
   define,
   definition,
-  foundTable,
+  bootstrapTable,
   openTable,
   type StructureTable,
 } from '../../../actors/codec/structures.js';
@@ -198,7 +198,7 @@ function openEncrypted() {
         send: (pieces) => said.push(Buffer.concat(pieces)),
       }),
   ) as [EncryptedDatagrams, EncryptedDatagrams];
-  a.sendHandshake();
+  a.challengeAll();
   const frames: Buffer[] = [];
   for (let frame = said.shift(); frame; frame = said.shift()) {
     frames.push(frame);
@@ -369,7 +369,7 @@ let table: StructureTable | undefined;
 function tableOfThree(): StructureTable {
   if (table) return table;
   table = createTable();
-  foundTable(table);
+  bootstrapTable(table);
   openTable(table, 3);
   for (const keys of [['type', 'n'], ['a'], ['bytes', 'more', 'set']]) define(table, definition(table, keys));
   return table;

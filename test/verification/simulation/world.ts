@@ -25,7 +25,7 @@ import type { FormerNode, NodeOptions } from '../../../lib/state/options.js';
 import type { Traced, TraceRecord } from '../../../lib/trace/format.js';
 import {
   type EventQueue,
-  createAgenda,
+  createEventQueue,
   nextTime,
   schedule,
   takeNext,
@@ -212,7 +212,7 @@ export function createWorld(options: WorldOptions): World {
     core: options.core,
     random: options.random,
     network: createNetwork(fork(options.random), options.delayMin, options.delayMax),
-    agenda: createAgenda(),
+    agenda: createEventQueue(),
     now: 0,
     byHand: false,
     incarnations: 0,
