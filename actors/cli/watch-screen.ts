@@ -1,4 +1,4 @@
-/** The screen of `nact-groups watch`, as lines of text. */
+/** The screen of `nact-groups watch`, as lines of text. A node's *lag* is that of its event loop, not of its replicas. */
 import { nameOf } from '../../lib/ids.js';
 import { listsBy } from '../../lib/lists.js';
 import type { GroupSeen, NodeSeen, Rates, DomainSnapshot } from '../inspector/format.js';
@@ -37,8 +37,8 @@ export interface ScreenPage {
 /** Lays out the screen: the domain and its rates stay at the top; the tables of nodes and groups scroll below. */
 export function watchScreen({ snapshot, rates, sending, said }: ScreenContents, screen: Screen): ScreenPage {
   const { columns: width, rows, paint } = screen;
-  const { lack, nodes, waits, groups, groupsOmitted, self, number: state } = snapshot;
-  const notes = state === 0 ? said.flatMap((text) => wrapped(printable(text), width)) : [];
+  const { lack, nodes, waits, groups, groupsOmitted, self, number: configNumber } = snapshot;
+  const notes = configNumber === 0 ? said.flatMap((text) => wrapped(printable(text), width)) : [];
   const top: ScreenLine[] = [
     { tone: 'strong', text: titleOf(snapshot) },
     ...(lack === null ? [] : [{ tone: 'bad' as const, text: `wedged: ${printable(lack)}` }]),
@@ -51,7 +51,7 @@ export function watchScreen({ snapshot, rates, sending, said }: ScreenContents, 
     { text: '' },
     ...waitLines(waits, width),
     // before the first answer of a node the groups are unknown
-    ...(state === 0 ? [] : groupLines(groups, rates, width)),
+    ...(configNumber === 0 ? [] : groupLines(groups, rates, width)),
     ...(groupsOmitted > 0 ? [{ tone: 'soft' as const, text: `and ${groupsOmitted} more groups` }] : []),
     ...groups.flatMap(({ name, summary = [] }) => summary.flatMap((table) => summaryLines(name, table, width))),
   ];

@@ -2,8 +2,8 @@
  * The node's folder on disk, and its *votes*: its Paxos acceptor state.
  *
  * The node syncs its votes before it sends anything that depends on them (P1). The nodes of a machine share a
- * directory, with one folder each. A starting node takes over the votes of the dead nodes there (P6). Its core needs
- * them to recover the domain after a restart (P5).
+ * directory, with one folder each. A starting node takes over the vote files of the dead nodes there, and answers as
+ * their acceptor (P6). So the domain recovers after a restart (P5). The rules are in docs/protocol.md.
  */
 import { inheritEvery } from '../../lib/limits.js';
 import { isOutside } from '../../lib/membership/phase.js';

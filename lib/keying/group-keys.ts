@@ -1,6 +1,6 @@
 /**
- * The group keys of one node, one for each *epoch*. The latest encrypts. Former ones still decrypt for a while, because
- * some senders learn of a new epoch later than others.
+ * The group keys of one node, one for each *epoch*. The whole domain shares them, not a single process group. The latest
+ * encrypts. Former ones still decrypt for a while, because some senders learn of a new epoch later than others.
  *
  * section = epoch · counter (6, big-endian) · tag (16) · ciphertext
  *
@@ -8,7 +8,7 @@
  * key of the sender's incarnation. The nonce is a counter over that incarnation, so it is never reused.
  *
  * A sender renews its key before the usage limit. The number of renewals travels in the high bits of the epoch. Nodes
- * of the first release do not understand them: while one is in the domain, no sender renews its key.
+ * of release 0.1.0 do not understand them: while one is in the domain, no sender renews its key.
  */
 import type { ConfigNumber, Millis } from '../ids.js';
 import { assert } from '../assert.js';

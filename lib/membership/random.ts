@@ -1,6 +1,6 @@
 /**
- * A seeded generator of random numbers (xorshift32). Its only use is to make nodes differ, so that they do not all
- * retry at the same time.
+ * A seeded generator of random numbers (xorshift32). It jitters retries, and picks the node that answers or is sent
+ * to, so that nodes do not all act alike. It is not for secrets.
  */
 
 /** The generator's state. */

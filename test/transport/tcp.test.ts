@@ -353,7 +353,7 @@ test('tcp: a heartbeat does not wait behind megabytes on the streams', async (t)
   t.true(b.messages.every(({ bytes }, i) => same(bytes, pattern(1024 * 1024, i))));
 });
 
-test('tcp: a node reports each useless seed once, and finds it when it comes to incarnation', async (t) => {
+test('tcp: a node reports each useless seed once, and finds it when it comes to life', async (t) => {
   t.timeout(30_000);
   const domain = freshDomain();
   const other = await node(t, freshDomain());

@@ -60,20 +60,21 @@ function onEnded(m: Control, domain: DomainId, now: Millis, out: Outputs): void 
   } else if (m.recovered) m.recovered.endedAt = now;
 }
 
-/** Tells a survivor without a quorum if it holds out for a lineage that this member knows to have ended. */
+/** Tells a survivor without a quorum if it still waits for a lineage that this member knows to have ended. */
 export function tellSurvivor(
   m: Control,
   from: Sender,
   { domain, size }: ControlMessageOf<'heartbeat'>,
   out: Outputs,
 ): void {
-  if (size > 0 || m.config === null || domain === m.config.id || !m.ledger.ended.includes(domain)) return;
+  const senderHasQuorum = size > 0;
+  if (senderHasQuorum || m.config === null || domain === m.config.id || !m.ledger.ended.includes(domain)) return;
   unicast(replyTo(m, from), { kind: 'ended', domain }, out);
 }
 
 /**
- * A voter that has writes and knows no configuration asks for that of a domain with writes, as soon as it hears one. It
- * may never get in, and must not bootstrap a domain on its old copies then (J13).
+ * A voter whose history has confirmed writes, and that knows no configuration, asks for that of a domain with such writes
+ * as soon as it hears one. It may never get in, and must not bootstrap a domain on its old copies then (J13).
  */
 export function fetchSuccessor(
   m: Control,
@@ -123,8 +124,10 @@ function fetchIfBehind(
   const config = knownConfig(m);
   // a joiner forgets no domain, not even one that has dissolved
   const heard = () => [...m.discoveredDomains].filter(([, { heardAt }]) => now - heardAt <= 3 * m.options.timeout);
-  const isFree = () => !heard().some(([id, { precedence }]) => id !== domain && precedence?.isWritten);
-  if (config === null ? m.recovered === null || !isFree() : config.id !== domain || config.number >= number)
+  const hearsNoOtherWritten = () => !heard().some(([id, { precedence }]) => id !== domain && precedence?.isWritten);
+  if (
+    config === null ? m.recovered === null || !hearsNoOtherWritten() : config.id !== domain || config.number >= number
+  )
     return false;
   // a node that knows less than another cannot tell that the lineage has ended
   if (m.recovered) m.recovered.since = now;
@@ -165,7 +168,7 @@ export function takeConfigSnapshot(m: Control, configSnapshot: ConfigSnapshot, n
   if (nodeOf(config, m.id) !== undefined) {
     if (offeredTo !== undefined) enterWith(m, configSnapshot, now, out);
   } else if (m.recovered !== null && config.number !== known?.number && !m.ledger.ended.includes(config.id)) {
-    // nodes that give such a configuration up would otherwise hand it back to each other for ever
+    // it never had a majority of voters: nodes that give it up would otherwise hand it back to each other for ever
     if (known === null && isForming(m, config)) return;
     moveOn(m, m.recovered, configSnapshot, now);
     if (hasJoined(configChanges, 0, m.options.incarnation))

@@ -20,7 +20,7 @@ export const batchMutants: readonly Mutant[] = [
     replace: `hit() && group.queue.push(head);`,
   },
   {
-    name: 'a point-to-point message waits only for the leader of a batch',
+    name: 'a point-to-point message waits only for the head of a batch',
     rule: 'L1',
     why: 'It would overtake the multicasts that were sent before it.',
     file: 'group/group.js',

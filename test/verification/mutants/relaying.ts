@@ -120,7 +120,7 @@ export const relayingMutants: readonly Mutant[] = [
     foundBy: 'lib/membership/relaying',
   },
   {
-    name: 'nobody asks for heartbeats for a node on readmission check',
+    name: 'nobody asks for heartbeats for a node during its readmission check',
     rule: 'E13',
     why: 'That node would never hear all members.',
     file: 'membership/relaying.js',

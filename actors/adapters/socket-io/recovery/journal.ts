@@ -2,7 +2,8 @@
  * A journal lists what a server has done to its clients, in that server's order: events, joins, leaves and
  * disconnections. Each entry has a position. The offset that a client gets with an event names journal and position.
  *
- * The journal of a server that has closed continues in that of its successor, from a *switch*.
+ * When a client reconnects to another server, or a server closes, a journal continues in that of the new server. The
+ * pair of positions at which that happens is a *switch*.
  */
 import type { Room } from 'socket.io-adapter';
 import type { SocketSelection } from '../commands.js';

@@ -9,7 +9,7 @@ export type WriteId = readonly [session: string, number: number];
 
 /** Where a value or a deletion comes from. */
 export interface WriteOrigin {
-  /** Orders the writes of different sides. It follows the clock, as versions do. 0 for an initial entry. */
+  /** A timestamp that orders conflicting writes; finding conflicts ignores it. 0 for an initial entry. */
   readonly at: number;
   /** The writes that have made it, the latest last. */
   readonly writes: readonly WriteId[];
@@ -17,7 +17,7 @@ export interface WriteOrigin {
   readonly isTouched?: true;
 }
 
-/** An origin without its touch. */
+/** The origin without its last write that only moved the expiry. */
 export function untouched(origin: WriteOrigin): WriteOrigin {
   return origin.isTouched ? { at: origin.at, writes: origin.writes.slice(0, -1) } : origin;
 }
@@ -26,12 +26,12 @@ interface Known {
   count: number;
   /** The latest writes that had no effect here. One in flight at a partition may have succeeded at the other side. */
   refused: number[];
-  /** The last round in which the session mattered. */
+  /** The last round in which the session was active or referred to. */
   round: number;
 }
 
 const refusedMax = 256;
-/** A round lasts for so many new sessions. A session is forgotten when it has not mattered for a whole round. */
+/** A round lasts for so many new sessions. A session is forgotten after a whole round without use. */
 const roundSessions = 4096;
 
 /** A version vector by session, with the writes that were refused as exceptions. */
