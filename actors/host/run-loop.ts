@@ -91,6 +91,7 @@ export interface Stages<Task> {
 export class RunLoop<Task> {
   #isIdle = true;
   #hasInput = false;
+  #isYielding = false;
   #flushes: (() => void)[] = [];
   readonly #runnable = new Queue<Task>();
 
@@ -130,6 +131,11 @@ export class RunLoop<Task> {
     this.#start();
   }
 
+  /** Called during a step: ends the turn after it, so that promise handlers run before any member does. */
+  yield(): void {
+    this.#isYielding = true;
+  }
+
   /** Called once for each {@link Stages.requestPoll}. */
   poll(): void {
     if (this.#hasInput || this.#flushes.length > 0 || this.hasBacklog) this.scheduler.inline(this.#polledTurn);
@@ -154,9 +160,9 @@ export class RunLoop<Task> {
 
   readonly #turn = (): void => {
     this.#flush();
-    this.#hasInput = false;
+    this.#hasInput = this.#isYielding = false;
     this.stages.step();
-    if (!this.hasBacklog) return;
+    if (!this.hasBacklog || this.#isYielding) return;
     const runnable = this.#runnable;
     const turn = new Budget(this.scheduler);
     const share = Math.max(budgetMillis / runnable.length, shareMillisMin);

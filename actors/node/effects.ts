@@ -90,6 +90,8 @@ export function perform(host: Host, effects: readonly Effect[]): void {
       case 'joined':
         host.log.info(`${host.incarnation.id} is in domain '${host.options.domain}'`);
         host.ready.resolve();
+        // code that subscribes after `await ready(system)` misses no view and no delivery
+        host.loop.yield();
         endForcing(host, undefined);
         break;
       case 'refused':

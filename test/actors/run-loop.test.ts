@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../actors/host/registry.js';
 import { Budget } from '../../actors/host/run-loop.js';
-import { explain, memoryHub, multicast, read, spawnReplicated, deliveries } from '../../actors/index.js';
+import { explain, memoryHub, multicast, read, ready, spawnReplicated, deliveries } from '../../actors/index.js';
 import { nextTick } from '../../lib/partitions/node.js';
 import { append, patient, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
@@ -132,4 +132,15 @@ test.serial('shutdownAfter does not end a member whose message waits behind thos
   await multicast(ref, 1).delivered;
   t.deepEqual(await read(ref, (list) => list), [1]);
   t.notThrows(() => multicast(ref, 2));
+});
+
+test.serial('code that subscribes once its node is ready misses no delivery', async (t) => {
+  const node = system(t, memoryHub(), 'a', patient);
+  const ref = spawnReplicated(node, append, 'list', { initialState: [] });
+  const { delivered } = multicast(ref, 1);
+  await ready(node);
+  const seen: number[] = [];
+  deliveries(ref).subscribe(({ message }) => seen.push(message));
+  await delivered;
+  t.deepEqual(seen, [1]);
 });
