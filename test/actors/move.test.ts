@@ -94,9 +94,8 @@ test('a node can move again after its new incarnation began', async (t) => {
     cut(nodes[2] as (typeof nodes)[0]);
     opened[at]?.moved(why);
     await eventually(() => Promise.resolve(opened.length === at + 2), 'another transport');
-    // as it does at each look
-    opened[at]?.moved(why);
-    opened[at]?.moved(why);
+    // as it does at each look, until it is closed
+    for (let looks = 0; looks < 2 && closed() === at; looks++) opened[at]?.moved(why);
     await viewOf(a, 2);
     await Promise.all([a, c].map((ref) => viewOf(ref, 3)));
     t.true(lines.some((line) => line.includes(`starts anew as ${domain(nodes[2] as (typeof nodes)[0]).self}: ${why}`)));
