@@ -95,12 +95,8 @@ test.serial('what an asynchronous function sends is not delivered as a part of i
     node,
     async (count: number, n: number) => {
       await eventually(() => host.loop.isIdle, 'the node is idle');
-      await new Promise<void>((resolve) =>
-        setImmediate(() => {
-          multicast(ref, n);
-          resolve();
-        }),
-      );
+      // the call is still open when the other member's subscriber runs
+      await multicast(ref, n).delivered;
       return count + 1;
     },
     'orders',
