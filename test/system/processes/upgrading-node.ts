@@ -1,5 +1,5 @@
 /**
- * A process of `upgrade-voters.test.ts`. It loads the release that its argument names, writes without a pause to a map,
+ * A process of `upgrade-voters.long.ts`. It loads the release that its argument names, writes without a pause to a map,
  * a queue and a replicated actor, and tells what was confirmed. It takes commands from its standard input.
  */
 import path from 'node:path';
