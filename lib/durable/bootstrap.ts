@@ -1,21 +1,25 @@
 /** What the bootstrapper of a group begins with: the initial state or, in a durable group, one of its logs. */
 import type { GroupItem } from '../events.js';
 import { tombstoneOf } from '../membership/restart/ledger.js';
-import { forgetGone, takeServed } from '../requests/serving.js';
+import { resumeServed } from '../requests/serving.js';
 import type { Group } from '../state/group.js';
 import { trace, type Node } from '../state/node.js';
 import type { AgreedView } from '../state/view.js';
 import type { StateCopy } from '../wire/durable-messages.js';
 import type { InstallRecord } from '../wire/flush-messages.js';
 
-/** The item that gives the bootstrapper's actor its state. On resuming, it also restores the log's served requests. */
+/** The item that gives the bootstrapper's actor its state. On resuming, it also restores the served requests. */
 export function bootstrapItem(
   node: Node,
   group: Group,
   target: AgreedView,
   { durable, loud }: InstallRecord,
 ): GroupItem {
-  if (durable === undefined) return { kind: 'found', loud, ...(node.copies.has(group.name) && { resumes: true }) };
+  if (durable === undefined) {
+    const kept = node.copies.get(group.name);
+    resumeServed(group, kept?.served ?? [], target.nodes);
+    return { kind: 'found', loud, ...(kept && { resumes: true }) };
+  }
   const { resumed: copy, history } = durable;
   trace(node, {
     e: 'resumed',
@@ -30,10 +34,7 @@ export function bootstrapItem(
   });
   if (copy === null) return { kind: 'found', loud };
   const served = group.durability?.logs?.find((found) => isSameLog(found.copy, copy))?.served ?? [];
-  for (const { client, floor, numbers } of served) {
-    takeServed(group, [{ client, floor, requests: numbers.map((number) => ({ number, reply: null })) }]);
-  }
-  forgetGone(group, target.nodes);
+  resumeServed(group, served, target.nodes);
   return { kind: 'resume', copy };
 }
 

@@ -8,6 +8,7 @@ import { formerIncarnationOf } from '../membership/restart/votes.js';
 import { holdersOf, isVolatile, keepsRoster } from '../membership/roster.js';
 import { succeeds } from '../membership/configuration.js';
 import type { Config } from '../membership/configuration.js';
+import { noteServed, servedNumbers } from '../requests/serving.js';
 import type { Group, HeldItem, ViewState } from '../state/group.js';
 import type { Node } from '../state/node.js';
 import type { FormerNode } from '../state/options.js';
@@ -25,9 +26,15 @@ export function keepCopy(node: Node, group: Group): void {
   if (!node.domain || !current || replica.kind !== 'present' || leaving !== 'no') return;
   if (!isVolatile(settings) || !node.membership.profile.capabilities.keepsRoster) return;
   const deliveries = current.isQuiet ? [] : restOf(node, group, current);
+  for (const item of deliveries) if (item.request) noteServed(group, item);
   if (deliveries.length > 0) pass(node, group, { kind: 'rest', deliveries });
   const { id, number } = node.domain;
-  const copy = { bootstrapper: bootstrapperOf(id), last: number, position: group.position };
+  const copy = {
+    bootstrapper: bootstrapperOf(id),
+    last: number,
+    position: group.position,
+    served: servedNumbers(group),
+  };
   node.copies.set(group.name, { ...copy, timeOrigin: timeOriginOf(group), isWritten: node.membership.isWritten });
 }
 

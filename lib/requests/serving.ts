@@ -99,26 +99,29 @@ export function admitRequest(group: Group, request: RequestId, payload: Uint8Arr
   );
 }
 
-/**
- * Notes whether a request that is about to be handed to the actor was served before, and tells the client about it. To
- * be called once for each delivery, in their order.
- */
-export function serve(node: Node, group: Group, item: Deliveries): void {
+/** Notes whether a request was served before. To be called once for each delivery, in their order. */
+export function noteServed(group: Group, item: Deliveries): void {
   const request = item.request as RequestHead & { repeated: boolean };
-  const { client, number, lowest, wantsReply, isVoid } = request;
+  const { client, number, lowest, isVoid } = request;
   // a member's own question never comes again
   if (lowest === 0) return;
   const served = servedOf(group, client);
-  const isRepeated = isVoid || number < served.floor || served.requests.has(number);
-  if (!isRepeated) served.requests.set(number, 'open');
+  request.repeated = isVoid || number < served.floor || served.requests.has(number);
+  if (!request.repeated) served.requests.set(number, 'open');
   // an honest client never waits for more requests than this
   raiseFloor(group, served, Math.max(lowest, number - requestsMax + 1));
+}
+
+/** As {@link noteServed}, for a request that is about to be handed to the actor. Tells the client about it. */
+export function serve(node: Node, group: Group, item: Deliveries): void {
+  noteServed(group, item);
+  const { client, number, lowest, wantsReply, isVoid, repeated } = item.request as RequestHead & { repeated: boolean };
+  if (lowest === 0) return;
   // a void request has taken no effect here: the client hears of the delivery that did, or is told to ask again
   if (item.fromRank === item.view.rank && !isVoid) {
     answerClient(node, group, client, { kind: 'shown', number, members: membersOf(item.view) }, nothing);
   }
-  if (isRepeated && wantsReply) replyAgain(node, group, client, number, served);
-  request.repeated = isRepeated;
+  if (repeated && wantsReply) replyAgain(node, group, client, number, servedOf(group, client));
 }
 
 function servedOf(group: Group, client: NodeId): Served {
@@ -250,7 +253,15 @@ export function forgetServed(group: Group): void {
   group.repliesBytes = 0;
 }
 
-/** The numbers of the requests that are served as of now, for a log. */
+/** The numbers of the requests that are served as of now, for a log or a copy. */
 export function servedNumbers({ served }: Group): readonly ServedRequests[] {
   return [...served].map(([client, { floor, requests }]) => ({ client, floor, numbers: [...requests.keys()] }));
+}
+
+/** At a member that resumes from a log or a copy: takes in which requests that state contains. */
+export function resumeServed(group: Group, served: readonly ServedRequests[], nodes: ReadonlySet<NodeId>): void {
+  for (const { client, floor, numbers } of served) {
+    takeServed(group, [{ client, floor, requests: numbers.map((number) => ({ number, reply: null })) }]);
+  }
+  forgetGone(group, nodes);
 }

@@ -1,4 +1,5 @@
 /** The options that a user or a runner may set, with defaults for a LAN. The fixed bounds are in `limits.ts`. */
+import type { ServedRequests } from '../events.js';
 import type { WallTime } from '../ids.js';
 import { smallDomainMax } from '../limits.js';
 import { letIn } from '../membership/authorizing.js';
@@ -15,6 +16,8 @@ export interface KeptCopy extends MemoryCopy {
   readonly timeOrigin: number;
   /** True if the history that it belongs to had writes. */
   readonly isWritten: boolean;
+  /** The requests whose effects it contains. */
+  readonly served: readonly ServedRequests[];
 }
 
 /** What a node passes to its next incarnation. */

@@ -45,7 +45,7 @@ const known: readonly { readonly reason: string; readonly runs: readonly Failing
       'A joiner lifts the domain above `minimumWeight`, and dies before it learns that it is in. No configuration ' +
       'change may take the weight back to the minimum (D17), so the domain waits for an operator. Nothing is lost. ' +
       'The nodes must not give the domain up by themselves: a group may have been decided with their votes.',
-    runs: [29094209, 62000255, 63002196].map((number) => seed(number, waitsForDeadJoiner)),
+    runs: [29094209, 62000255, 63002196, 17983775520123].map((number) => seed(number, waitsForDeadJoiner)),
   },
   {
     reason:

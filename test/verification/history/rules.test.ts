@@ -1,7 +1,9 @@
 /** One scenario for each rule of "One history" in docs/protocol.md, as callers see it. test/verification/mutants/history.ts names them. */
 import test from 'ava';
-import { domain as domainOf, DomainRefused, ready } from '../../../actors/index.js';
+import { domain as domainOf, DomainRefused, groupRef, multicast, ready } from '../../../actors/index.js';
 import { metadataBytesMax } from '../../../lib/limits.js';
+import { libraryChecker, libraryCore } from '../simulation/library.js';
+import { run } from '../simulation/run.js';
 import { Site, type Options } from './site.js';
 
 const inMemory = { voters: 3 };
@@ -550,4 +552,24 @@ test('P10: a disk that an operator has given up keeps its log, and does not repl
   t.regex(site.complaints('a'), /another history/);
   const disk = site.domain.disk('a');
   t.true(disk.files().some((file) => Buffer.from(disk.read(file)).includes('given up')));
+});
+
+test('H3: a request that is in the copy does not take effect again', async (t) => {
+  const site = await written('abcx', { ...inMemory, weights: { x: 0 } });
+  site.spawn('x', 'few');
+  await site.domain.expectConverged();
+  const few = groupRef(site.domain.node('a').system, 'few', { timeout: 60_000 });
+  await site.domain.until(multicast(few, 'before').delivered);
+  const receipt = multicast(few, 'once');
+  // the request is under way at the partition, so x applies it, and a never hears of that
+  await site.domain.advance(0);
+  site.split('abc', 'x');
+  await site.form('abc');
+  site.domain.heal();
+  await site.domain.until(receipt.delivered);
+  t.deepEqual(await site.settle('x', 'few'), ['before', 'once']);
+});
+
+test('H3: a repeated request among the undelivered multicasts of a copy has no effect', (t) => {
+  t.deepEqual(run(17_983_775_520_005, libraryCore, libraryChecker, true).result.violations, []);
 });
