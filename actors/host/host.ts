@@ -217,6 +217,8 @@ export interface MutationGuard {
     | undefined;
   /** The objects that reads have returned and that somebody still holds. */
   lent: WeakRef<object>[];
+  /** The timer that renews a record for which the credit was short. */
+  renewal: object | undefined;
   /** The number of entries that may be recorded or compared now. It is a token bucket, which limits the work. */
   credit: number;
   /** The time when `credit` was last updated. */

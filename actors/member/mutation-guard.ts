@@ -20,6 +20,7 @@
  * - An actor with a `snapshot` function is not protected. It may keep things in its state that are not part of it, so
  *   it must take care itself.
  */
+import { isGone } from '../../lib/member/phase.js';
 import {
   asKept,
   type Contents,
@@ -106,7 +107,13 @@ function mutationGuardOf(member: LocalMember): MutationGuard | undefined {
   const { settings, behavior, host } = member;
   const { state } = member.membership;
   if (settings.kind === 'plain' || behavior.snapshot || !isContainer(state)) return undefined;
-  return (member.mutationGuard ??= { kept: undefined, lent: [], credit: creditMax, at: host.runtime.now() });
+  return (member.mutationGuard ??= {
+    kept: undefined,
+    lent: [],
+    renewal: undefined,
+    credit: creditMax,
+    at: host.runtime.now(),
+  });
 }
 
 /** Called before the function gets the state: undoes what readers have changed since the function last had it. */
@@ -152,6 +159,7 @@ function noteLent(mutationGuard: MutationGuard, state: unknown, result: unknown)
 /** Records what the state holds, from the top down, and what reads have given out. */
 function keep(member: LocalMember, mutationGuard: MutationGuard): void {
   mutationGuard.kept = undefined;
+  if (!hasCredit(member, mutationGuard)) renewLater(member, mutationGuard);
   if (!hasCredit(member, mutationGuard, reserve)) return;
   const { state } = member.membership;
   const contents = new Map<object, Contents>();
@@ -159,6 +167,22 @@ function keep(member: LocalMember, mutationGuard: MutationGuard): void {
   mutationGuard.credit -= cost;
   mutationGuard.kept = { state, contents, lent: new Map(), isWhole, entries: cost };
   watchLent(member, mutationGuard);
+}
+
+/** A record that lacks credit is incomplete. This makes a full one once the credit is back, as the member may be idle. */
+function renewLater(member: LocalMember, mutationGuard: MutationGuard): void {
+  const renew = () => {
+    mutationGuard.renewal = undefined;
+    if (member.batch === 'none' && !isGone(member)) renewRecord(member);
+  };
+  const millis = (2 * entriesMax - mutationGuard.credit) / entriesPerMilli;
+  mutationGuard.renewal ??= member.host.runtime.after(millis, renew, 'background');
+}
+
+/** Undoes what readers have changed, and records the state anew. */
+export function renewRecord(member: LocalMember): void {
+  takeBack(member);
+  handOver(member);
 }
 
 /**

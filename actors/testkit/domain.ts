@@ -14,6 +14,7 @@ import { fork } from '../../transport/simulation/random.js';
 import { leaveDomain, ready } from '../domain.js';
 import { hostOf } from '../host/registry.js';
 import type { Host } from '../host/host.js';
+import { renewRecord } from '../member/mutation-guard.js';
 import { endHost } from '../node/leave-domain.js';
 import type { NactActor, NactParent } from '../host/nact-internals.js';
 import { groupsIn } from '../node/plugin.js';
@@ -430,6 +431,7 @@ export class TestDomain<Actors> {
       await this.#simulation.settle();
     }
     const hosts = [...this.#living.values()].map(({ host }) => host);
+    for (const { members } of hosts) members.forEach(renewRecord);
     const differs = differing(hosts);
     if (differs) throw new ReplicasDiffer(differs.group, differs.states, this.seed);
     for (const { incarnation } of hosts) {

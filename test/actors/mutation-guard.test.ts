@@ -18,7 +18,7 @@ import {
   type GroupRef,
   type MemoryHub,
 } from '../../actors/index.js';
-import { testDomain } from '../../actors/testkit/index.js';
+import { testDomain, type TestDomain } from '../../actors/testkit/index.js';
 import { patient, rememberingLogger, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
@@ -286,17 +286,52 @@ test('an observer of deliveries may change the message that it gets', async (t) 
 });
 
 test('acknowledgements do not use up the credit for guarding a large state', async (t) => {
-  type Rows = Record<string, { n: number }>;
-  const initialState: Rows = Object.fromEntries(Array.from({ length: 20_000 }, (_, i) => [`k${i}`, { n: i }]));
-  const domain = await testDomain({
-    nodes: 2,
-    spawn: (node) => spawnReplicated(node, (state: Rows) => state, 'g', { initialState }),
-  });
+  const domain = await rowsIn(20_000);
   const { actors } = domain.node('b');
   const row = await read(actors, (state) => state['k7'] as { n: number });
   for (let round = 0; round < 10; round++) await domain.until(flush(actors));
   row.n = 100;
   multicast(domain.node('a').actors, 'next');
   await t.notThrowsAsync(domain.expectConverged());
+  domain.stop();
+});
+
+type Rows = Record<string, { n: number }>;
+
+/** Two replicas of so many rows, which no message changes. */
+function rowsIn(length: number): Promise<TestDomain<GroupRef<unknown, Rows>>> {
+  const initialState: Rows = Object.fromEntries(Array.from({ length }, (_, i) => [`k${i}`, { n: i }]));
+  return testDomain({
+    nodes: 2,
+    spawn: (node) => spawnReplicated(node, (state: Rows) => state, 'g', { initialState }),
+  });
+}
+
+for (const burst of [9, 40]) {
+  for (const where of ['later', 'in a read']) {
+    test(`after a burst of ${burst} messages and a pause, a change ${where} is undone`, async (t) => {
+      const domain = await rowsIn(2000);
+      const [a, b] = [domain.node('a').actors, domain.node('b').actors];
+      const held = await read(b, (state) => state);
+      for (let sent = 0; sent < burst; sent++) {
+        multicast(a, sent);
+        await domain.advance(2);
+      }
+      await domain.advance(5000);
+      if (where === 'later') (held['k1900'] as { n: number }).n = -1;
+      else await read(b, (state) => (state['k1900'] as { n: number }).n++);
+      multicast(a, 'next');
+      await t.notThrowsAsync(domain.expectConverged());
+      t.regex(domain.log.join(), /was changed/);
+      domain.stop();
+    });
+  }
+}
+
+test("expectConverged does not blame the function for a reader's change", async (t) => {
+  const domain = await rowsIn(10);
+  (await read(domain.node('b').actors, (state) => state['k7'] as { n: number })).n = 100;
+  await t.notThrowsAsync(domain.expectConverged());
+  t.regex(domain.log.join(), /was changed/);
   domain.stop();
 });
