@@ -1,5 +1,6 @@
 /**
- * Encodes values as CBOR, and refuses those that would not arrive unchanged. `wire-format.ts` has the format.
+ * Encodes values as CBOR, and refuses those that would lose data. `values.ts` lists what does change, such as shared
+ * identity. `wire-format.ts` has the format.
  *
  * cbor-x's encoder cannot do this job. It silently drops symbols, holes and classes, and it cannot mark a Buffer by the
  * width of a length. A check before it would read each getter twice, and the value could change in between. For all

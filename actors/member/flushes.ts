@@ -4,6 +4,8 @@
  *
  * A flush covers all that its member has sent and delivered before. If some of that is lost, or may be, the next flush
  * rejects, even if it begins long afterwards. It does so once: later flushes cover only later messages.
+ *
+ * A *stay* is one unbroken membership in a group, from a join to a leave or an exclusion.
  */
 import type { ViewInfo } from '../../lib/events.js';
 import type { NodeId } from '../../lib/ids.js';
@@ -130,7 +132,7 @@ export function noteBack(member: LocalMember, view: ViewInfo): void {
   if (account.covered?.isRejected) account.covered = undefined;
 }
 
-/** Rejects the flushes that are under way. */
+/** Rejects all flushes, held ones too: the member is gone, or its node has begun a new incarnation. */
 export function endFlushes(member: LocalMember, why: Error): void {
   for (const flush of member.flushes.values()) flush.reject(why);
   if (member.flushes.size > 0) noteRejected(member);

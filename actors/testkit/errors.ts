@@ -1,4 +1,4 @@
-/** The errors of the test kit. Each says what was found and how to repeat the run. */
+/** The errors of the test kit. Each says what was found. Those of a simulated run also give its seed. */
 import { inspect } from 'node:util';
 import type { Violation } from '../../lib/trace/finding.js';
 

@@ -27,10 +27,10 @@ import { drawShare, type Share } from '../encryption/key-agreement.js';
 import type { DomainKey, Keyring } from '../keyring.js';
 import { RecordReader, RecordWriter, type RecordsOptions } from '../encryption/records.js';
 
-const numberBytes = 16;
+const nonceBytes = 16;
 const markBytes = 4;
 const proofBytes = 32;
-const at = { version: 4, keyId: 5, tag: 9, number: 17, share: 33, length: 65 };
+const at = { version: 4, keyId: 5, tag: 9, nonce: 17, share: 33, length: 65 };
 const fixedBytes = 66;
 
 /** What the handshakes of a node's connections have in common. */
@@ -60,7 +60,7 @@ function handshakeOf(
   const text = Buffer.from(address, 'latin1');
   const start = Buffer.from([...magic, encryptedVersion, 0, 0, 0, 0]);
   start.writeUInt32BE(key.id, at.keyId);
-  const body = Buffer.concat([start, tag, drawNumber(), share.bytes, Buffer.from([text.length]), text]);
+  const body = Buffer.concat([start, tag, drawNonce(), share.bytes, Buffer.from([text.length]), text]);
   return Buffer.concat([body, proofOf(tag, key, role, before, body)]);
 }
 
@@ -69,8 +69,8 @@ function handshakeOf(
  * records that renew a key. An older node draws all bytes, and says so by chance once in 2^32 connections. Such a
  * connection breaks when its key is renewed, and is made anew.
  */
-function drawNumber(): Buffer {
-  const drawn = randomBytes(numberBytes - markBytes);
+function drawNonce(): Buffer {
+  const drawn = randomBytes(nonceBytes - markBytes);
   return Buffer.concat([drawn, markOf(drawn)]);
 }
 
@@ -80,7 +80,7 @@ function markOf(drawn: Uint8Array): Buffer {
 
 /** True if the sender of a handshake can read records that renew a key. */
 function knowsRenewal(handshakeMessage: Uint8Array): boolean {
-  const number = handshakeMessage.subarray(at.number, at.share);
+  const number = handshakeMessage.subarray(at.nonce, at.share);
   return markOf(number.subarray(0, -markBytes)).equals(number.subarray(-markBytes));
 }
 
@@ -114,7 +114,7 @@ function readHandshake(
   if (version !== encryptedVersion) return bad(version === 1 ? 'it has no key' : `it speaks version ${version}`);
   if (bytes.length < fixedBytes) return { kind: 'more' };
   const key = keyring.find(bytes.readUInt32BE(at.keyId));
-  if (Buffer.compare(bytes.subarray(at.tag, at.number), tag) !== 0) return bad('it belongs to another domain');
+  if (Buffer.compare(bytes.subarray(at.tag, at.nonce), tag) !== 0) return bad('it belongs to another domain');
   if (key === undefined) return bad('it has another key');
   const bodyEnd = fixedBytes + bytes.readUInt8(at.length);
   const end = bodyEnd + proofBytes;
@@ -126,6 +126,7 @@ function readHandshake(
   return { kind: 'read', key, share, address, bytes: bytes.subarray(0, end), rest: bytes.subarray(end) };
 }
 
+/** Whoever fails to show the key counts as a stranger, and gets no farewell. */
 function bad(reason: string): Extract<HandshakeMessage, { kind: 'bad' }> {
   return { kind: 'bad', reason, isStranger: true };
 }

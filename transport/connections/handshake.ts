@@ -31,8 +31,8 @@ export function encodeHandshake(tag: Uint8Array, address: string, magic = stream
 }
 
 /**
- * The result of reading the other end's handshake so far. `isStranger`: the other end does not even speak this
- * protocol.
+ * The result of reading the other end's handshake so far. `isStranger`: the other end is no node that this one
+ * may talk to, so the connection closes without a farewell.
  */
 export type HandshakeMessage =
   | { readonly kind: 'more'; readonly answer?: Uint8Array }

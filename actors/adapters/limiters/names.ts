@@ -21,7 +21,10 @@ export type CallSite = readonly StackFrame[];
 export const limiterOptionNames = ['name', 'exact', 'slack', 'maxKeys', 'durable', 'replica', 'whileWedged'];
 
 const framesMax = 50;
-/** Further twins are only numbered, since a program may make a limiter for each customer. */
+/**
+ * Further twins are only numbered, since a program may make a limiter for each customer. A deploy that adds one of these
+ * may give its name to another.
+ */
 const comparedMax = 100;
 
 const foreign = /^$|^node:|[\\/]node_modules[\\/]/;

@@ -29,6 +29,7 @@ export function infoOf({ env: { codec }, lead }: ToolLink<JobState>, job: Descri
     addedAt: addedAt - lead,
     dueAt: dueAt - lead,
     result: isDone ? unpack(codec, outcome) : undefined,
+    // a job that is done has details only if its result could not be sent: they say why
     error: isDone
       ? (unpackDetails(codec, details) as string | undefined)
       : outcome === ''

@@ -33,10 +33,11 @@ export function choose(
   if (!own.entry && !theirs.entry) return undefined;
   const isTheirsLater = (theirs.origin.at - own.origin.at || versionOf(theirs) - versionOf(own)) > 0;
   const [last, other] = isTheirsLater ? [theirs, own] : [own, theirs];
+  // an initial entry has the time 0, and loses without a call of `merge`
   if (other.origin.at === 0) return last;
   if (own.isChanged !== theirs.isChanged) return own.isChanged ? own : theirs;
   if (!combine) return last;
-  // the sides may have applied the same writes in different orders, if these were under way at the partition
+  // values may conflict without a new write, if the sides applied the writes under way in different orders
   if (!own.isChanged && isDeepStrictEqual(own.entry?.data, theirs.entry?.data)) return last;
   const data = combine(last.entry?.data, other.entry?.data, key);
   if (data === undefined) return undefined;

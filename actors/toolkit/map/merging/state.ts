@@ -57,6 +57,7 @@ export class PartitionableMap extends MapState implements PartitionableMachine<M
     this.knowledge.tidy(this.#allOrigins());
   }
 
+  /** How many of a session's operations this state contains. Shows whether its open calls may have taken effect. */
   applied(session: string): number {
     return this.knowledge.sessions.get(session)?.count ?? 0;
   }
