@@ -570,3 +570,15 @@ export const ancestorsMax = 4096;
 
 /** Lost members that the view of a partitionable group names, the latest ones. */
 export const missingMax = 128;
+
+/**
+ * How long a grant of a lease binds its grantor. The exclusion of a crashed node may wait so long, unless the system
+ * confirms its death. All releases that know leases must have the same.
+ */
+export const leaseMillis = 300;
+/** A holder counts a grant for this share of its time. The rest is the margin for clocks that run at different rates. */
+export const leaseShareTrusted = 0.9;
+/** A holder asks so often in the time of one lease, which then outlasts one lost packet. */
+export const leaseRequestsPerLease = 3;
+/** A node renews its lease for this long after somebody has wanted one. */
+export const leaseWantedFor = 60_000;

@@ -10,6 +10,7 @@
  */
 import type { NodeId, WallTime } from '../ids.js';
 import { clockSkewMax } from '../limits.js';
+import { voidLease } from '../membership/lease.js';
 import type { Group } from '../state/group.js';
 import { type Node, log } from '../state/node.js';
 
@@ -79,6 +80,7 @@ export function nextUnorderedTime({ now }: Node, group: Group, stamp: WallTime):
 export function setClock(node: Node, wall: WallTime): void {
   const step = wall - node.wall;
   node.wall = wall;
+  if (step > 0) voidLease(node.membership, node.now);
   for (const group of node.groups.values()) {
     if (group.timeAt === null) continue;
     if (step < -clockSkewMax) {

@@ -16,6 +16,7 @@ import { exclusions } from './excluding.js';
 import { changeBytes } from './forms.js';
 import { isSurelyGone } from './suspicion.js';
 import { inLeavingTurn, isOutdated, sparingSuccessors, sparingHolders, sparingLastMembers } from './last-copy.js';
+import { awaitsLeases } from './lease.js';
 import type { ControlMessageOf } from './messages.js';
 import type { ChangeRequest } from './peers.js';
 import { unicast, type Outputs, type Sender } from './outputs.js';
@@ -70,7 +71,7 @@ export function gather(m: Control, config: Config, now: Millis): ConfigChange | 
     const { configChange, nodes } = compose(config, [...departures, ...releases, ...joiners.slice(0, room), ...others]);
     const isAllowed = keepsQuorum(config, configChange) && keepsWeight(config, nodes);
     if (isAllowed && leavesVoters(m, config, configChange) && leavesTheLiving(m, config, configChange, now)) {
-      return configChange.changes.length > 0 ? configChange : null;
+      return configChange.changes.length > 0 && !awaitsLeases(m, config, configChange, now) ? configChange : null;
     }
   }
   return null;

@@ -4,7 +4,7 @@
  */
 import { must } from '../assert.js';
 import { nodeId, type DomainId, type Incarnation, type Millis, type NodeId } from '../ids.js';
-import { peersMax } from '../limits.js';
+import { leaseMillis, peersMax } from '../limits.js';
 import { capabilitiesOf } from '../wire/capabilities.js';
 import { createInstance, type Instance } from './consensus.js';
 import type { ConfigChangeLog } from './config-change-log.js';
@@ -21,6 +21,7 @@ import type {
   Deaths,
   LastCopy,
   Learner,
+  Leasing,
   Probing,
   Relay,
   Suspicion,
@@ -79,6 +80,7 @@ export interface Control {
   readonly probing: Probing;
   readonly beats: Beats;
   readonly relay: Relay;
+  readonly lease: Leasing;
   /** The other domains of this name that this node hears (`meeting.ts`). */
   readonly discoveredDomains: Map<DomainId, DiscoveredDomain>;
 
@@ -137,6 +139,14 @@ export function createControl(options: ControlOptions, now: Millis): Control {
     probing: { livenessAddresses: [], probes: new Map() },
     beats: { lastMulticast: now, lastHeartbeat: now, toldLag: 0, news: false },
     relay: createRelay(now),
+    lease: {
+      wantedUntil: -Infinity,
+      askAt: now,
+      voidedAt: -Infinity,
+      blindUntil: now + leaseMillis,
+      withheldUntil: -Infinity,
+      closedIn: 0,
+    },
     discoveredDomains: new Map(),
     random: createRandom(options.seed),
     wakeAt: now,
@@ -205,6 +215,8 @@ export function peerOf(m: Control, from: Sender, now: Millis): Peer {
       polls: undefined,
       exemptUntil: -Infinity,
       accusedUntil: -Infinity,
+      leasedUntil: -Infinity,
+      grantedUntil: -Infinity,
     };
     m.peers.set(from.incarnation, peer);
   }

@@ -14,6 +14,7 @@ import { applyConfigChange, groupsTouchedBy } from './config-change.js';
 import { domainTag } from './domain-ids.js';
 import { followInExemptions } from './exemptions.js';
 import { heartbeatOf } from './heartbeat.js';
+import { noteNewVote } from './lease.js';
 import { log, unicast, type Outputs } from './outputs.js';
 import { becomeDeparting, becomeMember, endOrLeave } from './phase.js';
 import { confirmsDeaths, isQuorum, votersOf } from './quorum.js';
@@ -35,6 +36,7 @@ export function enter(
 ): void {
   assert(nodeOf(config, m.id) !== undefined, 'a first state contains its holder');
   becomeMember(m);
+  noteNewVote(m, now);
   m.log.push(...configChanges);
   m.learner.establishedFrom = m.discoveredDomains.get(config.id)?.isEstablished ? -Infinity : now + lastResort(m);
   m.isWritten ||= m.discoveredDomains.get(config.id)?.precedence?.isWritten === true || mayHaveUntoldWrites(m, config);

@@ -13,6 +13,7 @@
  * | agreeing on a change | `consensus.ts`, `proposing.ts`, `learning.ts`, `catching-up.ts` |
  * | what goes into a change | `requesting.ts`, `batch.ts`, `excluding.ts` |
  * | the last copy of a state survives | `last-copy.ts` |
+ * | a node knows that it is still in | `lease.ts` |
  * | failure detection | `detector.ts`, `suspicion.ts`, `heartbeat.ts`, `liveness-connections.ts`, `relaying.ts` |
  * | going on without a quorum | `restart/`, `forcing.ts`, `sole-survivor.ts` |
  * | two lineages of one domain | `meeting.ts`, `precedence.ts` |
@@ -34,8 +35,9 @@ import type { Found } from './found.js';
 import { answerOtherLineage, beat, beatAlong, beatBack } from './heartbeat.js';
 import { doubtOneself, judge, takeReport, unsuspect } from './suspicion.js';
 import { departWhenKnown } from './learning.js';
+import { receiveLease, renewLease } from './lease.js';
 import { forgetDiscoveredDomains, refuseDirectory, noteDomain, yieldToStronger } from './meeting.js';
-import { isInward, isRelayed, isRestart } from './messages.js';
+import { isInward, isLease, isRelayed, isRestart } from './messages.js';
 import type { ControlMessage, ControlMessageOf, InwardMessage, OutwardMessage, RelayedMessage } from './messages.js';
 import type { ControlOptions } from './options.js';
 import { surviveAlone } from './sole-survivor.js';
@@ -115,6 +117,7 @@ export function receive(m: Control, from: Sender, message: ControlMessage, now: 
   awaken(m, now, out);
   if (isRestart(message)) receiveRestart(m, from, message, now, out);
   else if (isRelayed(message)) receiveRelayed(m, from, message, now, out);
+  else if (isLease(message)) receiveLease(m, from, message, now, out);
   else if (!isInward(message)) receiveOutward(m, from, message, now, out);
   else if (message.domain === m.config?.id) receiveInward(m, from, message, now, out);
 }
@@ -246,6 +249,7 @@ export function tick(m: Control, now: Millis, out: Outputs, behind = false): voi
   departWhenKnown(m, now, out);
   poll(m, now, out);
   alarm(m, now, out);
+  renewLease(m, now, out);
   beat(m, now, out);
   answer(m, now, out);
   prune(m, now);

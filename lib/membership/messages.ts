@@ -202,6 +202,14 @@ const relayed = {
   alarm: struct({ domain, suspected: list(incarnation, nodesMax) }),
 } as const;
 
+/** Leases: see `lease.ts`. Nobody asks for one beside a node of release 0.2.0 or earlier. */
+const leasing = {
+  /** To all: do not exclude me for a while. `askedAt` is the time by my clock. */
+  'lease-request': struct({ domain, number, askedAt: uint() }),
+  /** The answer, with the time of the request. */
+  'lease-grant': struct({ domain, askedAt: uint() }),
+} as const;
+
 type Spoken<T extends Readonly<Record<string, WireCodec<unknown>>>> = {
   [K in keyof T]: { readonly kind: K } & Of<T[K]>;
 }[keyof T];
@@ -216,12 +224,15 @@ export type ControlMessage =
   | Spoken<typeof entry>
   | Spoken<typeof inward>
   | RestartMessage
-  | RelayedMessage;
+  | RelayedMessage
+  | LeaseMessage;
 
 /** A message of a recovery round. */
 export type RestartMessage = Spoken<typeof restart>;
 /** A message about signs of life among many nodes. */
 export type RelayedMessage = Spoken<typeof relayed>;
+/** A request for a lease, or a grant. */
+export type LeaseMessage = Spoken<typeof leasing>;
 /** The variant of this kind. */
 export type ControlMessageOf<K extends ControlMessage['kind']> = Extract<ControlMessage, { kind: K }>;
 
@@ -240,6 +251,11 @@ export function isRelayed(message: ControlMessage): message is RelayedMessage {
   return message.kind in relayed;
 }
 
+/** True if a message is about a lease. */
+export function isLease(message: ControlMessage): message is LeaseMessage {
+  return message.kind in leasing;
+}
+
 /** How a control message is written, read and bounded. */
 export const controlMessage: WireCodec<ControlMessage> = union({
   ...lasting,
@@ -247,6 +263,7 @@ export const controlMessage: WireCodec<ControlMessage> = union({
   ...inward,
   ...restart,
   ...relayed,
+  ...leasing,
 });
 
 /** True if a node can read the next message whatever the version of its packet. */

@@ -163,3 +163,18 @@ export function createRelay(now: Millis): Relay {
     answers: new Map(),
   };
 }
+
+/** This node as a holder and a grantor of leases: `lease.ts`. What it has of each other node is in that one's `Peer`. */
+export interface Leasing {
+  /** Until when this node renews its lease, and when it asks next. */
+  wantedUntil: Millis;
+  askAt: Millis;
+  /** Grants of requests up to this time do not count. */
+  voidedAt: Millis;
+  /** Until when nodes that do not know of this one may have a lease. */
+  blindUntil: Millis;
+  /** Until when this node grants nothing, because it waits for its grants to run out. */
+  withheldUntil: Millis;
+  /** The configuration in which this node has no lease and grants none, because of what it has proposed. */
+  closedIn: ConfigNumber;
+}

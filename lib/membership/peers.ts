@@ -45,6 +45,9 @@ export interface Peer extends LivenessSignals {
   reachAt: Millis;
   /** Until when the node has no exemption, because an alarm has named it. */
   accusedUntil: Millis;
+  /** Until when the node's grant of a lease counts here, and until when this node's grant binds this one (`lease.ts`). */
+  leasedUntil: Millis;
+  grantedUntil: Millis;
   /** The last polls of the node, oldest first; undefined if it has sent none. See `relaying.ts`. */
   polls: LivenessPoll[] | undefined;
 }

@@ -25,6 +25,7 @@ import { isMember, mayTryEveryWay, multicast, replyTo, wake, type Control } from
 import { mayPropose } from './excluding.js';
 import { isQuorate } from './suspicion.js';
 import { joinersOf, learn } from './learning.js';
+import { noteProposal } from './lease.js';
 import type { ControlMessageOf } from './messages.js';
 import { unicast, type Outputs, type Sender } from './outputs.js';
 import { canDecide } from './quorum.js';
@@ -67,6 +68,7 @@ function startAccept(
   now: Millis,
   out: Outputs,
 ): void {
+  noteProposal(m, config, configChange);
   accept(m.instance, { ballot, configChange });
   m.instance.proposer = { kind: 'proposing', ballot, configChange, votes: new Set([m.id]) };
   if (config.nodes.length > 1) ballotSaid(m, config, now, out);

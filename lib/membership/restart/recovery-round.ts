@@ -16,6 +16,7 @@ import { jittered, multicast, wake, type Control } from '../control.js';
 import { hasJoined, tail } from '../config-change-log.js';
 import { applyChange, applyConfigChange, draftOf } from '../config-change.js';
 import { isQuorate } from '../suspicion.js';
+import { awaitsLeases, noteProposal } from '../lease.js';
 import { isRunning } from '../meeting.js';
 import { log, unicast, type Outputs } from '../outputs.js';
 import { end, isOutside } from '../phase.js';
@@ -105,6 +106,8 @@ function advance(m: Control, recovered: RecoveredState, config: Config, now: Mil
     if (carried === null && hasFallenSilent(m, config, promises, now)) return;
     configChange = carried ?? replacing(m, recovered, config, now);
     if (configChange === null) return wait(m, recovered, config, now, out);
+    if (carried === null && awaitsLeases(m, config, configChange, now)) return;
+    noteProposal(m, config, configChange);
     accept(m.instance, { ballot, configChange });
     recovered.attempt = { ballot, configChange };
     recovered.callAt = now;

@@ -11,6 +11,7 @@ import { jittered, wake, type Control } from '../control.js';
 import { tail } from '../config-change-log.js';
 import { bootstrapperOf } from '../domain-ids.js';
 import { isSameConfigChange } from '../forms.js';
+import { noteNewVote } from '../lease.js';
 import type { FormerIncarnation } from '../options.js';
 import type { Outputs } from '../outputs.js';
 import { end, type Sequel } from '../phase.js';
@@ -94,6 +95,7 @@ export function inherit(m: Control, { taken, others, isDamaged }: Inheritance, n
   recovered.hasLostVotes ||= isDamaged && [m, ...taken].every(({ ledger }) => ledger.groupRecords.size === 0);
   if (taken.length === 0) return;
   merge(m, recovered, [votesOf(m, recovered), ...taken], now);
+  noteNewVote(m, now);
   m.isWritten ||= taken.some(({ ledger, isUnwritten }) => ledger.groupRecords.size > 0 && !isUnwritten);
   if (m.phase.kind === 'joining' && recovered.config !== null && recovered.config.id !== m.phase.domain) {
     end(m, { kind: 'restart', why: `it has taken over votes of the founding ${recovered.config.id}` }, out);
