@@ -7,6 +7,7 @@ import { coreOf, type Node } from '../lib/state/node.js';
 import { defaultCodec } from './codec/codec.js';
 import { followClock } from './host/clock.js';
 import type { Host } from './host/host.js';
+import { hasLease } from './host/lease.js';
 import { inside, type NactParent, outside } from './host/nact-internals.js';
 import { hostOf } from './host/registry.js';
 import { stopListenersOf } from './host/stop-listeners.js';
@@ -69,6 +70,11 @@ export interface Environment {
    */
   readonly standstill: () => number;
   /**
+   * True if the domain cannot have gone on without this node yet. It assumes that the nodes' clocks run at about the same
+   * rate. The first call asks for a lease, and the node renews it until a minute after the last.
+   */
+  readonly hasLease: () => boolean;
+  /**
    * True if a member of this view runs release 0.2.0 or an earlier one. `onView` gets the same answer at all members of
    * later releases, and again when a durable group reads its log.
    */
@@ -128,6 +134,7 @@ function create(host: Host, ref: Ref<never>): Environment {
     isOnlyDelayed: () =>
       host.incarnation.core !== undefined && isOnlyDelayed(host.incarnation.core.membership, host.runtime.now()),
     standstill: () => stallOf(host),
+    hasLease: () => hasLease(host),
     isMixed,
     isStopped: () =>
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),

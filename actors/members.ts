@@ -7,6 +7,7 @@ import { wedgedFor } from '../lib/inspection/inspect.js';
 import { endOf, hasState, isGone, isLeaving, isSending } from '../lib/member/phase.js';
 import { guard, isRepeating } from './host/calls.js';
 import { type LocalMember, tell, type Waiter } from './host/host.js';
+import { readIndexFor } from './host/lease.js';
 import { checkKeys } from './host/options.js';
 import { memberOf } from './host/registry.js';
 import { summaryOf } from './host/summaries.js';
@@ -94,6 +95,7 @@ function checkMulticast(options: MulticastOptions): void {
  * @example
  * ```ts
  * const tea = await read(stock, (state) => state.tea);
+ * const confirmed = await read(stock, (state) => state.tea, { lease: true });
  * const surely = await read(stock, (state) => state.tea, { linearizable: true });
  * ```
  */
@@ -107,13 +109,14 @@ export function read<State, Result>(
   return new Promise<Awaited<Result>>((resolve, reject) => {
     // an error thrown here rejects the promise
     if (typeof f !== 'function') throw new InvalidOption(`read takes a function of the state, not ${typeof f}`);
-    if (options !== undefined) checkKeys('read', options, ['linearizable']);
+    if (options !== undefined) checkKeys('read', options, ['linearizable', 'lease']);
     const refused = guard(host, group, 'a read', reject) ?? endOf(member);
     if (refused) {
       reject(refused);
       return;
     }
-    const marker = options?.linearizable ? sendMarker(member) : 0;
+    const index = options?.lease && !options.linearizable ? readIndexFor(host, group) : null;
+    const marker = options?.linearizable || (options?.lease && !index) ? sendMarker(member) : 0;
     const run = () => {
       if (waiter.marker > 0 && waiter.marker <= waiter.outbox.failed) {
         reject(new NotAMember(group, 'its node was excluded before the read got its place in the order'));
@@ -130,7 +133,8 @@ export function read<State, Result>(
       outbox,
       marker,
       enqueued: member.mailbox.enqueued,
-      isLocal: marker === 0,
+      index,
+      isLocal: marker === 0 && !index,
       run,
       reject,
     };

@@ -14,7 +14,7 @@ import {
 } from '../toolkit/index.js';
 import { FormerCounts, skewMillis } from './limiters/former.js';
 import { digestOfText, limiterOptionNames, type CallSite, originOf, textOf, Unnamed } from './limiters/names.js';
-import { checkOptions, type Lease, openOn } from './node.js';
+import { checkOptions, type OnNode, openOn } from './node.js';
 
 /**
  * Options of {@link RateLimitStore}.
@@ -56,7 +56,7 @@ export class RateLimitStore {
   /** Set if the store has no name. */
   readonly #unnamed: { readonly all: Unnamed; readonly origin: CallSite } | undefined;
   /** This limit only joins the group. The real one opens at first use, when its name and window are known. */
-  readonly #lease: Lease<RateLimit>;
+  readonly #onNode: OnNode<RateLimit>;
   #options: RateLimitOptions & { readonly window: number };
   #name: (() => string) | undefined;
   #opened: { readonly own: RateLimit; readonly former: FormerCounts | undefined } | undefined;
@@ -69,11 +69,11 @@ export class RateLimitStore {
     this.#options = { ...ofLimit, limit: Infinity, window: 60_000 };
     const label = name === undefined ? `express-rate-limit #${++storeCount}` : name;
     // opened before `init`, because the middleware only logs what that throws
-    this.#lease = openOn(where, (system) => rateLimit(system, label, this.#options));
-    storeCounts.set(this.#lease.system, (storeCounts.get(this.#lease.system) ?? 0) + 1);
+    this.#onNode = openOn(where, (system) => rateLimit(system, label, this.#options));
+    storeCounts.set(this.#onNode.system, (storeCounts.get(this.#onNode.system) ?? 0) + 1);
     this.prefix = `${label}:`;
     if (name !== undefined) this.#name = () => name;
-    else this.#unnamed = { all: unnamedOf(this.#lease.system), origin: originOf(new.target as never) };
+    else this.#unnamed = { all: unnamedOf(this.#onNode.system), origin: originOf(new.target as never) };
   }
 
   /** Takes the window's length from the middleware. A store without a name is named after the middleware's terms. */
@@ -82,12 +82,12 @@ export class RateLimitStore {
     this.#opened = undefined;
     if (this.#unnamed) this.#name = this.#unnamed.all.add(termsOf(options), this.#unnamed.origin);
     // throws if the window is invalid
-    void rateLimit(this.#lease.system, this.#lease.opened.name, this.#options).close();
+    void rateLimit(this.#onNode.system, this.#onNode.opened.name, this.#options).close();
   }
 
   /** Resolves when this process has the counts. Requests need not wait for that: their calls do. */
   ready(options?: WaitOptions): Promise<void> {
-    return this.#lease.opened.ready(options);
+    return this.#onNode.opened.ready(options);
   }
 
   /** Counts a request. */
@@ -119,15 +119,15 @@ export class RateLimitStore {
   /** Closes the store. The other processes keep the counts. */
   shutdown(): Promise<void> {
     this.#opened = undefined;
-    return this.#lease.opened.close().finally(this.#lease.release);
+    return this.#onNode.opened.close().finally(this.#onNode.release);
   }
 
   #open(): { readonly own: RateLimit; readonly former: FormerCounts | undefined } {
     if (this.#opened) return this.#opened;
     // its calls fail with the reason
-    if (this.#lease.opened.status.state === 'left') return { own: this.#lease.opened, former: undefined };
+    if (this.#onNode.opened.status.state === 'left') return { own: this.#onNode.opened, former: undefined };
     if (!this.#name) this.init({ windowMs: this.#options.window });
-    const { system } = this.#lease;
+    const { system } = this.#onNode;
     const own = rateLimit(system, (this.#name as () => string)(), this.#options);
     const isSole = this.#unnamed && storeCounts.get(system) === 1 && this.#options.replica !== false;
     return (this.#opened = { own, former: isSole ? new FormerCounts(system, this.#options) : undefined });
@@ -142,7 +142,7 @@ export class RateLimitStore {
 
   /** The group's clock may be a little ahead, which must not add a second to `Retry-After`. */
   #hitsOf({ used, resetAt }: Allowance): { totalHits: number; resetTime: Date } {
-    const latest = environment(this.#lease.system).now() + this.#options.window;
+    const latest = environment(this.#onNode.system).now() + this.#options.window;
     return {
       totalHits: used,
       resetTime: new Date(resetAt - latest < skewMillis ? Math.min(resetAt, latest) : resetAt),

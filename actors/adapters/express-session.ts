@@ -25,11 +25,16 @@ export interface SessionStoreOptions extends Omit<SharedMapOptions<string>, 'rep
   readonly whenFull?: 'refuse' | 'evict' | undefined;
   /** A session whose cookie has no end lasts so many milliseconds after its last request. Default: a day. */
   readonly ttl?: number | undefined;
+  /**
+   * Reads need no message while the node has a lease, which assumes that the nodes' clocks run at about the same rate.
+   * With false, each read asks the group. Default true.
+   */
+  readonly lease?: boolean | undefined;
 }
 
 /**
- * Keeps sessions in a map that processes share. Each read asks the group, so a login or a logout holds for the very
- * next request, whichever process gets it. A session that has ended stays so, even if a slow request saves it.
+ * Keeps sessions in a map that processes share. A read sees every completed write, so a login or a logout holds for the
+ * very next request, whichever process gets it. A session that has ended stays so, even if a slow request saves it.
  *
  * @example
  * ```ts

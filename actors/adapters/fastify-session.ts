@@ -25,6 +25,11 @@ export interface FastifySessionStoreOptions extends Omit<SharedMapOptions<string
   readonly whenFull?: 'refuse' | 'evict' | undefined;
   /** A session whose cookie has no end lasts so many milliseconds after it was last saved. Default: a day. */
   readonly ttl?: number | undefined;
+  /**
+   * Reads need no message while the node has a lease, which assumes that the nodes' clocks run at about the same rate.
+   * With false, each read asks the group. Default true.
+   */
+  readonly lease?: boolean | undefined;
   /** A Fastify app. The store closes with it. */
   readonly app?:
     | {
@@ -64,8 +69,8 @@ class SessionOrigin {
 }
 
 /**
- * Keeps sessions in a map that processes share. Each read asks the group, so a login or a logout holds for the very
- * next request, whichever process gets it. A session that has ended stays so, even if a slow request saves it.
+ * Keeps sessions in a map that processes share. A read sees every completed write, so a login or a logout holds for the
+ * very next request, whichever process gets it. A session that has ended stays so, even if a slow request saves it.
  *
  * @example
  * ```ts

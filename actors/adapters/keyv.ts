@@ -8,7 +8,7 @@ import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import { environment, type GroupsOptions, InvalidOption } from '../index.js';
 import { type MapEntry, sharedMap, type SharedMap, type SharedMapOptions, type WaitOptions } from '../toolkit/index.js';
-import { checkOptions, type Lease, mapOptionNames, openOn } from './node.js';
+import { checkedFlag, checkOptions, type OnNode, mapOptionNames, openOn } from './node.js';
 
 /**
  * Options of {@link KeyvStore}.
@@ -24,10 +24,15 @@ export interface KeyvStoreOptions extends Omit<SharedMapOptions<unknown>, 'repli
   /** At a limit, a write fails (`refuse`, the default) or evicts the entries written longest ago. */
   readonly whenFull?: 'refuse' | 'evict' | undefined;
   /**
-   * A read asks the group, and so sees every write that any process has completed. Default true. With false it reads
-   * this process's memory: much faster, and also while cut off, but it may miss the latest writes of others.
+   * By default a read sees every write that any process has completed. With true it always asks the group for that. With
+   * false it reads this process's memory, also while cut off, and may miss the latest writes of others.
    */
   readonly linearizable?: boolean | undefined;
+  /**
+   * Reads need no message while the node has a lease, which assumes that the nodes' clocks run at about the same rate.
+   * With false, each read asks the group. Default true.
+   */
+  readonly lease?: boolean | undefined;
 }
 
 /** The most calls that a method for many keys has under way. */
@@ -51,21 +56,20 @@ export class KeyvStore extends EventEmitter {
   readonly #namespaces = new Map<number, string>();
   #isShared = false;
   #isForKeyv6 = false;
-  readonly #lease: Lease<SharedMap<unknown>>;
+  readonly #onNode: OnNode<SharedMap<unknown>>;
   readonly #map: SharedMap<unknown>;
   readonly #isLinearizable: boolean;
+  readonly #read: 'latest' | 'fetch';
 
   /** `where` is an actor system, or the options of `groups`. */
   constructor(where: Ref<never> | GroupsOptions, options: KeyvStoreOptions = {}) {
     super();
-    checkOptions('KeyvStore', options, ['name', 'linearizable', ...mapOptionNames]);
-    const { name = 'keyv', linearizable = true, ...ofMap } = options;
-    if (typeof linearizable !== 'boolean') {
-      throw new InvalidOption(`linearizable must be true or false, not ${inspect(linearizable)}`);
-    }
-    this.#isLinearizable = linearizable;
-    this.#lease = openOn(where, (system) => sharedMap(system, name, ofMap));
-    this.#map = this.#lease.opened;
+    checkOptions('KeyvStore', options, ['name', 'linearizable', 'lease', ...mapOptionNames]);
+    const { name = 'keyv', linearizable, lease = true, ...ofMap } = options;
+    this.#isLinearizable = checkedFlag('linearizable', linearizable === undefined || linearizable);
+    this.#read = checkedFlag('lease', lease) && linearizable !== true ? 'latest' : 'fetch';
+    this.#onNode = openOn(where, (system) => sharedMap(system, name, ofMap));
+    this.#map = this.#onNode.opened;
   }
 
   /** Resolves when this process has a copy of the entries. */
@@ -99,7 +103,7 @@ export class KeyvStore extends EventEmitter {
   /** The value of a key, as Keyv has serialized it. */
   async get<Value>(key: string): Promise<Value | undefined> {
     const inMap = this.#keyOf(key);
-    return (this.#mayReadLocally() ? this.#localEntry(inMap) : await this.#map.fetch(inMap))?.value as
+    return (this.#mayReadLocally() ? this.#localEntry(inMap) : await this.#map[this.#read](inMap))?.value as
       | Value
       | undefined;
   }
@@ -159,7 +163,7 @@ export class KeyvStore extends EventEmitter {
 
   /** Closes the store. The other processes keep the entries. */
   async disconnect(): Promise<void> {
-    await this.#map.close().finally(this.#lease.release);
+    await this.#map.close().finally(this.#onNode.release);
   }
 
   /** The quotes keep namespace `a` with key `b:c` apart from namespace `a:b` with key `c`. */
@@ -184,12 +188,12 @@ export class KeyvStore extends EventEmitter {
   /** The group removes an entry a moment after its end, and not at all while this process is cut off. */
   #localEntry(key: string): MapEntry<unknown> | undefined {
     const entry = this.#map.entry(key);
-    return (entry?.expiresAt ?? Infinity) > environment(this.#lease.system).now() ? entry : undefined;
+    return (entry?.expiresAt ?? Infinity) > environment(this.#onNode.system).now() ? entry : undefined;
   }
 
   async #keysWith(prefix: string): Promise<string[]> {
-    // after any read through the group, this replica has all completed writes
-    await this.#map.fetch(prefix);
+    // after such a read, this replica has all completed writes
+    await this.#map[this.#read](prefix);
     return [...this.#map.keys()].filter((key) => key.startsWith(prefix));
   }
 }

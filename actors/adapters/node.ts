@@ -9,7 +9,7 @@ import { groups, type GroupsOptions, InvalidOption, leaveDomain } from '../index
 import { listenAfter } from './listening.js';
 
 /** What an adapter has opened, and its node. */
-export interface Lease<T> {
+export interface OnNode<T> {
   readonly opened: T;
   readonly system: Ref<never>;
   /** Gives the node back. Only the first call counts. */
@@ -32,7 +32,7 @@ const nodes = new Map<string, SharedNode>();
 export function openOn<T extends { ready(): Promise<unknown> }>(
   where: Ref<never> | GroupsOptions,
   open: (system: Ref<never>) => T,
-): Lease<T> {
+): OnNode<T> {
   const { system, release } = takeNode(where);
   try {
     const opened = open(system);
@@ -44,7 +44,7 @@ export function openOn<T extends { ready(): Promise<unknown> }>(
   }
 }
 
-function takeNode(where: Ref<never> | GroupsOptions): Omit<Lease<never>, 'opened'> {
+function takeNode(where: Ref<never> | GroupsOptions): Omit<OnNode<never>, 'opened'> {
   if (typeof where !== 'object' || where === null) {
     throw new InvalidOption(`an adapter takes { domain: 'name' } or an actor system first, not ${inspect(where)}`);
   }
@@ -97,4 +97,15 @@ function sharedNode(options: GroupsOptions): SharedNode {
   throw new InvalidOption(
     `an earlier adapter has joined domain '${domain}' with another '${other}': give all adapters the same options object`,
   );
+}
+
+/** The option of the stores that read under a lease. */
+export interface LeaseOption {
+  readonly lease?: boolean | undefined;
+}
+
+/** Returns the value of an option. Throws {@link InvalidOption} unless it is true or false. */
+export function checkedFlag(name: string, value: boolean): boolean {
+  if (typeof value !== 'boolean') throw new InvalidOption(`${name} must be true or false, not ${inspect(value)}`);
+  return value;
 }

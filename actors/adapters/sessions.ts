@@ -9,7 +9,7 @@ import { callbackify } from 'node:util';
 import type { Ref } from 'nact';
 import { environment, type GroupsOptions } from '../index.js';
 import { sharedMap, type SharedMap, type SharedMapOptions, type WaitOptions } from '../toolkit/index.js';
-import { type Lease, mapOptionNames, openOn } from './node.js';
+import { checkedFlag, type OnNode, type LeaseOption, mapOptionNames, openOn } from './node.js';
 
 /** A session as far as a store looks at it. */
 export interface Session {
@@ -17,30 +17,36 @@ export interface Session {
 }
 
 /** The names of the options that both stores take. */
-export const sessionOptionNames = ['name', 'ttl', ...mapOptionNames];
+export const sessionOptionNames = ['name', 'ttl', 'lease', ...mapOptionNames];
 
 const dayMillis = 24 * 60 * 60 * 1000;
 /** A touch is left out if it would move the end by less than this, and by less than a thousandth of the `ttl`. */
 const slackMillisMax = 1000;
+/** Nobody waits for a touch that moves the end by less than this share of the `ttl`. */
+const unawaitedShare = 0.1;
 /** Thrown to call an update off. */
 const ended = new Error('the session has ended');
 
 /** The sessions of one store. */
 export class Sessions {
-  readonly #lease: Lease<SharedMap<string>>;
+  readonly #onNode: OnNode<SharedMap<string>>;
   readonly #map: SharedMap<string>;
   readonly #ttl: number;
+  readonly #read: 'latest' | 'fetch';
+  /** The sessions with a touch under way that nobody waits for. */
+  readonly #touching = new Set<string>();
   /** The objects that stand for a stored session, with its id. */
   readonly #stored = new WeakMap<object, string>();
 
   constructor(
     where: Ref<never> | GroupsOptions,
     name: string,
-    { ttl = dayMillis, ...ofMap }: Omit<SharedMapOptions<string>, 'replica'>,
+    { ttl = dayMillis, lease = true, ...ofMap }: Omit<SharedMapOptions<string>, 'replica'> & LeaseOption,
   ) {
     this.#ttl = ttl;
-    this.#lease = openOn(where, (system) => sharedMap<string>(system, name, { ...ofMap, ttl }));
-    this.#map = this.#lease.opened;
+    this.#read = checkedFlag('lease', lease) ? 'latest' : 'fetch';
+    this.#onNode = openOn(where, (system) => sharedMap<string>(system, name, { ...ofMap, ttl }));
+    this.#map = this.#onNode.opened;
   }
 
   ready(options?: WaitOptions): Promise<void> {
@@ -59,7 +65,7 @@ export class Sessions {
   }
 
   async get<Data>(id: string): Promise<Data | null> {
-    const entry = await this.#map.fetch(id);
+    const entry = await this.#map[this.#read](id);
     return entry ? this.#parse<Data>(id, entry.value) : null;
   }
 
@@ -87,11 +93,16 @@ export class Sessions {
     const left = timeLeft(session);
     const ttl = left ?? this.#ttl;
     if (ttl <= 0) return this.destroy(id);
+    const gain = this.#gainOf(id, ttl);
     // each touch makes a save under way try again, so a stream of them could hold that up for ever
-    if (this.#endsInAbout(id, ttl)) return;
-    if (left === undefined) await this.#map.touch(id, { ttl });
-    // the next request gets the stored cookie. If that kept its first end, a save could end a session that is in use
-    else await this.#change(id, ttl, (old) => withEnd(old, session.cookie?.expires));
+    if (gain === 0 || Math.abs(gain) < Math.min(slackMillisMax, ttl / 1000)) return;
+    const expires = left === undefined ? undefined : session.cookie?.expires;
+    if (!(gain > 0 && gain < unawaitedShare * ttl)) return this.#prolong(id, ttl, expires);
+    if (this.#touching.has(id)) return;
+    this.#touching.add(id);
+    // if it fails, the session's next request tries again
+    const end = () => this.#touching.delete(id);
+    this.#prolong(id, ttl, expires).then(end, end);
   }
 
   async destroy(id: string): Promise<void> {
@@ -111,7 +122,7 @@ export class Sessions {
   }
 
   close(): Promise<void> {
-    return this.#map.close().finally(this.#lease.release);
+    return this.#map.close().finally(this.#onNode.release);
   }
 
   /** Changes the JSON of a session, unless there is none or `f` returns nothing. Says whether it did. */
@@ -136,16 +147,23 @@ export class Sessions {
     return session;
   }
 
-  #endsInAbout(id: string, ttl: number): boolean {
-    const entry = this.#map.status.isCurrent ? this.#map.entry(id) : undefined;
-    if (entry === undefined) return false;
-    const left = (entry.expiresAt ?? Infinity) - environment(this.#lease.system).now();
-    return left === ttl || Math.abs(left - ttl) < Math.min(slackMillisMax, ttl / 1000);
+  async #prolong(id: string, ttl: number, expires: unknown): Promise<void> {
+    if (expires === undefined) await this.#map.touch(id, { ttl });
+    // the next request gets the stored cookie. If that kept its first end, a save could end a session that is in use
+    else await this.#change(id, ttl, (old) => withEnd(old, expires));
   }
 
-  /** After any read through the group, this replica has all completed writes. */
+  /** By how much a new `ttl` would move the end of a session; infinite if this process cannot tell. */
+  #gainOf(id: string, ttl: number): number {
+    const entry = this.#map.status.isCurrent ? this.#map.entry(id) : undefined;
+    if (entry === undefined) return Infinity;
+    const left = (entry.expiresAt ?? Infinity) - environment(this.#onNode.system).now();
+    return left === ttl ? 0 : ttl - left;
+  }
+
+  /** After such a read, this replica has all completed writes. */
   async #latest(): Promise<ReadonlyMap<string, string>> {
-    await this.#map.fetch('');
+    await this.#map[this.#read]('');
     return this.#map;
   }
 }

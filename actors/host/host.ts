@@ -5,6 +5,7 @@
  * Each system has one {@link Host}. The host has one {@link IncarnationState} at a time, and one {@link LocalMember}
  * for each group that it is in.
  */
+import type { ReadIndex } from '../../lib/group/leased-reads.js';
 import type { TraceRecord } from '../../lib/trace/format.js';
 import type { Logger as ActorLogger } from 'nact';
 import type { BehaviorSubject } from 'rxjs';
@@ -194,6 +195,8 @@ export interface Waiter {
   marker: number;
   /** The number of mailbox entries that the actor must have handled first. */
   readonly enqueued: number;
+  /** Set for a read under a lease: the place that the replica must have reached. */
+  readonly index: ReadIndex | null;
   /** True if the read need not see what other members have completed. */
   readonly isLocal: boolean;
   readonly run: () => void;

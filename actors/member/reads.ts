@@ -1,9 +1,10 @@
 /**
  * Answers reads. A read waits until the state has what its caller has sent and what was delivered when it was called.
  */
+import { hasReached } from '../../lib/group/leased-reads.js';
 import { wedgedFor } from '../../lib/inspection/inspect.js';
 import { hasState } from '../../lib/member/phase.js';
-import type { LocalMember } from '../host/host.js';
+import type { LocalMember, Waiter } from '../host/host.js';
 import { sentBefore } from '../queues/receipts.js';
 import { grown, none } from '../../lib/lists.js';
 
@@ -16,9 +17,13 @@ export function answerReads(member: LocalMember): void {
   member.waiters = none;
   for (const waiter of waiters) {
     const isThere = sentBefore(waiter.outbox, waiter.mark) || (waiter.isLocal && isWedged(member));
-    if (member.mailbox.applied >= waiter.enqueued && isThere) waiter.run();
+    if (member.mailbox.applied >= waiter.enqueued && isThere && isAtIndex(member, waiter)) waiter.run();
     else member.waiters = grown(member.waiters, waiter);
   }
+}
+
+function isAtIndex({ membership: { viewInfo, position } }: LocalMember, { index }: Waiter): boolean {
+  return index === null || (viewInfo !== undefined && hasReached(index, viewInfo, position));
 }
 
 /** Reads do not wait for what a wedged member has sent, because that may never be delivered. */

@@ -17,6 +17,12 @@ export interface ReadOptions {
    * delivered here.
    */
   readonly linearizable?: boolean | undefined;
+  /**
+   * The read sees every uniform or stable multicast in total order that any node had completed before the call. It needs
+   * no message while the node has a lease, and otherwise is `linearizable`. A lease assumes that the nodes' clocks run
+   * at about the same rate.
+   */
+  readonly lease?: boolean | undefined;
 }
 
 /**

@@ -7,7 +7,7 @@ import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import type { Adapter } from 'socket.io-adapter';
 import { type GroupsOptions, InvalidOption } from '../../index.js';
-import { checkOptions, type Lease, openOn } from '../node.js';
+import { checkOptions, type OnNode, openOn } from '../node.js';
 import { ServerLink, type SocketIoServer } from './link.js';
 import { type Namespace, NamespaceAdapter } from './namespace.js';
 import { Servers } from './servers.js';
@@ -73,19 +73,19 @@ export function createAdapter(where: Ref<never> | GroupsOptions, options: Adapte
   if (!Number.isSafeInteger(maxBytes) || maxBytes < 1) {
     throw new InvalidOption(`maxBytes must be a whole number of bytes from 1, not ${inspect(maxBytes)}`);
   }
-  const opened = new Map<SocketIoServer, { readonly link: ServerLink; readonly lease: Lease<Servers> }>();
+  const opened = new Map<SocketIoServer, { readonly link: ServerLink; readonly onNode: OnNode<Servers> }>();
   const join = () => openOn(where, (system) => Servers.open(system, name));
-  /** The lease that `ready` has taken for the first server. */
-  let reserved: Lease<Servers> | undefined;
+  /** The share of the node that `ready` has taken for the first server. */
+  let reserved: OnNode<Servers> | undefined;
   let latest: Servers | undefined;
 
   function linkOf(server: SocketIoServer): ServerLink {
     const known = opened.get(server);
     if (known) return known.link;
-    const lease = reserved ?? join();
-    const link = new ServerLink(lease.system, lease.opened, server, { timeout, maxBytes });
-    opened.set(server, { link, lease });
-    [reserved, latest] = [undefined, lease.opened];
+    const onNode = reserved ?? join();
+    const link = new ServerLink(onNode.system, onNode.opened, server, { timeout, maxBytes });
+    opened.set(server, { link, onNode });
+    [reserved, latest] = [undefined, onNode.opened];
     return link;
   }
 
@@ -107,7 +107,7 @@ export function createAdapter(where: Ref<never> | GroupsOptions, options: Adapte
       open.link.adapters.delete(namespace);
       if (open.link.adapters.size > 0) return;
       opened.delete(server);
-      await open.link.close(open.lease.release);
+      await open.link.close(open.onNode.release);
     }
   };
 }

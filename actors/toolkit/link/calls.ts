@@ -33,6 +33,8 @@ export class Calls {
   #withdrawn = 0;
   /** The number of the session's last batch. A replica ends the session at a gap: see sessions.ts. */
   #batches = 0;
+  /** The last open call that may change the state: any but `get` and no-ops. */
+  #lastWrite: ToolCall | undefined;
   sentBytes = 0;
   queuedBytes = 0;
 
@@ -56,12 +58,19 @@ export class Calls {
     return this.#firstSent === this.#calls.length;
   }
 
+  /** True if a call that may change the state has no result yet. */
+  get hasWrites(): boolean {
+    if (this.isEmpty) this.#lastWrite = undefined;
+    return this.#lastWrite !== undefined;
+  }
+
   get isFull(): boolean {
     return this.queuedBytes > queueBytesMax;
   }
 
   add(call: ToolCall): void {
     call.batch = 0;
+    if (call.op && call.op[0] !== 'get') this.#lastWrite = call;
     this.#calls.push(call);
     this.queuedBytes += call.bytes;
   }
@@ -151,6 +160,7 @@ export class Calls {
   answer(result: unknown): void {
     const call = this.#calls[this.#firstSent++] as ToolCall;
     this.sentBytes -= call.bytes;
+    if (call === this.#lastWrite) this.#lastWrite = undefined;
     if (2 * this.#firstSent >= this.#calls.length) {
       this.#calls = this.#calls.slice(this.#firstSent);
       this.#firstQueued -= this.#firstSent;

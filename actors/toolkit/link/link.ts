@@ -198,6 +198,14 @@ export abstract class ToolLink<M extends Machine = Machine> {
     return false;
   }
 
+  /**
+   * Calls `f` once the state here has every write that any process has completed, without a message. Undefined, at once
+   * or later, if the read has to go through the group.
+   */
+  readUnderLease<T>(_f: () => T | undefined): T | undefined | Promise<T | undefined> {
+    return undefined;
+  }
+
   /** Leaves the group. A process that is cut off does not wait for that. */
   async leave(): Promise<void> {
     const { isCurrent } = this;

@@ -15,6 +15,7 @@ import {
   FlushFailed,
   type GroupRef,
   multicast,
+  read,
   spawnReplicated,
   type View,
 } from '../../index.js';
@@ -35,6 +36,7 @@ import { emptyState, restore, snapshot } from './snapshots.js';
 
 const lossText = 'has lost its earlier state, confirmed writes included: the domain has gone on without it';
 const uniformly = { uniform: true };
+const underLease = { lease: true };
 
 /** A link that runs the state machine in this process. */
 export class ReplicaLink<M extends Machine> extends ToolLink<M> implements EffectSink {
@@ -47,6 +49,11 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
   readonly #unsynced = new Map<SessionNote[], () => void>();
   readonly #addressees = new Map<string, Ref<ClientUpdate>>();
   #isReleasing = false;
+  /** Ends the reads under a lease that wait. */
+  readonly #readers = new Set<() => void>();
+  /** The number of steps so far, and of those that are known to be on all disks. */
+  #steps = 0;
+  #stepsOnDisks = 0;
   /** The group's time at the last step. */
   #steppedAt = 0;
   readonly #alarm = new Alarm(
@@ -96,7 +103,7 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
       this.#domain = view;
       this.#dismissClients();
     });
-    this.listeners.add({ ended: () => watching.unsubscribe() });
+    this.listeners.add({ cut: () => this.#readers.forEach((end) => end()), ended: () => watching.unsubscribe() });
   }
 
   override get isMixed(): boolean {
@@ -113,6 +120,33 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
 
   writeTo(session: string, ref: Ref<ClientUpdate>): void {
     if (this.#isOldest) this.#addressees.set(session, ref);
+  }
+
+  override readUnderLease<T>(f: () => T | undefined): T | undefined | Promise<T | undefined> {
+    // a read stays behind the writes that this process has called before
+    if (!this.needsQuorum || !this.env.hasLease() || !this.isCurrent || this.calls.hasWrites) return undefined;
+    let now: { readonly result: T | undefined } | undefined;
+    const reached = read(this.member, () => (now = { result: f() }), underLease);
+    if (now && !this.#mayLackDisks) return now.result;
+    return new Promise((resolve) => {
+      const end = (result?: T) => {
+        this.#readers.delete(end);
+        resolve(result);
+      };
+      this.#readers.add(end);
+      reached.then(({ result }) => this.#onDisks().then(() => end(result))).catch(() => end());
+    });
+  }
+
+  /** True if a crash of all could undo something that this replica has applied. */
+  get #mayLackDisks(): boolean {
+    return this.durable && this.#stepsOnDisks < this.#steps;
+  }
+
+  async #onDisks(): Promise<void> {
+    const steps = this.#steps;
+    if (this.#mayLackDisks) await flush(this.member);
+    this.#stepsOnDisks = Math.max(this.#stepsOnDisks, steps);
   }
 
   protected transmit(session: string, number: number, ops: EncodedOperations): void {
@@ -160,6 +194,7 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
   /** Begins a step. Its effects follow when the group's function has returned. */
   #step(state: ToolState<M>, time: number): ToolReducer {
     this.#shared = state;
+    this.#steps += 1;
     this.#steppedAt = time;
     this.time = Math.max(0, time - this.lead);
     if (!this.#isReleasing) this.env.beforeSend(this.#release);

@@ -125,6 +125,11 @@ export interface MapWriter<Value> extends Tool {
   clear(options?: WaitOptions): Promise<void>;
   /** Reads an entry through the group, and so sees every write that any process has completed. */
   fetch(key: string, options?: WaitOptions): Promise<MapEntry<Value> | undefined>;
+  /**
+   * Sees every completed write too, but needs no message while this process has a replica and a lease. A lease assumes
+   * that the nodes' clocks run at about the same rate.
+   */
+  latest(key: string, options?: WaitOptions): Promise<MapEntry<Value> | undefined>;
 }
 
 /**

@@ -7,7 +7,7 @@ import type { WaitOptions } from '../base/types.js';
 import { checkWait, none, type Settler, waitNames } from '../base/waiting.js';
 import { claimBounds } from '../link/bounds.js';
 import { checkedEnvironment, Handle } from '../link/handle.js';
-import type { Full } from '../link/machine.js';
+import { type Full, timeOf } from '../link/machine.js';
 import type { EntryMessage } from './entry.js';
 import { LateWrite, type WritePart, sendParts } from './late-writes.js';
 import { Sequence } from './sequence.js';
@@ -134,7 +134,27 @@ export class MapClient<Value> extends Handle<MapState> implements MapWriter<Valu
 
   async fetch(key: string, options: WaitOptions = none): Promise<MapEntry<Value> | undefined> {
     this.#check('fetch', key, options, waitNames);
-    const row = await this.call<EntryMessage | undefined>(['get', key], options);
+    return this.#entryOf(await this.call<EntryMessage | undefined>(['get', key], options));
+  }
+
+  async latest(key: string, options: WaitOptions = none): Promise<MapEntry<Value> | undefined> {
+    this.#check('latest', key, options, waitNames);
+    this.admit();
+    const row = this.link.readUnderLease(() => this.#localRow(key));
+    if (row === undefined) return this.fetch(key, options);
+    if (!(row instanceof Promise)) return this.#entryOf(row);
+    const entry = row.then((found) => (found === undefined ? this.fetch(key) : this.#entryOf(found)));
+    return this.within(options, entry, () => false);
+  }
+
+  /** The entry in this replica; null if there is none. Undefined if its time may be over, which the group decides. */
+  #localRow(key: string): EntryMessage | null | undefined {
+    const entry = this.link.machine?.entries.get(key);
+    if (!entry) return null;
+    return entry.expiresAt === 0 || entry.expiresAt > timeOf(this.link) ? entry.row : undefined;
+  }
+
+  #entryOf(row: EntryMessage | null | undefined): MapEntry<Value> | undefined {
     if (!row) return undefined;
     const expiresAt = row[3] === 0 ? undefined : row[3] - this.link.lead;
     return { value: unpack(this.env.codec, row[1]) as Value, version: row[2], expiresAt };

@@ -36,7 +36,10 @@ test.serial('a program may write an id anew, but not with the copy that it has r
   await touch('ann', endingIn(end + 100));
   t.is(map.entry('ann')?.version, version, 'a touch that changes next to nothing is no write');
   await touch('ann', endingIn(end + 5000));
-  t.not(map.entry('ann')?.version, version);
+  t.is(map.entry('ann')?.version, version, 'nobody waits for a touch that adds little');
+  t.not((await map.fetch('ann'))?.version, version);
+  await touch('ann', endingIn(2 * end - Date.now()));
+  t.true((map.entry('ann')?.expiresAt ?? 0) > end + 3_600_000, 'a touch that adds much is awaited');
   await set('ann', Object.assign(copy, endingIn(1)));
   t.false(map.has('ann'), 'a copy whose cookie is over ends the session');
 });

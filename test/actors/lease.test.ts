@@ -1,0 +1,91 @@
+/** Reads under a lease, as callers see them: they need no message, and see every completed write. */
+import test, { type ExecutionContext } from 'ava';
+import { domain as domainOf, environment, GroupWedged, multicast, read, spawnReplicated } from '../../actors/index.js';
+import { testDomain } from '../../actors/testkit/index.js';
+import { sharedMap } from '../../actors/toolkit/index.js';
+
+/** Three nodes with a map and a counter, of which c has a lease. */
+async function leased(t: ExecutionContext, durable = false) {
+  const domain = await testDomain({
+    nodes: 3,
+    groups: durable ? { directory: 'data' } : {},
+    spawn: (system) => ({
+      map: sharedMap<{ n: number }>(system, 'map', { durable }),
+      sum: spawnReplicated(system, (sum: number, more: number) => sum + more, 'sum', { initialState: 0 }),
+    }),
+  });
+  t.teardown(() => domain.stop());
+  const [a, c] = [domain.node('a'), domain.node('c')];
+  await domain.until(a.actors.map.set('k', { n: 0 }));
+  await domain.expectConverged();
+  await domain.until(() => environment(c.system).hasLease());
+  return { domain, a: a.actors, c: c.actors, system: c.system };
+}
+
+for (const durable of [false, true]) {
+  const where = durable ? 'on disk' : 'in memory';
+
+  test(`a read ${where} takes no time and no packet, and gives a copy`, async (t) => {
+    const { domain, c, system } = await leased(t, durable);
+    const [now, { packetsOut }] = [domain.now, domainOf(system).statistics()];
+    ((await domain.until(c.map.latest('k')))?.value as { n: number }).n = 7;
+    t.deepEqual((await domain.until(c.map.latest('k')))?.value, { n: 0 });
+    t.is(await domain.until(c.map.latest('other')), undefined);
+    t.is(await domain.until(read(c.sum, (sum) => sum, { lease: true })), 0);
+    t.deepEqual([domain.now, domainOf(system).statistics().packetsOut], [now, packetsOut]);
+  });
+
+  test(`a read ${where} sees the write that another node has just completed`, async (t) => {
+    const { domain, a, c } = await leased(t, durable);
+    for (let n = 1; n <= 30; n++) {
+      await domain.until(a.map.set('k', { n }));
+      t.is((await domain.until(c.map.latest('k')))?.value.n, n);
+      await domain.until(multicast(a.sum, 1, { uniform: true }).delivered);
+      t.is(await domain.until(read(c.sum, (sum) => sum, { lease: true })), n);
+    }
+  });
+}
+
+test('a read stays behind the earlier writes of its process', async (t) => {
+  const { domain, c } = await leased(t);
+  void c.map.set('k', { n: 1 });
+  t.is((await domain.until(c.map.latest('k')))?.value.n, 1);
+});
+
+test('an entry is not read after its end', async (t) => {
+  const { domain, a, c } = await leased(t);
+  await domain.until(a.map.set('k', { n: 1 }, { ttl: 50 }));
+  domain.pause('a');
+  await domain.advance(60);
+  const entry = c.map.latest('k');
+  domain.resume('a');
+  t.is(await domain.until(entry), undefined);
+});
+
+test('a node that is cut off has lost its lease before the others write, and its reads fail', async (t) => {
+  const { domain, a, c, system } = await leased(t);
+  domain.partition(['a', 'b'], ['c']);
+  await domain.until(a.map.set('k', { n: 1 }));
+  t.false(environment(system).hasLease());
+  await domain.advance(500);
+  await t.throwsAsync(domain.until(c.map.latest('k')), { instanceOf: GroupWedged });
+});
+
+test('a node has a lease again after a voter has been replaced', async (t) => {
+  const domain = await testDomain({ nodes: 3, groups: { voters: 3 }, spawn: environment });
+  t.teardown(() => domain.stop());
+  const { hasLease } = domain.node('a').actors;
+  await domain.until(hasLease);
+  domain.crash('c');
+  await domain.expectConverged();
+  await domain.advance(1000);
+  t.false(hasLease());
+  await domain.join('c');
+  await t.notThrowsAsync(domain.until(hasLease));
+});
+
+test('a node asks for no lease when nobody has wanted one for a minute', async (t) => {
+  const { domain, system } = await leased(t);
+  await domain.advance(61_000);
+  t.false(environment(system).hasLease());
+});
