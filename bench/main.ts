@@ -27,6 +27,10 @@ const commands: Readonly<Record<string, Entry>> = {
   },
   peers: { what: 'multicasts a second of other systems', load: () => import('./peers/command.js') },
   tools: { what: 'maps, topics, locks and jobs, next to Redis', load: () => import('./tools/command.js') },
+  calls: {
+    what: 'one request, write, read or lock at a time, next to Redis',
+    load: () => import('./calls/command.js'),
+  },
   durable: {
     what: 'writes a second that are confirmed on disk, and recovery',
     load: () => import('./durable/command.js'),

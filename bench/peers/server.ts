@@ -40,12 +40,20 @@ export function startBound(command: readonly string[], stdin: 'ignore' | 'pipe')
   return adopt(child);
 }
 
-/** Starts the server of a system and waits until it accepts connections; null if the system has no server. */
-export async function startServer(peer: PeerName, port: number, onEnd: (why: Error) => void): Promise<Server | null> {
+/**
+ * Starts the server of a system, with further `options` of its own, and waits until it accepts connections; null if the
+ * system has no server.
+ */
+export async function startServer(
+  peer: PeerName,
+  port: number,
+  onEnd: (why: Error) => void,
+  options: readonly string[] = [],
+): Promise<Server | null> {
   const command = commands[peer]?.(port) ?? [];
   const [name] = command;
   if (name === undefined) return null;
-  const child = startBound(command, 'ignore');
+  const child = startBound([...command, ...options], 'ignore');
   let said = '';
   for (const stream of [child.stdout, child.stderr]) stream?.on('data', (data: Buffer) => (said = data.toString()));
   const { pid } = child;

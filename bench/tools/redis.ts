@@ -25,11 +25,11 @@ interface BullMq {
 }
 
 /** The packages with their major versions. */
-const packages = { ioredis: 6, redlock: 4, bullmq: 6 };
+const toolPackages = { ioredis: 6, redlock: 4, bullmq: 6 };
 const lockMillis = 30_000;
 
 /** Commands that install what this side lacks. `modules` is the folder for its packages. */
-export function missingForRedis(modules: string): string[] {
+export function missingForRedis(modules: string, packages: Readonly<Record<string, number>> = toolPackages): string[] {
   const server = missing('redis-pubsub', modules).filter((command) => command.startsWith('apt-get'));
   const absent = Object.entries(packages).filter(([name]) => findClient(modules, name) === undefined);
   const names = absent.map((entry) => entry.join('@')).join(' ');
