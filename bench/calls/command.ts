@@ -19,8 +19,8 @@ ${commandLine('calls')} [options]
   --only session,latest  rows; by default all:
                          ${names.join(', ')}
   --rounds 5             measurements of each contender
-  --seconds 0.4          length of a measurement
-  --warm-up 6000         calls of each contender before that
+  --seconds 0.3          length of a measurement
+  --warm-up 5000         calls of each contender before that
   --modules FOLDER       folder with the npm packages for Redis, by default
                          ${defaultModules}
 ${jsonHelp}
@@ -39,8 +39,8 @@ The exit status is 0 even if a goal is missed.
 const spec = {
   only: { type: 'string', default: names.join() },
   rounds: { type: 'string', default: '5' },
-  seconds: { type: 'string', default: '0.4' },
-  'warm-up': { type: 'string', default: '6000' },
+  seconds: { type: 'string', default: '0.3' },
+  'warm-up': { type: 'string', default: '5000' },
   modules: { type: 'string', default: defaultModules },
   json: { type: 'string' },
   help: { type: 'boolean' },
