@@ -20,7 +20,7 @@ ${commandLine('calls')} [options]
                          ${names.join(', ')}
   --rounds 5             measurements of each contender
   --seconds 0.3          length of a measurement
-  --warm-up 5000         calls of each contender before that
+  --warm-up 5000         calls of each contender before that, for at most 5 seconds
   --modules FOLDER       folder with the npm packages for Redis, by default
                          ${defaultModules}
 ${jsonHelp}

@@ -58,7 +58,8 @@ interface Crew {
 }
 
 /** An app warms up sooner with several connections. */
-const warmUpConnections = 4;
+const warmUpConnections = 8;
+const warmUpMillisMax = 5000;
 
 /** Measures all rows, and ends all processes. A crew starts when a row first needs it. */
 export async function measureCalls(plan: CallsPlan, to: Track): Promise<Figures[][]> {
@@ -79,19 +80,25 @@ export async function measureCalls(plan: CallsPlan, to: Track): Promise<Figures[
     }
     return sampleCrew(crew, name, work, plan.millis);
   }
+  /** How many calls each crew has made to warm up for a work. */
+  const warmed = new Map<string, number>();
+  async function warmUp(row: RowName, { label, crew, work }: Contender): Promise<void> {
+    const quick = 'route' in work ? { ...work, connections: warmUpConnections } : work;
+    const wanted = 'imports' in work ? 1 : plan.warmUp;
+    const key = JSON.stringify([crew, quick]);
+    let calls = warmed.get(key) ?? 0;
+    for (let spent = 0; calls < wanted && spent < warmUpMillisMax;) {
+      const { micros, millis } = await sample(crew, quick);
+      calls += micros.length;
+      spent += millis;
+    }
+    warmed.set(key, calls);
+    if (calls < wanted) to.tell(`warning: ${row}, ${label}: only ${calls} calls to warm up in ${warmUpMillisMax} ms`);
+  }
   try {
     const all: Figures[][] = [];
-    const warmed = new Map<string, number>();
-    for (const { contenders } of plan.rows) {
-      for (const { crew, work } of contenders) {
-        const quick = 'route' in work ? { ...work, connections: warmUpConnections } : work;
-        const wanted = 'imports' in work ? 1 : plan.warmUp;
-        // rows that differ only in their connections share the count
-        const key = JSON.stringify([crew, quick]);
-        let calls = warmed.get(key) ?? 0;
-        while (calls < wanted) calls += (await sample(crew, quick)).micros.length;
-        warmed.set(key, calls);
-      }
+    for (const { name, contenders } of plan.rows) {
+      for (const contender of contenders) await warmUp(name, contender);
       const turns = contenders.map((contender) => ({ ...contender, samples: [] as Sample[] }));
       for (let round = 0; round < plan.rounds; round++) {
         for (const { crew, work, samples } of round % 2 === 0 ? turns : turns.toReversed())
