@@ -17,6 +17,10 @@
 export const ackDelay = 4;
 /** A receiver acknowledges after this long even if more keeps coming. */
 export const ackDelayMax = 20;
+/** A frame that follows the delivery of its sender's last within this time continues a chain (`group/urgency.ts`). */
+export const chainGapMax = 0.25;
+/** A receiver acknowledges the frames of a chain to all within this time. The others deliver them so much later. */
+export const chainAckDelay = 2;
 /** After a member has asked for ack vectors, the members of a durable group tell all of each sync for this long. */
 export const ackVectorsAskedFor = 100;
 /** A receiver acknowledges at once after this share of a sender's window, so that the window never empties. */

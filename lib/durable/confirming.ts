@@ -7,6 +7,7 @@ import type { Position, Rank, Millis } from '../ids.js';
 import { repeatDelay, ackDelay, ackVectorsAskedFor } from '../limits.js';
 import { forgetBefore } from '../membership/restart/ledger.js';
 import { tellClient } from '../requests/serving.js';
+import { oweTo } from '../group/urgency.js';
 import type { Group, ViewState } from '../state/group.js';
 import type { Durability } from '../state/durability.js';
 import { trace, type Node } from '../state/node.js';
@@ -49,11 +50,9 @@ export function takeSynced(node: Node, group: Group, { view, position, bytes }: 
 function oweNews(durability: Durability, state: ViewState, from: Position, now: Millis): void {
   state.owesSynced = true;
   if (from > durability.awaited) return;
-  const isOneWaiting =
-    durability.waiter !== null &&
-    from > durability.awaitedByOthers &&
-    now >= durability.ackVectorsAskedAt + ackVectorsAskedFor;
-  if (isOneWaiting && now - durability.syncedAt < ackDelay) durability.owedTo = durability.waiter;
+  const { waiter, awaitedByOthers, ackVectorsAskedAt, syncedAt } = durability;
+  const isOneWaiting = waiter !== null && from > awaitedByOthers && now >= ackVectorsAskedAt + ackVectorsAskedFor;
+  if (isOneWaiting && now - syncedAt < ackDelay) oweTo(state, waiter);
   else state.ackNow = true;
 }
 
@@ -107,7 +106,7 @@ export function hasHandedOver({ durability, replica, leaving, position }: Group)
 /** A view begins: no member has it on disk yet. */
 export function openDurability(durability: Durability, { members }: AgreedView): void {
   durability.synced = new Float64Array(members.length);
-  durability.waiter = durability.owedTo = null;
+  durability.waiter = null;
   durability.obstacle = null;
   durability.readySince = null;
 }

@@ -10,6 +10,8 @@ import { openWindow } from './window.js';
 
 /** Set in a frame's or an ack vector's flags while its sender's actor is behind. */
 export const pausedFlag = 1;
+/** Set in the flags of a frame that continues a chain: see `urgency.ts`. */
+export const chainedFlag = 2;
 /**
  * The other bits of a frame's flags hold its sender's window, so that receivers know when to acknowledge. They are 0 in
  * a frame that is sent again.
@@ -46,7 +48,8 @@ export function isPaused(node: Node, group: Group): boolean {
 /** Notes that this member's ack vector was sent to all. */
 export function noteAckVectorSent(state: ViewState): void {
   state.bytesSinceAckVector.fill(0);
-  state.ackAt = Infinity;
+  state.ackAt = state.ackBy = Infinity;
+  state.owedTo = null;
   state.ackNow = false;
   state.owesSynced = false;
 }

@@ -76,13 +76,13 @@ function sendAckVectorTo(node: Node, group: Group, state: ViewState, to: Rank, f
   addBesides(node.out, incarnationOf(peer), address, Section.ackVector, ackVector);
 }
 
-/** Tells the one sender that waits how far this member has synced, unless all have just been told. */
-export function tellWaiter(node: Node, group: Group, durability: Durability, state: ViewState): void {
-  if (durability.owedTo === null) return;
-  const peer = state.view.members[durability.owedTo]?.node;
-  durability.owedTo = null;
-  const address = peer && node.addresses.get(peer);
-  if (!state.owesSynced || !peer || address === undefined) return;
+/** Sends the ack vector to the one member that waits for it, unless all have just been told. */
+export function tellWaiter(node: Node, group: Group, state: ViewState): void {
+  if (state.owedTo === null) return;
+  const peer = must(state.view.members[state.owedTo], 'member').node;
+  state.owedTo = null;
+  const address = node.addresses.get(peer);
+  if (address === undefined) return;
   addSection(
     node.out,
     toNode(node.out, incarnationOf(peer), address),
@@ -156,7 +156,7 @@ export function acknowledge(node: Node, group: Group, state: ViewState): void {
     if (state.ackAt === Infinity) state.owesSince = node.now;
     const last = Math.max(state.receivedAt, state.owesSince);
     const stretch = ackStretch(state.view);
-    const at = Math.min(last + stretch * ackDelay, state.owesSince + stretch * ackDelayMax);
+    const at = Math.min(last + stretch * ackDelay, state.owesSince + stretch * ackDelayMax, state.ackBy);
     state.ackAt = Math.max(at, state.nextAckVectorAt);
   }
 }

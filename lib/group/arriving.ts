@@ -25,6 +25,7 @@ import { ReceivedMulticasts } from '../multicasts/pending.js';
 import type { Group, ViewState } from '../state/group.js';
 import type { QueuedMulticast } from '../multicasts/queued.js';
 import type { Stream } from '../multicasts/stream.js';
+import { oweAcknowledgement } from './urgency.js';
 import { isPartitionable } from '../wire/capabilities.js';
 import { carriedBytesMax } from '../limits.js';
 
@@ -73,7 +74,7 @@ export function scan(node: Node, group: Group, state: ViewState, rank: Rank, chu
     }
     const payload = bytes.subarray(place.start, place.end);
     if (kind === RecordKind.assignment) {
-      if (rank === state.sequencer) assign(state, readPairs(payload), seqno);
+      if (rank === state.sequencer) assign(node, state, readPairs(payload), seqno);
     } else if (kind === RecordKind.dependencies) state.dependenciesRead[rank] = readPairs(payload);
     else if (kind === RecordKind.time) stream.time = readTime(payload);
     else if (rank !== state.rank) takeFragment(node, group, stream, payload);
@@ -98,12 +99,13 @@ function isAlone(first: number): boolean {
   return (first & requestFlag) !== 0 || kindOf(first) === RecordKind.barrier;
 }
 
-function assign(state: ViewState, pairs: readonly RankCount[], by: Seqno): void {
+function assign(node: Node, state: ViewState, pairs: readonly RankCount[], by: Seqno): void {
   for (const pair of pairs) {
     state.runs.push({ rank: pair.rank, count: pair.count, by });
     // a uniform multicast waits for its assignment to be stable, too
     const { lastUniform } = must(state.streams[pair.rank], 'stream');
-    if (state.rank !== state.sequencer && lastUniform > (state.delivered[pair.rank] as number)) state.ackNow = true;
+    if (state.rank !== state.sequencer && lastUniform > (state.delivered[pair.rank] as number))
+      oweAcknowledgement(state, pair.rank, node.now);
   }
 }
 
@@ -164,7 +166,7 @@ function takeMulticasts(node: Node, group: Group, state: ViewState, pending: Rec
   const last = lastSeqno(pending);
   if (pending.uniform) {
     stream.lastUniform = last;
-    if (rank !== state.rank) state.ackNow = true;
+    if (rank !== state.rank && !awaitsAssignment(state, pending)) oweAcknowledgement(state, rank, node.now);
   }
   if (order === 'fifo') {
     if (pending.uniform || stream.heldFifo.length > 0) stream.heldFifo.push(pending);
@@ -181,6 +183,11 @@ function takeMulticasts(node: Node, group: Group, state: ViewState, pending: Rec
     if (newest?.rank === rank) newest.count += count;
     else state.unassigned.push({ rank, count });
   }
+}
+
+/** True if this member will get an assignment of these multicasts. One acknowledgement then serves for both. */
+function awaitsAssignment({ rank, sequencer, runs }: ViewState, { order, fromRank }: ReceivedMulticasts): boolean {
+  return order === 'total' && fromRank !== sequencer && rank !== sequencer && runs.length === 0;
 }
 
 /** Orders the sequencer's own multicasts where they stand: they need no assignment. */

@@ -157,7 +157,7 @@ function serveView(node: Node, group: Group, state: ViewState): void {
   if (group.durability) askForSyncs(node, group, group.durability, state);
   acknowledge(node, group, state);
   tellWatermark(node, group, state);
-  if (group.durability) tellWaiter(node, group, group.durability, state);
+  tellWaiter(node, group, state);
   askForGaps(node, group, state);
   remind(node, group, state);
 }

@@ -17,6 +17,7 @@ import { takeNotice } from './notices.js';
 import {
   watermarkFlag,
   aggregatedFlag,
+  chainedFlag,
   inVainFlag,
   mustBeSent,
   notePaused,
@@ -65,6 +66,7 @@ export function receiveData(node: Node, group: Group, source: NodeId, view: View
   notePaused(state, observer, flags);
   raiseSynced(node, group, observer, synced);
   noteWindow(state, observer, flags);
+  state.chained[observer] = flags & chainedFlag;
   r.at = entriesAt;
   for (let i = 0; i < entries; i++) raise(node, group, state, observer, r.varint(), r.varint());
   if (count === 0 || rank === state.rank) return;

@@ -33,12 +33,13 @@ import {
 } from '../multicasts/record.js';
 import { scan } from './arriving.js';
 import { deliverReady } from './delivery.js';
-import { isPaused, noteAckVectorSent, writeFlags, raise, windowFlags } from './ack-vectors.js';
+import { chainedFlag, isPaused, noteAckVectorSent, writeFlags, raise, windowFlags } from './ack-vectors.js';
 import { makeVoid } from '../multicasts/request-head.js';
 import type { Group, ViewState } from '../state/group.js';
 import { QueuedMulticast, entriesOf } from '../multicasts/queued.js';
 import { type MulticastBatch, behind, frontOf, payloadBytesOf } from '../multicasts/batch.js';
 import { append } from '../multicasts/stream.js';
+import { isChained } from './urgency.js';
 import { fillWindow, hasRest, hasWindow, ownWindow, updateWindow } from './window.js';
 
 const countBytes = 2;
@@ -112,7 +113,8 @@ function sendFrame(node: Node, group: Group, state: ViewState): void {
   const section = beginSection(w, Section.data);
   const first = stream.received + 1;
   const firstMessage = group.acceptedMessage + 1;
-  writeFrameHeader(w, node, group, state, 0, state.rank, first, firstMessage, windowFlags(ownWindow(node)));
+  const chained = (state.chained[state.rank] = isChained(group, state, node.now) ? chainedFlag : 0);
+  writeFrameHeader(w, node, group, state, 0, state.rank, first, firstMessage, windowFlags(ownWindow(node)) | chained);
   writeChangedAckVector(w, state);
   const countAt = w.length;
   w.u8(0);

@@ -42,8 +42,6 @@ export interface Durability {
   waiter: Rank | null;
   /** The last position for which somebody other than `waiter` waits. */
   awaitedByOthers: Position;
-  /** The member that alone has to hear at once how far this one has synced; null if there is none. */
-  owedTo: Rank | null;
   /** When this member's last sync ended. */
   syncedAt: Millis;
   /** When some member last asked for ack vectors. For a while, all then hear of each sync. */
@@ -72,7 +70,6 @@ export function createDurability(lastMessage: MessageNumber): Durability {
     awaited: 0,
     waiter: null,
     awaitedByOthers: 0,
-    owedTo: null,
     syncedAt: -Infinity,
     ackVectorsAskedAt: -Infinity,
     leavesAt: null,

@@ -148,6 +148,13 @@ export interface ViewState {
   owesSince: Millis;
   ackAt: Millis;
   ackNow: boolean;
+  /** The latest time for the next acknowledgement to all, and the one member that has to get it at once. */
+  ackBy: Millis;
+  owedTo: Rank | null;
+  /** Not 0 for each member whose last frame continued a chain: see `group/urgency.ts`. */
+  readonly chained: number[];
+  /** When this member last delivered a uniform multicast of its own. */
+  ownDeliveredAt: Millis;
   /** The end of the pause after this member's last ack vector: see `group/load-backoff.ts`. */
   nextAckVectorAt: Millis;
   /** True if this member's disk has come further since its last frame or ack vector. */

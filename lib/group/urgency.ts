@@ -1,0 +1,33 @@
+/**
+ * Who has to hear at once that this member has received a uniform multicast (S7).
+ *
+ * Every member waits for such a multicast to become stable, so the acknowledgement usually goes to all at once. But a
+ * sender that awaits one multicast after the other, a *chain*, would then wake each member twice for each. So it marks
+ * these frames. The members acknowledge them at once to that sender alone, and to all within `chainAckDelay`.
+ *
+ * Only the time of an ack vector depends on this, never its content. Earlier releases ignore the mark.
+ */
+import type { Millis, Rank } from '../ids.js';
+import { chainAckDelay, chainGapMax, smallDomainMax } from '../limits.js';
+import type { Group, ViewState } from '../state/group.js';
+
+/** True if this member's next frame continues a chain: it answers the delivery of its last, and nobody else sends. */
+export function isChained(group: Group, state: ViewState, now: Millis): boolean {
+  if (state.size <= 2 || state.size > smallDomainMax || group.queue.first?.uniform !== true) return false;
+  return now - state.ownDeliveredAt < chainGapMax && group.undelivered === 0 && state.runs.length === 0;
+}
+
+/** Notes that a uniform multicast of `sender` waits for this member's acknowledgement. */
+export function oweAcknowledgement(state: ViewState, sender: Rank, now: Millis): void {
+  if (state.chained[sender] === 0) state.ackNow = true;
+  else {
+    state.ackBy = Math.min(state.ackBy, now + chainAckDelay);
+    if (sender !== state.rank) oweTo(state, sender);
+  }
+}
+
+/** Notes that one member waits for this member's ack vector. If two do, it goes to all. */
+export function oweTo(state: ViewState, waiter: Rank): void {
+  if ((state.owedTo ?? waiter) === waiter) state.owedTo = waiter;
+  else state.ackNow = true;
+}
