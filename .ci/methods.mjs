@@ -47,7 +47,7 @@ export const methods = {
     steps: (night) => [alone(seeds(night, 1000))],
   },
   explore: {
-    what: 'model-checks a small group, or with --deployment a deployment from its cold boot',
+    what: 'model-checks a small group, with --deployment a deployment from its cold boot, with --lease the lease rule',
     program: 'dist/test/verification/explorer/main.js',
     steps: () =>
       [
@@ -61,6 +61,10 @@ export const methods = {
         '--deployment --machines 2 --faults 3 --crashes 3 --hasty 1',
         '--deployment --machines 5 --whole-boot --faults 1',
         '--deployment --mutants',
+        '--lease --changes 3',
+        '--lease --changes 3 --any-quorum',
+        '--lease --length 3',
+        '--lease --mutants',
       ].map(computing),
   },
   growth: {

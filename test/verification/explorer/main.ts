@@ -32,6 +32,7 @@ const usage = `npm run verify -- explore [options]
   --mutants [WORDS]    looks for the mutants whose names contain a word, each in a world of its own
   --json               one JSON object; with --mutants one for each
   --deployment         whole deployments from their cold boot instead; it has a --help of its own
+  --lease              a timed model of the lease rule instead; it has a --help of its own
   --help`;
 
 type Numbers = Omit<Found, 'counterexample'>;
@@ -83,4 +84,5 @@ async function main(): Promise<boolean> {
 }
 
 if (process.argv.includes('--deployment')) await import('./deployment/main.js');
+else if (process.argv.includes('--lease')) await import('./lease/main.js');
 else process.exitCode = (await main()) ? 0 : 1;
