@@ -7,14 +7,14 @@ import { wedgedFor } from '../lib/inspection/inspect.js';
 import { endOf, hasState, isGone, isLeaving, isSending } from '../lib/member/phase.js';
 import { guard, isRepeating } from './host/calls.js';
 import { type LocalMember, tell, type Waiter } from './host/host.js';
-import { readIndexFor } from './host/lease.js';
+import { readIndexFor, traceTime } from './host/lease.js';
 import { checkKeys } from './host/options.js';
 import { memberOf } from './host/registry.js';
 import { summaryOf } from './host/summaries.js';
 import { lend } from './member/mutation-guard.js';
 import { beginFlush } from './member/flushes.js';
 import { beginLeave } from './member/lifecycle.js';
-import { answerReads } from './member/reads.js';
+import { answerReads, traceLeasedRead } from './member/reads.js';
 import { outsideOf } from './messages/references.js';
 import { multicastFromOutside } from './messages/requesting.js';
 import { send, sendMarker } from './messages/sending.js';
@@ -115,6 +115,7 @@ export function read<State, Result>(
       reject(refused);
       return;
     }
+    const since = options?.lease ? traceTime(host) : 0;
     const index = options?.lease && !options.linearizable ? readIndexFor(host, group) : null;
     const marker = options?.linearizable || (options?.lease && !index) ? sendMarker(member) : 0;
     const run = () => {
@@ -122,6 +123,7 @@ export function read<State, Result>(
         reject(new NotAMember(group, 'its node was excluded before the read got its place in the order'));
         return;
       }
+      if (index) traceLeasedRead(member, since);
       try {
         resolve(lend(member, (state) => f(state as State, readContext(member))) as Awaited<Result>);
       } catch (error) {

@@ -8,6 +8,7 @@ import { readTraces } from './trace-files.js';
 /** Options of the command. */
 export interface CheckCommand {
   readonly quiesced?: boolean;
+  readonly oneMachine?: boolean;
   readonly json?: boolean;
   /** Properties that the traces must put to the test; the check fails if they do not. */
   readonly expect?: readonly Property[];
@@ -20,7 +21,8 @@ export interface CheckCommand {
 export function runCheck(files: readonly string[], options: CheckCommand): number {
   const { records, growing, later } = readTraces(files);
   if (records.length === 0) throw new Error(`nothing to check: ${files.join(', ')} has no records`);
-  const report = check(records, { quiesced: options.quiesced ?? false, expect: options.expect });
+  const { quiesced = false, expect, oneMachine: oneClock } = options;
+  const report = check(records, { quiesced, expect, oneClock });
   if (growing.length > 0 && !options.json) {
     process.stdout.write(
       `still being written: ${growing.join(', ')}\n` +

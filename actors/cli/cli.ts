@@ -209,6 +209,7 @@ function addCheck(cli: Command): void {
     .description('check traces against all properties of virtual synchrony')
     .argument('<trace...>', 'trace files of all nodes, including crashed ones')
     .option('--quiesced', 'check liveness too: only for a run that ended idle, with all partitions healed')
+    .option('--one-machine', 'check leases too: only for traces of one machine, with no reboot or sleep between')
     .option(
       '--expect <NAMES>',
       'properties (VSYNC,TOTAL,...) that the traces must put to the test; the check fails if they do not',

@@ -194,9 +194,9 @@ export interface Waiter {
   /** The number of the multicast that marks the place of the read in the order; 0 if the read needs none, or it has arrived. */
   marker: number;
   /** The number of mailbox entries that the actor must have handled first. */
-  readonly enqueued: number;
+  enqueued: number;
   /** Set for a read under a lease: the place that the replica must have reached. */
-  readonly index: ReadIndex | null;
+  index: ReadIndex | null;
   /** True if the read need not see what other members have completed. */
   readonly isLocal: boolean;
   readonly run: () => void;

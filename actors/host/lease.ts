@@ -6,8 +6,16 @@ import type { Host } from './host.js';
 
 /** True if the domain cannot have gone on without this node. Keeps the lease renewed. */
 export function hasLease(host: Host): boolean {
-  const { core } = host.incarnation;
-  return core !== undefined && hasLeaseAt(core.membership, timeForLease(host, core));
+  const { core, trace } = host.incarnation;
+  const since = traceTime(host);
+  if (core === undefined || !hasLeaseAt(core.membership, timeForLease(host, core))) return false;
+  trace?.record({ e: 'leased', g: '$domain', v: String(core.membership.config?.number), since });
+  return true;
+}
+
+/** The trace's time, to be read before the lease is judged. The process may freeze before it writes the record. */
+export function traceTime({ incarnation, runtime }: Host): number {
+  return incarnation.trace ? runtime.nanos() : 0;
 }
 
 /** The read index of a group's member; null if a read has to go through the group. Keeps the lease renewed. */

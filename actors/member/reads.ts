@@ -1,7 +1,7 @@
 /**
  * Answers reads. A read waits until the state has what its caller has sent and what was delivered when it was called.
  */
-import { hasReached } from '../../lib/group/leased-reads.js';
+import { hasReached, placed, type ReadIndex } from '../../lib/group/leased-reads.js';
 import { wedgedFor } from '../../lib/inspection/inspect.js';
 import { hasState } from '../../lib/member/phase.js';
 import type { LocalMember, Waiter } from '../host/host.js';
@@ -16,14 +16,26 @@ export function answerReads(member: LocalMember): void {
   const waiters = member.waiters;
   member.waiters = none;
   for (const waiter of waiters) {
+    if (waiter.index?.held) place(member, waiter, waiter.index);
     const isThere = sentBefore(waiter.outbox, waiter.mark) || (waiter.isLocal && isWedged(member));
     if (member.mailbox.applied >= waiter.enqueued && isThere && isAtIndex(member, waiter)) waiter.run();
     else member.waiters = grown(member.waiters, waiter);
   }
 }
 
+/** Once the core has delivered what it held at the call, the read waits for the mailbox as it is then. */
+function place({ host, group, mailbox }: LocalMember, waiter: Waiter, index: ReadIndex): void {
+  if (host.incarnation.core) waiter.index = placed(host.incarnation.core, group, index);
+  if (waiter.index !== index) waiter.enqueued = mailbox.enqueued;
+}
+
 function isAtIndex({ membership: { viewInfo, position } }: LocalMember, { index }: Waiter): boolean {
   return index === null || (viewInfo !== undefined && hasReached(index, viewInfo, position));
+}
+
+/** Notes the state with which the member answers a read under a lease. */
+export function traceLeasedRead({ host, group, membership: { viewInfo, position } }: LocalMember, since: number): void {
+  host.incarnation.trace?.record({ e: 'leased', g: group, v: String(viewInfo?.id), pos: position, since });
 }
 
 /** Reads do not wait for what a wedged member has sent, because that may never be delivered. */

@@ -452,7 +452,7 @@ export class TestDomain<Actors> {
 
   #check(quiesced: boolean): Report {
     const alive = [...this.#living.values()].map(({ id }) => id);
-    const report = check(this.#trace, { quiesced, alive });
+    const report = check(this.#trace, { quiesced, alive, oneClock: true });
     if (!report.ok) throw new GuaranteeViolated(report.violations, this.seed);
     return report;
   }

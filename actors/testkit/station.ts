@@ -32,6 +32,8 @@ export interface SimulatedProcess extends Station {
   livenessConnections: readonly string[];
   /** True if it has a machine to itself, so that only the network tells it anything about the others. */
   isApart: boolean;
+  /** The milliseconds that its clocks have lost. In a sleep, only the monotonic one stands still. */
+  readonly lost: { monotonic: number; wall: number };
   handlers: TransportHandlers | undefined;
   /** Timers and turns that came due during a pause. */
   overdue: (() => void)[];
@@ -62,6 +64,7 @@ export function createProcess(name: string): SimulatedProcess {
     livenessConnections: [],
     machineGone: false,
     isApart: false,
+    lost: { monotonic: 0, wall: 0 },
     handlers: undefined,
     overdue: [],
     probes: new Map(),
@@ -186,17 +189,20 @@ export function runtimeOf(
   const runtime: Runtime = {
     isVirtual: true,
     scheduler: { clock, inline, defer: (run) => void runtime.after(0, run) },
-    now: () => medium.now,
+    now: () => medium.now - process.lost.monotonic,
     nanos: () => Math.round(medium.now * 1e6),
-    wall: () => wallTime + Math.floor(medium.now),
+    wall: () => wallTime + Math.floor(medium.now - process.lost.wall),
     after(millis, run) {
       const timer: VirtualTimer = { cancelled: false };
+      const [at, lost] = [medium.now + Math.max(0, millis), process.lost.monotonic];
       const goOff = (): void => {
         if (timer.cancelled || process.incarnation !== ownIncarnation) return;
+        const due = at + (process.lost.monotonic - lost);
         if (process.paused) process.overdue.push(goOff);
+        else if (due > medium.now) schedule(medium.agenda, due, goOff);
         else run();
       };
-      schedule(medium.agenda, medium.now + Math.max(0, millis), goOff);
+      schedule(medium.agenda, at, goOff);
       return timer;
     },
     cancel(timer) {

@@ -1,12 +1,13 @@
 /**
  * Reads without a message (N6), as in Hermes (Katsarakis and others, ASPLOS 2020).
  *
- * A write is confirmed only when every member of the view has received it, with its place in the order. And while a node
- * has a lease, there is no view without it (`membership/lease.ts`). So a member that first applies what it has received
- * has every confirmed write.
+ * A write is confirmed only when every member of the view has received it. And while a node has a lease, there is no
+ * view without it (`membership/lease.ts`). So a member that first applies what it has received has every confirmed
+ * write. That includes multicasts that have no position yet: a `flush` does not wait for the assignment.
  */
-import type { DomainId, Millis, Position, ViewId } from '../ids.js';
+import type { DomainId, Millis, Position, Seqno, ViewId } from '../ids.js';
 import { hasLease } from '../membership/lease.js';
+import type { Stream } from '../multicasts/stream.js';
 import type { Node } from '../state/node.js';
 import { isPartitionable } from '../wire/capabilities.js';
 
@@ -14,7 +15,10 @@ import { isPartitionable } from '../wire/capabilities.js';
 export interface ReadIndex {
   readonly domain: DomainId;
   readonly view: ViewId;
+  /** Infinite while `held` is set. */
   readonly position: Position;
+  /** How much of each stream the member had received, as long as it has not delivered all of that. */
+  readonly held: readonly Seqno[] | null;
 }
 
 /**
@@ -26,10 +30,25 @@ export function readIndexOf(node: Node, name: string, now: Millis): ReadIndex | 
   if (!group?.current || group.wedged || group.ended || group.leaving !== 'no') return null;
   if (group.replica.kind !== 'present' || isPartitionable(group.settings)) return null;
   if (!hasLease(node.membership, now)) return null;
-  const { view, runs } = group.current;
-  let { position } = group;
-  if (runs.length > 0) for (const { count } of runs) position += count;
-  return { domain: view.domain, view: view.id, position };
+  const { view, streams } = group.current;
+  const held = streams.some((stream) => holds(stream, stream.received))
+    ? streams.map(({ received }) => received)
+    : null;
+  return { domain: view.domain, view: view.id, position: held ? Infinity : group.position, held };
+}
+
+/** The index with its position, once the member has delivered what it held. Until then, and in a later view, the same. */
+export function placed(node: Node, name: string, index: ReadIndex): ReadIndex {
+  const { held } = index;
+  const group = node.groups.get(name);
+  if (!held || group?.current?.view.id !== index.view) return index;
+  if (group.current.streams.some((stream, rank) => holds(stream, held[rank] ?? 0))) return index;
+  return { ...index, position: group.position, held: null };
+}
+
+/** True if a multicast up to this seqno waits in a hold-back queue. */
+function holds({ pending, heldFifo }: Stream, seqno: Seqno): boolean {
+  return (pending.first?.seqno ?? Infinity) <= seqno || (heldFifo.first?.seqno ?? Infinity) <= seqno;
 }
 
 /** True if a replica in this view, at this position, has all that was confirmed when the index was taken. */

@@ -11,6 +11,7 @@ import { bound, drain, type GaugeLimits } from './properties/bounds.js';
 import { causal } from './properties/causality.js';
 import { noCreation, noDuplication, selfDelivery, sendingView, virtualSynchrony } from './properties/delivery.js';
 import { durable, oneHistory } from './properties/durable.js';
+import { lease } from './properties/lease.js';
 import { afterLeave } from './properties/leaving.js';
 import { p2pMessages } from './properties/point-to-point.js';
 import { liveDelivery, liveView } from './properties/liveness.js';
@@ -42,6 +43,8 @@ export interface CheckOptions {
    * simulator's).
    */
   readonly liveBy?: number | undefined;
+  /** True if all traces have one clock, as those of one machine do. Then LEASE is checked too. */
+  readonly oneClock?: boolean | undefined;
   /**
    * Properties whose antecedent must have held at least once. A run that never puts one of them to the test violates
    * it.
@@ -93,7 +96,7 @@ export function check(records: readonly Traced[], options: CheckOptions = {}): R
   const positions = totalPositions(history);
   const findings = checkAll(history, options, positions);
   for (const run of ofComponents(agreed)) checkComponent(run, findings);
-  findings.push(...checkPartitions(history, records));
+  findings.push(lease(ofDomain(records), options.oneClock === true), ...checkPartitions(history, records));
   for (const found of findings) expectHeld(found, options.expect ?? []);
   return {
     ok: findings.every((found) => found.violations.length === 0),

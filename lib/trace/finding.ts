@@ -40,6 +40,7 @@ export const properties = [
   'AFTER-LEAVE',
   'DURABLE',
   'ONE-HISTORY',
+  'LEASE',
   ...cutProperties,
 ] as const;
 

@@ -81,6 +81,11 @@ export type TraceRecord = {
       readonly r?: string;
       readonly repeated?: boolean;
     }
+  /**
+   * The node has relied on its lease, which it judged after the time `since`. With the group `$domain`, it has told its
+   * program of the lease. With another, it has answered a read with the state at position `pos` of view `v`.
+   */
+  | { readonly e: 'leased'; readonly g: string; readonly v: string; readonly pos?: number; readonly since: number }
   | { readonly e: 'stable'; readonly g: string; readonly id: string }
   /** All members of the view have everything up to this position on disk. */
   | { readonly e: 'durable'; readonly g: string; readonly v: string; readonly pos: number }

@@ -131,6 +131,7 @@ function take(history: History, process: Process, record: Traced, at: number): v
     case 'internal':
     case 'reborn':
     case 'suspect':
+    case 'leased':
     case 'leave':
       return;
   }

@@ -139,6 +139,7 @@ const shapes: { readonly [E in Traced['e']]: Readonly<Record<string, FieldType>>
     fromDom: 'string|null',
     forced: 'boolean',
   },
+  leased: { g: 'string', v: 'string', pos: 'number?', since: 'number' },
   stable: { g: 'string', id: 'string' },
   hash: { g: 'string', dom: 'string?', v: 'string', pos: 'number', h: 'string' },
   diverged: { g: 'string', v: 'string', pos: 'number' },

@@ -11,8 +11,11 @@ import type { Traced, TraceRecord } from '../../../lib/trace/format.js';
 import type { CheckOptions } from '../../../lib/trace/check.js';
 import { cutProperties, properties as all } from '../../../lib/trace/finding.js';
 
-/** The properties that the good trace puts to the test. Those of cuts have their traces in test/verification/partitions. */
-export const properties = all.filter((property) => !cutProperties.some((one) => one === property));
+/**
+ * The properties that the good trace puts to the test. Those of cuts have their traces in test/verification/partitions,
+ * and LEASE, which needs one clock, in lease.test.ts.
+ */
+export const properties = all.filter((property) => ![...cutProperties, 'LEASE'].includes(property));
 
 /** A record of this kind. */
 export type RecordOf<E extends Traced['e']> = Extract<Traced, { readonly e: E }>;

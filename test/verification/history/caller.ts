@@ -14,6 +14,7 @@ import { lock, sharedMap } from '../../../actors/toolkit/index.js';
 import { between, chance, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
 import { changeOf, type Fields } from './facts.js';
 import type { Plan } from './plan.js';
+import { Reader } from './reader.js';
 
 /** What a process gets from the run. */
 export interface Surroundings {
@@ -33,6 +34,7 @@ const briefly = { timeout: 3000 };
 
 /** One process. */
 export class Caller {
+  readonly reader: Reader;
   readonly #shown = new Map<string, ReadonlySet<string>>();
   readonly #firstCall: number;
   #writes = 0;
@@ -41,6 +43,7 @@ export class Caller {
     private readonly system: Ref<unknown>,
     private readonly around: Surroundings,
   ) {
+    this.reader = new Reader(system, around);
     this.#firstCall = between(around.random, 0, around.plan.idleMax);
     this.#useMap();
     this.#useActor('all', true);
@@ -77,6 +80,7 @@ export class Caller {
     const { process, plan, random, tell } = this.around;
     const group = 'map';
     const map = sharedMap<number>(this.system, group, { durable: plan.hasDisks });
+    this.reader.addMap(group, map);
     const show = (): void => this.#show(group, map.keys());
     map.changes.subscribe({ next: show, error: () => undefined });
     map.ready().then(show, () => undefined);
@@ -106,6 +110,7 @@ export class Caller {
     // a replica may get writes with a state, which the function does not see
     const look = (): void => void read(ref, (state) => this.#show(group, state)).catch(() => undefined);
     if (isMember) look();
+    if (isMember) this.reader.addActor(group, ref);
     void this.#repeat(group, async (asked) => {
       if (isMember) look();
       const write = this.#newWrite();

@@ -4,18 +4,19 @@
  *
  * - `ONE-WRITER`: of two confirmed writes, one sees the other: the later one, if it began after the earlier was confirmed.
  * - `KEPT`: a confirmed write is in every confirmed result that began later.
+ * - `LATEST`: a read under a lease sees each write that was confirmed, or seen by such a read, before it began.
  * - `ONE-HOLDER`: a lock has one holder, and its fence rises. Only a holder that was frozen or cut off may be told late.
  * - `RESUMES`: a majority of the machines that runs and can talk confirms writes within the bound.
  * - `MINORITY`: with a stated number of voters, a part without a majority confirms nothing, once it could notice.
  *
- * The first two excuse a write if every process and disk that held it is gone, or if an operator has forced.
+ * The first three excuse a write if every process and disk that held it is gone, or if an operator has forced.
  */
 import { Conditions, type Incarnation, type Stretch } from './conditions.js';
 import { type Fact, type GroupSetup, only, type Setup } from './facts.js';
 import { Holders } from './holders.js';
 
 /** The names of the properties. */
-export const properties = ['ONE-WRITER', 'KEPT', 'ONE-HOLDER', 'RESUMES', 'MINORITY'] as const;
+export const properties = ['ONE-WRITER', 'KEPT', 'LATEST', 'ONE-HOLDER', 'RESUMES', 'MINORITY'] as const;
 
 /** A broken property. */
 export interface Violation {
@@ -53,6 +54,7 @@ export function violationsIn(given: readonly Fact[], setup: Setup): Violation[] 
   });
   const findings = [
     ...groups.flatMap((group) => [...oneHistory(group, forcings), ...resumes(group, conditions)]),
+    ...groups.flatMap((group) => [...latest(group, only(facts, 'wrote', 'leased'), forcings)]),
     ...oneHolder(facts, conditions),
     ...minority(facts, conditions),
   ];
@@ -122,6 +124,41 @@ function* oneHistory(group: Group, forcings: readonly Fact<'forced'>[]): Iterabl
       passed.add(wrote.write);
       yield { property: 'ONE-WRITER', at, detail: `${process} has ${result.write} confirmed without ${what}` };
     }
+  }
+}
+
+// LATEST ----------------------------------------------------------------------------------------------------------
+
+/** Reports each write once. */
+function* latest(
+  { name, holders }: Group,
+  facts: readonly Fact<'wrote' | 'leased'>[],
+  forcings: readonly Fact<'forced'>[],
+): Iterable<Finding> {
+  /** By write: the first read that saw it, and its confirmation. */
+  const known = new Map<string, { leased?: Fact<'leased'>; wrote?: Fact<'wrote'> }>();
+  const reported = new Set<string>();
+  for (const fact of facts.filter(({ group }) => group === name)) {
+    const { at, asked, process } = fact;
+    if (fact.kind === 'wrote') {
+      known.set(fact.write, { ...known.get(fact.write), wrote: fact });
+      continue;
+    }
+    const saw = new Set(fact.saw);
+    for (const write of fact.about === undefined ? known.keys() : [fact.about]) {
+      if (saw.has(write) || reported.has(write)) continue;
+      const { wrote, leased } = known.get(write) ?? {};
+      const told = [wrote, leased].find((each) => each && each.at < asked);
+      if (!told || forcings.some((forced) => forced.at >= told.asked && forced.at <= at)) continue;
+      // a write that was only read need not be on any disk
+      const left = told.kind === 'wrote' ? holders.left(told, at) : holders.running(write, at);
+      if (left.length === 0) continue;
+      reported.add(write);
+      const how = `${told.kind === 'wrote' ? 'confirmed to' : 'read by'} ${told.process} at ${time(told.at)}`;
+      const detail = `a read of ${process} from ${time(asked)} lacks ${write} of '${name}', which was ${how}`;
+      yield { property: 'LATEST', at, detail };
+    }
+    for (const write of saw) if (!known.has(write)) known.set(write, { leased: fact });
   }
 }
 

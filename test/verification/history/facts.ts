@@ -37,6 +37,8 @@ export interface Fields {
   wrote: { process: string; group: string; write: string; asked: number; saw?: readonly string[] };
   /** The same for a read that promises every completed write, such as `fetch`. */
   read: { process: string; group: string; asked: number; saw?: readonly string[] };
+  /** A read under a lease. `about`: it looked for this write alone, as `map.latest` does. */
+  leased: { process: string; group: string; asked: number; saw: readonly string[]; about?: string };
   /** An exclusive lock is granted, and its `lost` has not aborted. */
   granted: { process: string; lock: string; fence: number; asked: number };
   /** The holder is about to release, or its `lost` has aborted. */

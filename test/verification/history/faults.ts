@@ -1,5 +1,6 @@
 /** What goes wrong in a run. A fault may leave cuts and ended processes behind, so that the next one meets them. */
 import { between, chance, integer, pick, shuffled, some } from '../../../transport/simulation/random.js';
+import { rejectConnections } from '../../harness/simulated-faults.js';
 import type { Cuts, World } from './world.js';
 
 type Fault = (world: World) => Promise<void>;
@@ -164,6 +165,55 @@ export const faults: Readonly<Record<string, Fault>> = {
   },
 };
 
+/** A firewall rejects a machine's connections for less than a timeout, so the others exclude it sooner than for silence. */
+async function reject(world: World): Promise<void> {
+  const { random, cuts } = world;
+  const [machine = '', ...others] = anyOrder(world).filter((each) => world.running.has(each));
+  if (others.length === 0) return;
+  world.note(`connections to ${machine} are rejected`);
+  world.setCuts(chance(random, 0.7) ? around(world, [machine]) : cutsWhere(world, (_, to) => to === machine));
+  const allow = rejectConnections(world.domain, others, machine);
+  await world.wait(between(random, 50, 900));
+  allow();
+  if (chance(random, 0.5)) world.setCuts(cuts);
+}
+
+/** More faults, for runs with leases. The others keep their courses. */
+export const leaseFaults: Readonly<Record<string, Fault>> = {
+  reject,
+  async 'reject-and-restart'(world) {
+    const rejecting = reject(world);
+    await world.wait(between(world.random, 0, 50));
+    const machine = anyOne(world);
+    world.kill(machine);
+    world.start(machine);
+    await rejecting;
+  },
+  /** A machine that sleeps gets no packets either. */
+  async sleep(world) {
+    const { cuts, domain } = world;
+    const [machine, from] = [anyOne(world), domain.now];
+    world.note(`${machine} sleeps`);
+    world.freeze(machine);
+    world.setCuts([...cuts, ...around(world, [machine])]);
+    await (chance(world.random, 0.5) ? world.dwell() : linger(world));
+    world.thaw(machine, domain.now - from);
+    await world.wait(pick(world.random, [0, 500]));
+    world.setCuts(cuts);
+  },
+};
+
+/** The faults of a run, by name. */
+export function faultsWith(hasLeases = false): Readonly<Record<string, Fault>> {
+  return hasLeases ? { ...faults, ...leaseFaults } : faults;
+}
+
+/** The names that a run draws from. With leases, about half of the faults are aimed at them. */
+export function faultNames(hasLeases = false): string[] {
+  const aimed = [...Object.keys(leaseFaults), 'freeze'];
+  return [...Object.keys(faults), ...(hasLeases ? [aimed, aimed, aimed].flat() : [])];
+}
+
 /** Ends all partitions and starts all machines, in either order, and waits for writes. */
 async function repair(world: World): Promise<void> {
   if (chance(world.random, 0.5)) world.setCuts([]);
@@ -183,7 +233,7 @@ export async function storm(world: World, names: readonly string[]): Promise<voi
   for (let left = integer(random, 2, 5); left > 0; left--) {
     const name = pick(random, names);
     world.note(`== ${name}`);
-    await faults[name]?.(world);
+    await faultsWith(world.plan.hasLeases)[name]?.(world);
     await (chance(random, 0.6) ? world.dwell() : linger(world));
     if (left > 1 && chance(random, 0.6)) continue;
     world.note('== repair');

@@ -30,6 +30,11 @@ export class Holders {
     return [...(this.#shown.get(write) ?? [])].filter(([, since]) => since <= at).map(([incarnation]) => incarnation);
   }
 
+  /** Those of them that still run at this time. */
+  running(write: string, at: number): Incarnation[] {
+    return this.ever(write, at).filter(({ leaves }) => leaves > at);
+  }
+
   /** Those of them that still run at this time, or whose disk has it. */
   left(wrote: Fact<'wrote'>, at: number): Incarnation[] {
     return this.ever(wrote.write, at).filter(

@@ -1,7 +1,7 @@
 /** `npm run verify -- history`: plays deployments on several machines under faults, and checks that each has one history. */
 import { openProgress } from '../../../actors/cli/progress.js';
 import { readCommandLine, understood, wholeNumber } from '../../harness/command-line.js';
-import { faults } from './faults.js';
+import { faults, faultsWith, leaseFaults } from './faults.js';
 import { type Choices, describe } from './plan.js';
 import { play } from './run.js';
 import { firstOfEach, timelineOf, titleOf } from './timeline.js';
@@ -14,6 +14,7 @@ const usage = `npm run verify -- history [options]
   --disks yes|no          a directory and durable groups
   --names fixed|new       whether a machine's processes all have one name
   --faults A,B            some of: ${Object.keys(faults).join(', ')}
+  --leases                the processes also read under leases; adds the faults ${Object.keys(leaseFaults).join(', ')}
   --excuse-amnesia        only counts what follows when machines without any memory cannot reach the others
   --timelines N           prints the timelines of the first N seeds that fail, default 1
   --verbose               prints every fact, failed call and line of the logs
@@ -28,6 +29,7 @@ const { values } = readCommandLine(usage, {
   disks: { type: 'string' },
   names: { type: 'string' },
   faults: { type: 'string' },
+  leases: { type: 'boolean', default: false },
   'excuse-amnesia': { type: 'boolean', default: false },
   timelines: { type: 'string', default: '1' },
   verbose: { type: 'boolean', default: false },
@@ -41,13 +43,14 @@ function oneOf<const Word extends string>(name: string, text: string, words: rea
 }
 
 function readChoices(): Choices {
-  const { setup, machines, disks, names } = values;
+  const { setup, machines, disks, names, leases } = values;
   return {
     setup: oneOf('setup', setup, ['voters', 'minimum']),
     machines: machines === undefined ? undefined : Number(oneOf('machines', machines, [...'23456789'])),
     disks: disks === undefined ? undefined : oneOf('disks', disks, ['yes', 'no']) === 'yes',
     fixedNames: names === undefined ? undefined : oneOf('names', names, ['fixed', 'new']) === 'fixed',
-    faults: values.faults?.split(',').map((name) => oneOf('faults', name, Object.keys(faults))),
+    faults: values.faults?.split(',').map((name) => oneOf('faults', name, Object.keys(faultsWith(leases)))),
+    leases,
   };
 }
 
@@ -55,8 +58,8 @@ function replayOf(seed: number): string {
   const fixed = (['setup', 'machines', 'disks', 'names', 'faults'] as const).flatMap((name) =>
     values[name] === undefined ? [] : `--${name} ${values[name]}`,
   );
-  const excuse = values['excuse-amnesia'] ? ' --excuse-amnesia' : '';
-  return `replay: npm run verify -- history ${fixed.join(' ')}${excuse} --seed ${seed}   (--verbose adds the full logs)`;
+  const flags = (['leases', 'excuse-amnesia'] as const).flatMap((name) => (values[name] ? `--${name}` : []));
+  return `replay: npm run verify -- history ${[...fixed, ...flags].join(' ')} --seed ${seed}   (--verbose adds the full logs)`;
 }
 
 const { choices, first, seeds, timelines } = understood(usage, () => ({
@@ -68,14 +71,16 @@ const { choices, first, seeds, timelines } = understood(usage, () => ({
 
 const progress = openProgress(seeds);
 const seedsByTitle = new Map<string, number[]>();
-const totals = { seeds: 0, failed: 0, writes: 0, grants: 0 };
+const totals = { seeds: 0, failed: 0, writes: 0, grants: 0, reads: 0, quietReads: 0 };
 for (let seed = first; seed < first + seeds && !(values.stop && totals.failed > 0); seed++) {
-  const { world, problems: all } = await play(seed, choices);
+  const { world, problems: all, quietReads } = await play(seed, choices);
   const problems = all.filter(({ isAfterAmnesia }) => !(isAfterAmnesia && values['excuse-amnesia']));
   for (const title of new Set(all.map(titleOf))) seedsByTitle.set(title, [...(seedsByTitle.get(title) ?? []), seed]);
   totals.seeds += 1;
   totals.writes += world.facts.filter(({ kind }) => kind === 'wrote').length;
   totals.grants += world.facts.filter(({ kind }) => kind === 'granted').length;
+  totals.reads += world.facts.filter(({ kind }) => kind === 'leased').length;
+  totals.quietReads += quietReads;
   const hasFailed = problems.length > 0;
   const isTold = values.verbose || seeds === 1 || (hasFailed && totals.failed < timelines);
   if (hasFailed) totals.failed += 1;
@@ -92,5 +97,6 @@ progress.close();
 for (const [title, list] of [...seedsByTitle].sort())
   console.log(`${String(list.length).padStart(6)}  ${title}: ${list.slice(0, 20).join(' ')}`);
 console.log(`${totals.seeds} seeds, ${totals.writes} confirmed writes, ${totals.grants} grants of the lock`);
+if (values.leases) console.log(`${totals.reads} reads with a lease, ${totals.quietReads} of them without a message`);
 console.log(totals.failed === 0 ? 'no violation' : `${totals.failed} seeds with violations`);
 process.exitCode = totals.failed === 0 ? 0 : 1;

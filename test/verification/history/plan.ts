@@ -12,6 +12,8 @@ export interface Choices {
   readonly fixedNames?: boolean | undefined;
   /** The names of the faults to choose from. */
   readonly faults?: readonly string[] | undefined;
+  /** The processes also read under leases, and there are more kinds of faults. */
+  readonly leases?: boolean | undefined;
 }
 
 /** A deployment. */
@@ -23,6 +25,7 @@ export interface Plan extends Setup {
   readonly network: Partial<NetworkConditions>;
   /** A process makes its first call up to so many milliseconds after its start. */
   readonly idleMax: number;
+  readonly hasLeases: boolean;
 }
 
 /** The detector's longest timeout by default, and a little more. */
@@ -57,6 +60,7 @@ export function planOf(random: SimulationRandom, choices: Choices): Plan {
     few,
     network: { loss: pick(random, [0, 0, 0.01]), delay: [0.1, pick(random, [1, 1, 10])] },
     idleMax: pick(random, [0, 0, 5000]),
+    hasLeases: choices.leases ?? false,
   };
 }
 

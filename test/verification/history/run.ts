@@ -1,27 +1,33 @@
 /** Plays one seed, and judges it. */
 import { inspect } from 'node:util';
+import { lease } from '../../../lib/trace/properties/lease.js';
 import { createRandom, fork } from '../../../transport/simulation/random.js';
 import { type Violation, violationsIn } from './checker.js';
 import { only } from './facts.js';
-import { faults, storm } from './faults.js';
+import { faultNames, storm } from './faults.js';
 import { type Choices, planOf } from './plan.js';
 import { World } from './world.js';
 
-/** A broken property of the checker, or `RUNS`: no node ends by itself, meets a bug, or throws into the test. */
-export type Problem = Omit<Violation, 'property'> & { readonly property: Violation['property'] | 'RUNS' };
+/**
+ * A broken property of the checker, or the trace checker's `LEASE`, or `RUNS`: no node ends by itself, meets a bug, or
+ * throws into the test.
+ */
+export type Problem = Omit<Violation, 'property'> & { readonly property: Violation['property'] | 'LEASE' | 'RUNS' };
 
 /** A run that is over. */
 export interface Played {
   readonly world: World;
   /** In the order of their times. */
   readonly problems: readonly Problem[];
+  /** The reads that were answered under a lease, and so without a message. */
+  readonly quietReads: number;
 }
 
 /** Plays the faults that the seed chooses, or a course of the caller's. */
 export async function play(
   seed: number,
   choices: Choices,
-  course = (world: World) => storm(world, choices.faults ?? Object.keys(faults)),
+  course = (world: World) => storm(world, choices.faults ?? faultNames(choices.leases)),
 ): Promise<Played> {
   const random = createRandom(seed);
   const world = await World.open(seed, planOf(fork(random), choices), random);
@@ -33,8 +39,11 @@ export async function play(
   problems.push(...violationsIn(facts, plan));
   for (const { process, how, at } of only(facts, 'ended')) if (how === 'failed') broke(at, `${process} ends by itself`);
   for (const line of domain.log) if (line.includes('a bug in the protocol:')) broke(parseFloat(line), line);
+  for (const { sentence: detail, events } of lease(domain.trace, true).violations)
+    problems.push({ property: 'LEASE', at: (events.at(-1)?.t ?? 0) / 1e6, detail, isAfterAmnesia: false });
+  const quietReads = domain.trace.filter((record) => record.e === 'leased' && record.pos !== undefined).length;
   // frees the memory
   world.running.clear();
   for (const node of domain.nodes) domain.crash(node);
-  return { world, problems: problems.sort((one, other) => one.at - other.at) };
+  return { world, quietReads, problems: problems.sort((one, other) => one.at - other.at) };
 }

@@ -41,6 +41,8 @@ function textOf(fact: Fact): string {
       return `${fact.process} wrote ${fact.write} to '${fact.group}'`;
     case 'read':
       return `${fact.process} read '${fact.group}'`;
+    case 'leased':
+      return `${fact.process} read ${fact.about ?? 'all'} of '${fact.group}' under a lease, and saw ${fact.saw.length}`;
     case 'granted':
     case 'released':
       return `${fact.process} ${fact.kind} '${fact.lock}' ${fact.fence}`;
@@ -74,7 +76,10 @@ function briefly(facts: readonly Fact[]): { at: number; text: string }[] {
 const seconds = (at: number): string => (at / 1000).toFixed(3);
 
 /** What happened, in seconds. The short form has the nodes' warnings, and ends with the first problem. */
-export function timelineOf({ world: { facts, notes, domain }, problems }: Played, isFull: boolean): string[] {
+export function timelineOf(
+  { world: { facts, notes, domain }, problems }: Omit<Played, 'quietReads'>,
+  isFull: boolean,
+): string[] {
   const logged = domain.log
     .filter((line) => isFull || /^\S+ \S+ (warn|error) /.test(line))
     .map((line) => ({

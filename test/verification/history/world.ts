@@ -2,10 +2,12 @@
 import { domain as domainOf, leaveDomain } from '../../../actors/index.js';
 import { testDomain, type TestDomain, type TestNode } from '../../../actors/testkit/index.js';
 import { fork, integer, type SimulationRandom } from '../../../transport/simulation/random.js';
+import { haveSlept } from '../../harness/simulated-faults.js';
 import { Caller, type Surroundings } from './caller.js';
 import { Conditions } from './conditions.js';
 import type { Fact, Fields } from './facts.js';
 import type { Plan } from './plan.js';
+import type { Reader } from './reader.js';
 
 /** Directions that carry nothing. */
 export type Cuts = Fields['network']['cuts'];
@@ -20,6 +22,7 @@ export interface Running {
   isStopping: boolean;
   /** By group: when its latest confirmed write began. */
   readonly wrote: Map<string, number>;
+  reader?: Reader;
 }
 
 /** A supervisor kills a process that has not stopped after so many milliseconds. */
@@ -34,6 +37,9 @@ export class World {
   readonly running = new Map<string, Running>();
   cuts: Cuts = [];
   domain!: TestDomain<void>;
+  /** The writes of which any process has learned, and the latest of them in each group. */
+  readonly #known = new Set<string>();
+  readonly #latest = new Map<string, string>();
   readonly #starts = new Map<string, number>();
 
   private constructor(
@@ -87,7 +93,7 @@ export class World {
       error: end,
       complete: end,
     });
-    new Caller(node.system, this.#surroundings(machine, one));
+    one.reader = new Caller(node.system, this.#surroundings(machine, one)).reader;
   }
 
   /** A process that has ended is told nothing. */
@@ -103,9 +109,26 @@ export class World {
       tell: (kind, fields) => {
         if (runs()) this.tell(kind, fields);
         if ('write' in fields) one.wrote.set(fields.group, fields.asked);
+        if (runs() && this.plan.hasLeases) this.#aimReads(fields);
       },
       fail: (group, error) => void (runs() && this.note(`${process} fails at '${group}': ${String(error)}`, true)),
     };
+  }
+
+  /** All processes read a write when the first replica shows it, when the first read has seen it, and at its confirmation. */
+  #aimReads(fields: Fields[keyof Fields]): void {
+    if (!('group' in fields)) return;
+    const { group } = fields;
+    const [occasion, write] =
+      'write' in fields
+        ? ['wrote', fields.write]
+        : 'gained' in fields
+          ? ['shown', fields.gained.at(-1)]
+          : ['read', fields.saw?.at(-1)];
+    if (write === undefined || this.#known.has(`${occasion} ${write}`)) return;
+    this.#known.add(`${occasion} ${write}`);
+    if (occasion === 'wrote') this.#latest.set(group, write);
+    for (const { node, reader } of this.running.values()) if (!node.isPaused) reader?.readSoon(group, write);
   }
 
   #end(machine: string, one: Running, how: Fields['ended']['how']): void {
@@ -156,10 +179,14 @@ export class World {
     this.domain.pause(machine);
   }
 
-  thaw(machine: string): void {
+  /** `slept`: for so many milliseconds the machine's monotonic clock has stood still too. */
+  thaw(machine: string, slept = 0): void {
     const one = this.running.get(machine);
     if (!one?.node.isPaused) return;
     this.tell('thawed', { process: one.process });
+    haveSlept(this.domain, machine, slept);
+    // these reads come before the node has run a timer or read a packet
+    for (const [group, write] of this.#latest) one.reader?.read(group, write);
     this.domain.resume(machine);
   }
 

@@ -204,6 +204,7 @@ function goldenLine(stage: Stage, record: Traced): string | undefined {
     case 'leave':
     case 'tell':
     case 'told':
+    case 'leased':
     case 'gauge':
       return undefined;
   }

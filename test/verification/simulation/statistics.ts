@@ -6,10 +6,11 @@ import type { RunResult } from './run.js';
 
 /** Antecedents and the like are only judged over so many seeds. */
 export const seedsToJudge = 200;
-/** These runs have neither disks nor sides. `--durable` and `--cuts` put their properties to the test. */
+/** These runs have no disks, sides or leases. `durable`, `cuts` and `history --leases` put their properties to the test. */
 const ofOtherRuns = new Set([
   'DURABLE',
   'ONE-HISTORY',
+  'LEASE',
   'SIDES',
   'TRANSITIONAL',
   'MERGE-AGREE',

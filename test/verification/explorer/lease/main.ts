@@ -3,7 +3,7 @@
  * reader and each kind of newcomer. Exit status 0 only if it found nothing, or with `--mutants` a counterexample for each.
  */
 import { readCommandLine, understood, wholeNumber } from '../../../harness/command-line.js';
-import { names, parts, type World } from './model.js';
+import { nameOf, names, parts, type World } from './model.js';
 import { mutantWorlds, search } from './search.js';
 
 const usage = `npm run verify -- explore --lease [options]
@@ -34,7 +34,7 @@ function holdsIn(world: World, title: string): boolean {
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
   console.log(`${title}: ${states} states, ${leased} with a lease, ${excluded} after an exclusion, ${seconds} s`);
   if (counterexample === null) return true;
-  console.log(`  LEASE: the reader ${names[world.reader]} has a lease, and a configuration without it is chosen`);
+  console.log(`  LEASE: the reader ${nameOf(world.reader)} has a lease, and a configuration without it is chosen`);
   for (const step of counterexample) console.log(`    ${step}`);
   return false;
 }

@@ -116,6 +116,7 @@ export const first: State = {
   requests: [],
 };
 
+export const nameOf = (node: number): string => names[node] ?? '';
 const only = (node: number): Nodes => 1 << node;
 const has = (nodes: Nodes, node: number): boolean => (nodes & only(node)) !== 0;
 const sizeOf = (nodes: Nodes): number => (nodes & 1) + ((nodes >> 1) & 1) + ((nodes >> 2) & 1) + (nodes >> 3);
@@ -238,14 +239,14 @@ function answer(world: World, state: State, request: Request, index: number, emi
     if (has(request.sent & ~request.arrived, node)) {
       const left = without === 'fromRequest' ? countedFor(world) : request.left;
       const requests = having({ arrived: request.arrived | only(node), left });
-      emit({ ...state, requests }, () => `the grant of ${names[node]} arrives`);
+      emit({ ...state, requests }, () => `the grant of ${nameOf(node)} arrives`);
     }
     const number = state.knows[node]!;
     if (request.left === 0 && without !== 'fromRequest') continue;
     if (node === reader || number < 0 || isEarlier(world, node) || has(state.barred, node)) continue;
     if (!has(state.configs[number]!, reader) || (request.number < number && without !== 'currentRequest')) continue;
     const requests = having({ sent: request.sent | only(node) });
-    emit({ ...state, requests, granted: state.granted.with(node, world.length) }, () => `${names[node]} grants`);
+    emit({ ...state, requests, granted: state.granted.with(node, world.length) }, () => `${nameOf(node)} grants`);
   }
 }
 
@@ -280,7 +281,7 @@ function propose(world: World, state: State, node: number, emit: Emit): void {
       }
       const barred = state.barred | (isBarred ? only(node) : 0);
       if (gone !== only(reader) && (joiner === 0 || newcomer !== 'earlier')) choose(world, state, proposal, emit);
-      else emit({ ...state, proposal, barred }, () => `${names[node]} proposes ${spell(proposal)}`);
+      else emit({ ...state, proposal, barred }, () => `${nameOf(node)} proposes ${spell(proposal)}`);
     }
   }
 }
@@ -314,7 +315,7 @@ function learn(world: World, state: State, node: number, emit: Emit): void {
     assumed: isEntry && assumes ? world.length : state.assumed,
     barred: state.barred & ~only(node),
   };
-  emit(next, () => `${names[node]} learns configuration ${number}`);
+  emit(next, () => `${nameOf(node)} learns configuration ${number}`);
 }
 
 /** A node ends, if it has not yet, and n starts with its votes but without its memory of grants. */
@@ -329,6 +330,6 @@ function restart(world: World, state: State, emit: Emit): void {
       assumed: world.without === 'recoveryWaits' ? 0 : world.length,
       barred: state.barred & ~only(node),
     };
-    emit(next, () => `${names[node]} restarts as n`);
+    emit(next, () => `${nameOf(node)} restarts as n`);
   }
 }
