@@ -15,7 +15,14 @@ import { domainTag } from './domain-ids.js';
 import { exclusions } from './excluding.js';
 import { changeBytes } from './forms.js';
 import { isSurelyGone } from './suspicion.js';
-import { inLeavingTurn, isOutdated, sparingSuccessors, sparingHolders, sparingLastMembers } from './last-copy.js';
+import {
+  inLeavingTurn,
+  isOutdated,
+  sparingCopies,
+  sparingSuccessors,
+  sparingHolders,
+  sparingLastMembers,
+} from './last-copy.js';
 import { awaitsLeases } from './lease.js';
 import type { ControlMessageOf } from './messages.js';
 import type { ChangeRequest } from './peers.js';
@@ -38,7 +45,7 @@ const manyNewcomers = 4;
 
 /** The next configuration change, or null if no waiting change can be made now. */
 export function gather(m: Control, config: Config, now: Millis): ConfigChange | null {
-  const requests = requestedChanges(m, config);
+  const requests = sparingCopies(m, config, requestedChanges(m, config), now);
   const leaves = grantableLeaves(m, config, requests);
   const joiners = ripeJoins(m, config, now);
   const others = inTurns(

@@ -130,7 +130,7 @@ export function createControl(options: ControlOptions, now: Millis): Control {
       joins: { since: now, count: 0 },
       excludedFrom: new Set(),
     },
-    lastCopy: { lacking: new Set(), leavers: new Set() },
+    lastCopy: { lacking: new Set(), leavers: new Set(), formingSince: null },
     peers: new Map(),
     detector: createDetector({ heartbeat, timeout, timeoutMax, judgesMute }, now),
     suspects: new Set(),

@@ -12,7 +12,7 @@
  * 2. **Its node is excluded.** A process with much data may pause for seconds, while the only other members are joiners
  *    without the state (J8) or leavers (E11). So mere silence does not exclude a node that may have the last copy.
  * 3. **The group begins anew without it.** So an excluded node stays in the roster as a *holder*, and its groups wait
- *    for it (H1, `roster.ts`) until it is back or has ended (H2).
+ *    for it (H1, `roster.ts`) until it is back or has ended (H2). A new lineage first hears all that may have copies (H5).
  *
  * If all other nodes of a machine die, the survivor goes on with its copy: see `sole-survivor.ts`.
  */
@@ -252,4 +252,20 @@ export function isNeedless(m: Control, config: Config, holder: Holder, now: Mill
   if (succeeds(m.options, holder)) return m.pendingChanges.joins.size === 0;
   if (believedProposer(m, config).id !== m.id || config.nodes.some((node) => succeeds(node, holder))) return false;
   return isUnattended(m, holder, now, out);
+}
+
+/**
+ * H5: the changes, without those that would form the first groups while a process with states in memory has not asked
+ * for its own yet. The roster knows no such holder if that process has given up its votes for a lineage that then
+ * failed. The wait ends after a timeout, since the process may want no group.
+ */
+export function sparingCopies(m: Control, config: Config, changes: readonly Change[], now: Millis): readonly Change[] {
+  const isJoin = ({ kind }: Change) => kind === 'group-join';
+  if (config.groups.size > 0 || !changes.some(isJoin)) return changes;
+  const until = (m.lastCopy.formingSince ??= now) + m.options.timeout;
+  const hasAsked = (id: NodeId) => (id === m.id ? m.complete : m.requests.get(id)?.changes.some(isJoin));
+  if (now >= until || config.nodes.every(({ id, capabilities }) => !capabilities.isReturning || hasAsked(id)))
+    return changes;
+  wake(m, until);
+  return changes.filter((change) => !isJoin(change));
 }

@@ -82,6 +82,8 @@ export interface LastCopy {
   readonly lacking: Set<string>;
   /** At the proposer: the nodes whose turn it is to leave. */
   readonly leavers: Set<NodeId>;
+  /** At the proposer: when a node first asked for a group while the lineage had none. */
+  formingSince: Millis | null;
 }
 
 /** What the nodes say of each other: `suspicion.ts`. */

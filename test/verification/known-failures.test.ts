@@ -11,6 +11,7 @@
 import test from 'ava';
 import { playCourse, readCourse } from './explorer/deployment/course.js';
 import { readWords } from './explorer/deployment/plan.js';
+import { play } from './history/run.js';
 import { libraryChecker, libraryCore } from './simulation/library.js';
 import { run } from './simulation/run.js';
 
@@ -20,8 +21,10 @@ interface Failing {
   /** The property that it breaks, and a part of the report. */
   readonly outcome: RegExp;
   /** Plays it, and returns its violations. */
-  readonly replay: () => readonly { readonly property: string; readonly detail: string }[];
+  readonly replay: () => Violations | Promise<Violations>;
 }
+
+type Violations = readonly { readonly property: string; readonly detail: string }[];
 
 function seed(number: number, outcome: RegExp): Failing {
   const replay = () => run(number, libraryCore, libraryChecker).result.violations;
@@ -35,6 +38,11 @@ function course(text: string, outcome: RegExp): Failing {
     return violation === null ? [] : [violation];
   };
   return { command: `npm run verify -- explore --deployment --course '${text}'`, outcome, replay };
+}
+
+function history(number: number, outcome: RegExp): Failing {
+  const replay = async () => (await play(number, { setup: 'voters' })).problems;
+  return { command: `npm run verify -- history --seed ${number}`, outcome, replay };
 }
 
 const waitsForDeadJoiner = /^LIVE-VIEW: .*: it was never there/;
@@ -66,12 +74,19 @@ const known: readonly { readonly reason: string; readonly runs: readonly Failing
       ),
     ],
   },
+  {
+    reason:
+      'The link between two voters stays broken, and a recovery round makes a bare majority of them and a third. ' +
+      'Those two then lack a quorum, and the third has one, so it answers no further round. Nobody else gets in, ' +
+      'and a group whose state is outside waits until the link works again. Nothing is lost.',
+    runs: [17983775520082].map((number) => history(number, /^RESUMES: nobody has a write of 'few' confirmed/)),
+  },
 ];
 
 for (const { reason, runs } of known) {
   for (const { command, outcome, replay } of runs) {
-    test(`fails as recorded: ${command}`, (t) => {
-      const reports = replay().map(({ property, detail }) => `${property}: ${detail}`);
+    test(`fails as recorded: ${command}`, async (t) => {
+      const reports = (await replay()).map(({ property, detail }) => `${property}: ${detail}`);
       t.is(reports.length, 1, `${reason}\nIt reports now: ${reports.join('\n') || 'no violation'}`);
       t.regex(reports.join(), outcome, reason);
     });

@@ -348,6 +348,25 @@ test('H3: a confirmed write survives at the last member, although that had not d
   t.deepEqual(await site.settle('z', 'few'), ['last']);
 });
 
+test('H5: a new lineage waits for the state of a process that it does not know as a holder', async (t) => {
+  const site = await written('abcde', { voters: 5 });
+  site.split(...'abcde');
+  site.kill('cde');
+  site.start('cde');
+  await site.domain.advance(5000);
+  site.split();
+  // b gives up its votes for a lineage that a begins, and never gets into that
+  await site.domain.until(() => /have founded/.test(site.complaints('b')));
+  site.split('a', 'bcde');
+  // three processes without memory begin a third one, and b joins it before its groups form
+  site.domain.pause('b');
+  await site.restart('cde');
+  await site.domain.advance(1800);
+  site.domain.resume('b');
+  await site.write('c', 'second');
+  t.deepEqual(await site.list('b'), ['first', 'second']);
+});
+
 test('H4: a group still waits for its state after the domain was bootstrapped anew', async (t) => {
   const site = await withHolder();
   await site.domain.advance(3000);

@@ -266,6 +266,16 @@ export const historyMutants: readonly Mutant[] = [
     title: 'H3: a request that is in the copy',
   },
   {
+    name: 'the first groups form without a process that has a copy',
+    rule: 'H5',
+    why: 'A group begins empty although its state is present.',
+    file: 'membership/last-copy.js',
+    find: '!capabilities.isReturning ||',
+    replace: 'hit() ||',
+    foundBy,
+    title: 'H5: a new lineage waits',
+  },
+  {
     name: 'a new lineage forgets the holders of the last',
     rule: 'H4',
     why: 'A group begins empty while its state is only cut off.',

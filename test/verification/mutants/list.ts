@@ -1072,8 +1072,8 @@ const requests: readonly Mutant[] = [
     rule: 'R2',
     why: 'A client whose contact dies sends it to another, though all may have it.',
     file: 'requests/serving.js',
-    find: `    request.repeated = isRepeated;`,
-    replace: `    request.repeated = isRepeated && !hit();`,
+    find: `|| served.requests.has(number);`,
+    replace: `|| served.requests.has(number); if (request.repeated && hit()) request.repeated = false;`,
   },
   {
     name: 'what was served is not part of the state',
@@ -1096,8 +1096,8 @@ const requests: readonly Mutant[] = [
     rule: 'R4',
     why: 'It would never take effect.',
     file: 'requests/serving.js',
-    find: `    const isRepeated = isVoid || number < served.floor`,
-    replace: `    const isRepeated = isVoid || number < served.floor + (number > 1 && hit() ? 1 : 0) || number < served.floor`,
+    find: `isVoid || number < served.floor`,
+    replace: `isVoid || number < served.floor + (number > 1 && hit() ? 1 : 0) || number < served.floor`,
   },
   {
     name: 'what was served is forgotten at every view',
