@@ -142,7 +142,8 @@ export async function simulate(seed: number, course = randomCourse(seed)): Promi
   const shared = { durable, pace: 200, clock: () => ++ticks, write: (fact: Fact) => facts.push(fact) };
   const deployment: Deployment = { cap: 5, crashed: [] };
   const partOf = (name: string) => ({
-    seed: seed * 1000 + ++processes,
+    // also the id of the process, so it has to stay an exact integer
+    seed: (seed % 1e9) * 1000 + ++processes,
     replica: name !== 'client',
     cap: deployment.cap,
     block(millis: number) {
