@@ -36,10 +36,9 @@ export async function openGroups({ domain: name, address, port }: Network): Prom
   const map = sharedMap<string>(system, 'bench');
   const mutex = lock(system, 'bench');
   await Promise.all([map.ready(), mutex.ready()]);
-  const { latest } = map as { latest?: Side['latest'] };
   return {
     set: (key, value) => map.set(key, value),
-    latest: latest?.bind(map) ?? ((key) => map.fetch(key)),
+    latest: (key) => map.latest(key),
     fetch: (key) => map.fetch(key),
     async lock() {
       const hold = await mutex.acquire();
