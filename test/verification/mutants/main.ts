@@ -25,6 +25,7 @@ import { toolMutants } from './toolkit.js';
 import { partitionMutants } from './partitions.js';
 import { aggregationMutants } from './ack-aggregation.js';
 import { historyMutants } from './history.js';
+import { leaseMutants } from './leases.js';
 import { phaseMutants } from './phases.js';
 import { relayingMutants } from './relaying.js';
 import { rewrite } from './rewrite.js';
@@ -39,6 +40,7 @@ const mutants = [
   ...relayingMutants,
   ...aggregationMutants,
   ...historyMutants,
+  ...leaseMutants,
   ...toolMutants,
   ...phaseMutants,
 ];

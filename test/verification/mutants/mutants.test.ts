@@ -9,6 +9,7 @@ import { toolMutants } from './toolkit.js';
 import { partitionMutants } from './partitions.js';
 import { aggregationMutants } from './ack-aggregation.js';
 import { historyMutants } from './history.js';
+import { leaseMutants } from './leases.js';
 import { relayingMutants } from './relaying.js';
 import { batchMutants } from './batches.js';
 
@@ -23,7 +24,7 @@ const mutants = [
 ];
 
 // a test for each: an assertion that fails ends its test, and the other mutants are to be looked at all the same
-for (const mutant of [...mutants, ...toolMutants, ...burstMutants]) {
+for (const mutant of [...mutants, ...toolMutants, ...burstMutants, ...leaseMutants]) {
   test(`it has one place, and its new text can run there and counts its hits: ${mutant.name}`, (t) => {
     t.notThrows(() => locate(mutant));
   });
