@@ -78,6 +78,8 @@ export const methods = {
     steps: (night) => [
       ...batches(night, { count: 1000, size: 200 }, '--excuse-amnesia'),
       ...batches(night, { count: 1000, size: 200 }, '--excuse-amnesia --setup minimum'),
+      ...batches(night, { count: 300, size: 100 }, '--excuse-amnesia --leases'),
+      ...batches(night, { count: 300, size: 100 }, '--excuse-amnesia --leases --setup minimum'),
     ],
   },
   durable: {

@@ -56,6 +56,25 @@ test('ONE-WRITER: a confirmed write sees those that were confirmed before', (t) 
   t.deepEqual(broken(plain, write(20, 'y', 'a1'), write(30, 'z', 'b1')), ['KEPT', 'ONE-WRITER']);
 });
 
+const leased = (at: number, process: string, saw: string[], about?: string): Fact => {
+  return { kind: 'leased', at, asked: at - 2, process, group: 'g', saw, ...(about && { about }) };
+};
+
+test('LATEST: a read under a lease sees the writes that were confirmed before it began', (t) => {
+  const y = write(20, 'y', 'a1', 'b1');
+  t.deepEqual(broken(plain, y, leased(21, 'c1', ['x']), leased(30, 'b1', ['x', 'y'])), []);
+  t.deepEqual(broken(plain, y, leased(30, 'c1', ['x'])), ['LATEST']);
+  t.deepEqual(broken(plain, y, leased(30, 'c1', ['x'], 'x')), []);
+  t.deepEqual(broken(plain, y, leased(30, 'c1', [], 'y')), ['LATEST']);
+  t.deepEqual(broken(plain, y, kill(25, 'a1', 'b1'), leased(30, 'c1', ['x'])), []);
+});
+
+test('LATEST: a read under a lease does not go back behind another', (t) => {
+  const seen = [...show(19, ['a1'], ['y']), leased(20, 'a1', ['x', 'y'])];
+  t.deepEqual(broken(plain, seen, leased(21, 'c1', ['x'])), []);
+  t.deepEqual(broken(plain, seen, leased(30, 'c1', ['x'])), ['LATEST']);
+});
+
 test('ONE-WRITER: of two writes at the same time, one sees the other', (t) => {
   t.deepEqual(broken(plain, show(19, ['a1'], ['z']), write(20, 'y', 'a1'), write(21, 'z', 'b1')), []);
   t.deepEqual(broken(plain, write(20, 'y', 'a1'), write(21, 'z', 'b1')), ['ONE-WRITER']);

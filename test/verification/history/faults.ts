@@ -172,6 +172,7 @@ async function reject(world: World): Promise<void> {
   if (others.length === 0) return;
   world.note(`connections to ${machine} are rejected`);
   world.setCuts(chance(random, 0.7) ? around(world, [machine]) : cutsWhere(world, (_, to) => to === machine));
+  world.rejectedAt = Math.min(world.rejectedAt, world.domain.now);
   const allow = rejectConnections(world.domain, others, machine);
   await world.wait(between(random, 50, 900));
   allow();

@@ -206,12 +206,18 @@ test('proposer: it grants no more once it has proposed an exclusion, although it
 
 test('proposer: a node that keeps asking for a lease is excluded all the same', async (t) => {
   const domain = await leased(t);
+  await domain.until(() => hasLease(domain, 'b'));
   // a hears both, and they report each other
   domain.simulation.cutOnly([
     ['c', 'b'],
     ['b', 'c'],
   ]);
-  await t.notThrowsAsync(untilOut(domain, 5000));
+  await t.notThrowsAsync(
+    domain.until(
+      hasConfig(domain, (names) => names.length === 2),
+      5000,
+    ),
+  );
 });
 
 test('grantor: a node that suspects anybody grants nothing', async (t) => {
@@ -279,7 +285,11 @@ test('earlier release: who proposes its admission has no lease, as another may d
 });
 
 test('recovery round: restarted voters wait for the leases that they may have granted', async (t) => {
-  const domain = await leased(t, { voters: 3, directory: 'data', detector: { heartbeat: 10, timeout: 1000 } });
+  const domain = await leased(t, {
+    voters: 3,
+    directory: 'data',
+    detector: { heartbeat: 10, timeout: 1000, discovery: 20 },
+  });
   await renewal(domain);
   domain.simulation.cutOnly([...'ab'].flatMap((name) => [[name, 'c'] as const, ['c', name] as const]));
   for (const name of 'ab') domain.crash(name);
@@ -321,19 +331,15 @@ test('read: it waits for a flushed multicast that has no position here yet', asy
   t.is(await domain.until(sum), 1);
 });
 
-test('read: it waits for a member whose function is busy', async (t) => {
-  const domain = await open(t, 'abc', {}, (system) => {
-    const wait = (millis: number) => new Promise<void>((resolve) => environment(system).after(millis, resolve));
-    const slowly = async (sum: number, more: number) => wait(20).then(() => sum + more);
-    return spawnReplicated(system, slowly, 'sum', { initialState: 0, order: 'fifo' });
-  });
+test('read: it waits for a member whose turns are cut short', async (t) => {
+  const { domain, ref, sumAt } = await counters(t, 'fifo');
   const acknowledgements = holdBack(domain, { from: 'b', to: 'c' });
-  const { actors } = domain.node('c');
-  multicast(domain.node('a').actors, 1);
-  await domain.until(multicast(domain.node('a').actors, 1, { uniform: true }).stable);
-  const sum = read(actors, (state) => state, { lease: true });
+  const receipts = Array.from({ length: 200 }, () => multicast(ref('a'), 1, { uniform: true }));
+  await domain.until(Promise.all(receipts.map(({ delivered }) => delivered)));
+  const sum = sumAt('c');
+  domain.simulation.preemption = 1;
   acknowledgements.release();
-  t.is(await domain.until(sum), 2);
+  t.is(await domain.until(sum), 200);
 });
 
 test('read: a member that has asked to leave its group answers with no old state', async (t) => {

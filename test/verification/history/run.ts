@@ -36,7 +36,7 @@ export async function play(
   const broke = (at: number, detail: string) => problems.push({ property: 'RUNS', at, detail, isAfterAmnesia: false });
   await course(world).catch((error: unknown) => broke(domain.now, inspect(error)));
   world.tell('finished', {});
-  problems.push(...violationsIn(facts, plan));
+  problems.push(...excusing(world.rejectedAt, violationsIn(facts, plan)));
   for (const { process, how, at } of only(facts, 'ended')) if (how === 'failed') broke(at, `${process} ends by itself`);
   for (const line of domain.log) if (line.includes('a bug in the protocol:')) broke(parseFloat(line), line);
   for (const { sentence: detail, events } of lease(domain.trace, true).violations)
@@ -46,4 +46,14 @@ export async function play(
   world.running.clear();
   for (const node of domain.nodes) domain.crash(node);
   return { world, quietReads, problems: problems.sort((one, other) => one.at - other.at) };
+}
+
+/**
+ * A rejected connection passes for the end of a process, and so may cost confirmed writes: that is a known limit. Reads
+ * under a lease have to stay right as long as none is lost.
+ */
+function excusing(rejectedAt: number, violations: readonly Violation[]): Violation[] {
+  const isLost = violations.some(({ property }) => property === 'KEPT');
+  const isExcused = ({ property, at }: Violation) => at >= rejectedAt && (isLost || property !== 'LATEST');
+  return violations.map((violation) => (isExcused(violation) ? { ...violation, isAfterAmnesia: true } : violation));
 }

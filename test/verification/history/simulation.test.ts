@@ -1,6 +1,7 @@
 /** The short form of `npm run verify -- history`, and two courses that chance finds only now and then. */
 import test, { type ExecutionContext } from 'ava';
 import { only } from './facts.js';
+import { leaseFaults } from './faults.js';
 import type { Choices } from './plan.js';
 import { play, type Played } from './run.js';
 import { timelineOf } from './timeline.js';
@@ -89,6 +90,19 @@ for (const [seed, disks] of [
     expectOneHistory(t, await play(seed, { setup: 'voters', machines: 3, disks }));
   });
 }
+
+test.serial('reads under a lease stay right through a rejection and a sleep', async (t) => {
+  const played = await play(2, { setup: 'minimum', machines: 3, disks: false, leases: true }, async (world) => {
+    for (const machine of world.plan.machines) world.start(machine);
+    await world.dwell();
+    for (const name of ['reject', 'sleep']) {
+      await leaseFaults[name]?.(world);
+      await heal(world);
+    }
+  });
+  expectOneHistory(t, played);
+  t.true(played.quietReads > 100, `${played.quietReads} reads without a message`);
+});
 
 test.serial('a voter leaves a domain that still listens for the third', async (t) => {
   const played = await play(2, { setup: 'voters', machines: 3, disks: false }, async (world) => {

@@ -36,6 +36,8 @@ export class World {
   /** By machine. */
   readonly running = new Map<string, Running>();
   cuts: Cuts = [];
+  /** When a firewall first rejected the connections to a living node. */
+  rejectedAt = Infinity;
   domain!: TestDomain<void>;
   /** The writes of which any process has learned, and the latest of them in each group. */
   readonly #known = new Set<string>();

@@ -57,7 +57,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'a lease is judged by the monotonic clock alone',
-    rule: 'N1',
+    rule: 'N4',
     why: 'After a sleep, a read comes before the core has seen the step of the wall clock.',
     file: '../actors/host/lease.js',
     find: 'Math.max(now, runtime.wall() - wall)',
@@ -67,7 +67,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'a sleep voids no grant',
-    rule: 'N1',
+    rule: 'N4',
     why: 'The monotonic clock has stood still, and the others have gone on.',
     file: 'membership/lease.js',
     find: 'peer.leasedUntil = -Infinity;',
@@ -77,7 +77,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'a sleep voids no open request',
-    rule: 'N1',
+    rule: 'N4',
     why: 'Grants that have waited in the socket count.',
     file: 'membership/lease.js',
     find: 'm.lease.voidedAt = now;',
@@ -87,7 +87,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'a node that leaves keeps its lease',
-    rule: 'N1',
+    rule: 'N5',
     why: 'A leave waits for no grant.',
     file: 'membership/lease.js',
     find: 'm.leavingSince !== null',
@@ -97,7 +97,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'a node that is behind gets grants',
-    rule: 'N2',
+    rule: 'N3',
     why: 'It needs no grant of a newcomer, which may exclude it.',
     file: 'membership/lease.js',
     find: 'message.number < m.config.number',
@@ -107,7 +107,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'a node with a suspect grants',
-    rule: 'N2',
+    rule: 'N5',
     why: 'It may bootstrap a new lineage, which waits for no grant.',
     file: 'membership/lease.js',
     find: 'm.suspects.size > 0',
@@ -117,7 +117,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'an exclusion waits for no lease',
-    rule: 'N3',
+    rule: 'N2',
     why: 'The others write while the excluded node reads.',
     file: 'membership/batch.js',
     find: '!awaitsLeases(m, config, configChange, now)',
@@ -127,7 +127,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'a refused connection ends a lease',
-    rule: 'N3',
+    rule: 'N2',
     why: 'A firewall may refuse it for a node that lives.',
     file: 'membership/lease.js',
     find: 'm.peers.get(node.incarnation)?.death === undefined',
@@ -137,7 +137,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'the exclusion of the dead waits for their leases',
-    rule: 'N3',
+    rule: 'N2',
     why: 'Each crash on one machine stops the writes for the time of a lease.',
     file: 'membership/lease.js',
     find: 'function endangeredBy(m, config, { changes }) {',
@@ -148,7 +148,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'a proposer grants while it waits for a lease',
-    rule: 'N3',
+    rule: 'N2',
     why: 'A node that keeps asking is never excluded.',
     file: 'membership/lease.js',
     find: 'm.lease.withheldUntil = until + leaseMillis;',
@@ -158,7 +158,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'a proposer grants after it has proposed an exclusion',
-    rule: 'N3',
+    rule: 'N2',
     why: 'The votes may come at any time.',
     file: 'membership/lease.js',
     find: 'm.lease.closedIn = config.number;',
@@ -168,7 +168,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'a newcomer waits for no lease',
-    rule: 'N4',
+    rule: 'N3',
     why: 'A node that does not know of it needs no grant of it.',
     file: 'membership/lease.js',
     find: 'lease.blindUntil = now + leaseMillis;',
@@ -178,7 +178,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'a recovery round waits for no lease',
-    rule: 'N4',
+    rule: 'N2',
     why: 'The dead incarnations may have granted one.',
     file: 'membership/restart/recovery-round.js',
     find: 'awaitsLeases(m, config, configChange, now)',
@@ -188,7 +188,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'there are leases while a seat is vacant',
-    rule: 'N4',
+    rule: 'N5',
     why: 'The process of that seat may exclude a node to which it has granted nothing.',
     file: 'membership/lease.js',
     find: '(config.roster?.vacant.length ?? 0) > 0',
@@ -198,7 +198,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'the admission of an earlier release waits for no lease',
-    rule: 'N5',
+    rule: 'N2',
     why: 'Such a node excludes others without a wait.',
     file: 'membership/lease.js',
     find: '!knowsLeases(change))',
@@ -208,7 +208,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: 'who proposes to admit an earlier release keeps its lease',
-    rule: 'N5',
+    rule: 'N2',
     why: 'Another node may decide that, and the newcomer excludes the first.',
     file: 'membership/lease.js',
     find: 'm.leavingSince !== null || !allowsLeases(m, m.config)',
@@ -254,7 +254,7 @@ export const leaseMutants: readonly Mutant[] = [
     find: 'waiter.enqueued = mailbox.enqueued;',
     replace: 'hit();',
     foundBy,
-    title: 'read: it waits for a member whose',
+    title: 'read: it waits for a member whose turns',
   },
   {
     name: 'a member that leaves its group reads under the lease',

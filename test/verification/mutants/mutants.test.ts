@@ -21,10 +21,11 @@ const mutants = [
   ...relayingMutants,
   ...aggregationMutants,
   ...historyMutants,
+  ...leaseMutants,
 ];
 
 // a test for each: an assertion that fails ends its test, and the other mutants are to be looked at all the same
-for (const mutant of [...mutants, ...toolMutants, ...burstMutants, ...leaseMutants]) {
+for (const mutant of [...mutants, ...toolMutants, ...burstMutants]) {
   test(`it has one place, and its new text can run there and counts its hits: ${mutant.name}`, (t) => {
     t.notThrows(() => locate(mutant));
   });
@@ -32,7 +33,7 @@ for (const mutant of [...mutants, ...toolMutants, ...burstMutants, ...leaseMutan
 
 test('each mutant breaks a rule of docs/protocol.md, and no two have one name', (t) => {
   const protocol = readFileSync(new URL('../../../../docs/protocol.md', import.meta.url), 'utf8');
-  const stated = new Set([...protocol.matchAll(/^- \*\*([DJEKSOFTLRVWPXQH]\d+)\.\*\*/gm)].map(([, rule]) => rule));
+  const stated = new Set([...protocol.matchAll(/^- \*\*([DJEKSOFTLRVWPXQHN]\d+)\.\*\*/gm)].map(([, rule]) => rule));
   for (const { name, rule } of mutants) t.true(stated.has(rule), `${name}: rule ${rule}`);
   t.is(new Set(mutants.map(({ name }) => name)).size, mutants.length);
 });
@@ -66,6 +67,7 @@ test('there is a mutant for each rule that a counterexample stands behind', (t) 
     ...['K1', 'K2', 'K3', 'K4', 'K5', 'K6', 'K7', 'K8', 'K9'],
     ...['P1', 'P2', 'P3', 'P4', 'P5', 'P6', 'P7', 'P8', 'P9', 'P10'],
     ...['X1', 'X2', 'X3', 'X4', 'X5', 'X6', 'X7', 'X8', 'X9'],
+    ...['N1', 'N2', 'N3', 'N4', 'N5', 'N6'],
     ...['W1', 'W2', 'W3', 'W4', 'W5'],
     ...['F1', 'F2', 'F4', 'F5', 'F6', 'F7', 'F8', 'F10', 'F13'],
   ];
