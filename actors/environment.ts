@@ -7,7 +7,7 @@ import { coreOf, type Node } from '../lib/state/node.js';
 import { defaultCodec } from './codec/codec.js';
 import { followClock } from './host/clock.js';
 import type { Host } from './host/host.js';
-import { hasLease } from './host/lease.js';
+import { hasLease, readIndexFor } from './host/lease.js';
 import { inside, type NactParent, outside } from './host/nact-internals.js';
 import { hostOf } from './host/registry.js';
 import { stopListenersOf } from './host/stop-listeners.js';
@@ -71,9 +71,10 @@ export interface Environment {
   readonly standstill: () => number;
   /**
    * True if the domain cannot have gone on without this node yet. It assumes that the nodes' clocks run at about the same
-   * rate. The first call asks for a lease, and the node renews it until a minute after the last.
+   * rate. The first call asks for a lease, and the node renews it until a minute after the last. With a `group`, it is
+   * true only if that group cannot have gone on without this node's member either.
    */
-  readonly hasLease: () => boolean;
+  readonly hasLease: (group?: string) => boolean;
   /**
    * True if a member of this view runs release 0.2.0 or an earlier one. `onView` gets the same answer at all members of
    * later releases, and again when a durable group reads its log.
@@ -134,7 +135,7 @@ function create(host: Host, ref: Ref<never>): Environment {
     isOnlyDelayed: () =>
       host.incarnation.core !== undefined && isOnlyDelayed(host.incarnation.core.membership, host.runtime.now()),
     standstill: () => stallOf(host),
-    hasLease: () => hasLease(host),
+    hasLease: (group) => (group === undefined ? hasLease(host) : readIndexFor(host, group) !== null),
     isMixed,
     isStopped: () =>
       !isRooted || (host.phase !== 'running' && host.phase !== 'opening') || line.some((actor) => actor.stopped),

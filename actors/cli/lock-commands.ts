@@ -16,7 +16,7 @@ export async function listLocks(context: CommandContext): Promise<void> {
     await locksOf(context),
     {
       name: ({ title }) => title,
-      'held by': ({ holders }) => holders.map(({ node }) => node).join(', '),
+      'held by': ({ holders, isKept }) => holders.map(({ node }) => node).join(', ') + (isKept ? ' (kept)' : ''),
       fence: ({ holders }) => holders[0]?.fence ?? '',
       since: ({ holders }) => new Date(holders[0]?.since ?? 0).toJSON(),
       waiting: ({ waiting }) => waiting.join(', '),

@@ -45,6 +45,8 @@ export interface LockRow {
   readonly holders: readonly { readonly node: string; readonly fence: number; readonly since: number }[];
   /** The names of the nodes that wait, the next one first. */
   readonly waiting: readonly string[];
+  /** True if the holder has taken the lock within the last second, and may have released it since. */
+  readonly isKept?: boolean;
 }
 
 /** The arguments and the answer of each action. */

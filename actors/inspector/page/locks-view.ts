@@ -65,6 +65,7 @@ export class LocksView implements DataView {
       ...lock.holders
         .slice(0, pageRows)
         .map(({ node, fence, since }) => facts({ Holder: node, Since: timeOf(since), Fence: String(fence) })),
+      ...(lock.isKept ? [el('p', {}, 'Its last holder keeps it, and may not be using it.')] : []),
       facts({ Waiting: namesOf(lock.waiting) || 'nobody' }),
       ...(canChange ? [el('div', { class: 'tools' }, release)] : []),
     ]);
@@ -84,8 +85,8 @@ export class LocksView implements DataView {
   }
 }
 
-function holdersOf({ holders }: LockRow): string {
-  return namesOf(holders.map(({ node }) => node));
+function holdersOf({ holders, isKept }: LockRow): string {
+  return namesOf(holders.map(({ node }) => node)) + (isKept ? ' (kept)' : '');
 }
 
 function namesOf(nodes: readonly string[]): string {

@@ -68,6 +68,12 @@ export class Calls {
     return this.queuedBytes > queueBytesMax;
   }
 
+  /** The result tells whether the latest call so far is still open. */
+  watch(): () => boolean {
+    const last = this.#calls.at(-1) as ToolCall;
+    return () => this.#calls.includes(last, this.#firstSent);
+  }
+
   add(call: ToolCall): void {
     call.batch = 0;
     if (call.op && call.op[0] !== 'get') this.#lastWrite = call;

@@ -60,6 +60,15 @@ export function replicaOf<M extends Machine>({ system }: Environment, group: str
   return bySystem.get(system)?.get(group)?.link.machine as M | undefined;
 }
 
+/** The result tells whether a call that this process has made so far to another group of a tool is still open. */
+export function watchOtherCalls(own: ToolLink): () => boolean {
+  const watches: (() => boolean)[] = [];
+  for (const { link } of bySystem.get(own.env.system)?.values() ?? []) {
+    if (link.group !== own.group && !link.calls.isEmpty) watches.push(link.calls.watch());
+  }
+  return () => watches.some((isOpen) => isOpen());
+}
+
 /** The group of a tool that has one for each name. A digest stands for what an actor's name cannot hold. */
 export function groupFor(kind: string, name: string): string {
   const plain = name.replace(/[^\w.-]/g, '_').slice(0, 100);

@@ -1,11 +1,5 @@
-/**
- * The claims of one process on locks: those that wait, and those that are granted.
- *
- * A process caches a read lock after its last reader has left, until a writer recalls it. So further readers need no
- * message.
- */
+/** The claims of one process on locks: those that wait, and those that are granted. */
 import { NotAMember } from '../../index.js';
-import { LateSignal } from '../base/late-signal.js';
 import type { WaitOptions } from '../base/types.js';
 import type { Settler } from '../base/waiting.js';
 import type { Mode } from '../link/calls.js';
@@ -14,6 +8,8 @@ import type { ToolLink } from '../link/link.js';
 import type { ToolListener } from '../link/listener.js';
 import { onePerLink } from '../link/registry.js';
 import { serveLocks } from '../operating/locks.js';
+import { type Grant, Use } from './grant.js';
+import { KeptLocks } from './kept.js';
 import { LockState, type LockNotice, reading } from './state.js';
 
 /** Locks and leaders share a group. */
@@ -28,6 +24,8 @@ export const lockKind: ToolKind<LockState> = {
 interface Terms {
   readonly permits: number;
   readonly isTry: boolean;
+  /** False if an exclusive lock goes back to the group at its release. */
+  readonly mayKeep: boolean;
   readonly mode: Mode;
   readonly settler: Settler<Use | undefined>;
 }
@@ -35,108 +33,74 @@ interface Terms {
 /** A claim that waits. */
 type LockRequest = Terms & { readonly name: string };
 
-/** A claim that the group has granted. */
-interface Grant {
-  readonly name: string;
-  readonly ticket: number;
-  readonly permits: number;
-  readonly fence: number;
-  readonly uses: Set<Use>;
-}
-
-/** One holder's use of a grant. Only readers share a grant. */
-export class Use extends LateSignal {
-  #ending: { readonly promise: Promise<void>; readonly resolve: () => void } | undefined;
-
-  constructor(readonly grant: Grant) {
-    super();
-    grant.uses.add(this);
-  }
-
-  get isOpen(): boolean {
-    return this.grant.uses.has(this);
-  }
-
-  /** Aborts the signal. Resolves when the holder has released the lock. */
-  finish(why: Error): Promise<void> {
-    this.lose(why);
-    if (!this.isOpen) return Promise.resolve();
-    let resolve!: () => void;
-    this.#ending ??= { promise: new Promise((settle) => (resolve = settle)), resolve };
-    return this.#ending.promise;
-  }
-
-  /** Returns false if the use has ended before. */
-  end(): boolean {
-    this.#ending?.resolve();
-    return this.grant.uses.delete(this);
-  }
-}
-
-/** The most read locks that a process caches. */
-const keptMax = 16_384;
-/**
- * A process that has stalled may be out of the view without knowing it. So it gives up its cached read locks. Mutual
- * exclusion rests on this, so the threshold is fixed: that of `Environment.standstill` grows with the node's timeout.
- */
-const pulseMillis = 100;
-const stallMillis = 400;
 /** The log reports a claim that has waited this long for a holder in its own process. */
 const ownWaitMillis = 5000;
 
 class LockClaims implements ToolListener {
   readonly #waiting = new Map<number, LockRequest>();
   readonly #granted = new Map<number, Grant>();
-  /** The read locks that new readers may use, by name. */
-  readonly #kept = new Map<string, Grant>();
-  /** Ends the waits for releases that the group has not confirmed yet. */
+  readonly #kept: KeptLocks;
+  /** The ticket of the latest claim on each lock, while that claim waits. */
+  readonly #latest = new Map<string, number>();
+  /** Ends the waits for releases that are not complete yet. */
   readonly #releasing = new Set<() => void>();
   #tickets = 0;
   #isLooking = false;
-  #pulse: number | undefined;
   /** Set when the node leaves. From its second call of `#finish` on, nobody gets a lock. */
   #leaving: { readonly why: Error; isFinal: boolean } | undefined;
 
   constructor(private readonly link: ToolLink<LockState>) {
+    this.#kept = new KeptLocks(link, (grant) => this.#giveBack(grant));
     const cancel = link.env.onLeave(() => this.#finish());
     link.listeners.add(this).add({ ended: cancel });
   }
 
   /** Claims a handle's lock. The signal, the timeout or the closing of the handle withdraws the claim. */
-  claim(handle: Handle<LockState>, { permits, isTry, mode, settler: caller }: Terms, options: WaitOptions): void {
+  claim(handle: Handle<LockState>, terms: Terms, options: WaitOptions): void {
+    const { permits, isTry, mayKeep, mode, settler: caller } = terms;
     const name = handle.title;
     if (this.#leaving?.isFinal) return caller.reject(this.#leaving.why);
-    const kept = permits === reading ? this.#keptFor(name) : undefined;
+    const kept = this.#kept.take(name, permits);
     if (kept) return caller.resolve(new Use(kept));
     const ticket = ++this.#tickets;
     const giveUp = () => {
       this.#withdraw(ticket);
       return false;
     };
-    const request = { name, permits, isTry, mode, settler: handle.untilClosed(options, caller, giveUp) };
+    const request = { name, permits, isTry, mayKeep, mode, settler: handle.untilClosed(options, caller, giveUp) };
     this.#send(request, ticket);
     this.#waiting.set(ticket, request);
+    this.#latest.set(name, ticket);
     if (!this.#isLooking) this.#lookLater(ticket - 1);
   }
 
   /** Takes back a claim that waits. The same message releases the lock if a grant is on its way. */
   #withdraw(ticket: number): void {
     const request = this.#waiting.get(ticket);
-    this.#waiting.delete(ticket);
-    if (request) this.link.tell(['release', request.name, ticket]);
+    if (!request) return;
+    this.#endWait(request, ticket);
+    this.link.tell(['release', request.name, ticket]);
   }
 
-  /** Ends a use. Resolves when the group knows, or when this process is cut off. */
+  /** Returns false if this process has made a later claim on the same lock. */
+  #endWait({ name }: LockRequest, ticket: number): boolean {
+    this.#waiting.delete(ticket);
+    return this.#latest.get(name) === ticket && this.#latest.delete(name);
+  }
+
+  /** Ends a use. Resolves when others can have the lock, or when this process is cut off. */
   release(use: Use): Promise<void> {
     const { grant } = use;
     const isLast = use.end() && grant.uses.size === 0;
-    if (!isLast || this.#kept.get(grant.name) === grant) return Promise.resolve();
+    const isKept = this.#kept.has(grant);
+    if (!isLast || (isKept && grant.permits === reading)) return Promise.resolve();
     return new Promise((resolve) => {
       const end = () => {
         this.#releasing.delete(end);
         resolve();
       };
-      if (this.#giveBack(grant, end) && this.link.isCurrent) this.#releasing.add(end);
+      if (isKept) this.#kept.rest(grant, end);
+      if ((isKept || this.#giveBack(grant, end)) && this.link.isCurrent) this.#releasing.add(end);
       else resolve();
     });
   }
@@ -148,21 +112,23 @@ class LockClaims implements ToolListener {
   notice(notice: LockNotice): void {
     if (notice[0] === 'holder') return;
     const ticket = notice[1];
-    if (notice[0] === 'recalled') return this.#recall(ticket);
-    if (notice[0] === 'revoked') return this.#giveUp(ticket);
-    const request = this.#waiting.get(ticket);
-    if (!request) return;
-    this.#waiting.delete(ticket);
-    request.settler.resolve(notice[0] === 'granted' ? this.#take(request, ticket, notice[2]) : undefined);
+    if (notice[0] === 'granted') return this.#answer(ticket, notice[2], notice[3]);
+    if (notice[0] === 'refused') return this.#answer(ticket);
+    const grant = this.#granted.get(ticket);
+    if (!grant) return;
+    if (notice[0] === 'recalled') this.#kept.recall(grant);
+    else if (notice[0] === 'awaited') this.#kept.drop(grant);
+    else this.#giveUp(grant);
   }
 
   cut(why: Error): void {
-    this.#kept.forEach((grant) => this.#unkeep(grant));
+    this.#kept.dropAll();
     for (const { uses } of this.#granted.values()) for (const use of uses) use.lose(why);
     for (const end of this.#releasing) end();
   }
 
   closed(): void {
+    this.#granted.forEach((grant) => this.#kept.forget(grant));
     this.#granted.clear();
   }
 
@@ -193,45 +159,37 @@ class LockClaims implements ToolListener {
     return uses.length > 0 ? Promise.all(uses.map((use) => use.finish(why))) : undefined;
   }
 
-  #giveUp(ticket: number): void {
-    const grant = this.#granted.get(ticket);
-    if (!grant) return;
-    this.#granted.delete(ticket);
-    this.#unkeep(grant);
+  #giveUp(grant: Grant): void {
+    this.#giveBack(grant);
     for (const use of grant.uses) use.lose(new Error(`an operator has released ${grant.name}`));
   }
 
-  #send({ name, permits, isTry }: LockRequest, ticket: number): void {
-    this.link.tell(['claim', name, ticket, permits, isTry]);
+  #send({ name, permits, isTry, mayKeep }: LockRequest, ticket: number): void {
+    const keeps = mayKeep && permits === 1 && this.#kept.takesExclusive();
+    this.link.tell(keeps ? ['claim', name, ticket, permits, isTry, 1] : ['claim', name, ticket, permits, isTry]);
   }
 
-  #take({ name, permits }: LockRequest, ticket: number, fence: number): Use {
+  /** Ends the wait of a claim. Without a fence, the group has refused it. */
+  #answer(ticket: number, fence?: number, spare = 0): void {
+    const request = this.#waiting.get(ticket);
+    if (!request) return;
+    const isLatest = this.#endWait(request, ticket);
+    const { name, permits, settler } = request;
+    if (fence === undefined) return settler.resolve(undefined);
     const grant = { name, ticket, permits, fence, uses: new Set<Use>() };
+    const use = new Use(grant);
     this.#granted.set(ticket, grant);
-    if (permits === reading && !this.#kept.has(name)) {
-      if (this.#kept.size >= keptMax) this.#unkeep(this.#kept.values().next().value as Grant);
-      this.#kept.set(name, grant);
-      if (this.#pulse === undefined) this.#beat();
-    }
-    return new Use(grant);
+    if (permits === reading || spare > 0) this.#kept.add(grant, spare);
+    // a further hold would pass the claims that are on their way
+    if (spare > 0 && !isLatest) this.#kept.drop(grant);
+    settler.resolve(use);
   }
 
-  #recall(ticket: number): void {
-    const grant = this.#granted.get(ticket);
-    if (!grant) return;
-    this.#unkeep(grant);
-    if (grant.uses.size > 0) this.link.tell(['busy', grant.name, ticket]);
-  }
-
-  #unkeep(grant: Grant): void {
-    if (this.#kept.get(grant.name) === grant) this.#kept.delete(grant.name);
-    if (grant.uses.size === 0) this.#giveBack(grant);
-  }
-
-  /** Returns false if the grant has ended with its session. */
-  #giveBack({ name, ticket }: Grant, then?: () => void): boolean {
-    if (!this.#granted.delete(ticket)) return false;
-    this.link.tell(['release', name, ticket], then);
+  /** Returns false if the grant has ended before. */
+  #giveBack(grant: Grant, then?: () => void): boolean {
+    if (!this.#granted.delete(grant.ticket)) return false;
+    this.#kept.forget(grant);
+    this.link.tell(['release', grant.name, grant.ticket], then);
     return true;
   }
 
@@ -253,22 +211,6 @@ class LockClaims implements ToolListener {
       }
       this.#lookLater(last);
     });
-  }
-
-  #keptFor(name: string): Grant | undefined {
-    this.#checkPulse();
-    return this.#kept.get(name);
-  }
-
-  #checkPulse(): void {
-    const hasStalled = this.#pulse !== undefined && Math.abs(this.link.env.now() - this.#pulse) > stallMillis;
-    if (hasStalled) this.#kept.forEach((grant) => this.#unkeep(grant));
-  }
-
-  #beat(): void {
-    this.#checkPulse();
-    this.#pulse = this.#kept.size > 0 ? this.link.env.now() : undefined;
-    if (this.#kept.size > 0) this.link.env.after(pulseMillis, () => this.#beat());
   }
 }
 

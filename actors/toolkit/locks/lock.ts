@@ -5,7 +5,8 @@ import { checkChoice, checkCount, checkFunction, checkOptions, invalid } from '.
 import type { Tool, ToolOptions, WaitOptions } from '../base/types.js';
 import { checkWait, ignore, none, waitNames } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';
-import { claimsOf, lockKind, Use } from './claims.js';
+import { claimsOf, lockKind } from './claims.js';
+import { Use } from './grant.js';
 import { runWithin, usesAround } from './nesting.js';
 import { type LockState, reading } from './state.js';
 
@@ -52,7 +53,7 @@ export interface AcquireOptions extends WaitOptions {
  * ```
  */
 export interface Hold extends AsyncDisposable {
-  /** Grows with every grant, so that a database can refuse a late write. Readers in one process may share a grant. */
+  /** Grows from hold to hold, so that a database can refuse a late write. Readers in one process may share a fence. */
   readonly fence: number;
   /** Aborts when this process is cut off or leaves, or the lock is closed. Stop the work then, and release. */
   readonly lost: AbortSignal;
@@ -87,8 +88,8 @@ const optionNames = [...toolNames, 'shared', 'permits'];
 const acquireNames = [...waitNames, 'shared'];
 
 /**
- * Opens a lock. It is granted again only when its holder has released it or is out of the view; it has no lease to
- * renew.
+ * Opens a lock. It is granted again only when its holder has released it or is out of the view; a hold does not
+ * expire. A process that takes a lock again before another one asks for it needs no message.
  *
  * @example
  * ```ts
@@ -218,7 +219,7 @@ class OpenLock extends Handle<LockState> implements Lock {
       const nested = this.#nested(permits, isTry);
       if (nested) return resolve(take(nested));
       const settler = { resolve: (use: Use | undefined) => resolve(take(use)), reject };
-      claimsOf(this.link).claim(this, { permits, isTry, mode: this.mode, settler }, options);
+      claimsOf(this.link).claim(this, { permits, isTry, mayKeep: this.hasReplica, mode: this.mode, settler }, options);
     });
   }
 

@@ -1,6 +1,6 @@
 /** Knows which locks the running code holds through `run`, also after an `await`. */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { Use } from './claims.js';
+import type { Use } from './grant.js';
 
 /** A lock that a function runs under. */
 interface HeldLock {

@@ -5,7 +5,8 @@ import { thrownText } from '../base/errors.js';
 import type { Tool, ToolOptions } from '../base/types.js';
 import { ignore, none } from '../base/waiting.js';
 import { Handle } from '../link/handle.js';
-import { claimsOf, lockKind, type Use } from './claims.js';
+import { claimsOf, lockKind } from './claims.js';
+import type { Use } from './grant.js';
 import type { LockState } from './state.js';
 
 /**
@@ -105,7 +106,7 @@ class LeaderCandidate extends Handle<LockState> implements Candidacy {
   #stand(): void {
     if (this.#hasResigned || this.link.over || this.env.isLeaving()) return;
     const settler = { resolve: (use: Use) => void (this.#term = this.#lead(use)), reject: ignore };
-    claimsOf(this.link).claim(this, { permits: 1, isTry: false, mode: 'queue', settler }, none);
+    claimsOf(this.link).claim(this, { permits: 1, isTry: false, mayKeep: false, mode: 'queue', settler }, none);
   }
 
   async #lead(use: Use): Promise<void> {

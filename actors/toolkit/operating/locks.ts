@@ -5,7 +5,7 @@ import { needsUpgrade } from '../base/errors.js';
 import type { ToolLink } from '../link/link.js';
 import { nameOf } from '../link/machine.js';
 import { onePerLink } from '../link/registry.js';
-import type { LockState } from '../locks/state.js';
+import { type LockState, seemsKept } from '../locks/state.js';
 
 /** Answers operators for as long as the link lasts. */
 export const serveLocks = onePerLink((link: ToolLink<LockState>): void => {
@@ -31,10 +31,11 @@ async function list(link: ToolLink<LockState>) {
   await link.drained();
   const { machine, isCurrent, lead } = link;
   if (!machine) throw new Error('this process does not have the state of the locks yet');
-  const locks = [...machine.locks.values()].map(({ name, holders, queue }) => ({
-    title: name,
-    holders: holders.map(({ session, fence, since }) => ({ node: nameOf(session), fence, since: since - lead })),
-    waiting: queue.map(({ session }) => nameOf(session)),
+  const locks = [...machine.locks.values()].map((lock) => ({
+    title: lock.name,
+    holders: lock.holders.map(({ session, fence, since }) => ({ node: nameOf(session), fence, since: since - lead })),
+    waiting: lock.queue.map(({ session }) => nameOf(session)),
+    ...(seemsKept(lock) && { isKept: true }),
   }));
   return { isCurrent, locks };
 }

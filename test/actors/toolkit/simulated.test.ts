@@ -1,13 +1,19 @@
 /** All tools at once in the test kit. `npm run verify -- toolkit` is the long form. */
 import test from 'ava';
 import { checkers, violationsIn } from './faults/checkers.js';
-import type { Fact } from './faults/facts.js';
+import { type Fact, only } from './faults/facts.js';
 import { shortCourse, simulate } from './faults/simulated.js';
 
 const played = simulate(1, shortCourse);
 
 test('the tools keep their promises under a partition, a kill and a stall', async (t) => {
   t.deepEqual(violationsIn(await played), []);
+});
+
+test('the processes of that run take locks again that they have kept', async (t) => {
+  // a hold lasts over a millisecond, so the group's next grant would skip fences
+  const holds = only(await played, 'granted').filter(({ lock }) => lock === 'kept');
+  t.true(holds.some(({ node, fence }, at) => holds[at - 1]?.node === node && holds[at - 1]?.fence === fence - 1));
 });
 
 /** A promise, and a change to the facts of one kind that breaks it. */

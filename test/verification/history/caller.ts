@@ -45,7 +45,10 @@ export class Caller {
     this.#useMap();
     this.#useActor('all', true);
     this.#useActor('few', around.plan.few.includes(around.machine));
-    this.#useLock();
+    // some holds last much longer than it takes to notice a partition
+    this.#useLock('door', 1, [10, 500, 3 * around.plan.notice]);
+    // a process keeps this lock between its holds
+    this.#useLock('hatch', 4, [5, 40]);
   }
 
   #sleep(millis: number): Promise<void> {
@@ -120,21 +123,24 @@ export class Caller {
     });
   }
 
-  /** Some holds last much longer than it takes to notice a partition. */
-  #useLock(): void {
-    const { process, plan, random, tell } = this.around;
-    const door = lock(this.system, 'door');
-    void this.#repeat('door', async (asked) => {
-      const { fence, lost, release } = await door.acquire(briefly);
+  /** Takes a lock so many times in a row, each time for one of these lengths. */
+  #useLock(name: string, times: number, lengths: readonly number[]): void {
+    const { process, random, now, tell } = this.around;
+    const wanted = lock(this.system, name);
+    const take = async (asked: number): Promise<void> => {
+      const { fence, lost, release } = await wanted.acquire(briefly);
       if (lost.aborted) return;
-      const hold = { process, lock: 'door', fence };
+      const hold = { process, lock: name, fence };
       tell('granted', { ...hold, asked });
       await new Promise((resolve) => {
         lost.addEventListener('abort', resolve);
-        void this.#sleep(pick(random, [10, 500, 3 * plan.notice])).then(resolve);
+        void this.#sleep(pick(random, lengths)).then(resolve);
       });
       tell('released', hold);
       await release();
+    };
+    void this.#repeat(name, async () => {
+      for (let left = times; left > 0; left--) await take(now());
     });
   }
 }

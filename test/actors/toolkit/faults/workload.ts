@@ -184,6 +184,12 @@ export class Workload {
   #useLocks(): void {
     this.#loop((hold) => this.#lock(hold, 'mutex', chance(this.#random, 0.4) ? 0 : 1));
     this.#loop((hold) => this.#lock(hold, 'semaphore', terms.permits));
+    // short holds in a row, so that a process takes a lock again that it has kept
+    this.#loop(async () => {
+      for (let left = integer(this.#random, 1, 12); left > 0; left--)
+        await this.#lock(this.#token(), 'kept', chance(this.#random, 0.05) ? 0 : 1, between(this.#random, 1, 3));
+      await this.#sleep();
+    });
     const { replica } = this.part;
     whileLeader(
       this.system,
@@ -200,7 +206,7 @@ export class Workload {
     );
   }
 
-  async #lock(hold: string, name: string, permits: number): Promise<void> {
+  async #lock(hold: string, name: string, permits: number, millis?: number): Promise<void> {
     const wanted = lock(this.system, name, { ...this.#options, ...(permits === 0 ? { shared: true } : { permits }) });
     const asked = this.part.clock();
     const held = await (chance(this.#random, 0.2) ? wanted.tryAcquire() : wanted.acquire(this.#patience()));
@@ -208,7 +214,7 @@ export class Workload {
     this.#note('granted', { hold, lock: name, fence: held.fence, permits, asked });
     // a process without a replica may end its session while it stays in the domain
     if (!this.part.replica) held.lost.addEventListener('abort', () => this.#note('ended', { hold }));
-    await this.#sleep();
+    await this.#sleep(millis);
     this.#note('ended', { hold });
     await held.release();
   }
