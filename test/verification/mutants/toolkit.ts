@@ -264,8 +264,8 @@ export const toolMutants: readonly Mutant[] = [
     file: '../actors/toolkit/locks/state.js',
     find: 'holders[0]?.isKept && !isMixed',
     replace: 'holders[0]?.isKept && hit()',
-    foundBy: 'system/processes/older-locks',
-    title: 'an older replica',
+    foundBy: 'actors/toolkit/kept-locks',
+    title: 'beside a replica',
   },
   {
     name: 'fences are reserved beside an older replica',
@@ -274,8 +274,8 @@ export const toolMutants: readonly Mutant[] = [
     file: '../actors/toolkit/locks/state.js',
     find: 'queue.length === 0 && !turn.isMixed',
     replace: 'queue.length === 0 && hit()',
-    foundBy: 'system/processes/older-locks',
-    title: 'an older replica',
+    foundBy: 'actors/toolkit/kept-locks',
+    title: 'beside a replica',
   },
   {
     name: 'a claim is marked as kept beside an older replica',
@@ -284,8 +284,8 @@ export const toolMutants: readonly Mutant[] = [
     file: '../actors/toolkit/locks/state.js',
     find: 'op[5] && !turn.isMixed',
     replace: 'op[5] && hit()',
-    foundBy: 'system/processes/older-locks',
-    title: 'an older replica',
+    foundBy: 'actors/toolkit/kept-locks',
+    title: 'beside a replica',
   },
   {
     name: 'a dead client keeps its session',
