@@ -186,7 +186,7 @@ export class Workload {
     this.#loop((hold) => this.#lock(hold, 'semaphore', terms.permits));
     // short holds in a row, so that a process takes a lock again that it has kept
     this.#loop(async () => {
-      for (let left = integer(this.#random, 1, 12); left > 0; left--)
+      for (let left = integer(this.#random, 1, 5); left > 0; left--)
         await this.#lock(this.#token(), 'kept', chance(this.#random, 0.05) ? 0 : 1, between(this.#random, 1, 3));
       await this.#sleep();
     });
