@@ -98,7 +98,7 @@ export interface Host {
   readonly log: Logger;
   /** The rate-limited log, for events that other nodes can cause in any number. */
   readonly notes: LimitedLog;
-  /** The nact actor that runs the core. */
+  /** The nact actor that answers for the errors of the run loop. */
   actor: NactActor | undefined;
   incarnation: IncarnationState;
   /** The keys of the domain, read when the transport opens; undefined before, or if there are none. */

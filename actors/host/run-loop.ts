@@ -18,6 +18,8 @@ export interface Scheduler {
   clock(): number;
   /** Calls `run` before the event loop goes on: see {@link afterCallback}. */
   inline(run: () => void): void;
+  /** Calls `run` at the end of a round of the event loop. In the test kit no simulated time passes until then. */
+  poll(run: () => void): void;
   /** Calls `run` when the event loop has had a round, like `setImmediate`. */
   defer(run: () => void): void;
 }
@@ -75,8 +77,6 @@ export function nextRound(scheduler: Scheduler): Promise<void> {
 
 /** What the loop runs. */
 export interface Stages<Task> {
-  /** Schedules a call of {@link RunLoop.poll} for the next round of the event loop. */
-  requestPoll(): void;
   /** Runs a turn outside of the waker's async context, and handles its errors. */
   guard(turn: () => void): void;
   /** True if the sockets have to be read before the next step. */
@@ -136,12 +136,6 @@ export class RunLoop<Task> {
     this.#isYielding = true;
   }
 
-  /** Called once for each {@link Stages.requestPoll}. */
-  poll(): void {
-    if (this.#hasInput || this.#flushes.length > 0 || this.hasBacklog) this.scheduler.inline(this.#polledTurn);
-    else this.#isIdle = true;
-  }
-
   #start(): void {
     if (!this.#isIdle) return;
     this.#isIdle = false;
@@ -149,13 +143,15 @@ export class RunLoop<Task> {
   }
 
   readonly #firstTurn = (): void => {
-    if (this.stages.mustPoll()) this.stages.requestPoll();
-    else this.#polledTurn();
+    if (this.stages.mustPoll()) this.scheduler.poll(this.#poll);
+    else this.#poll();
   };
 
-  readonly #polledTurn = (): void => {
+  readonly #poll = (): void => {
+    this.#isIdle = !this.#hasInput && this.#flushes.length === 0 && !this.hasBacklog;
+    if (this.#isIdle) return;
     this.stages.guard(this.#turn);
-    this.stages.requestPoll();
+    this.scheduler.poll(this.#poll);
   };
 
   readonly #turn = (): void => {

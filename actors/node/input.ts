@@ -1,7 +1,7 @@
 /** Passes what the transport receives to the core. */
 import { type Host, tell } from '../host/host.js';
 
-/** Queues received bytes for the next turn of the transport actor. */
+/** Queues received bytes for the next turn of the run loop. */
 export function take(host: Host, kind: 'datagram' | 'stream', bytes: Uint8Array, from: string): void {
   if (kind === 'datagram') host.watcher?.packet(bytes);
   tell(host, { kind, bytes, from });

@@ -1,7 +1,8 @@
 /**
- * The nact actor that runs the core. Sockets, timers and members put events into the host's inbox. In each turn of the
- * run loop, the actor steps the core with all these events and carries out the effects, in order. So it sends packets,
- * and feeds the members' mailboxes.
+ * Runs the core. Sockets, timers and members put events into the host's inbox. Each turn of the run loop steps the core
+ * with all these events and carries out the effects, in order. So it sends packets, and feeds the members' mailboxes.
+ *
+ * The *transport actor* stands for this work in nact's tree: it answers for its errors, and stopping it leaves the domain.
  */
 import { gauge } from '../../lib/inspection/inspect.js';
 import { nextTick, ready, step } from '../../lib/partitions/node.js';
@@ -18,19 +19,16 @@ import { consentDeadline } from './ending.js';
 import { restartAfterBug, conclude } from './restart.js';
 
 /**
- * The actor carries out effects after this many packets, not only at the end of a turn. So acknowledgements leave while
+ * A turn carries out effects after this many packets, not only at the end of a turn. So acknowledgements leave while
  * it reads more, and the senders' windows never run empty.
  */
 const packetsPerBatch = 8;
 /** How often a traced node records the size of its buffers, in milliseconds. */
 const gaugeMillis = 1000;
 
-/**
- * The run loop of a node. It polls by a nact message to the transport actor. Its errors count as faults of that actor.
- */
+/** The run loop of a node. Its errors count as faults of the transport actor. */
 export function createLoop(runtime: Runtime, hostOf: () => Host): RunLoop<LocalMember> {
   return new RunLoop(runtime.scheduler, {
-    requestPoll: () => hostOf().actor?.dispatch(pollMessage),
     guard: (turn) => guard(hostOf(), turn),
     mustPoll() {
       const { core } = hostOf().incarnation;
@@ -41,8 +39,6 @@ export function createLoop(runtime: Runtime, hostOf: () => Host): RunLoop<LocalM
     apply: runBatch,
   });
 }
-
-const pollMessage = { type: 'poll' } as const;
 
 /** Runs a turn outside of the call and the span of whoever has woken the loop. */
 function guard({ tracing, actor }: Host, turn: () => void): void {

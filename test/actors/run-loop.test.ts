@@ -9,8 +9,8 @@ import { append, patient, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 /** A group of one, whose run loop is idle. */
-async function idleMember(t: ExecutionContext) {
-  const node = system(t, memoryHub(), 'a', patient);
+async function idleMember(t: ExecutionContext, hub = memoryHub()) {
+  const node = system(t, hub, 'a', patient);
   const ref = spawnReplicated(node, append, 'list', { initialState: [] });
   await viewOf(ref, 1);
   const host = hostOf(node);
@@ -19,7 +19,10 @@ async function idleMember(t: ExecutionContext) {
 }
 
 test.serial('the multicasts of one callback leave in one packet, before the event loop goes on', async (t) => {
-  const { ref, host } = await idleMember(t);
+  const hub = memoryHub();
+  const { ref, host } = await idleMember(t, hub);
+  // a node that is alone sends no frames
+  await ready(system(t, hub, 'b', patient));
   // a tick that is due would wait for the event loop, so the clock stalls before the next one
   const { runtime } = host;
   let now = 0;
@@ -33,8 +36,9 @@ test.serial('the multicasts of one callback leave in one packet, before the even
   const sent = nextTurn().then(() => host.incarnation.core!.packetsOut - before);
   for (const number of [1, 2, 3]) multicast(ref, number);
   t.is(host.incarnation.core!.packetsOut, before, 'nothing runs inside the call');
-  t.is(await sent, 1);
+  const packets = await sent;
   runtime.now = clock;
+  t.is(packets, 1);
   t.deepEqual(await read(ref, (list) => list), [1, 2, 3]);
 });
 
@@ -72,7 +76,10 @@ test.serial('what a caller flushes before a turn leaves in that turn', async (t)
 test.serial('a budget of even items is overdrawn by less than itself, and seldom reads the clock', (t) => {
   for (const millis of [0.0001, 0.002, 0.1, 1, 4]) {
     let [now, readings, items] = [0, 0, 0];
-    const budget = new Budget({ clock: () => (readings++, now), inline: () => {}, defer: () => {} }, 10);
+    const budget = new Budget(
+      { clock: () => (readings++, now), inline: () => {}, poll: () => {}, defer: () => {} },
+      10,
+    );
     do [now, items] = [now + millis, items + 1];
     while (!budget.spend());
     t.true(now >= 10 && now < 20, `${millis} ms for each: ${now}`);
