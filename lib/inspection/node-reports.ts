@@ -17,6 +17,7 @@ import {
   nameBytesMax,
   nodesMax,
   observersMax,
+  shownKeptFor,
   reasonBytesMax,
   showEvery,
   summariesBytesMax,
@@ -112,6 +113,12 @@ export function provenObserver(node: Node, source: Incarnation, from: string, pr
   if (proof === observer.number) return observer;
   reply(node, source, from, { kind: 'prove', number: observer.number });
   return null;
+}
+
+/** True if an inspector may be reading this node's frames. A node that is alone sends them for nobody else. */
+export function isOverheard({ observers, options, now }: Node): boolean {
+  for (const { answerFrom } of observers.values()) if (now < answerFrom + shownKeptFor) return true;
+  return options.isTapped?.() === true;
 }
 
 /** Sends an answer to an observer. */

@@ -58,6 +58,8 @@ export interface PacketOutbox {
   version: number;
   readonly all: Packer;
   readonly packers: Map<string, Packer>;
+  /** What the last packet has left of its buffer. The next one may take it. */
+  spare: Uint8Array | null;
   /** Finished packets. */
   packets: Effect[];
   readonly counts: Counts;
@@ -70,6 +72,9 @@ export interface PacketOutbox {
  * split below it. The rest of a stream message's limit is room for the overhead of encryption.
  */
 const streamPacketBytesMax = 1024 * 1024 - 1024;
+
+/** Small packets share a buffer of this size: it takes longer to allocate one than to fill a small packet. */
+const bufferBytesMin = 8 * 1024;
 
 /** Kinds of sections that carry multicasts, states and point-to-point messages, also retransmitted or in pieces. */
 const dataKinds = (1 << Section.data) | (1 << Section.link) | (1 << Section.piece);
@@ -89,6 +94,7 @@ export function createPacketOutbox(domain: number, source: Incarnation, datagram
     version: 1,
     all: createPacker('multicast', 0, '', datagramBytesMax),
     packers: new Map(),
+    spare: null,
     packets: [],
     counts: { withoutData: 0, acks: 0, payloadBytes: 0, resent: 0 },
     multicastSent: false,
@@ -163,7 +169,9 @@ function packer(
 export function room(out: PacketOutbox, packer: Packer, bytes: number): Writer {
   if (packer.writer && packer.writer.length + bytes > packer.bytesMax) finish(out, packer);
   if (!packer.writer) {
-    packer.writer = new Writer(Math.max(packer.capacity, headerBytesMax + bytes));
+    const wanted = Math.max(packer.capacity, headerBytesMax + bytes);
+    packer.writer = new Writer(out.spare && out.spare.length >= wanted ? out.spare : Math.max(wanted, bufferBytesMin));
+    out.spare = null;
     writeHeader(packer.writer, {
       version: out.version,
       domain: out.domain,
@@ -230,11 +238,25 @@ function addWhole(out: PacketOutbox, packer: Packer, kind: number, body: Uint8Ar
   endSection(w, start);
 }
 
-/** Sends off what a packer holds. The buffer goes with it, because deliveries may alias it. */
+/** Ends a packet. Its bytes are never used again, because deliveries may alias them. */
+function release(out: PacketOutbox, packer: Packer, w: Writer): void {
+  packer.writer = null;
+  out.spare = w.bytes.subarray(w.length);
+}
+
+/** Drops the open packet to all, if it holds nothing but new frames. */
+export function dropFrames(out: PacketOutbox): void {
+  const { all } = out;
+  if (!all.writer || all.kinds !== 0) return;
+  release(out, all, all.writer);
+  all.payloadBytes = 0;
+}
+
+/** Sends off what a packer holds. */
 export function finish(out: PacketOutbox, packer: Packer): void {
   const w = packer.writer;
   if (!w) return;
-  packer.writer = null;
+  release(out, packer, w);
   const forgotten = packer.capacity - (packer.capacity >> 3);
   packer.capacity = Math.min(packer.bytesMax, Math.max(1024, w.length + (w.length >> 3), forgotten));
   const bytes = w.bytes.subarray(0, w.length);

@@ -15,8 +15,9 @@ import { type Millis, type NodeId, nodeId } from '../ids.js';
 import { postP2pMessage } from '../p2p/sending.js';
 import { createDistances } from '../links/distances.js';
 import { linkBroke, serveLink } from '../links/link.js';
-import { createPacketOutbox, finishAll, growDatagrams, shrinkDatagrams } from '../links/outbox.js';
+import { createPacketOutbox, dropFrames, finishAll, growDatagrams, shrinkDatagrams } from '../links/outbox.js';
 import { noteWaits } from '../inspection/explain.js';
+import { isOverheard } from '../inspection/node-reports.js';
 import {
   createMembership,
   leaveDomain,
@@ -225,6 +226,7 @@ export function ready(node: Node, now: Millis): readonly Effect[] {
   const deliveries = serveGroups(node);
   maybeLeaveDomain(node, now);
   for (const link of node.links.values()) serveLink(node.out, link, now);
+  if (node.domain?.nodes.length === 1 && !isOverheard(node)) dropFrames(node.out);
   const packets = finishAll(node.out);
   if (node.out.multicastSent) {
     node.out.multicastSent = false;

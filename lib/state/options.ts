@@ -34,6 +34,8 @@ export interface NodeOptions extends ControlOptions {
   readonly trace: boolean;
   /** Describes the states of this node's members to an observer, in `summariesBytesMax` at most; '' for nothing. */
   readonly summaries?: (observerIdentity: ObserverIdentity) => string;
+  /** True while the runner shows this node's packets to an inspector. */
+  readonly isTapped?: () => boolean;
   /** The largest datagram that this node sends. */
   readonly datagramBytesMax: number;
   /** Above this many unstable bytes, of all senders and groups together, nobody sends anything new. */

@@ -28,8 +28,8 @@ export class Writer {
   bytes: Uint8Array;
   length = 0;
 
-  constructor(capacity = 256) {
-    this.bytes = new Uint8Array(capacity);
+  constructor(memory: number | Uint8Array = 256) {
+    this.bytes = typeof memory === 'number' ? new Uint8Array(memory) : memory;
   }
 
   /** Makes room for `count` more bytes. */

@@ -164,3 +164,25 @@ test('an observer survives any bytes', (t) => {
   );
   t.pass();
 });
+
+test('a node that is alone sends heartbeats as if it were idle, and frames only while somebody observes it', (t) => {
+  const net = grouped(['a']);
+  const { observer } = lookAt(net);
+  const { node } = at(net, 'a');
+  /** The packets and the bytes of messages that leave in a second with so many multicasts in each 10 ms. */
+  const sentWith = (multicasts: number) => {
+    const [packets, bytes] = [node.packetsOut, node.out.counts.payloadBytes];
+    for (let i = 0; i < 100; i++) {
+      for (let k = 0; k < multicasts; k++) multicast(net, 'a', 'x');
+      run(net, 10);
+    }
+    return { packets: node.packetsOut - packets, bytes: node.out.counts.payloadBytes - bytes };
+  };
+  const idle = sentWith(0).packets;
+  t.true(idle > 0 && Math.abs(sentWith(1).packets - idle) <= 1);
+  t.is(actorOf(at(net, 'a')).deliveries.length, 100);
+  askUntil(net, observer, () => shownBy(observer, net.now).length === 1, 'it has shown what it sees');
+  t.true(sentWith(1).bytes >= 100);
+  run(net, 3000);
+  t.true(sentWith(1).packets <= idle + 1);
+});
