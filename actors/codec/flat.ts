@@ -1,6 +1,6 @@
 /**
- * A fast path that decodes flat values in place: numbers, ASCII text, bytes and constants, alone or in one list or
- * record.
+ * A fast path that decodes flat values in place: numbers, ASCII text, bytes and constants, alone, in a record or in
+ * lists.
  *
  * Most messages are short and flat. For them the copy and the scan that cbor-x needs cost more than the decoding.
  * Without this file a group carries a third fewer small objects (`npm run bench -- rates --values objects`).
@@ -15,6 +15,8 @@ export const notFlat = Symbol('not flat');
 
 /** Longer values are not tried. */
 const flatBytesMax = 4096;
+/** Nor are deeper ones. The batch of a tool has three levels. */
+const flatDepthMax = 4;
 /** Up to this length a text is made of its codes, which costs less than a native call. */
 const shortText = 24;
 /** Longer texts are checked faster by a native call. */
@@ -36,13 +38,7 @@ let isFlat = true;
 /** The value from `start` to `stop`, or {@link notFlat}. With `bytesOnly`, a Buffer becomes a Uint8Array. */
 export function readFlat(source: Uint8Array, start: number, stop: number, bytesOnly: boolean): unknown {
   if (!begin(source, start, stop, bytesOnly)) return notFlat;
-  const first = bytes[at] as number;
-  if (first < 0x80 || first > 0x98) return finish(item());
-  const length = argumentOf(bytes[at++] as number);
-  if (!isFlat || length > end - at) return notFlat;
-  const list = new Array<unknown>(length);
-  for (let i = 0; i < length; i++) list[i] = item();
-  return finish(list);
+  return finish(item(0));
 }
 
 /** As {@link readFlat}, for the values of a record with these keys. */
@@ -56,7 +52,7 @@ export function readFlatRecord(
   if (!begin(source, start, stop, bytesOnly)) return notFlat;
   // no structure has the key `__proto__`
   const record: Record<string, unknown> = {};
-  for (let i = 0; i < keys.length && isFlat; i++) record[keys[i] as string] = item();
+  for (let i = 0; i < keys.length && isFlat; i++) record[keys[i] as string] = item(1);
   return finish(record);
 }
 
@@ -83,17 +79,25 @@ function giveUp(): 0 {
   return 0;
 }
 
-function item(): unknown {
+function item(depth: number): unknown {
   if (at >= end) return giveUp();
   const first = bytes[at++] as number;
   if (first < 0x20) return argumentOf(first);
   if (first < 0x40) return -1 - argumentOf(first);
   if (first < 0x60) return byteString(argumentOf(first), first === 0x5a && hasBuffers);
   if (first < 0x80) return text(argumentOf(first));
+  if (first <= 0x98) return list(argumentOf(first), depth + 1);
   if (first >= 0xf4 && first <= 0xf7) return constants[first - 0xf4];
   if (first !== 0xfb || end - at < 8) return giveUp();
   for (let i = 0; i < 8; i++) double.setUint8(i, bytes[at++] as number);
   return double.getFloat64(0);
+}
+
+function list(length: number, depth: number): unknown {
+  if (length > end - at || depth > flatDepthMax) return giveUp();
+  const items = new Array<unknown>(length);
+  for (let i = 0; i < length && isFlat; i++) items[i] = item(depth);
+  return items;
 }
 
 /** The number or length in a head of up to five bytes. */

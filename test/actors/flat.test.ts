@@ -15,7 +15,8 @@ const scalars = fc.oneof(
   fc.uint8Array({ maxLength: 300, size: 'medium' }),
   fc.uint8Array({ maxLength: 300, size: 'medium' }).map((bytes) => Buffer.from(bytes)),
 );
-const flatValues = fc.oneof(scalars, fc.array(scalars, { maxLength: 10 }));
+const listsOf = (items: fc.Arbitrary<unknown>) => fc.array(fc.oneof(scalars, items), { maxLength: 2 });
+const flatValues = fc.oneof(scalars, fc.array(scalars, { maxLength: 10 }), listsOf(listsOf(listsOf(scalars))));
 const anyValues = fc.oneof(flatValues, fc.array(fc.oneof(flatValues, fc.string({ unit: 'grapheme' }), fc.bigInt())));
 const changes = fc.array(fc.tuple(fc.nat(40), fc.nat(255)), { maxLength: 2 });
 
@@ -37,7 +38,7 @@ test('flat values are read in their frame, and share no memory with it', (t) => 
     const read = readFlat(frame, start, end, false);
     frame.fill(0);
     const ownsMemory = [read]
-      .flat()
+      .flat(4)
       .every((one) => !(one instanceof Uint8Array) || one.buffer.byteLength === one.length);
     return ownsMemory && isDeepStrictEqual(read, value);
   });
@@ -77,4 +78,10 @@ test('each first byte, alone or in a list, gives the value of the general decode
     return read !== notFlat && !isDeepStrictEqual(read, decode(bytes, noRefs));
   });
   t.deepEqual(wrong, []);
+});
+
+test('lists that are nested too deeply are left to the general decoder, which refuses them', (t) => {
+  const bytes = Uint8Array.of(...Buffer.alloc(1000, 0x81), 0);
+  t.is(readFlat(...framed(bytes), false), notFlat);
+  t.throws(() => decode(bytes, noRefs), { message: /nested too deeply/ });
 });

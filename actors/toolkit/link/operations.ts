@@ -21,6 +21,10 @@ const comparedMax = 64;
 const textMax = 8192;
 
 let scratch: Buffer | undefined;
+/** V8 keeps arrays up to this length in its heap. To move one out, as `buffer` does, takes longer than to read it. */
+const inHeapMax = 64;
+/** Buffers for copies of such arrays, by length. */
+const copies: Buffer[] = [];
 
 /** An upper bound for the bytes of an operation, or of a part of one, by either encoding. It encodes nothing. */
 export function bytesAtMost(value: unknown): number {
@@ -68,9 +72,17 @@ function write(bytes: Buffer, at: number, value: unknown, others: unknown[]): nu
   return at + 1;
 }
 
+/** The same bytes, until the next call. */
+function bufferOf(bytes: Uint8Array): Buffer {
+  if (bytes.length > inHeapMax) return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const copy = (copies[bytes.length] ??= Buffer.alloc(bytes.length));
+  copy.set(bytes);
+  return copy;
+}
+
 /** Calls `f` for each operation. All calls get the same array. */
 export function forEachOperation([encoded, others]: EncodedOperations, f: (op: Operation | null) => void): void {
-  const bytes = Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length);
+  const bytes = bufferOf(encoded);
   const op: [string, ...unknown[]] = [''];
   for (let at = 0, other = 0; at < bytes.length;) {
     const fields = bytes[at++] as number;
