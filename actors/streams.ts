@@ -1,14 +1,15 @@
 /** What happens in a group, as observables. */
 import type { Observable } from 'rxjs';
 import type { GroupStatus } from '../lib/events.js';
-import { deliveriesOf, eventsOf, statusOf, viewsOf } from './host/observables.js';
+import { changesOf, deliveriesOf, eventsOf, statusOf, viewsOf } from './host/observables.js';
 import { memberOf } from './host/registry.js';
 import type { DeliveryEvent, GroupEvent } from './types/group-events.js';
 import type { GroupRef } from './types/group-ref.js';
 import type { View } from './types/views.js';
 
 /**
- * Everything that happens in the group at this member, in order. Completes when the member has left.
+ * Everything that happens in the group at this member, in order. Completes when the member has left. With
+ * `messages: false` only views and changes of status come, and the member saves the work of an event for each message.
  *
  * @example
  * ```ts
@@ -18,8 +19,12 @@ import type { View } from './types/views.js';
  * });
  * ```
  */
-export function events<Msg>(ref: GroupRef<Msg>): Observable<GroupEvent<Msg>> {
-  return eventsOf<Msg>(memberOf(ref).stream);
+export function events<Msg>(
+  ref: GroupRef<Msg>,
+  options?: { readonly messages?: boolean | undefined },
+): Observable<GroupEvent<Msg>> {
+  const { stream } = memberOf(ref);
+  return options?.messages === false ? changesOf<Msg>(stream) : eventsOf<Msg>(stream);
 }
 
 /**

@@ -87,6 +87,11 @@ export function eventsOf<Msg>(stream: GroupStream): Observable<GroupEvent<Msg>> 
   }) as Observable<GroupEvent<Msg>>;
 }
 
+/** The views and changes of status among {@link eventsOf}. Messages cost such a subscriber nothing. */
+export function changesOf<Msg>(stream: GroupStream): Observable<GroupEvent<Msg>> {
+  return subjectOf(stream).pipe(filter((event) => event.kind === 'view' || event.kind === 'status'));
+}
+
 /** The current view, if there is one, and every later one. */
 export function viewsOf(stream: GroupStream): Observable<View> {
   return new Observable((subscriber) => {

@@ -212,7 +212,7 @@ export abstract class ToolLink<M extends Machine = Machine> {
   protected follow(): void {
     this.#watchJoining(false);
     const cancel = this.env.onStop(() => this.stop(new NotAMember(this.group, 'the system has left its domain')));
-    events(this.member).subscribe({
+    events(this.member, { messages: false }).subscribe({
       next: (event) => {
         if (event.kind === 'view') detached.runInAsyncScope(() => this.viewed(event.view));
         else if (event.kind === 'status') detached.runInAsyncScope(() => this.#takeStatus(event.status, event.why));

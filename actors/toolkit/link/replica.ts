@@ -176,6 +176,7 @@ export class ReplicaLink<M extends Machine> extends ToolLink<M> implements Effec
     const { session } = this;
     const notes = this.#notes;
     this.#notes = [];
+    if (this.#addressees.size === 0 && !this.durable) return this.receive(session, notes);
     const updates = [...this.#addressees].map(
       ([client, ref]) => [ref, updateFor(client, this.#shared?.clients.get(client))] as const,
     );
