@@ -100,6 +100,8 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
   const own: HostPort = { host: on.address, port, family: on.family };
   const address = formatAddress(own.host, port);
   const reporter = createReporter((error) => handlers.error(error));
+  /** The nodes of the domain by address, so that an acknowledgement needs no parsing. */
+  let endpoints = new Map<string, HostPort | null>();
   let isClosing = false;
   let closed: Promise<void> | undefined;
 
@@ -191,7 +193,7 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
         });
         return;
       }
-      const endpoint = endpointOf(to);
+      const endpoint = endpoints.get(to) ?? endpointOf(to);
       if (endpoint?.family === on.family) out.send(bytes, endpoint);
       else reporter.report('unicast-address', `unicast to '${to}': not an IPv${on.family} address with a port`);
     },
@@ -204,8 +206,9 @@ function run({ domain, handlers, keyring, place, group, unicast, server, port }:
       return found === 'nobody' && !on.loopback ? 'silence' : found;
     },
     streamBacklog: (to) => streams.backlog(to),
-    // a multicast reaches them wherever they are
-    setNodes: () => {},
+    setNodes(addresses) {
+      endpoints = new Map(addresses.map((each) => [each, endpointOf(each)]));
+    },
     get datagramsPending() {
       return isClosing ? 0 : out.pending;
     },
