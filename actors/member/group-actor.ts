@@ -38,6 +38,7 @@ export function enqueue(member: LocalMember, items: readonly GroupItem[]): void 
       // noted at once, because the limit of the queue depends on it, even while the actor is busy
       if (item.kind === 'progress') noteAccepted(member.outbox, item.accepted);
       else if (item.kind === 'failed') noteAccepted(member.outbox, item.first - 1 + item.maybeDelivered);
+      if (item.kind === 'progress' && !isNews(member, item.stable)) continue;
       // the core takes no more multicasts of this membership
       if (item.kind === 'heal') advance(member, { kind: 'heal' });
       if (member.isDurable) logAndPut(member, item, schedule);
@@ -45,6 +46,11 @@ export function enqueue(member: LocalMember, items: readonly GroupItem[]): void 
     }
   }
   schedule(member);
+}
+
+/** False if the actor would do nothing about a progress item. It then needs no batch. */
+function isNews({ outbox, membership }: LocalMember, stable: number): boolean {
+  return stable > outbox.stable || (membership.comparing.omissions?.toTell.size ?? 0) > 0;
 }
 
 /**
