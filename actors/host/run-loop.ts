@@ -4,11 +4,13 @@
  * A *turn* collects what callers have batched, steps the core with all input and sends its packets. Then it lets the
  * runnable members apply their mailboxes, round robin, until the time budget is spent.
  *
- * The loop coalesces wake-ups, as a network driver does interrupts. An idle loop takes its turn inline, as soon as the
- * running callback has returned, so a single message waits for nothing. From then on it polls: it takes one turn in each
- * round of the event loop, with all that has come meanwhile. A round without work makes it idle again.
+ * The loop coalesces wake-ups, as a network driver does interrupts. It *polls* at the end of a round of the event loop,
+ * and takes one turn for all that has come in that round. Packets always wait for the poll, as they seldom come alone. A
+ * poll that leaves no work makes the loop idle. A call to an idle loop gets its turn inline, as soon as the running
+ * callback has returned, so a single message waits for nothing. Further calls wait for the next poll.
  *
- * Invariants: no turn runs inside a user's call, and the event loop goes on between any two turns. A turn lasts about {@link budgetMillis} beyond the core's step, however many members have a backlog.
+ * Invariants: no turn runs inside a user's call, and a round of the event loop has at most one polled turn and one inline
+ * turn after it. A turn lasts about {@link budgetMillis} beyond the core's step, however many members have a backlog.
  */
 import { Queue } from '../../lib/queue.js';
 
@@ -116,6 +118,13 @@ export class RunLoop<Task> {
     this.#start();
   }
 
+  /** Asks for a turn at the next poll, because a packet has come. */
+  wakeAtPoll(): void {
+    this.#hasInput = true;
+    if (this.#isIdle) this.scheduler.poll(this.#poll);
+    this.#isIdle = false;
+  }
+
   /** Gives a member a share of the running turn, or of a later one. */
   enqueue(task: Task): void {
     this.#runnable.push(task);
@@ -139,19 +148,22 @@ export class RunLoop<Task> {
   #start(): void {
     if (!this.#isIdle) return;
     this.#isIdle = false;
-    this.scheduler.inline(this.#firstTurn);
+    this.scheduler.inline(this.#inlineTurn);
   }
 
-  readonly #firstTurn = (): void => {
-    if (this.stages.mustPoll()) this.scheduler.poll(this.#poll);
-    else this.#poll();
+  get #hasWork(): boolean {
+    return this.#hasInput || this.#flushes.length > 0 || this.hasBacklog;
+  }
+
+  readonly #inlineTurn = (): void => {
+    if (!this.stages.mustPoll()) this.stages.guard(this.#turn);
+    this.scheduler.poll(this.#poll);
   };
 
   readonly #poll = (): void => {
-    this.#isIdle = !this.#hasInput && this.#flushes.length === 0 && !this.hasBacklog;
-    if (this.#isIdle) return;
-    this.stages.guard(this.#turn);
-    this.scheduler.poll(this.#poll);
+    if (this.#hasWork) this.stages.guard(this.#turn);
+    if (this.#hasWork) this.scheduler.poll(this.#poll);
+    else this.#isIdle = true;
   };
 
   readonly #turn = (): void => {

@@ -4,7 +4,8 @@ import { type Host, tell } from '../host/host.js';
 /** Queues received bytes for the next turn of the run loop. */
 export function take(host: Host, kind: 'datagram' | 'stream', bytes: Uint8Array, from: string): void {
   if (kind === 'datagram') host.watcher?.packet(bytes);
-  tell(host, { kind, bytes, from });
+  host.inbox.push({ kind, bytes, from });
+  host.loop.wakeAtPoll();
 }
 
 /** Tells the core that this node has no connection to another one. `wasUp`: it had one before. */

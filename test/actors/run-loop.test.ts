@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../actors/host/registry.js';
-import { Budget } from '../../actors/host/run-loop.js';
+import { Budget, RunLoop, type Scheduler } from '../../actors/host/run-loop.js';
 import { explain, memoryHub, multicast, read, ready, spawnReplicated, deliveries } from '../../actors/index.js';
 import { nextTick } from '../../lib/partitions/node.js';
 import { append, patient, system, viewOf } from '../harness/systems.js';
@@ -48,6 +48,31 @@ test.serial('a loop that awaits each delivery lets the event loop go on', async 
   const seen = nextTurn().then(() => sent);
   while (sent < 100) await multicast(ref, sent++).delivered;
   t.true((await seen) <= 2);
+});
+
+test.serial('the packets of one round share a turn, and a call after that turn waits for no round', (t) => {
+  const calls = { inline: [] as (() => void)[], polls: [] as (() => void)[] };
+  const scheduler: Scheduler = {
+    clock: () => 0,
+    inline: (run) => void calls.inline.push(run),
+    poll: (run) => void calls.polls.push(run),
+    defer: () => {},
+  };
+  let steps = 0;
+  const loop = new RunLoop(scheduler, {
+    guard: (turn) => turn(),
+    mustPoll: () => false,
+    step: () => void steps++,
+    apply: () => {},
+  });
+  const stepsAfter = (kind: keyof typeof calls) => (calls[kind].splice(0).forEach((run) => run()), steps);
+  for (let packets = 0; packets < 3; packets++) loop.wakeAtPoll();
+  t.deepEqual([stepsAfter('inline'), stepsAfter('polls')], [0, 1]);
+  loop.wake();
+  t.is(stepsAfter('inline'), 2);
+  loop.wake();
+  t.deepEqual([stepsAfter('inline'), stepsAfter('polls')], [2, 3], 'a further call waits for the poll');
+  t.true(loop.isIdle && calls.polls.length === 0);
 });
 
 test.serial('news that never ends lets the event loop go on', async (t) => {
