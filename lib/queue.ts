@@ -1,6 +1,6 @@
 /** A first-in first-out queue on an array: constant time at both ends, without a node per item. */
 
-/** The array of all queues that have had no item yet. Nothing is ever put into it. */
+/** The array of all queues that are empty. Nothing is ever put into it. */
 const unused: never[] = [];
 
 /** A queue, empty at first. */
@@ -47,10 +47,7 @@ export class Queue<T> {
     if (this.#head > 1024 && this.#head * 2 > this.#items.length) {
       this.#items = this.#items.slice(this.#head);
       this.#head = 0;
-    } else if (this.#head === this.#items.length) {
-      this.#items.length = 0;
-      this.#head = 0;
-    }
+    } else if (this.#head === this.#items.length) this.clear();
     return item;
   }
 
