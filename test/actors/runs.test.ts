@@ -122,6 +122,19 @@ test('only subscribers of deliveries and of all events make the member report ea
   t.is(stream.readers, 0);
 });
 
+test('events without messages bring views and status, and cost the member no report of deliveries', async (t) => {
+  const members = await pair(t, append);
+  const [ref] = members.refs;
+  const kinds = new Set<string>();
+  events(ref, { messages: false }).subscribe(({ kind }) => kinds.add(kind));
+  t.is(memberOf(ref).stream.readers, 0);
+  deliveries(ref).subscribe();
+  await statesAfterBurst(members);
+  stop(members.systems[1] as Ref<unknown>);
+  await viewOf(ref, 1);
+  t.deepEqual([...kinds].sort(), ['status', 'view']);
+});
+
 test('a function that stops its system is not called again', async (t) => {
   const calls = { before: 0, after: 0 };
   const members: Pair = await pair(t, (log, n, { me }) => {
