@@ -5,6 +5,7 @@ import type { Observable } from 'rxjs';
 import {
   deliveries,
   events,
+  leave,
   memoryHub,
   multicast,
   read,
@@ -132,6 +133,7 @@ test('events without messages bring views and status, and cost the member no rep
   await statesAfterBurst(members);
   stop(members.systems[1] as Ref<unknown>);
   await viewOf(ref, 1);
+  await leave(ref);
   t.deepEqual([...kinds].sort(), ['status', 'view']);
 });
 
