@@ -4,11 +4,13 @@
  * A *turn* collects what callers have batched, steps the core with all input and sends its packets. Then it lets the
  * runnable members apply their mailboxes, round robin, until the time budget is spent.
  *
- * The loop coalesces wake-ups, as a network driver does interrupts. An idle loop takes its turn inline, as soon as the
- * running callback has returned, so a single message waits for nothing. From then on it polls: it takes one turn in each
- * round of the event loop, with all that has come meanwhile. A round without work makes it idle again.
+ * The loop coalesces wake-ups, as a network driver does interrupts. It *polls* at the end of a round of the event loop,
+ * and takes one turn for all that has come in that round. Packets always wait for the poll, as they seldom come alone. A
+ * poll that leaves no work makes the loop idle. A call to an idle loop gets its turn inline, as soon as the running
+ * callback has returned, so a single message waits for nothing. Further calls wait for the next poll.
  *
- * Invariants: no turn runs inside a user's call, and the event loop goes on between any two turns. A turn lasts about {@link budgetMillis} beyond the core's step, however many members have a backlog.
+ * Invariants: no turn runs inside a user's call, and a round of the event loop has at most one polled turn and one inline
+ * turn after it. A turn lasts about {@link budgetMillis} beyond the core's step, however many members have a backlog.
  */
 import { Queue } from '../../lib/queue.js';
 
@@ -18,6 +20,8 @@ export interface Scheduler {
   clock(): number;
   /** Calls `run` before the event loop goes on: see {@link afterCallback}. */
   inline(run: () => void): void;
+  /** Calls `run` at the end of a round of the event loop. In the test kit no simulated time passes until then. */
+  poll(run: () => void): void;
   /** Calls `run` when the event loop has had a round, like `setImmediate`. */
   defer(run: () => void): void;
 }
@@ -75,8 +79,6 @@ export function nextRound(scheduler: Scheduler): Promise<void> {
 
 /** What the loop runs. */
 export interface Stages<Task> {
-  /** Schedules a call of {@link RunLoop.poll} for the next round of the event loop. */
-  requestPoll(): void;
   /** Runs a turn outside of the waker's async context, and handles its errors. */
   guard(turn: () => void): void;
   /** True if the sockets have to be read before the next step. */
@@ -116,6 +118,13 @@ export class RunLoop<Task> {
     this.#start();
   }
 
+  /** Asks for a turn at the next poll, because a packet has come. */
+  wakeAtPoll(): void {
+    this.#hasInput = true;
+    if (this.#isIdle) this.scheduler.poll(this.#poll);
+    this.#isIdle = false;
+  }
+
   /** Gives a member a share of the running turn, or of a later one. */
   enqueue(task: Task): void {
     this.#runnable.push(task);
@@ -136,26 +145,25 @@ export class RunLoop<Task> {
     this.#isYielding = true;
   }
 
-  /** Called once for each {@link Stages.requestPoll}. */
-  poll(): void {
-    if (this.#hasInput || this.#flushes.length > 0 || this.hasBacklog) this.scheduler.inline(this.#polledTurn);
-    else this.#isIdle = true;
-  }
-
   #start(): void {
     if (!this.#isIdle) return;
     this.#isIdle = false;
-    this.scheduler.inline(this.#firstTurn);
+    this.scheduler.inline(this.#inlineTurn);
   }
 
-  readonly #firstTurn = (): void => {
-    if (this.stages.mustPoll()) this.stages.requestPoll();
-    else this.#polledTurn();
+  get #hasWork(): boolean {
+    return this.#hasInput || this.#flushes.length > 0 || this.hasBacklog;
+  }
+
+  readonly #inlineTurn = (): void => {
+    if (!this.stages.mustPoll()) this.stages.guard(this.#turn);
+    this.scheduler.poll(this.#poll);
   };
 
-  readonly #polledTurn = (): void => {
-    this.stages.guard(this.#turn);
-    this.stages.requestPoll();
+  readonly #poll = (): void => {
+    if (this.#hasWork) this.stages.guard(this.#turn);
+    if (this.#hasWork) this.scheduler.poll(this.#poll);
+    else this.#isIdle = true;
   };
 
   readonly #turn = (): void => {

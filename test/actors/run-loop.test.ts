@@ -2,15 +2,15 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { hostOf } from '../../actors/host/registry.js';
-import { Budget } from '../../actors/host/run-loop.js';
+import { Budget, RunLoop, type Scheduler } from '../../actors/host/run-loop.js';
 import { explain, memoryHub, multicast, read, ready, spawnReplicated, deliveries } from '../../actors/index.js';
 import { nextTick } from '../../lib/partitions/node.js';
 import { append, patient, system, viewOf } from '../harness/systems.js';
 import { eventually } from '../harness/waiting.js';
 
 /** A group of one, whose run loop is idle. */
-async function idleMember(t: ExecutionContext) {
-  const node = system(t, memoryHub(), 'a', patient);
+async function idleMember(t: ExecutionContext, hub = memoryHub()) {
+  const node = system(t, hub, 'a', patient);
   const ref = spawnReplicated(node, append, 'list', { initialState: [] });
   await viewOf(ref, 1);
   const host = hostOf(node);
@@ -19,7 +19,10 @@ async function idleMember(t: ExecutionContext) {
 }
 
 test.serial('the multicasts of one callback leave in one packet, before the event loop goes on', async (t) => {
-  const { ref, host } = await idleMember(t);
+  const hub = memoryHub();
+  const { ref, host } = await idleMember(t, hub);
+  // a node that is alone sends no frames
+  await ready(system(t, hub, 'b', patient));
   // a tick that is due would wait for the event loop, so the clock stalls before the next one
   const { runtime } = host;
   let now = 0;
@@ -33,8 +36,9 @@ test.serial('the multicasts of one callback leave in one packet, before the even
   const sent = nextTurn().then(() => host.incarnation.core!.packetsOut - before);
   for (const number of [1, 2, 3]) multicast(ref, number);
   t.is(host.incarnation.core!.packetsOut, before, 'nothing runs inside the call');
-  t.is(await sent, 1);
+  const packets = await sent;
   runtime.now = clock;
+  t.is(packets, 1);
   t.deepEqual(await read(ref, (list) => list), [1, 2, 3]);
 });
 
@@ -44,6 +48,31 @@ test.serial('a loop that awaits each delivery lets the event loop go on', async 
   const seen = nextTurn().then(() => sent);
   while (sent < 100) await multicast(ref, sent++).delivered;
   t.true((await seen) <= 2);
+});
+
+test.serial('the packets of one round share a turn, and a call after that turn waits for no round', (t) => {
+  const calls = { inline: [] as (() => void)[], polls: [] as (() => void)[] };
+  const scheduler: Scheduler = {
+    clock: () => 0,
+    inline: (run) => void calls.inline.push(run),
+    poll: (run) => void calls.polls.push(run),
+    defer: () => {},
+  };
+  let steps = 0;
+  const loop = new RunLoop(scheduler, {
+    guard: (turn) => turn(),
+    mustPoll: () => false,
+    step: () => void steps++,
+    apply: () => {},
+  });
+  const stepsAfter = (kind: keyof typeof calls) => (calls[kind].splice(0).forEach((run) => run()), steps);
+  for (let packets = 0; packets < 3; packets++) loop.wakeAtPoll();
+  t.deepEqual([stepsAfter('inline'), stepsAfter('polls')], [0, 1]);
+  loop.wake();
+  t.is(stepsAfter('inline'), 2);
+  loop.wake();
+  t.deepEqual([stepsAfter('inline'), stepsAfter('polls')], [2, 3], 'a further call waits for the poll');
+  t.true(loop.isIdle && calls.polls.length === 0);
 });
 
 test.serial('news that never ends lets the event loop go on', async (t) => {
@@ -72,7 +101,10 @@ test.serial('what a caller flushes before a turn leaves in that turn', async (t)
 test.serial('a budget of even items is overdrawn by less than itself, and seldom reads the clock', (t) => {
   for (const millis of [0.0001, 0.002, 0.1, 1, 4]) {
     let [now, readings, items] = [0, 0, 0];
-    const budget = new Budget({ clock: () => (readings++, now), inline: () => {}, defer: () => {} }, 10);
+    const budget = new Budget(
+      { clock: () => (readings++, now), inline: () => {}, poll: () => {}, defer: () => {} },
+      10,
+    );
     do [now, items] = [now + millis, items + 1];
     while (!budget.spend());
     t.true(now >= 10 && now < 20, `${millis} ms for each: ${now}`);
