@@ -13,7 +13,7 @@ import type { NactSystem } from '../host/nact-internals.js';
 import { RequestFailed } from '../operating/requests.js';
 import { chooseToken, type Data } from './asking.js';
 import { answerPage } from './data.js';
-import { listenAt, type Listening, type ServerOptions } from './server.js';
+import type { Listening, ServerOptions } from './server.js';
 import type { Viewer } from './streams.js';
 import { type Vantage, vantageOf } from './vantage.js';
 import { Watching } from './watching.js';
@@ -138,7 +138,8 @@ export function openInspector(options: InspectorOptions, advice = inProgram): Op
       records: (records) => send('records', records),
     });
   const data = dataOf(watching, options, advice);
-  const url = listenAt(where, { files: new Map(), open, data }).then((server) => {
+  const started = import('./server.js').then(({ listenAt }) => listenAt(where, { files: new Map(), open, data }));
+  const url = started.then((server) => {
     listening = server;
     if (isClosed) server.close();
     return server.url;
