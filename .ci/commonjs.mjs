@@ -31,13 +31,18 @@ function update() {
   writeFileSync('package.json', `${JSON.stringify(manifest, null, 2)}\n`);
 }
 
-/** A source that has only types compiles to an empty module. The package leaves those out, unless a module imports them. */
+/**
+ * Some modules have no code: their source has only types, or their code is in a `joined.js`. The package leaves those
+ * out, unless it is an entry or a module with code imports it.
+ */
 function ignoreEmptyModules() {
   const texts = ['lib', 'transport', 'actors', 'bench']
     .flatMap((top) => readdirSync(`dist/${top}`, { recursive: true }).map((file) => path.join('dist', top, file)))
     .filter((file) => file.endsWith('.js'))
     .map((file) => [file, readFileSync(file, 'utf8')]);
-  const empty = new Set(texts.filter(([, text]) => text.trim() === 'export {};').map(([file]) => file));
+  const hasCode = (text) => text.replace(/^(import .*joined\.js"|export \{[^}]*\});$/gm, '').trim() !== '';
+  const empty = new Set(texts.filter(([, text]) => !hasCode(text)).map(([file]) => file));
+  for (const { file } of entries) empty.delete(path.normalize(file));
   for (const [file, text] of texts) {
     for (const [, name] of text.matchAll(/['"](\.\.?\/[^'"]*\.js)['"]/g)) empty.delete(path.join(file, '..', name));
   }

@@ -67,7 +67,9 @@ function convert(source) {
   return `'use strict';${body}\nreturn { ${exported.join(', ')} };`;
 }
 
-const loaded = new Map();
+/** The library loads winston later, perhaps when Jest has torn down the test's environment and refuses a `require`. */
+const winston = require('winston');
+const loaded = new Map([[path.resolve(__dirname, '../actors/host/winston.cjs'), () => winston]]);
 
 /** The exports of a module, which runs at the first call. */
 function load(file) {
@@ -75,8 +77,8 @@ function load(file) {
   const $require = (name) => (name.startsWith('.') ? load(path.resolve(path.dirname(file), name)) : require(name));
   // without a flag Jest has no `import()` either
   const $import = async (name) => ({ default: $require(name), ...$require(name) });
-  // a module finds the files beside it by its URL; only copies.js asks which copy of the library it belongs to
-  const $url = pathToFileURL(path.basename(file) === 'copies.js' ? __filename : file).href;
+  // a module finds the files beside it by its URL; only the one with host/copies.ts asks which copy of the library it is
+  const $url = pathToFileURL(file.endsWith(path.join('actors', 'joined.js')) ? __filename : file).href;
   const scope = { ...globals, $require, $import, $url };
   const body = convert(readFileSync(file, 'utf8'));
   // unlike `node:vm`, `eval` stays in the caller's realm; the inner function may declare a name of the scope anew

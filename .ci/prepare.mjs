@@ -15,7 +15,7 @@ if (existsSync(compiler)) {
   const parts = ['tsconfig.shipped.json', 'actors'];
   const { status } = spawnSync(process.execPath, [compiler, '-b', ...parts], { cwd: root, stdio: 'inherit' });
   process.exitCode = status ?? 1;
-  if (status === 0) await import('./commonjs.mjs');
+  if (status === 0) for (const step of ['./join.mjs', './commonjs.mjs']) await import(step);
 } else if (!existsSync(fileURLToPath(new URL('../dist/actors/index.js', import.meta.url)))) {
   console.error(
     `nact-groups is not built, and what builds it is not installed: run \`npm ci && npm run build\` in ${root} first`,

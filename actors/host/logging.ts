@@ -1,20 +1,54 @@
 /**
  * Logging: the library's winston logger, and a nact logger that writes to it, for actors whose system has no logging.
  */
+import { setTimeout } from 'node:timers';
 import { inspect } from 'node:util';
 import type { Logger as ActorLogger } from 'nact';
-import winston, { type Logger } from 'winston';
+import type winston from 'winston';
+import type { Logger } from 'winston';
 import type { NactRef } from './nact-internals.js';
+import loadWinston from './winston.cjs';
+
+/**
+ * winston is loaded so long after a console logger is made, in milliseconds, unless a line needs it earlier. A start does not wait
+ * for it then, nor does the first warning: that may come while the domain replaces a dead node.
+ */
+const winstonDelay = 1000;
 
 /** Creates a logger that writes warnings and errors to standard error, one line each. */
 export function consoleLogger(): Logger {
-  return winston.createLogger({
-    level: 'warn',
-    format: logFormat(),
-    transports: [
-      new winston.transports.Console({ stderrLevels: ['error', 'warn', 'info', 'verbose', 'debug', 'silly'] }),
-    ],
-  });
+  let made: Logger | undefined;
+  const make = (): Logger | undefined => {
+    try {
+      const { createLogger, transports } = loadWinston();
+      made ??= literalLogger(
+        createLogger({
+          level: 'warn',
+          format: logFormat(),
+          transports: [new transports.Console({ stderrLevels: ['error', 'warn'] })],
+        }),
+      );
+    } catch {
+      // the process may have run out of file descriptors; the next line tries again
+    }
+    return made;
+  };
+  setTimeout(make, winstonDelay).unref();
+  return standIn(() => made ?? make(), {});
+}
+
+/** The methods of a logger that the library calls. Only a warning or an error asks for the real logger. `own` are the fields of each line. */
+function standIn(real: () => Logger | undefined, own: object): Logger {
+  const isLevelEnabled = (level: string): boolean => level === 'error' || level === 'warn';
+  const log = (level: string, message: string, fields: object = {}): void => {
+    if (!isLevelEnabled(level)) return;
+    const [logger, all] = [real(), { ...own, ...fields }];
+    if (logger) logger.log(level, message, all);
+    else console.error(line({ ...all, level, message, timestamp: new Date().toISOString() }));
+  };
+  const at = (level: string) => (message: string, fields?: object) => log(level, message, fields);
+  const methods = { error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug') };
+  return { ...methods, log, isLevelEnabled, child: (fields: object) => standIn(real, fields) } as unknown as Logger;
 }
 
 /**
@@ -30,7 +64,8 @@ export function consoleLogger(): Logger {
  * ```
  */
 export function logFormat(): winston.Logform.Format {
-  return winston.format.combine(winston.format.timestamp(), winston.format.printf(line));
+  const { format } = loadWinston();
+  return format.combine(format.timestamp(), format.printf(line));
 }
 
 /**

@@ -74,7 +74,7 @@ test("Jest's loader gives each module the exports that it has, and changes no st
   const entryPoints = entries.map(([, conditions]) => path.join(root, conditions.default));
   const survey = { bundle: true, packages: 'external', format: 'esm', outdir: 'none', write: false } as const;
   const { metafile } = await build({ ...survey, entryPoints, absWorkingDir: root, metafile: true });
-  for (const input of Object.keys(metafile.inputs)) {
+  for (const input of Object.keys(metafile.inputs).filter((each) => !each.endsWith('.cjs'))) {
     const file = path.join(root, input);
     const module = (await import(pathToFileURL(file).href)) as object;
     t.deepEqual(Object.keys(loader.load(file)).sort(), Object.keys(module).sort(), input);

@@ -18,6 +18,10 @@ import { parsePins, type Pins } from './pins.js';
 import { Code } from './tokens.js';
 
 const dist = fileURLToPath(new URL('../../..', import.meta.url));
+/** The compiler's output, one file for each source, before the build joins it. */
+const modules = path.join(dist, 'modules');
+/** Where a compiled file or folder of the library or the tests is. */
+const compiled = (part: string): string => path.join(part.startsWith('test/') ? dist : modules, part);
 /** The folder with the sources of the lists. */
 export const lists = path.join(dist, '../test/verification/mutants');
 export const pinsFile = path.join(lists, 'pins.txt');
@@ -28,9 +32,9 @@ let code: Code | undefined;
 export function library(): Code {
   if (code !== undefined) return code;
   const files = ['lib', 'transport', 'actors', 'test/verification/simulation']
-    .flatMap((top) => readdirSync(path.join(dist, top), { recursive: true }).map((file) => `${top}/${String(file)}`))
+    .flatMap((top) => readdirSync(compiled(top), { recursive: true }).map((file) => `${top}/${String(file)}`))
     .filter((file) => file.endsWith('.js') && existsSync(path.join(dist, '..', file.replace(/js$/, 'ts'))));
-  const texts = files.map((file) => [path.relative('lib', file), readFileSync(path.join(dist, file), 'utf8')] as const);
+  const texts = files.map((file) => [path.relative('lib', file), readFileSync(compiled(file), 'utf8')] as const);
   return (code = new Code(new Map(texts.sort(([one], [other]) => (one < other ? -1 : 1)))));
 }
 
@@ -69,7 +73,7 @@ export function prepare(mutant: Mutant | undefined): string {
     'actors/operating',
   ];
   for (const part of ['lib', 'transport', 'actors', ...tests.map((name) => `test/${name}`)]) {
-    cpSync(path.join(dist, part), path.join(folder, part), { recursive: true, filter: isCode });
+    cpSync(compiled(part), path.join(folder, part), { recursive: true, filter: isCode });
   }
   writeFileSync(path.join(folder, 'package.json'), '{"type":"module"}\n');
   symlinkSync(path.join(dist, '../node_modules'), path.join(folder, 'node_modules'));

@@ -1,0 +1,133 @@
+/** What a program loads: a few joined files, each module once, and rarely used parts only when it needs them. */
+import path from 'node:path';
+import { pathToFileURL } from 'node:url';
+import test, { type ExecutionContext } from 'ava';
+import { build } from 'esbuild';
+import * as library from '../../actors/index.js';
+import { groups } from '../../actors/node/plugin.js';
+import * as toolkit from '../../actors/toolkit/index.js';
+import { run, type Ended } from '../harness/commands.js';
+import { root } from '../harness/stage.js';
+import { freshDomain } from '../harness/waiting.js';
+
+/** Runs a program in which `loaded()` lists the URLs of all scripts so far, and `later()` runs the logger's timer. */
+async function runProgram(t: ExecutionContext, body: string): Promise<Ended> {
+  const program = `
+    import { Session } from 'node:inspector';
+    import Module from 'node:module';
+    import timers from 'node:timers';
+    let later;
+    timers.setTimeout = (callback) => ((later = callback), { unref() {} });
+    Module.syncBuiltinESMExports();
+    function loaded() {
+      const [session, urls] = [new Session(), []];
+      session.connect();
+      session.on('Debugger.scriptParsed', ({ params }) => urls.push(params.url));
+      session.post('Debugger.enable');
+      session.disconnect();
+      return urls;
+    }
+    ${body}
+    process.exit();`;
+  const ended = await run(process.execPath, ['--input-type=module', '-e', program], { cwd: root });
+  t.is(ended.code, 0, ended.stderr);
+  return ended;
+}
+
+const imports = `
+  const { start } = await import('nact');
+  const { groups, memory, memoryHub } = await import('nact-groups');
+  const { sharedMap } = await import('nact-groups/toolkit');`;
+
+const dist = `${pathToFileURL(path.join(root, 'dist')).href}/`;
+const ownOf = (urls: readonly string[]): string[] =>
+  urls.flatMap((url) => (url.startsWith(dist) ? [url.slice(dist.length)] : [])).sort();
+const packagesOf = (urls: readonly string[]): string[] =>
+  [...new Set(urls.flatMap((url) => /.*\/node_modules\/([^/]+)/.exec(url)?.[1] ?? []))].sort();
+
+test('an import and a start load a few files, and neither winston nor a server nor a pool', async (t) => {
+  const { stdout, stderr } = await runProgram(
+    t,
+    `await import('nact');
+    await import('rxjs');
+    const before = loaded();
+    ${imports}
+    const imported = loaded();
+    await sharedMap(start(groups({ domain: '${freshDomain()}' })), 'map').ready();
+    const started = loaded();
+    later();
+    console.log(JSON.stringify([imported, started, loaded()].map((urls) => urls.filter((url) => !before.includes(url)))));`,
+  );
+  const [imported, started, later] = JSON.parse(stdout) as [string[], string[], string[]];
+  t.deepEqual(ownOf(started), [
+    'actors/host/winston.cjs',
+    'actors/index.js',
+    'actors/joined.js',
+    'actors/toolkit/index.js',
+    'actors/toolkit/jobs/pool/kill.js',
+    'actors/toolkit/jobs/pool/messages.js',
+    'actors/toolkit/jobs/pool/options.js',
+    'actors/toolkit/joined.js',
+    'lib/joined.js',
+    'transport/joined.js',
+  ]);
+  const ofCbor = /^(cbor-extract|detect-libc|node-gyp-build-optional-packages|@cbor-extract)$/;
+  t.deepEqual(
+    packagesOf(imported).filter((name) => !ofCbor.test(name)),
+    ['cbor-x', 'croner'],
+  );
+  t.false(imported.includes('node:http'));
+  // a busy machine may cause a warning, and that needs winston
+  t.deepEqual(packagesOf(started), packagesOf(stderr === '' ? imported : later));
+  t.true(packagesOf(later).includes('winston'), 'a process that lives on loads winston before it is in trouble');
+});
+
+test("a job's thread loads nothing of the library but its own files", async (t) => {
+  const entryPoints = ['dist/actors/toolkit/jobs/pool/entry.js'];
+  const survey = { bundle: true, packages: 'external', format: 'esm', write: false, metafile: true } as const;
+  const { metafile } = await build({ ...survey, entryPoints, absWorkingDir: root });
+  for (const input of Object.keys(metafile.inputs)) t.regex(input, /\/jobs\/pool\//);
+});
+
+for (const [how, before] of [
+  ['by winston', ''],
+  ['also if winston cannot be loaded', "Module._extensions['.js'] = () => { throw new Error('EMFILE'); };"],
+] as const) {
+  test(`the first line is written before the process exits, ${how}`, async (t) => {
+    const { stdout, stderr } = await runProgram(
+      t,
+      `${imports}
+      const system = start({ name: 's' }, groups({ domain: 'd', transport: memory(memoryHub()) }));
+      const { log } = (await import('./dist/actors/host/registry.js')).hosts.get('s');
+      ${before}
+      log.info('not written');
+      log.warn('100%d full', { group: 'g', sizes: [1] });
+      console.log(loaded().some((url) => url.endsWith('/winston/logger.js')));`,
+    );
+    t.regex(stderr, /^\d{4}-\d\d-\d\dT[\d:.]{12}Z warn 100%d full domain=d node=\S+ group=g sizes=\[1\]\n$/);
+    t.is(stdout.trim(), String(before === ''));
+  });
+}
+
+test('a bundler finds winston', async (t) => {
+  const survey = { bundle: true, platform: 'node', format: 'esm', write: false, metafile: true } as const;
+  const entryPoints = ['dist/actors/host/logging.js'];
+  const { metafile } = await build({ ...survey, packages: 'external', entryPoints, absWorkingDir: root });
+  t.true(Object.values(metafile.inputs).some((input) => input.imports.some((each) => each.path === 'winston')));
+});
+
+test('an internal module gives the same objects as the public API', (t) => {
+  t.is(groups, library.groups);
+});
+
+test('joining adds no export to an entry, and renames no class', async (t) => {
+  for (const [entry, joined] of [
+    ['actors/index.js', library],
+    ['actors/toolkit/index.js', toolkit],
+  ] as const) {
+    const survey = { format: 'esm', write: false, metafile: true, absWorkingDir: root } as const;
+    const { metafile } = await build({ ...survey, entryPoints: [`dist/modules/${entry}`] });
+    t.deepEqual(Object.keys(joined).sort(), Object.values(metafile.outputs)[0]?.exports.sort());
+    for (const [name, value] of Object.entries(joined)) if (/^[A-Z]/.test(name)) t.is((value as Error).name, name);
+  }
+});
