@@ -240,6 +240,8 @@ module.exports = {
   ],
   options: {
     doNotFollow: { path: '(^|/)(node_modules|dist)/' },
+    // dependency-cruiser does not find the source of this import, winston.cts; it checks that file by itself
+    exclude: { path: 'winston\\.cjs$' },
     tsPreCompilationDeps: true,
     tsConfig: { fileName: 'tsconfig.base.json' },
     detectJSDocImports: false,

@@ -59,7 +59,7 @@ function literalsOf(text: string): string[] {
   const found: string[] = [];
   const visit = (node: ts.Node): void => {
     const isLiteral = ts.isLiteralExpression(node) || ts.isTemplateLiteralToken(node);
-    if (isLiteral && !/^(node:|\.\.?\/.*\.js$|[@a-z][\w/.-]*$)/.test(node.text)) found.push(node.text);
+    if (isLiteral && !/^(node:|\.\.?\/.*\.c?js$|[@a-z][\w/.-]*$)/.test(node.text)) found.push(node.text);
     node.forEachChild(visit);
   };
   visit(ts.createSourceFile('module.js', text, ts.ScriptTarget.Latest));
