@@ -19,14 +19,12 @@ async function runProgram(t: ExecutionContext, body: string): Promise<Ended> {
     let later;
     timers.setTimeout = (callback) => ((later = callback), { unref() {} });
     Module.syncBuiltinESMExports();
-    function loaded() {
-      const [session, urls] = [new Session(), []];
-      session.connect();
-      session.on('Debugger.scriptParsed', ({ params }) => urls.push(params.url));
-      session.post('Debugger.enable');
-      session.disconnect();
-      return urls;
-    }
+    // it listens from the start, since the garbage collector removes a script that nothing uses
+    const [session, urls] = [new Session(), []];
+    session.connect();
+    session.on('Debugger.scriptParsed', ({ params }) => urls.push(params.url));
+    session.post('Debugger.enable');
+    const loaded = () => [...urls];
     ${body}
     process.exit();`;
   const ended = await run(process.execPath, ['--input-type=module', '-e', program], { cwd: root });
