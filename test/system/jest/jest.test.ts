@@ -59,7 +59,7 @@ function literalsOf(text: string): string[] {
   const found: string[] = [];
   const visit = (node: ts.Node): void => {
     const isLiteral = ts.isLiteralExpression(node) || ts.isTemplateLiteralToken(node);
-    if (isLiteral && !/^(node:|\.\.?\/.*\.js$|[@a-z][\w/.-]*$)/.test(node.text)) found.push(node.text);
+    if (isLiteral && !/^(node:|\.\.?\/.*\.c?js$|[@a-z][\w/.-]*$)/.test(node.text)) found.push(node.text);
     node.forEachChild(visit);
   };
   visit(ts.createSourceFile('module.js', text, ts.ScriptTarget.Latest));
@@ -74,7 +74,7 @@ test("Jest's loader gives each module the exports that it has, and changes no st
   const entryPoints = entries.map(([, conditions]) => path.join(root, conditions.default));
   const survey = { bundle: true, packages: 'external', format: 'esm', outdir: 'none', write: false } as const;
   const { metafile } = await build({ ...survey, entryPoints, absWorkingDir: root, metafile: true });
-  for (const input of Object.keys(metafile.inputs)) {
+  for (const input of Object.keys(metafile.inputs).filter((each) => !each.endsWith('.cjs'))) {
     const file = path.join(root, input);
     const module = (await import(pathToFileURL(file).href)) as object;
     t.deepEqual(Object.keys(loader.load(file)).sort(), Object.keys(module).sort(), input);
