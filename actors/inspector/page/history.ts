@@ -162,6 +162,7 @@ export function take(history: PageHistory, record: Seen, every = 1): void {
     case 'resumed':
     case 'hash':
     case 'leave':
+    case 'leased':
     case 'start':
     case 'tell':
     case 'told':

@@ -11,22 +11,10 @@ import {
   spawnReplicated,
 } from '../../../actors/index.js';
 import { lock, sharedMap } from '../../../actors/toolkit/index.js';
-import { between, chance, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
-import { changeOf, type Fields } from './facts.js';
-import type { Plan } from './plan.js';
+import { between, chance, pick } from '../../../transport/simulation/random.js';
+import { changeOf } from './facts.js';
 import { Reader } from './reader.js';
-
-/** What a process gets from the run. */
-export interface Surroundings {
-  readonly process: string;
-  readonly machine: string;
-  readonly plan: Plan;
-  readonly random: SimulationRandom;
-  readonly now: () => number;
-  readonly tell: <Kind extends keyof Fields>(kind: Kind, fields: Fields[Kind]) => void;
-  /** Takes the error of a call that failed. */
-  readonly fail: (group: string, error: unknown) => void;
-}
+import type { Surroundings } from './surroundings.js';
 
 type Writes = readonly string[];
 

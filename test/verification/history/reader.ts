@@ -5,7 +5,7 @@
 import type { Ref } from 'nact';
 import { environment, type GroupRef, read } from '../../../actors/index.js';
 import type { SharedMap } from '../../../actors/toolkit/index.js';
-import type { Surroundings } from './caller.js';
+import type { Surroundings } from './surroundings.js';
 
 /** Reads that wait, for each group. Without a lease they go through the group, which may take long. */
 const openMax = 8;
