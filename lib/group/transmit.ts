@@ -113,7 +113,7 @@ function sendFrame(node: Node, group: Group, state: ViewState): void {
   const section = beginSection(w, Section.data);
   const first = stream.received + 1;
   const firstMessage = group.acceptedMessage + 1;
-  const chained = (state.chained[state.rank] = isChained(group, state, node.now) ? chainedFlag : 0);
+  const chained = (state.chained[state.rank] = isChained(node, group, state) ? chainedFlag : 0);
   writeFrameHeader(w, node, group, state, 0, state.rank, first, firstMessage, windowFlags(ownWindow(node)) | chained);
   writeChangedAckVector(w, state);
   const countAt = w.length;

@@ -8,12 +8,14 @@
  * Only the time of an ack vector depends on this, never its content. Earlier releases ignore the mark.
  */
 import type { Millis, Rank } from '../ids.js';
-import { chainAckDelay, chainGapMax, smallDomainMax } from '../limits.js';
-import type { Group, ViewState } from '../state/group.js';
+import { chainAckDelay, chainGapMax } from '../limits.js';
+import { type Group, oweTo, type ViewState } from '../state/group.js';
+import type { Node } from '../state/node.js';
 
 /** True if this member's next frame continues a chain: it answers the delivery of its last, and nobody else sends. */
-export function isChained(group: Group, state: ViewState, now: Millis): boolean {
-  if (state.size <= 2 || state.size > smallDomainMax || group.queue.first?.uniform !== true) return false;
+export function isChained({ now, options }: Node, group: Group, state: ViewState): boolean {
+  // in a larger view the acknowledgements go to the sequencer alone (S5)
+  if (state.size <= 2 || state.size > options.relayAbove || group.queue.first?.uniform !== true) return false;
   return now - state.ownDeliveredAt < chainGapMax && group.undelivered === 0 && state.runs.length === 0;
 }
 
@@ -24,10 +26,4 @@ export function oweAcknowledgement(state: ViewState, sender: Rank, now: Millis):
     state.ackBy = Math.min(state.ackBy, now + chainAckDelay);
     if (sender !== state.rank) oweTo(state, sender);
   }
-}
-
-/** Notes that one member waits for this member's ack vector. If two do, it goes to all. */
-export function oweTo(state: ViewState, waiter: Rank): void {
-  if ((state.owedTo ?? waiter) === waiter) state.owedTo = waiter;
-  else state.ackNow = true;
 }

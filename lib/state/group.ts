@@ -373,3 +373,9 @@ export function queueLengthOf({ queue, lastMessage }: Group): number {
 export function selfIn(self: NodeId, group: Group): GroupMember {
   return { node: self, joined: group.joined };
 }
+
+/** Notes that one member waits for this member's ack vector. If two do, it goes to all. */
+export function oweTo(state: ViewState, waiter: Rank): void {
+  if ((state.owedTo ?? waiter) === waiter) state.owedTo = waiter;
+  else state.ackNow = true;
+}

@@ -3,9 +3,13 @@ import test, { type ExecutionContext } from 'ava';
 import { domain as domainOf, multicast, read, spawnReplicated } from '../../actors/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
 
+/** How long every packet takes, in milliseconds. */
+const hop = 0.1;
+
 async function threeMembers(t: ExecutionContext) {
   const domain = await testDomain({
     nodes: 3,
+    network: { delay: [hop, hop] },
     spawn: (system) => spawnReplicated(system, (count: number) => count + 1, 'count', { initialState: 0 }),
   });
   t.teardown(() => domain.stop());
@@ -17,9 +21,9 @@ async function threeMembers(t: ExecutionContext) {
   return { domain, packets, write, counts };
 }
 
-for (const [writer, most] of [
-  ['a', 6.5],
-  ['c', 8],
+for (const [writer, most, hops] of [
+  ['a', 6.5, 2],
+  ['c', 8, 3],
 ] as const) {
   test(`in a chain of writes by ${writer}, the nodes receive at most ${most} packets for each, echoes included`, async (t) => {
     const { domain, packets, write, counts } = await threeMembers(t);
@@ -29,7 +33,7 @@ for (const [writer, most] of [
     };
     await domain.until(chain());
     t.true(packets('packetsIn') - before <= 200 * most, `${packets('packetsIn') - before} packets`);
-    t.true(domain.now - from < 200, 'the writer waits for no timer');
+    t.true(domain.now - from < 201 * hops * hop, `the writer waits for no timer: ${domain.now - from} ms`);
     await domain.advance(3);
     t.deepEqual(await counts(), [200, 200, 200]);
   });
