@@ -4,7 +4,7 @@ import { streamMessageBytesMax } from '../../../lib/limits.js';
 import { NotDecodable } from '../../../actors/types/errors.js';
 import { createPacketTap, followDomain, followedMax, hear } from '../../../actors/inspector/packet-tap.js';
 import { createSampling } from '../../../actors/inspector/sampling.js';
-import { snapshotDecoder, stateEncoder } from '../../../actors/codec/snapshot.js';
+import { snapshotDecoder, stateEncoder, StateRefused } from '../../../actors/codec/snapshot.js';
 import {
   createTable,
   define,
@@ -110,6 +110,9 @@ const overheard: Target = {
   },
 };
 
+/** How a number ends that a heartbeat keeps for its ranking. A reader skips those that only a later release knows. */
+const rankingTail = Buffer.of(0xff, 0xff, 0xff, 0xff, 0x0f);
+
 /** A message that is read is written again as the same bytes: there is one form of each, and nothing is left over. */
 function rewritten<T>(codec: WireCodec<T>, bytes: Uint8Array): void {
   const r = new Reader(bytes);
@@ -122,7 +125,10 @@ function rewritten<T>(codec: WireCodec<T>, bytes: Uint8Array): void {
   }
   const w = new Writer(256);
   codec.write(w, message);
-  deepStrictEqual(w.take(), bytes.slice(0, r.at));
+  const read = bytes.slice(0, r.at);
+  const isRanked = (message as { kind?: unknown }).kind === 'heartbeat' && Buffer.from(read).includes(rankingTail);
+  if (isRanked) deepStrictEqual(codec.read(new Reader(w.take())), message);
+  else deepStrictEqual(w.take(), read);
 }
 
 const codecs = [controlMessage, flushMessage, linkContext, linkMessage, question, answer] as const;
@@ -449,7 +455,8 @@ const snapshots: Target = {
       decoder.push(input.slice());
       decoder.finish();
     } catch (error) {
-      onlyRefused(error, NotDecodable);
+      // a chunk may be the donor's refusal
+      if (!(error instanceof StateRefused)) onlyRefused(error, NotDecodable);
     }
   },
 };
