@@ -1,5 +1,6 @@
 /** Many nodes of one machine show through the oldest that they live (E13). */
 import test from 'ava';
+import { heartbeatsToConfirm } from '../../../lib/limits.js';
 import { noteDeath } from '../../../lib/membership/membership.js';
 import type { Peer } from '../../../lib/membership/peers.js';
 import { laterMark } from '../../../lib/wire/capabilities.js';
@@ -307,6 +308,18 @@ test('the deaths of all others count at a node that has heard of them only throu
   confirmDeaths(w);
   for (const name of names) if (name !== 'k') w.crash(name);
   t.true(w.until('k alone', () => w.settled(), 3000) < 800);
+});
+
+test('while the oldest does not poll, the others hear each other soon enough to confirm a death within a timeout', (t) => {
+  const w = twenty();
+  const { heartbeat, timeout } = w.get('i').membership.options;
+  w.stall('a', 950);
+  let longest = 0;
+  for (let step = 0; step < 94; step++) {
+    w.run(10);
+    longest = Math.max(longest, w.now - peerAt(w, 'h', 'i').heardAt);
+  }
+  t.true(longest <= timeout - (heartbeatsToConfirm - 1) * heartbeat, `${longest} ms of silence`);
 });
 
 for (const pause of [500, 750, 850, 940]) {

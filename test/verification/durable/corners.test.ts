@@ -92,7 +92,7 @@ scenario(
   },
 );
 
-scenario('P5: a roll call does not keep a node that died a moment ago', { nodes: 'a b' }, async (_, cluster) => {
+scenario('P5: a recovery round does not keep a node that died a moment ago', { nodes: 'a b' }, async (_, cluster) => {
   void cluster.send('b');
   await cluster.domain.advance(0);
   // the message is still under way, and reaches the next incarnation of a
