@@ -31,6 +31,7 @@ const ignored: ReadonlySet<string> = new Set([
     'dirty',
     'packers',
     'capacity',
+    'spare',
   ],
   // they only say where to look
   ...['moved', 'queueing', 'untold'],

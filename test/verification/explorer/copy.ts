@@ -106,7 +106,9 @@ function isData(value: object): boolean {
 }
 
 function copyField(copy: Fields, key: string, value: unknown, seen: Seen): void {
-  copy[key] = isImmutable(key, value) ? value : copyOf(value, seen);
+  // free memory for packets holds nothing, and a node does as well without it
+  if (key === 'spare') copy[key] = null;
+  else copy[key] = isImmutable(key, value) ? value : copyOf(value, seen);
 }
 
 function copyStability(value: Stability): Stability {
