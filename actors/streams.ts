@@ -24,7 +24,7 @@ export function events<Msg>(
   options?: { readonly messages?: boolean | undefined },
 ): Observable<GroupEvent<Msg>> {
   const { stream } = memberOf(ref);
-  return options?.messages === false ? changesOf<Msg>(stream) : eventsOf<Msg>(stream);
+  return (options?.messages ?? true) ? eventsOf<Msg>(stream) : changesOf<Msg>(stream);
 }
 
 /**
