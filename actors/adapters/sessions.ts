@@ -20,7 +20,9 @@ export interface Session {
 export const sessionOptionNames = ['name', 'ttl', 'lease', ...mapOptionNames];
 
 const dayMillis = 24 * 60 * 60 * 1000;
-/** A touch is left out if it would move the end by less than this, and by less than a thousandth of the `ttl`. */
+/** A touch is left out if it would put the end off by less than this share of the `ttl`. */
+const unwrittenShare = 0.01;
+/** The same for one that would bring the end nearer, in milliseconds at most: a session must not outlive its cookie. */
 const slackMillisMax = 1000;
 /** Nobody waits for a touch that moves the end by less than this share of the `ttl`. */
 const unawaitedShare = 0.1;
@@ -95,7 +97,7 @@ export class Sessions {
     if (ttl <= 0) return this.destroy(id);
     const gain = this.#gainOf(id, ttl);
     // each touch makes a save under way try again, so a stream of them could hold that up for ever
-    if (gain === 0 || Math.abs(gain) < Math.min(slackMillisMax, ttl / 1000)) return;
+    if (gain >= 0 ? gain < unwrittenShare * ttl : -gain < Math.min(slackMillisMax, ttl / 1000)) return;
     const expires = left === undefined ? undefined : session.cookie?.expires;
     if (!(gain > 0 && gain < unawaitedShare * ttl)) return this.#prolong(id, ttl, expires);
     if (this.#touching.has(id)) return;

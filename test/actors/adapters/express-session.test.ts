@@ -15,8 +15,11 @@ import { expressSite, logIn, nobody, seenBy, testSessions, usersOf } from './sit
 testSessions(test, (t, node, options) => expressSite(t, new SessionStore(node, options)));
 
 test.serial('a program may write an id anew, but not with the copy that it has read', async (t) => {
-  const node = system(t, present.memoryHub(), 'a');
+  const hub = present.memoryHub();
+  const node = system(t, hub, 'a');
   const store = new SessionStore(node);
+  // with a second replica no write ends within the round of the event loop that it began in
+  await Promise.all([store.ready(), new SessionStore(system(t, hub, 'b')).ready()]);
   const get = promisify(store.get.bind(store));
   const set = promisify(store.set.bind(store));
   const pattern: SessionData = { cookie: { originalMaxAge: null } };
@@ -33,13 +36,16 @@ test.serial('a program may write an id anew, but not with the copy that it has r
   const touch = promisify(store.touch.bind(store));
   const endingIn = (millis: number) => ({ cookie: { originalMaxAge: millis, expires: new Date(millis) } });
   const end = map.entry('ann')?.expiresAt ?? 0;
-  await touch('ann', endingIn(end + 100));
-  t.is(map.entry('ann')?.version, version, 'a touch that changes next to nothing is no write');
-  await touch('ann', endingIn(end + 5000));
+  await touch('ann', endingIn(end + 600_000));
+  t.is((await map.fetch('ann'))?.version, version, 'a touch that adds less than a hundredth is no write');
+  await touch('ann', endingIn(end + 1_200_000));
   t.is(map.entry('ann')?.version, version, 'nobody waits for a touch that adds little');
   t.not((await map.fetch('ann'))?.version, version);
   await touch('ann', endingIn(2 * end - Date.now()));
   t.true((map.entry('ann')?.expiresAt ?? 0) > end + 3_600_000, 'a touch that adds much is awaited');
+  const later = map.entry('ann')?.expiresAt ?? 0;
+  await touch('ann', endingIn(later - 60_000));
+  t.true((map.entry('ann')?.expiresAt ?? Infinity) < later, 'a touch that takes a little away is awaited');
   await set('ann', Object.assign(copy, endingIn(1)));
   t.false(map.has('ann'), 'a copy whose cookie is over ends the session');
 });
