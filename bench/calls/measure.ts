@@ -150,7 +150,7 @@ async function sampleCrew(
   else if (!crew.client) {
     const ports: number[] = [];
     for (const node of nodes) ports.push(await node.call('listen', null));
-    crew.client = await openClient(ports, name !== 'memory');
+    crew.client = await openClient(ports, name !== 'memory' && name !== 'bare');
   }
   const before = await collect();
   const from = performance.now();

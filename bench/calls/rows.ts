@@ -42,6 +42,7 @@ function requests(route: Route, connections: number, goal: number): Contender[] 
     line('nact-groups', 'groups', work),
     line(route === 'session' ? 'connect-redis' : 'with rate-limit-redis', 'redis', work, goal),
     line('stores in memory', 'memory', work),
+    ...(route === 'limited' ? [line('and bare datagrams', 'bare', work)] : []),
   ];
 }
 

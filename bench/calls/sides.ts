@@ -133,9 +133,9 @@ export async function openBare({ address, port }: Network, index: number): Promi
   const own = await openUnicast();
   const group = await openMulticast(address, port);
   const ownPort = own.address().port;
-  let [datagrams, awaited] = [0, 0];
-  let done: (value: null) => void;
-  const answered = (): void => void (--awaited === 0 && done(null));
+  let [datagrams, answers, totalHits] = [0, 0, 0];
+  const waiting: ((value: null) => void)[] = [];
+  const answered = (): void => void (++answers % 2 === 0 && waiting.shift()?.(null));
   const send = (message: Buffer, toPort: number, to: string): void => {
     datagrams += 1;
     own.send(message, toPort, to);
@@ -151,14 +151,18 @@ export async function openBare({ address, port }: Network, index: number): Promi
       else send(message.subarray(0, 3), writer, loopback);
     }
   });
-  return {
-    set: (key, value) =>
-      new Promise((resolve) => {
-        [done, awaited] = [resolve, 2];
-        const message = Buffer.from(`...${key}${value}`);
-        message.writeUInt16BE(ownPort, message.writeUInt8(index === 0 ? order : request));
-        send(message, port, address);
-      }),
-    datagrams: () => datagrams,
+  const set: Side['set'] = (key, value) =>
+    new Promise((resolve) => {
+      waiting.push(resolve);
+      const message = Buffer.from(`...${key}${value}`);
+      message.writeUInt16BE(ownPort, message.writeUInt8(index === 0 ? order : request));
+      send(message, port, address);
+    });
+  /** Each process counts for itself, after the hops of a write. */
+  const counts: Options['store'] = {
+    increment: (key) => set(key, '').then(() => ({ totalHits: ++totalHits, resetTime: undefined })),
+    decrement: () => void (totalHits -= 1),
+    resetKey: () => void (totalHits = 0),
   };
+  return { set, stores: () => Promise.resolve({ counts }), datagrams: () => datagrams };
 }
