@@ -99,7 +99,7 @@ export interface Host {
   readonly log: Logger;
   /** The rate-limited log, for events that other nodes can cause in any number. */
   readonly notes: LimitedLog;
-  /** The nact actor that answers for the errors of the run loop. */
+  /** The nact actor that runs the core. */
   actor: NactActor | undefined;
   incarnation: IncarnationState;
   /** The keys of the domain, read when the transport opens; undefined before, or if there are none. */

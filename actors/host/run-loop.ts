@@ -20,8 +20,6 @@ export interface Scheduler {
   clock(): number;
   /** Calls `run` before the event loop goes on: see {@link afterCallback}. */
   inline(run: () => void): void;
-  /** Calls `run` at the end of a round of the event loop. In the test kit no simulated time passes until then. */
-  poll(run: () => void): void;
   /** Calls `run` when the event loop has had a round, like `setImmediate`. */
   defer(run: () => void): void;
 }
@@ -79,6 +77,8 @@ export function nextRound(scheduler: Scheduler): Promise<void> {
 
 /** What the loop runs. */
 export interface Stages<Task> {
+  /** Schedules a call of {@link RunLoop.poll} for the end of this round of the event loop. */
+  requestPoll(): void;
   /** Runs a turn outside of the waker's async context, and handles its errors. */
   guard(turn: () => void): void;
   /** True if the sockets have to be read before the next step. */
@@ -121,7 +121,7 @@ export class RunLoop<Task> {
   /** Asks for a turn at the next poll, because a packet has come. */
   wakeAtPoll(): void {
     this.#hasInput = true;
-    if (this.#isIdle) this.scheduler.poll(this.#poll);
+    if (this.#isIdle) this.stages.requestPoll();
     this.#isIdle = false;
   }
 
@@ -145,6 +145,12 @@ export class RunLoop<Task> {
     this.#isYielding = true;
   }
 
+  /** Called once for each {@link Stages.requestPoll}. */
+  poll(): void {
+    if (this.#hasWork) this.scheduler.inline(this.#polledTurn);
+    else this.#isIdle = true;
+  }
+
   #start(): void {
     if (!this.#isIdle) return;
     this.#isIdle = false;
@@ -157,12 +163,12 @@ export class RunLoop<Task> {
 
   readonly #inlineTurn = (): void => {
     if (!this.stages.mustPoll()) this.stages.guard(this.#turn);
-    this.scheduler.poll(this.#poll);
+    this.stages.requestPoll();
   };
 
-  readonly #poll = (): void => {
-    if (this.#hasWork) this.stages.guard(this.#turn);
-    if (this.#hasWork) this.scheduler.poll(this.#poll);
+  readonly #polledTurn = (): void => {
+    this.stages.guard(this.#turn);
+    if (this.#hasWork) this.stages.requestPoll();
     else this.#isIdle = true;
   };
 

@@ -54,7 +54,6 @@ export function systemRuntime(): Runtime {
     scheduler: {
       clock: () => performance.now(),
       inline: afterCallback,
-      poll: (run) => void setImmediate(run),
       defer: (run) => void setImmediate(run),
     },
     now: () => performance.now(),

@@ -23,7 +23,7 @@ import { newIncarnation } from './starting.js';
 import { createLoop } from './transport-actor.js';
 import type { GroupsOptions } from '../types/options.js';
 
-/** The name of the actor that stands for the protocol. Its parent is the system. */
+/** The name of the actor that runs the protocol. Its parent is the system. */
 const actorName = 'nact-groups';
 
 /**
@@ -112,8 +112,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
 }
 
 function spawnTransportActor(host: Host): void {
-  // it takes no messages: the run loop does its work
-  const onMessage = (): void => {};
+  const onMessage = (): void => host.loop.poll();
   const actor = host.system.find(spawn(outside<never>(host.system.reference), onMessage, actorName)) as NactActor;
   host.actor = actor;
   logFaults(host, actor);

@@ -1,8 +1,7 @@
 /**
- * Runs the core. Sockets, timers and members put events into the host's inbox. Each turn of the run loop steps the core
- * with all these events and carries out the effects, in order. So it sends packets, and feeds the members' mailboxes.
- *
- * The *transport actor* stands for this work in nact's tree: it answers for its errors, and stopping it leaves the domain.
+ * The *transport actor*: the nact actor that runs the core. Sockets, timers and members put events into the host's inbox.
+ * In each turn of the run loop, the actor steps the core with all these events and carries out the effects, in order. So
+ * it sends packets, and feeds the members' mailboxes. Stopping it leaves the domain.
  */
 import { gauge } from '../../lib/inspection/inspect.js';
 import { nextTick, ready, step } from '../../lib/partitions/node.js';
@@ -26,9 +25,12 @@ const packetsPerBatch = 8;
 /** How often a traced node records the size of its buffers, in milliseconds. */
 const gaugeMillis = 1000;
 
-/** The run loop of a node. Its errors count as faults of the transport actor. */
+const pollMessage = { type: 'poll' } as const;
+
+/** The run loop of a node. It polls by a nact message to the transport actor. Its errors count as faults of that actor. */
 export function createLoop(runtime: Runtime, hostOf: () => Host): RunLoop<LocalMember> {
   return new RunLoop(runtime.scheduler, {
+    requestPoll: () => hostOf().actor?.dispatch(pollMessage),
     guard: (turn) => guard(hostOf(), turn),
     mustPoll() {
       const { core } = hostOf().incarnation;

@@ -188,12 +188,7 @@ export function runtimeOf(
     afterCallback(() => (process.paused ? process.overdue.push(() => inline(run)) : run()));
   const runtime: Runtime = {
     isVirtual: true,
-    scheduler: {
-      clock,
-      inline,
-      poll: (run) => void setImmediate(inline, run),
-      defer: (run) => void runtime.after(0, run),
-    },
+    scheduler: { clock, inline, defer: (run) => void runtime.after(0, run) },
     now: () => medium.now - process.lost.monotonic,
     nanos: () => Math.round(medium.now * 1e6),
     wall: () => wallTime + Math.floor(medium.now - process.lost.wall),

@@ -55,17 +55,18 @@ test.serial('the packets of one round share a turn, and a call after that turn w
   const scheduler: Scheduler = {
     clock: () => 0,
     inline: (run) => void calls.inline.push(run),
-    poll: (run) => void calls.polls.push(run),
     defer: () => {},
   };
   let steps = 0;
-  const loop = new RunLoop(scheduler, {
+  const loop: RunLoop<never> = new RunLoop(scheduler, {
+    // a poll takes its turn as soon as it has returned
+    requestPoll: () => void calls.polls.push(() => (loop.poll(), stepsAfter('inline'))),
     guard: (turn) => turn(),
     mustPoll: () => false,
     step: () => void steps++,
     apply: () => {},
   });
-  const stepsAfter = (kind: keyof typeof calls) => (calls[kind].splice(0).forEach((run) => run()), steps);
+  const stepsAfter = (kind: keyof typeof calls): number => (calls[kind].splice(0).forEach((run) => run()), steps);
   for (let packets = 0; packets < 3; packets++) loop.wakeAtPoll();
   t.deepEqual([stepsAfter('inline'), stepsAfter('polls')], [0, 1]);
   loop.wake();
@@ -101,10 +102,7 @@ test.serial('what a caller flushes before a turn leaves in that turn', async (t)
 test.serial('a budget of even items is overdrawn by less than itself, and seldom reads the clock', (t) => {
   for (const millis of [0.0001, 0.002, 0.1, 1, 4]) {
     let [now, readings, items] = [0, 0, 0];
-    const budget = new Budget(
-      { clock: () => (readings++, now), inline: () => {}, poll: () => {}, defer: () => {} },
-      10,
-    );
+    const budget = new Budget({ clock: () => (readings++, now), inline: () => {}, defer: () => {} }, 10);
     do [now, items] = [now + millis, items + 1];
     while (!budget.spend());
     t.true(now >= 10 && now < 20, `${millis} ms for each: ${now}`);
