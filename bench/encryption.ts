@@ -19,6 +19,9 @@ interface Ways {
   readonly bare: () => void;
 }
 
+/** Runs a turn, and says what it cost. */
+type Meter = (run: () => void) => number;
+
 /** Processor time in microseconds. */
 function cpuOf(run: () => void): number {
   const before = process.cpuUsage();
@@ -89,21 +92,21 @@ function ourWay(bytes: Uint8Array): () => void {
   };
 }
 
-/** For each round, the ratio of our processor time to that of node:crypto, for datagrams of this size. */
-export function measureEncryption(bytes: number, rounds: number, millis: number): number[] {
+/** For each round, the ratio of our cost to that of node:crypto, for datagrams of this size. */
+export function measureEncryption(bytes: number, rounds: number, millis: number, costOf: Meter = cpuOf): number[] {
   const payload = randomBytes(bytes);
   const ways: Ways = { ours: ourWay(payload), bare: bareWay(payload) };
   // compile before the measurement
   for (let i = 0; i < 20; i++) for (const way of [ways.ours, ways.bare]) way();
-  return Array.from({ length: rounds }, () => ratioOf(ways, millis));
+  return Array.from({ length: rounds }, () => ratioOf(ways, millis, costOf));
 }
 
-function ratioOf({ ours, bare }: Ways, millis: number): number {
+function ratioOf({ ours, bare }: Ways, millis: number, costOf: Meter): number {
   const found: number[] = [];
   const until = performance.now() + millis;
   while (performance.now() < until || found.length < turnsMin) {
-    const under = cpuOf(bare);
-    found.push(cpuOf(ours) / under);
+    const under = costOf(bare);
+    found.push(costOf(ours) / under);
   }
   return median(found);
 }

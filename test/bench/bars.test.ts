@@ -1,4 +1,6 @@
 /** The targets: each figure comes from the right rounds, and is compared with its bar in the right direction. */
+import { type Cipher, createCipheriv, createDecipheriv } from 'node:crypto';
+import { mock } from 'node:test';
 import test from 'ava';
 import { barsTable } from '../../bench/bars/command.js';
 import { encryptionBars, judge, judgeEncryption, judgeLatency } from '../../bench/bars/list.js';
@@ -107,8 +109,23 @@ test('encryption is compared with the cipher alone, and less is better', (t) => 
     [1.1, 1.3, 1.5].map((ratio) => judgeEncryption(bar, [ratio, ratio, 9]).reached),
     ['aim', 'bar', 'missed'],
   );
-  const measured = measureEncryption(1200, 2, 1);
-  t.is(measured.length, 2);
-  // without the cipher the ratio would be almost zero
-  t.true(measured.every((ratio) => ratio > 0.5 && ratio < 20));
+});
+
+test('both sides of the encryption bar put the same bytes through the cipher', (t) => {
+  const [key, nonce] = [Buffer.alloc(32), Buffer.alloc(12)];
+  const updates = [createCipheriv, createDecipheriv].map((create) =>
+    mock.method(Object.getPrototypeOf(create('aes-256-gcm', key, nonce)) as Cipher, 'update'),
+  );
+  t.teardown(() => mock.restoreAll());
+  const bytesOf = (run: () => void): number => {
+    for (const update of updates) update.mock.resetCalls();
+    run();
+    const calls = updates.flatMap((update) => update.mock.calls);
+    return calls.reduce((sum, call) => sum + call.arguments[0].length, 0);
+  };
+  const ratios = measureEncryption(1200, 2, 0, bytesOf);
+  t.deepEqual(
+    ratios.map((ratio) => ratio.toFixed(1)),
+    ['1.0', '1.0'],
+  );
 });
