@@ -66,7 +66,7 @@ export function aggregationOf(node: Node, group: Group, state: ViewState): AckAg
 }
 
 /** Release 0.1.0 knows no stable watermarks. */
-function knowWatermarks({ domain }: Node, { view }: ViewState): boolean {
+export function knowWatermarks({ domain }: Node, { view }: ViewState): boolean {
   return domain?.nodes.every((each) => keepsLedger(each) || !view.ranks.has(each.id)) ?? false;
 }
 
@@ -143,19 +143,25 @@ export function tellWatermark(node: Node, group: Group, state: ViewState): void 
     watermark.dueAt = watermark.quietUntil;
     return;
   }
+  for (let sender = 0; sender < state.size; sender++) watermark.sent[sender] = stability.stable(sender);
+  sendWatermark(node, group, state);
+  watermark.isAsked = watermark.isUrgent = false;
+  watermark.quietUntil = node.now + Math.max(ackDelay, ackVectorPause(node, state.view) / watermarksPerAckVectorPause);
+}
+
+/** Multicasts what is stable, as far as this member knows. */
+export function sendWatermark(node: Node, group: Group, state: ViewState): void {
+  const { stability } = state;
   scratch.clear();
   scratch.varint(group.id);
   scratch.varint(state.view.id);
   writeFlags(scratch, node, group, state, watermarkFlag);
-  for (let sender = 0; sender < state.size; sender++)
-    scratch.varint((watermark.sent[sender] = stability.stable(sender)));
+  for (let sender = 0; sender < state.size; sender++) scratch.varint(stability.stable(sender));
   scratch.varint(0);
   const ownPause = isPaused(node, group) ? 1 : 0;
   for (let rank = 0; rank < state.size; rank++)
     scratch.varint(2 * stability.slowest(rank) + (rank === state.rank ? ownPause : (state.paused[rank] as number)));
   addSection(node.out, node.out.all, Section.ackVector, scratch.bytes.subarray(0, scratch.length));
-  watermark.isAsked = watermark.isUrgent = false;
-  watermark.quietUntil = node.now + Math.max(ackDelay, ackVectorPause(node, state.view) / watermarksPerAckVectorPause);
 }
 
 /** Takes in the entries of a stable watermark. */
@@ -181,7 +187,8 @@ export function receiveWatermark(node: Node, group: Group, state: ViewState, r: 
   if (aggregation) aggregation.hasReminded = false;
   for (let rank = 0; rank < state.size; rank++) {
     const entry = r.varint();
-    if (aggregation) aggregation.slowest[rank] = entry >>> 1;
+    if (!aggregation) continue;
+    aggregation.slowest[rank] = entry >>> 1;
     // the sequencer may have missed the end of a pause too, so only a member's own word begins one
     if ((entry & pausedFlag) === 0) notePaused(state, rank, entry);
   }

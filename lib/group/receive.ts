@@ -143,7 +143,7 @@ export function receiveAckVector(node: Node, group: Group, source: NodeId, view:
   const flags = r.u8();
   const synced = readSynced(r, flags);
   if ((flags & watermarkFlag) !== 0) {
-    if (observer === state.sequencer) receiveWatermark(node, group, state, r);
+    if (observer === state.sequencer || state.size <= node.options.relayAbove) receiveWatermark(node, group, state, r);
     return;
   }
   const ackVectorAt = r.at;

@@ -39,7 +39,7 @@ import type { Group, ViewState } from '../state/group.js';
 import { QueuedMulticast, entriesOf } from '../multicasts/queued.js';
 import { type MulticastBatch, behind, frontOf, payloadBytesOf } from '../multicasts/batch.js';
 import { append } from '../multicasts/stream.js';
-import { isChained } from './urgency.js';
+import { followChain } from './urgency.js';
 import { fillWindow, hasRest, hasWindow, ownWindow, updateWindow } from './window.js';
 
 const countBytes = 2;
@@ -109,11 +109,11 @@ function sendFrame(node: Node, group: Group, state: ViewState): void {
     out.datagramBytesMax - headerBytesMax,
     overhead + (next ? recordBytesMax(state, next) : recordHeaderBytesMax + state.size * pairBytesMax),
   );
+  const chained = (state.chained[state.rank] = followChain(node, group, state) ? chainedFlag : 0);
   const w = room(out, out.all, wanted);
   const section = beginSection(w, Section.data);
   const first = stream.received + 1;
   const firstMessage = group.acceptedMessage + 1;
-  const chained = (state.chained[state.rank] = isChained(node, group, state) ? chainedFlag : 0);
   writeFrameHeader(w, node, group, state, 0, state.rank, first, firstMessage, windowFlags(ownWindow(node)) | chained);
   writeChangedAckVector(w, state);
   const countAt = w.length;

@@ -5,18 +5,32 @@
  * sender that awaits one multicast after the other, a *chain*, would then wake each member twice for each. So it marks
  * these frames. The members acknowledge them at once to that sender alone, and to all within `chainAckDelay`.
  *
+ * So the sender knows before the others that its last frame is stable. It tells them before it sends in another group:
+ * otherwise a lock's next holder, or whoever it notifies, would regularly miss that write.
+ *
  * Only the time of an ack vector depends on this, never its content. Earlier releases ignore the mark.
  */
 import type { Millis, Rank } from '../ids.js';
 import { chainAckDelay, chainGapMax } from '../limits.js';
 import { type Group, oweTo, type ViewState } from '../state/group.js';
 import type { Node } from '../state/node.js';
+import { knowWatermarks, sendWatermark } from './ack-aggregation.js';
 
 /** True if this member's next frame continues a chain: it answers the delivery of its last, and nobody else sends. */
-export function isChained({ now, options }: Node, group: Group, state: ViewState): boolean {
+function isChained({ now, options }: Node, group: Group, state: ViewState): boolean {
   // in a larger view the acknowledgements go to the sequencer alone (S5)
   if (state.size <= 2 || state.size > options.relayAbove || group.queue.first?.uniform !== true) return false;
   return now - state.ownDeliveredAt < chainGapMax && group.undelivered === 0 && state.runs.length === 0;
+}
+
+/** To be called before each new frame. Ends the node's chain in another group. True if the frame continues one. */
+export function followChain(node: Node, group: Group, state: ViewState): boolean {
+  const last = node.chain;
+  if (last !== group && last?.current && !last.ended && node.now < last.current.ownDeliveredAt + chainAckDelay) {
+    if (knowWatermarks(node, last.current)) sendWatermark(node, last, last.current);
+  }
+  node.chain = isChained(node, group, state) ? group : null;
+  return node.chain !== null;
 }
 
 /** Notes that a uniform multicast of `sender` waits for this member's acknowledgement. */

@@ -96,6 +96,7 @@ export function createNode(options: NodeOptions, now: Millis): Node {
     pieces: createPieces(),
     observers: new Map(),
     order: null,
+    chain: null,
     dirty: new Set(),
     timed: new Set(),
     timedFrom: Infinity,

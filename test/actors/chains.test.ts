@@ -2,6 +2,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { domain as domainOf, multicast, read, spawnReplicated } from '../../actors/index.js';
 import { testDomain } from '../../actors/testkit/index.js';
+import { lock, sharedMap, type SharedMap, topic } from '../../actors/toolkit/index.js';
 
 /** How long every packet takes, in milliseconds. */
 const hop = 0.1;
@@ -53,3 +54,58 @@ for (const [writer, expected] of [
     t.deepEqual([await counts(), packets('packetsOut') - before], [[2, 2, 2], expected]);
   });
 }
+
+test('the others are at most 2 ms behind a chain that goes on', async (t) => {
+  const { domain, write, counts } = await threeMembers(t);
+  const lags: number[] = [];
+  const chain = async () => {
+    for (let written = 1; written <= 200; written++) {
+      await write('a');
+      lags.push(written - Math.min(...(await counts())));
+    }
+  };
+  await domain.until(chain());
+  t.true(Math.max(...lags) <= 2 + 2 / (2 * hop), `${Math.max(...lags)} writes`);
+});
+
+test('the next holder of a lock finds the last write of a chain in its replica', async (t) => {
+  const domain = await testDomain({
+    nodes: 3,
+    network: { delay: [hop / 2, hop] },
+    spawn: (system) => ({ guard: lock(system, 'sum'), map: sharedMap<number>(system, 'sums') }),
+  });
+  t.teardown(() => domain.stop());
+  const tools = domain.nodes.map(({ actors }) => actors);
+  await domain.until(Promise.all(tools.flatMap(({ guard, map }) => [guard.ready(), map.ready()])));
+  const add = async (map: SharedMap<number>) => {
+    const sum = map.get('sum') ?? 0;
+    await map.set('before', sum);
+    await map.set('sum', sum + 1);
+  };
+  const turns = tools.map(async ({ guard, map }) => {
+    for (let turn = 0; turn < 20; turn++) await guard.run(() => add(map));
+  });
+  await domain.until(Promise.all(turns));
+  t.is((await domain.until(domain.node('a').actors.map.fetch('sum')))?.value, 60);
+});
+
+test('who hears of the last write of a chain by a topic finds it in the replica', async (t) => {
+  const domain = await testDomain({
+    nodes: 3,
+    network: { delay: [hop, hop] },
+    spawn: (system) => ({ news: topic<number>(system, 'news'), map: sharedMap<number>(system, 'prices') }),
+  });
+  t.teardown(() => domain.stop());
+  await domain.until(Promise.all(domain.nodes.flatMap(({ actors }) => [actors.news.ready(), actors.map.ready()])));
+  const seen: unknown[] = [];
+  for (const { actors } of domain.nodes) actors.news.subscribe().subscribe(() => seen.push(actors.map.get('tea')));
+  await domain.advance(10);
+  const { news, map } = domain.node('b').actors;
+  const change = async () => {
+    for (const price of [1, 2, 3]) await map.set('tea', price);
+    await news.publish(3);
+  };
+  await domain.until(change());
+  await domain.advance(10);
+  t.deepEqual(seen, [3, 3, 3]);
+});

@@ -25,6 +25,7 @@ import { toolMutants } from './toolkit.js';
 import { partitionMutants } from './partitions.js';
 import { aggregationMutants } from './ack-aggregation.js';
 import { historyMutants } from './history.js';
+import { chainMutants } from './chains.js';
 import { leaseMutants } from './leases.js';
 import { phaseMutants } from './phases.js';
 import { relayingMutants } from './relaying.js';
@@ -41,6 +42,7 @@ const mutants = [
   ...aggregationMutants,
   ...historyMutants,
   ...leaseMutants,
+  ...chainMutants,
   ...toolMutants,
   ...phaseMutants,
 ];

@@ -9,6 +9,7 @@ import { toolMutants } from './toolkit.js';
 import { partitionMutants } from './partitions.js';
 import { aggregationMutants } from './ack-aggregation.js';
 import { historyMutants } from './history.js';
+import { chainMutants } from './chains.js';
 import { leaseMutants } from './leases.js';
 import { relayingMutants } from './relaying.js';
 import { batchMutants } from './batches.js';
@@ -22,6 +23,7 @@ const mutants = [
   ...aggregationMutants,
   ...historyMutants,
   ...leaseMutants,
+  ...chainMutants,
 ];
 
 // a test for each: an assertion that fails ends its test, and the other mutants are to be looked at all the same
@@ -55,6 +57,7 @@ test('there is a mutant for each rule that a counterexample stands behind', (t) 
       'D18',
       'D19',
       'S3',
+      'S7',
       'O4',
       'O5',
       'O6',
@@ -63,7 +66,7 @@ test('there is a mutant for each rule that a counterexample stands behind', (t) 
     ],
     ...['E1', 'E2', 'E3', 'E4', 'E5', 'E6', 'E7', 'E8', 'E9', 'E10', 'E11'],
     ...['J1', 'J2', 'J3', 'J4', 'J5', 'J6', 'J7', 'J9', 'J13', 'J14'],
-    ...['Q1', 'Q2', 'Q3', 'Q4', 'Q5', 'Q6', 'H1', 'H2', 'H3', 'H4'],
+    ...['Q1', 'Q2', 'Q3', 'Q4', 'Q5', 'Q6', 'H1', 'H2', 'H3', 'H4', 'H5'],
     ...['K1', 'K2', 'K3', 'K4', 'K5', 'K6', 'K7', 'K8', 'K9'],
     ...['P1', 'P2', 'P3', 'P4', 'P5', 'P6', 'P7', 'P8', 'P9', 'P10'],
     ...['X1', 'X2', 'X3', 'X4', 'X5', 'X6', 'X7', 'X8', 'X9'],
