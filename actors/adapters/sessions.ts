@@ -104,7 +104,7 @@ export class Sessions {
     this.#touching.add(id);
     // if it fails, the session's next request tries again
     const end = () => this.#touching.delete(id);
-    this.#prolong(id, ttl, expires).then(end, end);
+    this.#prolongOnce(id, ttl, expires).then(end, end);
   }
 
   async destroy(id: string): Promise<void> {
@@ -153,6 +153,13 @@ export class Sessions {
     if (expires === undefined) await this.#map.touch(id, { ttl });
     // the next request gets the stored cookie. If that kept its first end, a save could end a session that is in use
     else await this.#change(id, ttl, (old) => withEnd(old, expires));
+  }
+
+  /** Writes only over the entry that this replica has. A second try could undo what a later request has saved. */
+  async #prolongOnce(id: string, ttl: number, expires: unknown): Promise<void> {
+    const entry = this.#map.entry(id);
+    if (entry)
+      await this.#map.replace(id, expires ? withEnd(entry.value, expires) : entry.value, entry.version, { ttl });
   }
 
   /** By how much a new `ttl` would move the end of a session; infinite if this process cannot tell. */

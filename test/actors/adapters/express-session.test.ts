@@ -50,6 +50,19 @@ test.serial('a program may write an id anew, but not with the copy that it has r
   t.false(map.has('ann'), 'a copy whose cookie is over ends the session');
 });
 
+test.serial('a touch that nobody waits for does not undo a shorter end that is saved meanwhile', async (t) => {
+  const node = system(t, present.memoryHub(), 'a');
+  const [store, map] = [new SessionStore(node), sharedMap<string>(node, 'sessions')];
+  const endingIn = (millis: number) => ({ cookie: { originalMaxAge: millis, expires: new Date(Date.now() + millis) } });
+  await promisify(store.set.bind(store))('ann', endingIn(3_600_000));
+  const short = JSON.stringify(endingIn(60_000));
+  // the save is ordered before the touch, and this replica has not applied it yet
+  const saved = map.set('ann', short, { ttl: 60_000 });
+  await promisify(store.touch.bind(store))('ann', endingIn(3_700_000));
+  await Promise.all([saved, map.update('ann', (json) => json ?? '')]);
+  t.is((await map.fetch('ann'))?.value, short);
+});
+
 test.serial('a touch moves the end of the stored cookie, and of nothing that has ended', async (t) => {
   const store = new SessionStore(system(t, present.memoryHub(), 'a'));
   const get = promisify(store.get.bind(store));
