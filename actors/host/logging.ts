@@ -1,7 +1,7 @@
 /**
  * Logging: the library's winston logger, and a nact logger that writes to it, for actors whose system has no logging.
  */
-import { setTimeout } from 'node:timers';
+import { clearTimeout, setTimeout } from 'node:timers';
 import { inspect } from 'node:util';
 import type { Logger as ActorLogger } from 'nact';
 import type winston from 'winston';
@@ -10,10 +10,20 @@ import type { NactRef } from './nact-internals.js';
 import loadWinston from './winston.cjs';
 
 /**
- * winston is loaded so long after a console logger is made, in milliseconds, unless a line needs it earlier. A start does not wait
+ * winston is loaded so long after a node with a console logger starts, in milliseconds, unless a line needs it earlier. A start does not wait
  * for it then, nor does the first warning: that may come while the domain replaces a dead node.
  */
 const winstonDelay = 1000;
+
+/** For each console logger, what makes the winston logger behind it. */
+const makers = new WeakMap<Logger, () => unknown>();
+
+/** Loads winston in a while, if this is a console logger. Returns what calls that off. */
+export function prepareLater(logger: Logger): () => void {
+  const make = makers.get(logger);
+  const timer = make && setTimeout(make, winstonDelay).unref();
+  return () => clearTimeout(timer);
+}
 
 /** Creates a logger that writes warnings and errors to standard error, one line each. */
 export function consoleLogger(): Logger {
@@ -33,8 +43,9 @@ export function consoleLogger(): Logger {
     }
     return made;
   };
-  setTimeout(make, winstonDelay).unref();
-  return standIn(() => made ?? make(), {});
+  const logger = standIn(() => made ?? make(), {});
+  makers.set(logger, make);
+  return logger;
 }
 
 /** The methods of a logger that the library calls. Only a warning or an error asks for the real logger. `own` are the fields of each line. */

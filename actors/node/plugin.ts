@@ -11,7 +11,7 @@ import { hosts, logFieldsOf, registerHost } from '../host/registry.js';
 import type { Host } from '../host/host.js';
 import { beginLeaveDomain, wrapSystem } from './leave-domain.js';
 import { outside, type NactActor, type NactSystem } from '../host/nact-internals.js';
-import { actorLogger, withFields } from '../host/logging.js';
+import { actorLogger, prepareLater, withFields } from '../host/logging.js';
 import { limitedLog } from '../host/log-limit.js';
 import { resolveOptions } from '../host/options.js';
 import { logFaults } from '../member/fault-log.js';
@@ -102,6 +102,7 @@ export function groupsIn(given: GroupsOptions, runtime: Runtime): Plugin {
     const refs = refCodec(host);
     Object.assign(host, { refs, olderRefs: { ...refs, bytesOnly: true } });
     host.domain.subscribe((config) => host.laterNodes.follow(config));
+    host.domain.subscribe({ complete: prepareLater(options.logger) });
     registerHost(host);
     logActors(host);
     patchFind(host);

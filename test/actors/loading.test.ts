@@ -18,6 +18,7 @@ async function runProgram(t: ExecutionContext, body: string): Promise<Ended> {
     import timers from 'node:timers';
     let later;
     timers.setTimeout = (callback) => ((later = callback), { unref() {} });
+    timers.clearTimeout = () => (later = () => {});
     Module.syncBuiltinESMExports();
     // it listens from the start, since the garbage collector removes a script that nothing uses
     const [session, urls] = [new Session(), []];
@@ -78,6 +79,19 @@ test('an import and a start load a few files, and neither winston nor a server n
   // a busy machine may cause a warning, and that needs winston
   t.deepEqual(packagesOf(started), packagesOf(stderr === '' ? imported : later));
   t.true(packagesOf(later).includes('winston'), 'a process that lives on loads winston before it is in trouble');
+});
+
+test('a node that has ended loads nothing later', async (t) => {
+  const { stdout, stderr } = await runProgram(
+    t,
+    `${imports}
+    const { leaveDomain } = await import('./dist/actors/index.js');
+    await leaveDomain(start(groups({ domain: 'd', transport: memory(memoryHub()) })));
+    const ended = loaded();
+    later();
+    console.log(loaded().length - ended.length);`,
+  );
+  t.deepEqual([stdout.trim(), stderr], ['0', '']);
 });
 
 test("a job's thread loads nothing of the library but its own files", async (t) => {
