@@ -8,7 +8,7 @@ import { endOf, hasState, isGone, isLeaving, isSending } from '../lib/member/pha
 import { guard, isRepeating } from './host/calls.js';
 import { type LocalMember, tell, type Waiter } from './host/host.js';
 import { readIndexFor, traceTime } from './host/lease.js';
-import { checkKeys } from './host/options.js';
+import { checkedFlag, checkKeys } from './host/options.js';
 import { memberOf } from './host/registry.js';
 import { summaryOf } from './host/summaries.js';
 import { lend } from './member/mutation-guard.js';
@@ -110,6 +110,7 @@ export function read<State, Result>(
     // an error thrown here rejects the promise
     if (typeof f !== 'function') throw new InvalidOption(`read takes a function of the state, not ${typeof f}`);
     if (options !== undefined) checkKeys('read', options, ['linearizable', 'lease']);
+    if (options?.lease !== undefined) checkedFlag('lease', options.lease);
     const refused = guard(host, group, 'a read', reject) ?? endOf(member);
     if (refused) {
       reject(refused);

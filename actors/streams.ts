@@ -2,6 +2,7 @@
 import type { Observable } from 'rxjs';
 import type { GroupStatus } from '../lib/events.js';
 import { changesOf, deliveriesOf, eventsOf, statusOf, viewsOf } from './host/observables.js';
+import { checkedFlag, checkKeys } from './host/options.js';
 import { memberOf } from './host/registry.js';
 import type { DeliveryEvent, GroupEvent } from './types/group-events.js';
 import type { GroupRef } from './types/group-ref.js';
@@ -24,7 +25,11 @@ export function events<Msg>(
   options?: { readonly messages?: boolean | undefined },
 ): Observable<GroupEvent<Msg>> {
   const { stream } = memberOf(ref);
-  return (options?.messages ?? true) ? eventsOf<Msg>(stream) : changesOf<Msg>(stream);
+  // `refs.map(events)` passes an index
+  if (options === undefined || typeof options === 'number') return eventsOf<Msg>(stream);
+  checkKeys('events', options, ['messages']);
+  const { messages = true } = options;
+  return checkedFlag('messages', messages) ? eventsOf<Msg>(stream) : changesOf<Msg>(stream);
 }
 
 /**

@@ -189,6 +189,12 @@ export function checkKeys(what: string, value: unknown, keys: readonly string[])
   if (fault !== null) throw new InvalidOption(fault);
 }
 
+/** Returns the value of an option. Throws {@link InvalidOption} unless it is true or false. */
+export function checkedFlag(name: string, value: boolean): boolean {
+  if (typeof value !== 'boolean') throw new InvalidOption(`${name} must be true or false, not ${inspect(value)}`);
+  return value;
+}
+
 function transportOption(value: GroupsOptions['transport']): TransportFactory {
   if (value === undefined) return udpMulticast();
   if (typeof value === 'function') return value;

@@ -181,3 +181,13 @@ test('byte arrays of a burst stay as they were sent, and a detached one is refus
   await read(a, () => undefined);
   for (const ref of refs) t.deepEqual(await read(ref, (all) => all, { linearizable: true }), sent);
 });
+
+test('events and read name a wrong option, and events still serves as a callback of map', async (t) => {
+  const { refs } = await pair(t, append);
+  const [ref] = refs;
+  t.throws(() => events(ref, { messages: 'false' as never }), { message: /messages must be true or false/ });
+  t.throws(() => events(ref, { message: false } as never), { message: /message/ });
+  const wrong = read(ref, () => 0, { lease: 'false' as never });
+  await t.throwsAsync(wrong, { message: /lease must be true or false, not 'false'/ });
+  t.is(refs.map(events as (ref: unknown) => unknown).length, 2);
+});
